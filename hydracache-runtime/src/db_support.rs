@@ -6,12 +6,12 @@ use std::future::Future;
 use std::hash::Hash;
 
 pub use crate::cache::commit_list::CommitItem;
-pub use crate::engine::ReadStamp;
 pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
 pub use crate::key::KeyBuf;
 pub use crate::load::value_hook::{EntryOverrides, ValueHook};
+pub use crate::validity::ReadStamp;
 
 use crate::cache::HydraCache;
 use crate::cache::bulk::{self, PerEntry};
@@ -90,7 +90,7 @@ pub fn begin<V: MemoryValue>(
         options: request.options,
         refresh: request.refresh,
         value_hook: request.value_hook,
-        tags: request.tags,
+        tags: request.tags.map(|tags| tags as _),
         accepts: Some(request.accepts),
         in_place: request.in_place,
     };

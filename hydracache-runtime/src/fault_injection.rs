@@ -5,63 +5,70 @@
 
 /// A rule of the engine that a test can break on purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[repr(u32)]
 pub enum PlantedBug {
     /// A load commits although its key was written, or a newer value was stored, in the meantime.
-    NoFence = 1,
+    NoFence,
     /// A read does not check whether the tags of an entry were invalidated.
-    NoStampCheck = 1 << 1,
+    NoStampCheck,
     /// The cell of a tag that returns to use has forgotten the earlier invalidations of that tag.
-    NoFloor = 1 << 2,
+    NoFloor,
     /// A caller that joins a load checks its tags only up to the time it joined.
-    JoinerChecksArrival = 1 << 3,
+    JoinerChecksArrival,
     /// A fill ignores its token and stores the value as if it had just been read.
-    FillWithoutToken = 1 << 4,
+    FillWithoutToken,
     /// Expiring a key does not stop a running load of it from committing.
-    ExpireDoesNotBump = 1 << 5,
+    ExpireDoesNotBump,
     /// Replaced values are dropped while the lock of their key is held.
-    DropUnderLock = 1 << 6,
+    DropUnderLock,
     /// An invalidation is counted before the tag cell is updated. A reader in between keeps a stale entry as
     /// verified.
-    MarkedBeforeCell = 1 << 7,
+    MarkedBeforeCell,
     /// A bulk call accepts from an older load that a row does not exist.
-    OutdatedAbsence = 1 << 8,
+    OutdatedAbsence,
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
-    SilentRival = 1 << 9,
+    SilentRival,
     /// A write raises the version of its key only before it changes the store.
-    VersionRaisedOnlyBefore = 1 << 10,
+    VersionRaisedOnlyBefore,
     /// A write raises the version of its key only after it has changed the store.
-    VersionRaisedOnlyAfter = 1 << 11,
+    VersionRaisedOnlyAfter,
     /// The fronts of threads may keep any number of entries.
-    FrontsWithoutLimit = 1 << 12,
+    FrontsWithoutLimit,
     /// A hit in the front of a thread checks neither the time to live nor the refresh windows.
-    FrontIgnoresTime = 1 << 13,
+    FrontIgnoresTime,
     /// Functions of all runtimes share their entries in the front of a thread.
-    FrontIgnoresRuntime = 1 << 14,
+    FrontIgnoresRuntime,
     /// A read looks for its value before it checks the lease of the cluster.
-    LookupBeforeLease = 1 << 15,
+    LookupBeforeLease,
     /// A call without a lease joins the loads of others.
-    JoinWithoutLease = 1 << 16,
+    JoinWithoutLease,
     /// A call notes the number of invalidations before it checks the lease of the cluster.
-    ArrivalBeforeLease = 1 << 17,
+    ArrivalBeforeLease,
     /// Copies of values in a second tier are used although their lease has ended.
-    EndlessLease = 1 << 18,
+    EndlessLease,
     /// The second tier is read although it has not accepted the latest invalidation of this process.
-    TierReadBeforeInvalidation = 1 << 19,
+    TierReadBeforeInvalidation,
     /// A value of the second tier is used without a look at its markers.
-    NoMarkerCheck = 1 << 20,
+    NoMarkerCheck,
     /// A value is stored in the second tier with the markers from after its load.
-    MarkersAfterLoad = 1 << 21,
+    MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
-    NoEpochCheck = 1 << 22,
+    NoEpochCheck,
     /// A call asks whether its hit must be seen by others before it notes the version of its key. It may then put the entry into the
     /// front of its thread although a subscriber wants to know each hit.
-    WatchedBeforeNoted = 1 << 23,
+    WatchedBeforeNoted,
+    /// A call claims its key although a value was stored since its look-up.
+    ClaimAfterWrite,
+    /// A load asks whether it has a flight before it ends its claim. A caller that joins in between is never woken.
+    FlightBeforeEnd,
+    /// A hit of a typed view in the front of a thread does not ask whether the view was cleared.
+    FrontIgnoresView,
+    /// An invalidation takes its number while the entries with its tag are still valid.
+    NumberBeforeCell,
 }
 
 impl PlantedBug {
     /// All deliberate bugs.
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 28] = [
         Self::NoFence,
         Self::NoStampCheck,
         Self::NoFloor,
@@ -86,25 +93,29 @@ impl PlantedBug {
         Self::MarkersAfterLoad,
         Self::NoEpochCheck,
         Self::WatchedBeforeNoted,
+        Self::ClaimAfterWrite,
+        Self::FlightBeforeEnd,
+        Self::FrontIgnoresView,
+        Self::NumberBeforeCell,
     ];
 }
 
 #[cfg(feature = "planted-bugs")]
 mod switches {
-    use std::sync::atomic::{AtomicU32, Ordering};
+    use std::sync::atomic::{AtomicU64, Ordering};
 
     use super::PlantedBug;
 
-    static ACTIVE: AtomicU32 = AtomicU32::new(0);
+    static ACTIVE: AtomicU64 = AtomicU64::new(0);
 
     /// Whether `bug` is switched on.
     pub(crate) fn planted(bug: PlantedBug) -> bool {
-        ACTIVE.load(Ordering::Relaxed) & bug as u32 != 0
+        ACTIVE.load(Ordering::Relaxed) & 1 << bug as u64 != 0
     }
 
     /// Switches `bug` on for the whole process until the guard is dropped.
     pub fn plant(bug: PlantedBug) -> Planted {
-        ACTIVE.fetch_or(bug as u32, Ordering::SeqCst);
+        ACTIVE.fetch_or(1 << bug as u64, Ordering::SeqCst);
         Planted(bug)
     }
 
@@ -115,7 +126,7 @@ mod switches {
 
     impl Drop for Planted {
         fn drop(&mut self) {
-            ACTIVE.fetch_and(!(self.0 as u32), Ordering::SeqCst);
+            ACTIVE.fetch_and(!(1 << self.0 as u64), Ordering::SeqCst);
         }
     }
 }

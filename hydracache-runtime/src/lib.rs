@@ -117,12 +117,14 @@ mod event;
     allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
 )]
 mod fault_injection;
+mod flights;
 mod functions;
 #[doc(hidden)]
 pub mod insight;
 mod invalidation;
 mod key;
 mod load;
+mod memory;
 mod observe;
 mod position;
 mod store;
@@ -132,6 +134,7 @@ mod tag;
 pub mod testing;
 mod tier;
 mod time;
+mod validity;
 
 pub use cache::HydraCache;
 pub use cache::builder::LocalBuilder;

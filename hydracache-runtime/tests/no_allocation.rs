@@ -168,8 +168,8 @@ fn each(eviction: Eviction, lengths: &[usize], check: impl Fn(u64, &str)) {
 }
 
 #[test]
-fn a_hit_over_s3_fifo_allocates_nothing() {
-    each(Eviction::S3Fifo, &[10, 100, 500], |counted, what| {
+fn a_hit_over_the_clock_allocates_nothing() {
+    each(Eviction::Clock, &[10, 100, 500], |counted, what| {
         assert_eq!(counted, 0, "allocations in {HITS} hits: {what}");
     });
 }
@@ -184,7 +184,7 @@ fn a_hit_over_tiny_lfu_allocates_nothing() {
 /// A view and a function put a prefix before the key, and beyond 512 bytes it is written on the heap.
 #[test]
 fn a_hit_with_a_very_long_key_allocates_its_text_at_most() {
-    each(Eviction::S3Fifo, &[1_000], |counted, what| {
+    each(Eviction::Clock, &[1_000], |counted, what| {
         let allowed = if what.contains("view") || what.contains("function") { HITS } else { 0 };
         assert!(counted <= allowed, "{counted} allocations in {HITS} hits: {what}");
     });

@@ -10,6 +10,7 @@ use crate::entry::load_policy::nanos;
 use crate::error::{Error, ErrorKind};
 use crate::event::DEFAULT_EVENT_CAPACITY;
 use crate::invalidation::CacheInvalidationBus;
+use crate::memory::Memory;
 use crate::store::{self, Capacity, Eviction, LeasedStore, Store};
 use crate::sync::Arc;
 use crate::tier::Tier;
@@ -44,7 +45,7 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 
 /// Builds a [`HydraCache`].
 ///
-/// Defaults: 10,000 entries, no time to live, S3-FIFO eviction, postcard encoding, the system clock, no invalidation
+/// Defaults: 10,000 entries, no time to live, [`Eviction::Clock`], postcard encoding, the system clock, no invalidation
 /// bus.
 ///
 /// ```
@@ -55,7 +56,7 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 ///     .name("sessions")
 ///     .max_capacity(50_000)
 ///     .default_ttl(Duration::from_secs(300))
-///     .eviction(Eviction::S3Fifo)
+///     .eviction(Eviction::Clock)
 ///     .build();
 /// assert_eq!(cache.name(), "sessions");
 /// ```
@@ -204,7 +205,7 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the eviction policy: which entries are removed when the cache is full (default [`Eviction::S3Fifo`]).
+    /// Sets the eviction policy: which entries are removed when the cache is full (default [`Eviction::Clock`]).
     pub fn eviction(mut self, eviction: Eviction) -> Self {
         self.eviction = eviction;
         self
@@ -389,7 +390,10 @@ impl LocalBuilder {
             None => store,
             Some(lease) => Arc::new(LeasedStore::new(store, Arc::clone(lease))),
         };
-        let engine = Engine::start(CacheConfig {
+        let capacity = if own_store { 0 } else { capacity };
+        let needs_each_read = own_store || self.eviction == Eviction::TinyLfu || self.lease.is_some();
+        let memory = Memory::new(store, capacity, in_bytes, needs_each_read);
+        let config = CacheConfig {
             name: self.name,
             default_ttl: self.default_ttl,
             time_to_idle: self.time_to_idle,
@@ -401,14 +405,14 @@ impl LocalBuilder {
             abandoned_write_timeout: nanos(self.abandoned_write_timeout),
             is_standalone: self.is_standalone,
             in_bytes,
-            capacity: if own_store { 0 } else { capacity },
+            capacity,
             max_entry_bytes: self.max_entry_bytes,
             clock: self.clock.unwrap_or_else(|| Arc::new(SystemClock::new())),
             codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
-            store,
             lease: self.lease,
             near_ttl: self.near_ttl,
-        });
+        };
+        let engine = Engine::start(config, memory);
         if !self.enabled {
             engine.switch_off();
         }

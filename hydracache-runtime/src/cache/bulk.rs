@@ -1,10 +1,10 @@
-//! Bulk reads: one look-up and one flight for each key, but one call of the loader for all missing keys.
+//! Bulk reads: one look-up and one claim for each key, but one call of the loader for all missing keys.
 //!
 //! The order prevents deadlocks between two bulk callers with overlapping keys:
 //!
-//! 1. Join or start the flights of all missing keys.
-//! 2. Run the loader for the keys that this call leads, and finish their flights.
-//! 3. Only then wait for the flights of others. If one was abandoned, start again with its key. So the loader may be
+//! 1. Join or start the claims of all missing keys.
+//! 2. Run the loader for the keys that this call leads, and finish their claims.
+//! 3. Only then wait for the claims of others. If one was abandoned, start again with its key. So the loader may be
 //!    called more than once and is an `FnMut`.
 
 use std::collections::HashMap;
@@ -20,17 +20,17 @@ use hashbrown::hash_table::Entry;
 
 use crate::cache::key_ops::view::{self, CacheView};
 use crate::cache::key_ops::{KeyOps, LoadRequest, ReadThrough};
-use crate::engine::{BulkKeys, Edge, Flight, ReadStamp, enter, repeated_bulk_load};
+use crate::engine::{BulkKeys, Claim, Edge, enter, repeated_bulk_load};
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Count;
-use crate::load::detached::{Adoptable, DetachedLimit, Flights, has_waiters};
-use crate::load::error_sharing::Sharing;
+use crate::load::detached::{Adoptable, Claims, DetachedLimit, has_waiters};
 use crate::load::leader::Leader;
 use crate::load::value_hook::ValueHook;
-use crate::load::{Call, Failure, Step};
+use crate::load::{Call, Failure, Step, finish};
 use crate::sync::Arc;
 use crate::tag::Tag;
+use crate::validity::ReadStamp;
 
 /// A key of a bulk call. It owns its text, because it is sent along with the load.
 ///
@@ -105,17 +105,14 @@ where
     let keys = distinct(keys);
     let (mut found, mut pending) = (Vec::new(), Vec::with_capacity(keys.len()));
     for key in keys {
-        let tags = per_entry.tags(&key);
-        let tags = || tags.clone();
+        let tags = || per_entry.tags(&key);
         let value_hook = per_entry.value_hook();
         match view::start(
             view,
             key.as_ref(),
             &LoadRequest { value_hook, tags: Some(&tags), ..LoadRequest::new(&options) },
         )? {
-            ReadThrough::Hit(loaded) | ReadThrough::HitAndRefresh(loaded, _) => {
-                found.push((key, loaded.into_value()));
-            }
+            ReadThrough::Hit(value) | ReadThrough::HitAndRefresh(value, _) => found.push((key, value)),
             ReadThrough::Miss(call) => pending.push((key, call)),
         }
     }
@@ -135,14 +132,14 @@ where
             view.with_key(key.as_ref(), fill)
         };
         let batch = Batch::new(leaders);
-        let flights = batch.flights();
+        let claims = batch.claims();
         let loading = batch.begin(&mut loader);
         let loading = async move {
             let load_error = |error: E| Error::load_many(first.as_str(), count, error.into());
             loading.await.map(|values| values.into_iter().collect()).map_err(load_error)
         };
-        let load = batch.run(loading, Sharing::OWN, store_extra);
-        Adoptable::new(load, flights)
+        let load = batch.run(loading, store_extra);
+        Adoptable::new(load, claims)
     });
     let (mut loaded, failure) = loaded.await;
     match failure {
@@ -167,9 +164,10 @@ where
     let (mut found, mut failure) = (Vec::new(), None);
     while !pending.is_empty() {
         let (mut leaders, mut waiting, mut wait) = (Vec::with_capacity(pending.len()), Vec::new(), None);
-        let mut beside_bulk_load = false;
+        let mut beside = Vec::new();
         for (key, mut call) in pending {
-            match call.next_in_bulk() {
+            let step = if call.claim_free_key() { Some(Step::Leads) } else { call.next_in_bulk() };
+            match step {
                 None => {}
                 Some(Step::Done(Ok(loaded))) => found.push((key, loaded.into_value())),
                 // No further load: in a cycle, each one would lead to more of them.
@@ -177,9 +175,9 @@ where
                     return (found, Some(Failure::Cache(error)));
                 }
                 Some(Step::Done(Err(error))) => _ = failure.get_or_insert(error),
-                Some(Step::Leader(leader)) => {
-                    beside_bulk_load |= call.beside_bulk_load;
-                    leaders.push((key, leader));
+                Some(Step::Leads) => {
+                    beside.extend(call.beside_bulk_load());
+                    leaders.push((key, call.leader(None)));
                 }
                 Some(Step::Wait(first_finished)) => {
                     wait.get_or_insert(first_finished);
@@ -195,11 +193,13 @@ where
             }
         }
         if !leaders.is_empty() {
-            if beside_bulk_load && let Some(cycle) = repeated_bulk_load(flights_of(&leaders)) {
+            if !beside.is_empty()
+                && let Some(cycle) = repeated_bulk_load(claims_of(&leaders), &beside)
+            {
                 leaders[0].1.count(Count::Cycle);
                 return (found, Some(Failure::Cache(cycle)));
             }
-            let _edge = Edge::lead(leaders[0].1.flight());
+            let _edge = Edge::lead(leaders[0].1.claim());
             match run(leaders).await {
                 Ok(values) => found.extend(values),
                 Err(error) => _ = failure.get_or_insert(error),
@@ -211,11 +211,11 @@ where
     (found, failure)
 }
 
-fn flights_of<K, T, E>(leaders: &[(K, Leader<T, E>)]) -> impl Iterator<Item = &Flight> + Clone
+fn claims_of<K, T, E>(leaders: &[(K, Leader<T, E>)]) -> impl Iterator<Item = &Arc<Claim>> + Clone
 where
     T: Clone + Send + Sync + 'static,
 {
-    leaders.iter().map(|(_, leader)| &**leader.flight())
+    leaders.iter().map(|(_, leader)| leader.claim())
 }
 
 /// Looks for all keys in the second tier at once. Moves the values that it has to `found`, and returns the others.
@@ -227,7 +227,9 @@ where
     T: Clone + Send + Sync + 'static,
 {
     let (keys, leaders): (Vec<K>, Vec<_>) = leaders.into_iter().unzip();
-    let look = |(at, leader): (usize, Leader<T, E>)| async move { (at, leader.look_in_tier(false).await) };
+    let look = |(at, mut leader): (usize, Leader<T, E>)| async move {
+        (at, leader.look_in_tier(false).await.ok_or(leader))
+    };
     let mut looking: FuturesUnordered<_> = leaders.into_iter().enumerate().map(look).collect();
     let mut results: Vec<_> = keys.iter().map(|_| None).collect();
     while let Some((at, result)) = looking.next().await {
@@ -246,11 +248,11 @@ where
 /// What a loader returned, by key.
 pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
 
-/// The flights that one call of the loader serves.
+/// The claims that one call of the loader serves.
 pub(crate) struct Batch<K, T, E> {
     leaders: Vec<(K, Leader<T, E>)>,
-    /// Represents all flights of the batch in deadlock detection, because one loader serves them all.
-    first: Arc<Flight>,
+    /// Represents all claims of the batch in deadlock detection, because one loader serves them all.
+    first: Arc<Claim>,
     #[allow(dead_code, reason = "it acts when it is dropped")]
     keys: Option<BulkKeys>,
     /// Taken before the source is read. Used for values of keys that were not requested.
@@ -259,14 +261,14 @@ pub(crate) struct Batch<K, T, E> {
 
 impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
     pub(crate) fn new(leaders: Vec<(K, Leader<T, E>)>) -> Self {
-        let first = Arc::clone(leaders[0].1.flight());
-        let keys = BulkKeys::new(flights_of(&leaders));
+        let first = Arc::clone(leaders[0].1.claim());
+        let keys = BulkKeys::new(claims_of(&leaders));
         let read_stamp = first.engine.read_stamp();
         Self { leaders, first, keys, read_stamp }
     }
 
-    pub(crate) fn flights(&self) -> Flights {
-        self.leaders.iter().map(|(_, leader)| Arc::clone(leader.flight())).collect()
+    pub(crate) fn claims(&self) -> Claims {
+        self.leaders.iter().map(|(_, leader)| Arc::clone(leader.claim())).collect()
     }
 
     /// Calls the closure that creates the loader's future. Like the loader itself it is covered by deadlock
@@ -275,18 +277,17 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
         enter(&self.first, || loader(self.leaders.iter().map(|(key, _)| key.clone()).collect()))
     }
 
-    /// Runs the loader and finishes all flights. Values of keys that were not requested are passed to `store_extra`.
+    /// Runs the loader and finishes all claims. Values of keys that were not requested are passed to `store_extra`.
     pub(crate) async fn run(
         self,
         loading: impl Future<Output = Result<Values<K, T>, E>>,
-        sharing: Sharing<E>,
         mut store_extra: impl FnMut(K, T, ReadStamp) -> CacheResult<bool>,
     ) -> Result<Vec<(K, T)>, Failure<E>> {
         let mut loading = pin!(loading);
         let mut detached = DetachedLimit::default();
         // The leaders cannot be borrowed while the loader runs, because `K` may not be `Sync`.
-        let flights = self.flights();
-        let has_waiters = || has_waiters(&flights);
+        let claims = self.claims();
+        let has_waiters = || has_waiters(&claims);
         let loaded = poll_fn(|context| match enter(&self.first, || loading.as_mut().poll(context)) {
             Poll::Ready(loaded) => Poll::Ready(Some(loaded)),
             Poll::Pending => detached.poll(&self.first, has_waiters, context).map(|()| None),
@@ -296,19 +297,16 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
             Some(Ok(values)) => values,
             Some(Err(error)) => {
                 // All keys have the same error, so it is recorded once.
-                let shared = enter(&self.first, || {
-                    self.leaders[0].1.record_failure(&error);
-                    (sharing.share)(&error)
-                });
-                self.leaders.into_iter().for_each(|(_, leader)| leader.fail(shared.clone()));
+                let shared = self.leaders[0].1.share(&error);
+                self.leaders.into_iter().for_each(|(_, mut leader)| leader.fail(shared.clone()));
                 return Err(Failure::Loader(error));
             }
         };
         let (mut found, mut absent) = (Vec::with_capacity(self.leaders.len()), Vec::new());
-        for (key, leader) in self.leaders {
+        for (key, mut leader) in self.leaders {
             match values.remove(&key) {
                 Some(value) => {
-                    if let Ok(loaded) = leader.finish(Ok(value)) {
+                    if let Ok(loaded) = finish(&mut leader, &tracing::Span::none(), Ok(value)) {
                         found.push((key, loaded.into_value()));
                     }
                 }

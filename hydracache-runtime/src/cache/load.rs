@@ -10,6 +10,7 @@ use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::CacheValue;
 use crate::error::CacheResult;
+use crate::memory::ThisThread;
 
 impl HydraCache {
     /// Returns the cached value, or runs `loader`, stores its value and returns it (read-through).
@@ -44,7 +45,50 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
+        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+            return Ok(value.clone());
+        }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
+        started.or_load(loader).await
+    }
+
+    /// As [`get_or_load`](Self::get_or_load), but creates the options only on a miss. Use it if they have tags: creating
+    /// those takes longer than a hit.
+    ///
+    /// ```
+    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
+    /// use hydracache_runtime::{CacheOptions, HydraCache, Tag};
+    ///
+    /// let cache = HydraCache::local().build();
+    /// let options = || CacheOptions::new().tag(Tag::entity("user", 42));
+    /// let age = cache.get_or_load_with("age:42", options, || async { "36".parse::<u8>() }).await?;
+    /// assert_eq!(age, 36);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// As [`get_or_load`](Self::get_or_load), and so is its cancel safety.
+    pub async fn get_or_load_with<T, E, F, Fut>(
+        &self,
+        key: impl AsRef<str>,
+        options: impl FnOnce() -> CacheOptions,
+        loader: F,
+    ) -> CacheResult<T>
+    where
+        T: CacheValue,
+        E: Into<Box<dyn std::error::Error + Send + Sync>>,
+        F: FnOnce() -> Fut,
+        Fut: Future<Output = Result<T, E>> + Send + 'static,
+    {
+        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+            return Ok(value.clone());
+        }
+        if let Some(value) = view::found(self, key.as_ref()) {
+            return Ok(value);
+        }
+        let started = view::start(self, key.as_ref(), &LoadRequest::new(&options()))?;
         started.or_load(loader).await
     }
 
@@ -126,8 +170,11 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        let request = LoadRequest { refresh: Some(&refresh), ..LoadRequest::new(&options) };
-        let started = view::start(self, key.as_ref(), &request)?;
+        let started = view::start(
+            self,
+            key.as_ref(),
+            &LoadRequest { refresh: Some(&refresh), ..LoadRequest::new(&options) },
+        )?;
         started.or_load(loader).await
     }
 

@@ -31,6 +31,7 @@ use crate::event::{CacheDiagnostics, CacheStats};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyBuf, whole_segments};
+use crate::memory::ThisThread;
 use crate::sync::Arc;
 use crate::tier::TierStatus;
 
@@ -90,7 +91,10 @@ impl HydraCache {
     /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
     pub async fn get<T: CacheValue>(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         let (ops, format) = (self.ops(), ValueFormat::shared());
-        match ops.get(key.as_ref(), &format, |_, value: &T| value.clone())? {
+        if let Some(value) = ops.in_front(&ThisThread::take(), key.as_ref(), &format) {
+            return Ok(Some(T::clone(value)));
+        }
+        match ops.get_in_store(key.as_ref(), &format, |_, value: &T| value.clone())? {
             Some(value) => Ok(Some(value)),
             None => ops.get_from_tier(key.as_ref(), &format).await,
         }
@@ -114,7 +118,7 @@ impl HydraCache {
 
     /// Returns a clone of the value without counting a hit or a miss.
     ///
-    /// With [`Eviction::S3Fifo`](crate::Eviction::S3Fifo) it does not count as a use for eviction either.
+    /// It does not count as a use for eviction either, except with [`Eviction::TinyLfu`](crate::Eviction::TinyLfu).
     ///
     /// # Errors
     ///

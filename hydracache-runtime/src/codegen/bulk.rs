@@ -11,15 +11,16 @@ use super::locate::{Miss, Missed, no_cache};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
 use crate::cache::bulk::{Batch, distinct, drive_many};
-use crate::engine::{LoadMode, ReadStamp};
+use crate::engine::LoadMode;
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
 use crate::error::CacheResult;
 use crate::functions::call_site::CallSite;
 use crate::key::KeyBuf;
-use crate::load::Call;
 use crate::load::error_sharing::Sharing;
+use crate::load::{Call, Verdict, decide, look_up};
 use crate::sync::block_on;
+use crate::validity::ReadStamp;
 
 /// The entry of one key in a bulk call: its value, or what a load of it needs. `Mode` is [`Awaited`] or [`Blocking`], like the
 /// function that owns the entries.
@@ -61,8 +62,8 @@ impl<F: CachedFn> Entries<'_, F> {
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let values = self.function.describe().values;
-        let Miss(at) = self.skip(write_key, of_key);
-        let found = at.as_ref().filter(|_| looks).and_then(|at| at.look(&values));
+        let Miss(mut at) = self.skip(write_key, of_key);
+        let found = at.as_mut().filter(|_| looks).and_then(|at| at.look(&values));
         let options = if found.is_none() { options() } else { CacheOptions::new() };
         BulkEntry { mode: PhantomData, values, found, at, options }
     }
@@ -70,15 +71,16 @@ impl<F: CachedFn> Entries<'_, F> {
 
 impl Missed {
     /// The fresh value, if there is one.
-    fn look<V: Clone + Send + Sync + 'static>(&self, values: &Values<V>) -> Option<V> {
+    fn look<V: Clone + Send + Sync + 'static>(&mut self, values: &Values<V>) -> Option<V> {
         let (ops, key) = (self.ops(values.site), self.key.as_ref());
-        let entry = ops.get_fresh(key)?;
-        // An unreadable value is loaded again. The failed read is counted when that load starts.
-        let (codec, version) = (self.engine.codec(), values.site.version());
-        let value = entry.stored.read(&values.format, codec, version).ok()?;
-        let value = value.clone();
-        ops.hit(key, &entry);
-        Some(value)
+        let looked = look_up(&ops, key, None);
+        if let Verdict::Value { value, .. } =
+            decide(&ops, key, &looked, &values.format, None, |_| true, || false)
+        {
+            return Some(value.clone());
+        }
+        self.absent_since = looked.absent_since();
+        None
     }
 }
 
@@ -305,7 +307,7 @@ where
         let loading = batch.begin(&mut *loader);
         let values =
             async move { R::split(loading.await).map(|values| form.split(values).into_iter().collect()) };
-        batch.run(values, sharing, beside)
+        batch.run(values, beside)
     });
     let (loaded, failure) = loaded.await;
     if let Some(failure) = failure {

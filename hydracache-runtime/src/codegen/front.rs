@@ -1,4 +1,4 @@
-//! Annotated functions and the front of the thread (`engine/front`): a hit without a text key.
+//! Annotated functions and the front of the thread (`memory/front`): a hit without a text key.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
@@ -6,17 +6,17 @@ use super::function::Values;
 use super::locate::Located;
 use super::{CachedFn, Entries, OutputOf, Returned, ValueOf};
 use crate::cache::key_ops::KeyOps;
-use crate::engine::{Engine, Front, Noted, Owner, ThisThread, is_offer_due};
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::entry::load_policy::Decision;
-use crate::event::{CacheEventKind, Count};
+use crate::event::Count;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::{Runtime, installed_state, with_function};
 use crate::key::{CompactKey, KeyBuf, KeyHead, KeyParts, KeyRef};
-use crate::sync::Arc;
+use crate::load::Looked;
+use crate::memory::{Front, Quota, ThisThread};
 
 /// The front of the current thread, for one look-up. A hit borrows its value from it.
 #[inline(always)]
@@ -96,7 +96,7 @@ impl<F: CachedFn> Entries<'_, F> {
             None => find_long::<WINDOWS>(front, site, key),
         };
         let entry = found?;
-        // Only types with the same name could fail here. `Offer` has checked that the entry contains its value.
+        // Only types with the same name could fail here. `offer` has checked that the entry contains its value.
         let value = entry.stored.value_in_entry(&format)?;
         Some(FrontHit { value, entry, site })
     }
@@ -140,7 +140,7 @@ fn find<'t, const WINDOWS: bool>(
     key: KeyParts<'_>,
 ) -> Option<&'t Entry> {
     let engine = &state.cache.as_ref()?.engine;
-    let found = engine.find_in_front(front, state.owner, key)?;
+    let found = engine.memory.find_in_front(front, (state.space, Quota::Usual), key, &engine.validity)?;
     let is_hit = if WINDOWS {
         found.entry.decide(state.load_policy(site), || engine.coarse_now()) == Decision::Hit
     } else {
@@ -155,39 +155,26 @@ fn find<'t, const WINDOWS: bool>(
     Some(found.entry)
 }
 
-/// Offers the entry of a hit to the front. Hits there do not ask whether somebody watches them, or whether the function is bypassed.
-/// So nothing is offered while that is the case, and [`Engine::void_fronts`] is called when it begins.
-pub(super) struct Offer<'a> {
-    engine: &'a Engine,
-    owner: Owner,
-    noted: Noted,
-}
-
-impl<'a> Offer<'a> {
-    /// Call it before the store is asked for the entry of `key`.
-    #[inline]
-    pub(super) fn begin(located: &Located<'a>, key: KeyRef<'_>) -> Self {
-        let engine = located.engine;
-        let early = planted(PlantedBug::WatchedBeforeNoted).then(|| engine.events().watched());
-        // Noted first: if the fronts were voided before, the reason is already visible.
-        let noted = engine.note_version(key);
-        let watched = early.unwrap_or_else(|| engine.events().watched());
-        // The simulation of other cache sizes needs every access to its sample of keys.
-        let must_be_seen = watched.wants(CacheEventKind::Hit) || watched.samples(key.hash());
-        let may_offer = is_offer_due(key.hash()) && !must_be_seen && !located.state.is_bypassed();
-        let owner = if may_offer { located.owner } else { Owner::NONE };
-        Self { engine, owner, noted }
-    }
-
-    /// Call it when the entry was a hit.
-    #[inline]
-    pub(super) fn make<V: 'static>(&self, key: &KeyBuf, values: &Values<V>, entry: &Arc<Entry>) {
-        if self.owner != Owner::NONE
-            && values.format.may_linger()
-            && entry.stored.value_in_entry(&values.format).is_some()
-            && (!std::mem::needs_drop::<V>() || entry.may_linger())
-        {
-            self.engine.offer_to_front(self.owner, key.compact(), self.noted, entry);
-        }
+/// Offers the entry of a hit to the front. Hits there do not ask whether the function is bypassed, nor whether an entry
+/// without a namespace was cleared.
+#[inline]
+pub(super) fn offer<V: 'static>(
+    located: &Located<'_>,
+    key: KeyRef<'_>,
+    written: &KeyBuf,
+    looked: &Looked,
+    values: &Values<V>,
+) {
+    if let Some(entry) = looked.for_front(located.space, key, &values.format)
+        && !located.state.is_bypassed()
+        && entry.cells.have_namespace()
+        && entry.stored.value_in_entry(&values.format).is_some()
+    {
+        located.engine.memory.offer_to_front(
+            (located.space, Quota::Usual),
+            written.compact(),
+            looked.noted,
+            entry,
+        );
     }
 }

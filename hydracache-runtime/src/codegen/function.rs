@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 
 use super::Returned;
 use crate::cache::HydraCache;
+use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
 use crate::functions::call_site::CallSite;
@@ -25,13 +26,20 @@ impl<V> Values<V> {
         self.value_hook.map(ValueHook::Function)
     }
 
+    /// Adds the defaults of the module and the configuration to `options`. Returns the load policy.
+    #[inline]
+    pub(super) fn configure(&self, options: &mut CacheOptions) -> LoadPolicy {
+        self.site.add_defaults(options);
+        with_function(self.site, |state| {
+            let Some(state) = state else { return *self.site.load_policy() };
+            state.configure(options);
+            *state.load_policy(self.site)
+        })
+    }
+
     /// The options of an entry with a known value; `None` if the value must not be stored.
-    pub(super) fn with_value(&self, options: CacheOptions, value: &V) -> Option<CacheOptions> {
-        let site = self.site;
-        let options = with_function(site, |state| match state {
-            Some(state) => state.options(site, options),
-            None => site.with_defaults(options),
-        });
+    pub(super) fn with_value(&self, mut options: CacheOptions, value: &V) -> Option<CacheOptions> {
+        self.configure(&mut options);
         ValueHook::apply(self.value_hook().as_ref(), options, value)
     }
 }

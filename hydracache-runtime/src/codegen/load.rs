@@ -1,9 +1,11 @@
 //! The load of an annotated function after a miss: detached, in the task of the caller, or blocking.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
+
+use futures_util::future::{Either, FutureExt as _};
 
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
@@ -11,19 +13,19 @@ use super::locate::{Miss, Missed, log_bypass};
 use super::named_loader::ArgumentsToSend;
 use super::request::Request;
 use super::{CachedFn, Description, ErrorOf, OutputOf, Returned, ValueOf};
-use crate::engine::{Flight, Initiator, LoadMode};
+use crate::engine::{Claim, Initiator, LoadMode, Missing};
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
-use crate::error::LoadError;
+use crate::error::{Error, LoadError};
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
-use crate::functions::runtime::with_function;
+use crate::key::StoreKey;
 use crate::load::detached::Adoptable;
 use crate::load::error_sharing::Sharing;
-use crate::load::leader::Leader;
-use crate::load::{Call, Failure, LoadParams, Loaded};
-use crate::sync::Arc;
+use crate::load::leader::{Leader, Loading};
+use crate::load::{Call, Failure, KeyOps, LoadParams, Loaded, run_blocking};
 use crate::sync::stack::with_room;
+use crate::tag::{Cells, Tag};
 
 /// A call that must load.
 pub struct Load<F> {
@@ -40,42 +42,54 @@ impl<F> std::fmt::Debug for Load<F> {
 
 impl<V: Clone + Send + Sync + 'static> Values<V> {
     /// The load of a key that was missed; `None` if the call bypasses the cache.
+    #[inline]
     pub(super) fn call<E>(
         &self,
         miss: Miss,
-        options: CacheOptions,
+        mut options: CacheOptions,
         sharing: Sharing<E>,
         mode: LoadMode,
     ) -> Option<Call<V, E>> {
-        let missed = miss.0?;
-        let options = options.tags(missed.spellings.as_deref());
-        let &Self { site, format, .. } = self;
-        let (options, policy) = with_function(site, |state| match state {
-            Some(state) => (state.options(site, options), *state.load_policy(site)),
-            None => (site.with_defaults(options), *site.load_policy()),
-        });
-        let namespace = Some(Arc::clone(&missed.namespace));
-        let spec = match missed.engine.spec(&options, namespace, site.version()) {
-            Ok(spec) => spec,
+        let Missed { engine, counters, key, absent_since, namespace, arrival, mut at_owner, spellings } =
+            miss.0?;
+        let missing = Missing { engine, counters: Some(counters), key, absent_since };
+        if let Some(tag) = spellings {
+            options.tags.push(Tag::from(&*tag));
+        }
+        let policy = self.configure(&mut options);
+        let mut cells = Cells::new(Some(namespace));
+        let tagged = missing.engine.validity.take_cells(&mut cells, &options.tags);
+        let settings = match tagged.and_then(|()| missing.engine.settings(&options, self.site.version())) {
+            Ok(settings) => settings,
             Err(error) => {
-                let ops = missed.ops(site);
-                ops.count(Count::Bypassed);
-                log_bypass(site, &error);
-                if mode == LoadMode::ForceReload {
-                    // The new value cannot be stored, but it shows that the cached one is outdated.
-                    ops.remove(missed.key.as_str(), Initiator::Caller).fire();
-                }
+                bypass_invalid(self.site, &missing, mode, &error);
                 return None;
             }
         };
-        let Missed { engine, counters, key, arrival, mut at_owner, .. } = missed;
         if let Some(call) = &mut at_owner {
             call.timeout = Duration::from_nanos(policy.wait_timeout);
         }
-        let flight = Flight::new::<V>(engine, Some(counters), key, spec, policy, at_owner.is_some());
-        let params = LoadParams { format, value_hook: self.value_hook(), sharing, mode, at_owner };
-        Some(Call::new(flight, arrival, params))
+        let claim = Claim::new::<V>(missing, cells, settings, &policy, at_owner.is_some());
+        let params =
+            LoadParams { format: self.format, value_hook: self.value_hook(), sharing, mode, at_owner };
+        Some(Call::new(claim, arrival, params))
     }
+}
+
+/// A call whose options are invalid runs without the cache.
+#[cold]
+fn bypass_invalid(site: &'static CallSite, missing: &Missing, mode: LoadMode, error: &Error) {
+    missing.engine.count(missing.counters.as_ref(), Count::Bypassed);
+    log_bypass(site, error);
+    if mode == LoadMode::ForceReload {
+        // The new value cannot be stored, but it shows that the cached one is outdated.
+        KeyOps::raw(&missing.engine).remove(missing.key.as_str(), Initiator::Caller).fire();
+    }
+}
+
+/// Separates what a function returns into value and error.
+pub(super) fn split<R: Returned>(_: &StoreKey, output: R::Output) -> Result<R::Value, R::Error> {
+    R::split(output)
 }
 
 /// Converts an error of the cache into the error type of the function.
@@ -103,14 +117,14 @@ impl Outlives {
         load: Load<F>,
         options: CacheOptions,
         loader: impl FnOnce() -> Fut,
-    ) -> impl Future<Output = OutputOf<F>> + Unpin
+    ) -> impl Future<Output = OutputOf<F>>
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
         Fut: Future<Output = OutputOf<F>> + Send + 'static,
     {
-        load.begin(options, loader, |lead, loading: Fut| {
-            let flights = lead.flights();
-            Adoptable::new(lead.run(loading, F::Returned::split), flights)
+        load.begin(options, loader, |lead, loading: Loading<Fut>| {
+            let claims = lead.claims();
+            Adoptable::new(lead.run(loading, split::<F::Returned>), claims)
         })
     }
 }
@@ -122,7 +136,7 @@ impl InPlace {
         load: Load<F>,
         options: CacheOptions,
         loader: impl FnOnce() -> Fut,
-    ) -> impl Future<Output = OutputOf<F>> + Unpin
+    ) -> impl Future<Output = OutputOf<F>>
     where
         F: CachedFn,
         Fut: Future<Output = OutputOf<F>>,
@@ -149,64 +163,61 @@ impl<F: CachedFn> Load<F> {
         self,
         options: CacheOptions,
         loader: impl FnOnce() -> Fut,
-    ) -> impl Future<Output = OutputOf<F>> + Unpin
+    ) -> impl Future<Output = OutputOf<F>>
     where
         Fut: Future<Output = OutputOf<F>>,
     {
         let site = self.function.describe().values.site;
-        self.begin(options, loader, move |lead, loading: Fut| WithCaller {
-            load: Box::pin(lead.run(loading, F::Returned::split)),
+        self.begin(options, loader, move |lead, loading: Loading<Fut>| WithCaller {
+            load: Box::pin(lead.run(loading, split::<F::Returned>)),
             is_waiting: false,
             site,
         })
     }
 
     /// Loads on the calling thread, or waits there for another caller that loads the same key.
+    #[inline(never)]
     pub fn run_blocking(self, options: CacheOptions, loader: impl FnOnce() -> OutputOf<F>) -> OutputOf<F> {
-        let request = self.request;
-        let (call, sharing) = self.call(options);
+        let (request, Description { values, sharing }) = (self.request, self.function.describe());
         let load = || F::Returned::split(loader());
-        let result = match call {
-            None => with_room(load).map(Loaded::uncached),
-            Some(call) => call
-                .drive_blocking(|lead| lead.run_blocking(load))
-                .map_err(|failure| surfaced(failure, sharing)),
+        let result = match &mut values.call(self.miss, options, sharing, mode(request)) {
+            None => with_room(load).map(Loaded::uncached).map_err(Failure::Loader),
+            Some(call) => run_blocking(call, load),
         };
-        finish::<F>(request, result)
-    }
-
-    /// The first step of the load. No call if the cache is bypassed.
-    #[cold]
-    #[allow(clippy::type_complexity, reason = "both parts are used once, where this is called")]
-    fn call(self, options: CacheOptions) -> (Option<Call<ValueOf<F>, ErrorOf<F>>>, Sharing<ErrorOf<F>>) {
-        let Description { values, sharing } = self.function.describe();
-        let reloads = self.request == Some(Request::Refresh);
-        let mode = if reloads { LoadMode::ForceReload } else { LoadMode::Shared };
-        (values.call(self.miss, options, sharing, mode), sharing)
+        finish::<F>(request, sharing, result)
     }
 
     /// Begins an async load. `run` runs the loader if this call is the leader.
+    #[inline(never)]
     fn begin<Fut, Run>(
         self,
         options: CacheOptions,
         loader: impl FnOnce() -> Fut,
-        run: impl FnOnce(Leader<ValueOf<F>, ErrorOf<F>>, Fut) -> Run,
-    ) -> impl Future<Output = OutputOf<F>> + Unpin
+        run: impl FnOnce(Leader<ValueOf<F>, ErrorOf<F>>, Loading<Fut>) -> Run,
+    ) -> impl Future<Output = OutputOf<F>>
     where
         Fut: Future<Output = OutputOf<F>>,
-        Run: Future<Output = Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>> + Unpin,
+        Run: Future<Output = Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>>,
     {
-        let request = self.request;
-        let (call, sharing) = self.call(options);
-        let way = match call {
-            None => Way::Uncached(Box::pin(async move { F::Returned::split(loader().await) })),
-            Some(call) => Way::Cached(call.drive(|lead| {
-                let loading = lead.begin_loader(loader);
-                run(lead, loading)
-            })),
+        let (request, Description { values, sharing }) = (self.request, self.function.describe());
+        let loading = match values.call(self.miss, options, sharing, mode(request)) {
+            Some(call) => Either::Left(call.drive(loader, split::<F::Returned>, run)),
+            None => {
+                let mut uncached = Box::pin(async move { F::Returned::split(loader().await) });
+                Either::Right(poll_fn(move |context| {
+                    with_room(|| uncached.as_mut().poll(context))
+                        .map_ok(Loaded::uncached)
+                        .map_err(Failure::Loader)
+                }))
+            }
         };
-        Loading::<F, _, _> { way, sharing, request }
+        loading.map(move |result| finish::<F>(request, sharing, result))
     }
+}
+
+#[inline]
+fn mode(request: Option<Request>) -> LoadMode {
+    if request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared }
 }
 
 /// A load that ends with its caller. If all callers are less patient than the source, the cache is never filled. So the first such
@@ -245,46 +256,13 @@ fn log_lost_load(site: &CallSite) {
 }
 
 /// The return value of a call that loaded.
+#[inline]
 fn finish<F: CachedFn>(
     request: Option<Request>,
-    result: Result<Loaded<ValueOf<F>>, ErrorOf<F>>,
+    sharing: Sharing<ErrorOf<F>>,
+    result: Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>,
 ) -> OutputOf<F> {
     let origin = result.as_ref().map_or(Origin::LOADED, Loaded::origin);
-    let result = result.map(Loaded::into_value);
-    if request == Some(Request::Fetch) {
-        Request::finish::<F::Returned, true>(result, || origin)
-    } else {
-        Request::finish::<F::Returned, false>(result, || origin)
-    }
-}
-
-/// A running load.
-struct Loading<F: CachedFn, Cached, Uncached> {
-    way: Way<Cached, Uncached>,
-    sharing: Sharing<ErrorOf<F>>,
-    request: Option<Request>,
-}
-
-enum Way<Cached, Uncached> {
-    Cached(Cached),
-    Uncached(Pin<Box<Uncached>>),
-}
-
-impl<F: CachedFn, Cached, Uncached> Future for Loading<F, Cached, Uncached>
-where
-    Cached: Future<Output = Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>> + Unpin,
-    Uncached: Future<Output = Result<ValueOf<F>, ErrorOf<F>>>,
-{
-    type Output = OutputOf<F>;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<OutputOf<F>> {
-        let loaded = match &mut self.way {
-            Way::Cached(cached) => {
-                let loaded = Pin::new(cached).poll(context);
-                loaded.map_err(|failure| surfaced(failure, self.sharing))
-            }
-            Way::Uncached(uncached) => with_room(|| uncached.as_mut().poll(context)).map_ok(Loaded::uncached),
-        };
-        loaded.map(|loaded| finish::<F>(self.request, loaded))
-    }
+    let result = result.map(Loaded::into_value).map_err(|failure| surfaced(failure, sharing));
+    Request::finish::<F::Returned>(request, result, || origin)
 }

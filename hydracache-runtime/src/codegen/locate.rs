@@ -4,7 +4,7 @@ use super::named_loader::ArgumentsToSend;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cluster::{PeerCall, Session};
-use crate::engine::{Arrival, Engine, Owner};
+use crate::engine::{Arrival, Engine};
 use crate::error::{Error, ErrorKind};
 use crate::event::{Count, Counters};
 use crate::functions::call_site::{CacheChoice, CallSite};
@@ -12,6 +12,7 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef, StoreKey};
 use crate::load::task_scope::TaskScope;
+use crate::memory::{KeySpace, Noted};
 use crate::sync::Arc;
 use crate::tag::TagCell;
 
@@ -25,6 +26,8 @@ pub(super) struct Missed {
     pub(super) engine: Arc<Engine>,
     pub(super) counters: Arc<Counters>,
     pub(super) key: StoreKey,
+    /// See [`Missing`](crate::engine::Missing).
+    pub(super) absent_since: Option<Noted>,
     /// The cell of the function's namespace.
     pub(super) namespace: Arc<TagCell>,
     /// The result must be valid as of this moment.
@@ -74,7 +77,7 @@ pub(super) struct Located<'a> {
     counters: &'a Arc<Counters>,
     site: &'static CallSite,
     /// The function in the front of the thread.
-    pub(super) owner: Owner,
+    pub(super) space: KeySpace,
 }
 
 impl Located<'_> {
@@ -100,8 +103,8 @@ pub(super) fn with<R>(
         let Some(state) = state else { return work(None) };
         let Some(chosen) = cache.or(state.cache.as_ref()) else { return work(None) };
         // Another cache may be chosen for each call, so its entries do not belong to the function.
-        let owner = if cache.is_none() { state.owner } else { Owner::NONE };
-        work(Some(Located { engine: &chosen.engine, state, counters: state.counters(), site, owner }))
+        let space = if cache.is_none() { state.space } else { KeySpace::NONE };
+        work(Some(Located { engine: &chosen.engine, state, counters: state.counters(), site, space }))
     })
 }
 
@@ -131,8 +134,14 @@ pub(super) fn reach<'a, 'k>(
 }
 
 #[cold]
-pub(super) fn missed(function: &Located<'_>, key: KeyRef<'_>, written: &KeyBuf) -> Missed {
+pub(super) fn missed(
+    function: &Located<'_>,
+    key: KeyRef<'_>,
+    written: &KeyBuf,
+    absent_since: Option<Noted>,
+) -> Missed {
     Missed {
+        absent_since,
         engine: Arc::clone(function.engine),
         counters: Arc::clone(function.counters),
         key: key.to_owned(),

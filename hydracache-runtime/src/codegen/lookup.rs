@@ -1,13 +1,17 @@
-//! The look-up of an annotated function: the complete path of a hit.
+//! The look-up of an annotated function in the store: the first two steps of `load/mod.rs`.
 
-use super::front::{FrontHit, Offer, this_thread};
-use super::function::Values;
+use tokio::runtime::Handle;
+
+use super::front::{FrontHit, offer, this_thread};
 use super::locate::{Miss, missed, reach, with};
 use super::request::Request;
-use super::{CachedFn, Entries, Load, OutputOf};
+use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
+use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::event::Count;
 use crate::key::KeyBuf;
+use crate::load::{Verdict, decide, look_up};
+use crate::sync::Arc;
 
 /// The result of a look-up.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
@@ -16,6 +20,54 @@ pub enum Lookup<F: CachedFn> {
     Hit(OutputOf<F>),
     /// No fresh value: the call must load it.
     Miss(Load<F>),
+}
+
+/// The result of a look-up with refresh windows.
+#[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
+pub enum LookupInWindows<F: CachedFn> {
+    /// A value, which may be stale, or a cached error.
+    Hit(OutputOf<F>),
+    /// A value that must be refreshed in the background.
+    HitAndRefresh(OutputOf<F>, Refresh<F>),
+    /// Nothing that can be returned: the call must load the value.
+    Miss(Load<F>),
+}
+
+/// Both results. The look-up builds the one that its caller wants, because a conversion would copy the value.
+trait Answer<F: CachedFn> {
+    /// Whether the load policy of the function decides what a hit is.
+    const WINDOWS: bool;
+
+    fn hit(found: OutputOf<F>, refresh: Option<Refresh<F>>) -> Self;
+
+    fn miss(load: Load<F>) -> Self;
+}
+
+impl<F: CachedFn> Answer<F> for Lookup<F> {
+    const WINDOWS: bool = false;
+
+    fn hit(found: OutputOf<F>, _: Option<Refresh<F>>) -> Self {
+        Self::Hit(found)
+    }
+
+    fn miss(load: Load<F>) -> Self {
+        Self::Miss(load)
+    }
+}
+
+impl<F: CachedFn> Answer<F> for LookupInWindows<F> {
+    const WINDOWS: bool = true;
+
+    fn hit(found: OutputOf<F>, refresh: Option<Refresh<F>>) -> Self {
+        match refresh {
+            None => Self::Hit(found),
+            Some(refresh) => Self::HitAndRefresh(found, refresh),
+        }
+    }
+
+    fn miss(load: Load<F>) -> Self {
+        Self::Miss(load)
+    }
 }
 
 impl<F: CachedFn> Entries<'_, F> {
@@ -30,62 +82,80 @@ impl<F: CachedFn> Entries<'_, F> {
         }
     }
 
-    /// Looks up the value of a call in the store. Not inlined, so that a hit in the front stays short.
-    #[inline(never)]
-    pub fn look_in_store<K>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Lookup<F> {
-        let request = Request::take(self.function.describe().values.site);
-        let found = match request {
-            _ if self.declined => Err(self.decline()),
-            None => self.find::<K, false>(write_key, of_key),
-            Some(request) => self.find_for(request, write_key, of_key),
-        };
-        match found {
-            Ok(found) => Lookup::Hit(found),
-            Err(miss) => Lookup::Miss(Load { function: self.function, miss, request }),
-        }
-    }
-
-    /// The look-up of `fetch` and `refresh`. Not inlined, so that an ordinary hit stays short.
-    #[cold]
-    #[inline(never)]
-    fn find_for<K>(
-        &self,
-        request: Request,
-        write_key: impl FnOnce(K, &mut KeyBuf),
-        of_key: K,
-    ) -> Result<OutputOf<F>, Miss> {
-        match request {
-            Request::Fetch => self.find::<K, true>(write_key, of_key),
-            Request::Refresh => Err(self.skip(write_key, of_key)),
-        }
-    }
-
+    /// Like [`look`](Self::look), with refresh windows. Async functions refresh only inside a tokio runtime; blocking
+    /// ones always can.
     #[inline]
-    fn find<K, const REPORTS: bool>(
-        &self,
+    pub fn look_in_windows<K: Copy>(
+        self,
+        write_key: impl Fn(K, &mut KeyBuf) + Copy,
+        of_key: K,
+    ) -> LookupInWindows<F> {
+        let found = self
+            .look_in_front_and_windows(&this_thread(), |key| write_key(of_key, key))
+            .map(FrontHit::output);
+        found.map_or_else(|| self.find(write_key, of_key), LookupInWindows::Hit)
+    }
+
+    /// Looks up the value of a call in the store.
+    #[inline]
+    pub fn look_in_store<K>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Lookup<F> {
+        self.find(write_key, of_key)
+    }
+
+    /// Like [`look_in_store`](Self::look_in_store), with refresh windows.
+    #[inline]
+    pub fn look_in_store_and_windows<K>(
+        self,
         write_key: impl FnOnce(K, &mut KeyBuf),
         of_key: K,
-    ) -> Result<OutputOf<F>, Miss> {
-        let function = &self.function;
+    ) -> LookupInWindows<F> {
+        self.find(write_key, of_key)
+    }
+
+    /// Not inlined, so that a hit in the front stays short.
+    #[inline(never)]
+    fn find<K, A: Answer<F>>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> A {
+        let site = self.function.describe().values.site;
+        let request = Request::take(site);
+        if self.declined || request == Some(Request::Refresh) {
+            let miss = if self.declined { self.decline() } else { self.skip(write_key, of_key) };
+            return A::miss(Load { function: self.function, miss, request });
+        }
         let mut written = KeyBuf::with_compact();
         write_key(of_key, &mut written);
-        with(function.describe().values.site, self.cache, |located| {
-            // Calls `describe` again in the closure, so that the compiler sees constants and captures nothing.
-            let values = function.describe().values;
-            let Values { site, format, .. } = values;
-            let Some((located, key)) = reach(site, located, written.as_str()) else { return Err(Miss(None)) };
-            let ops = located.ops();
-            let offer = Offer::begin(&located, key);
-            if let Some(entry) = ops.get_fresh(key) {
-                // An unreadable value is loaded again. The failed read is counted when that load starts.
-                if let Ok(value) = entry.stored.read(&format, located.engine.codec(), site.version()) {
-                    ops.hit(key, &entry);
-                    offer.make(&written, &values, &entry);
-                    let origin = || Origin { source: Source::Hit, age: ops.age(&entry) };
-                    return Ok(Request::finish::<F::Returned, REPORTS>(Ok(value.clone()), origin));
+        let function = self.function;
+        with(site, self.cache, |located| {
+            // Calls `describe` again in the closure, so that the compiler sees constants.
+            let Description { values, sharing } = function.describe();
+            let Some((located, key)) = reach(values.site, located, written.as_str()) else {
+                return A::miss(Load { function, miss: Miss(None), request });
+            };
+            let (ops, policy) = (located.ops(), A::WINDOWS.then(|| located.state.load_policy(values.site)));
+            let output = |result, entry: &Entry, source| {
+                Request::finish::<F::Returned>(request, result, || Origin { source, age: ops.age(entry) })
+            };
+            let looked = look_up(&ops, key, policy);
+            let missed = || missed(&located, key, &written, looked.absent_since());
+            let background = || !values.site.is_async() || Handle::try_current().is_ok();
+            match decide(&ops, key, &looked, &values.format, policy, |_| true, background) {
+                Verdict::Value { value, entry, source, refreshes } => {
+                    offer(&located, key, &written, &looked, &values);
+                    let refresh = (A::WINDOWS && refreshes).then(|| Refresh {
+                        function,
+                        missed: missed(),
+                        entry: Arc::clone(entry),
+                    });
+                    return A::hit(output(Ok(value.clone()), entry, source), refresh);
                 }
+                Verdict::Error(shared, entry) => {
+                    if let Some(error) = (sharing.unshare)(&shared) {
+                        ops.hit(key, entry);
+                        return A::hit(output(Err(error), entry, Source::Hit), None);
+                    }
+                }
+                Verdict::Rejected(_) | Verdict::Load => {}
             }
-            Err(Miss(Some(missed(&located, key, &written))))
+            A::miss(Load { function, miss: Miss(Some(missed())), request })
         })
     }
 
@@ -97,7 +167,7 @@ impl<F: CachedFn> Entries<'_, F> {
         with(site, self.cache, |function| {
             Miss(
                 reach(site, function, written.as_str())
-                    .map(|(function, key)| missed(&function, key, &written)),
+                    .map(|(function, key)| missed(&function, key, &written, None)),
             )
         })
     }

@@ -77,12 +77,12 @@ pub use self::function::{
 };
 pub use self::load::Load;
 pub use self::loader_probe::{InPlace, LoaderProbe, Outlives, probe};
-pub use self::lookup::Lookup;
+pub use self::lookup::{Lookup, LookupInWindows};
 pub use self::missing_argument::{LeftOut, left_out};
 pub use self::named_loader::{
     ArgumentsToSend, SentArguments, begin_blocking_load, begin_load, provided_instance,
 };
-pub use self::refresh::{LookupInWindows, Refresh};
+pub use self::refresh::Refresh;
 pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
@@ -96,6 +96,7 @@ pub use crate::codegen::bounds::{
     tag_of, value_for,
 };
 pub use crate::entry::cached::Cached;
+pub use crate::entry::lingering::measure_values;
 pub use crate::entry::options::TtlValue;
 pub use crate::entry::options::{CacheOptions, RefreshOptions};
 pub use crate::entry::value::ValueFormat;

@@ -9,9 +9,9 @@ use std::future::{Future, poll_fn};
 use std::pin::pin;
 
 use super::{CachedFn, Entries, OutputOf, Returned};
-use crate::engine::ThisThread;
 use crate::entry::cached::Origin;
 use crate::functions::call_site::CallSite;
+use crate::memory::ThisThread;
 use crate::sync::thread_local;
 
 /// What a look-up is asked for.
@@ -39,14 +39,14 @@ impl Request {
         })
     }
 
-    /// Creates the return value of a call, and reports its origin to `fetch`. An ordinary hit has `REPORTS = false`, so that it
-    /// does not even ask.
+    /// Creates the return value of a call, and reports its origin to `fetch`.
     #[inline]
-    pub(super) fn finish<R: Returned, const REPORTS: bool>(
+    pub(super) fn finish<R: Returned>(
+        request: Option<Self>,
         result: Result<R::Value, R::Error>,
         origin: impl Fn() -> Origin,
     ) -> R::Output {
-        if REPORTS {
+        if request == Some(Self::Fetch) {
             REPORTED.with(|reported| reported.set(Some(origin())));
         }
         R::join(result, origin)

@@ -10,7 +10,7 @@ impl Engine {
     /// `None` if all places are taken.
     pub(crate) fn detached_place(self: &Arc<Self>) -> Option<DetachedPlace> {
         // The place is taken first, so that two callers cannot take the last one.
-        let before = self.detached_loads.0.fetch_add(1, Ordering::Relaxed);
+        let before = self.flights.detached.0.fetch_add(1, Ordering::Relaxed);
         let place = DetachedPlace(Arc::clone(self));
         (before < self.config.max_detached_loads).then_some(place)
     }
@@ -18,6 +18,6 @@ impl Engine {
 
 impl Drop for DetachedPlace {
     fn drop(&mut self) {
-        self.0.detached_loads.0.fetch_sub(1, Ordering::Relaxed);
+        self.0.flights.detached.0.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -8,11 +8,11 @@
 //! source that is slow but works still fills the cache.
 
 use super::Engine;
-use super::dismissal::Dismissal;
-use super::flight::Flight;
-use super::flight_table::Slot;
+use super::Slot;
+use super::claim::Claim;
 use crate::entry::load_policy::GRACE;
 use crate::event::{Counters, LoadTimes};
+use crate::flights::Dismissal;
 use crate::sync::Arc;
 use crate::time::clock::Tick;
 
@@ -40,10 +40,11 @@ impl Patience {
     /// `usual` is the usual time of a load, if it is known. Nobody waits for a load that is older than `wait_timeout`.
     ///
     /// If the caller of a load was cancelled, it has probably given up. The next caller may be as impatient, so it waits
-    /// only if the load is still within its usual time.
+    /// only if the load is still within its usual time. Until that is known, it waits for a second: otherwise impatient
+    /// clients would multiply the loads of a cold start.
     pub(crate) fn new(usual: Option<u64>, wait_timeout: u64) -> Self {
         let long = usual.map_or(u64::MAX, |usual| usual.saturating_mul(MUCH_LONGER).max(LEAST));
-        let short = usual.unwrap_or(0).saturating_mul(2).max(LEAST_IF_CALLER_LEFT);
+        let short = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
         Self { usual: long.min(wait_timeout), caller_left: short.min(wait_timeout) }
     }
 
@@ -53,11 +54,11 @@ impl Patience {
     }
 }
 
-impl Flight {
+impl Claim {
     /// Records that the load no longer has a caller. Waiters are woken, because they now wait less long.
     pub(crate) fn detach(&self, dismissal: &Arc<Dismissal>) {
         if self.dismissal.set(Arc::clone(dismissal)).is_ok() {
-            self.finished.notify();
+            self.wake_waiters();
         }
     }
 
@@ -73,7 +74,7 @@ impl Flight {
         }
     }
 
-    /// When callers stop waiting for this flight.
+    /// When callers stop waiting for this claim.
     ///
     /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a second load
     /// at the moment in which the first one fails.
@@ -81,18 +82,18 @@ impl Flight {
         let caller_left = self.dismissal().is_some_and(|dismissal| dismissal.caller_left);
         let limit = if caller_left { patience.caller_left } else { patience.usual };
         let overdue = self.read_stamp.at.plus(limit);
-        if self.deadline <= overdue { overdue.max(self.deadline.plus(GRACE)) } else { overdue }
+        if self.deadline() <= overdue { overdue.max(self.deadline().plus(GRACE)) } else { overdue }
     }
 }
 
 impl Slot {
-    /// Whether a load may be started beside `flight`, which is overdue.
-    pub(super) fn has_room_beside(&self, flight: &Flight) -> bool {
-        self.loads() < MAX_LOADS || flight.dismissal().is_some()
+    /// Whether a load may be started beside `claim`, which is overdue.
+    pub(super) fn has_room_beside(&self, claim: &Claim) -> bool {
+        self.loads() < MAX_LOADS || claim.dismissal().is_some()
     }
 
-    /// The current flight, if callers no longer wait for it.
-    pub(super) fn overdue(&self, now: Tick, patience: Patience) -> Option<Arc<Flight>> {
+    /// The current claim, if callers no longer wait for it.
+    pub(super) fn overdue(&self, now: Tick, patience: Patience) -> Option<Arc<Claim>> {
         self.current.as_ref().filter(|current| now >= current.overdue_at(patience)).map(Arc::clone)
     }
 
@@ -103,19 +104,20 @@ impl Slot {
 }
 
 impl Engine {
-    /// Whether a caller should stop waiting for `flight`, which is overdue: it may start another load, or another caller has
+    /// Whether a caller should stop waiting for `claim`, which is overdue: it may start another load, or another caller has
     /// already started one, which it can join.
-    pub(crate) fn can_leave(&self, flight: &Flight) -> bool {
-        let key = flight.key.as_ref();
+    pub(crate) fn can_leave(&self, claim: &Claim) -> bool {
+        let key = claim.key.as_ref();
         self.locked(key, |shard, _| {
             let Some(slot) = shard.slot(key) else { return true };
-            let is_current = slot.current.as_ref().is_some_and(|current| current.id == flight.id);
-            !is_current || slot.has_room_beside(flight)
+            let is_current = slot.current.as_ref().is_some_and(|current| current.id() == claim.id());
+            !is_current || slot.has_room_beside(claim)
         })
     }
 
     /// How long loads of a function take, or those of this cache for keys without a function.
+    #[inline]
     pub(crate) fn load_times<'a>(&'a self, function: Option<&'a Arc<Counters>>) -> &'a LoadTimes {
-        function.map_or(&self.counters, |function| function).load_times()
+        function.map_or(&self.tally.direct, |function| function).load_times()
     }
 }

@@ -32,7 +32,7 @@ impl Engine {
     /// Calls `each` for every entry. O(entries).
     pub(crate) fn visit(&self, mut each: impl FnMut(KeyRef<'_>, &Arc<Entry>, EntryState)) {
         let now = self.now();
-        self.config.store.visit(&mut |key, entry| each(key, entry, self.state_of(entry, now)));
+        self.memory.store().visit(&mut |key, entry| each(key, entry, self.state_of(entry, now)));
     }
 
     pub(crate) fn state_of(&self, entry: &Entry, now: Tick) -> EntryState {
@@ -49,12 +49,12 @@ impl Engine {
     pub(crate) fn running_loads(&self) -> Vec<RunningLoad> {
         let mut loads = Vec::new();
         for shard in self.flights.all() {
-            for flight in shard.lock().current() {
+            for claim in shard.lock().current() {
                 loads.push(RunningLoad {
-                    key: flight.key.clone(),
-                    since: flight.read_stamp.at,
-                    waiting: flight.finished.waiting(),
-                    caller_left: flight.dismissal().is_some_and(|dismissal| dismissal.caller_left),
+                    key: claim.key.clone(),
+                    since: claim.read_stamp.at,
+                    waiting: claim.flight.get().map_or(0, |flight| flight.waiting()),
+                    caller_left: claim.dismissal().is_some_and(|dismissal| dismissal.caller_left),
                 });
             }
         }
@@ -63,7 +63,7 @@ impl Engine {
 
     /// The number of running loads without a caller.
     pub(crate) fn running_detached_loads(&self) -> u64 {
-        self.detached_loads.0.load(Ordering::Relaxed)
+        self.flights.detached.0.load(Ordering::Relaxed)
     }
 
     /// The size of an entry in bytes. In a cache bounded by entries it is estimated by encoding the value, which runs user

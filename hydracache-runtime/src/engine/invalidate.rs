@@ -6,7 +6,7 @@
 use std::iter;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use super::flight_table::Shard;
+use super::Shard;
 use super::{Change, Engine, Initiator, ReadStamp};
 use crate::entry::Entry;
 use crate::error::Error;
@@ -15,13 +15,13 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, covers, in_other_versions, whole_segments};
 use crate::observe::journal::Scope;
 use crate::store::Displaced;
-use crate::sync::{Arc, Ordering};
+use crate::sync::Arc;
 use crate::tag;
 
 impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.
     pub(crate) fn remove(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
-        self.counters.raise(Count::KeyInvalidation);
+        self.tally.direct.raise(Count::KeyInvalidation);
         let removed = self.remove_one(key, by);
         self.remove_other_versions(key.as_str(), by);
         let removed = removed.filter(|entry| self.is_usable(entry, || self.now()));
@@ -38,7 +38,7 @@ impl Engine {
 
     fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let removed = self.locked(key, |shard, displaced| {
-            shard.note_write(key, self.next_seq());
+            shard.note_write(key, self.validity.next_seq());
             self.take_out(key, by, displaced)
         });
         if let Some(removed) = &removed {
@@ -54,12 +54,10 @@ impl Engine {
         by: Initiator<'_>,
         displaced: &mut Displaced,
     ) -> Option<Arc<Entry>> {
-        let there = self.config.store.peek(key);
-        // Also if the store has no entry: the front of a thread may have one that was evicted.
-        let changing = self.fronts.changing(key);
-        self.config.store.remove(key, displaced);
-        drop(changing);
-        if let Some(entry) = there.as_ref().filter(|entry| self.is_valid(entry) && !entry.stored.is_failure())
+        let there = self.memory.store().peek(key);
+        self.memory.remove(key, displaced);
+        if let Some(entry) =
+            there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
         {
             let change = Change { kind: CacheEventKind::Removed, by };
             self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.cells));
@@ -76,10 +74,10 @@ impl Engine {
         read_stamp: ReadStamp,
         displaced: &mut Displaced,
     ) {
-        let stored = self.config.store.peek(key);
+        let stored = self.memory.store().peek(key);
         let is_newer = stored.as_ref().is_some_and(|stored| stored.reading >= read_stamp.reading);
         if !is_newer {
-            shard.last_write = shard.last_write.max(self.next_seq());
+            shard.last_write = shard.last_write.max(self.validity.next_seq());
             if let Some(removed) = self.take_out(key, Initiator::Caller, displaced) {
                 displaced.take(removed);
             }
@@ -93,7 +91,7 @@ impl Engine {
     /// Ends the freshness of a key but keeps its entry for calls with a stale window. Returns the entry if it was
     /// valid and fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
-        self.counters.raise(Count::KeyInvalidation);
+        self.tally.direct.raise(Count::KeyInvalidation);
         let expired = self.expire_one(key, by);
         for other in in_other_versions(key.as_str()) {
             self.expire_one(self.key(&other), by);
@@ -107,11 +105,11 @@ impl Engine {
         let now = self.now();
         let (there, usable) = self.locked(key, |shard, displaced| {
             if !planted(PlantedBug::ExpireDoesNotBump) {
-                shard.note_write(key, self.next_seq());
+                shard.note_write(key, self.validity.next_seq());
             }
-            let there = self.config.store.peek(key);
+            let there = self.memory.store().peek(key);
             // For the fronts, which may have an entry that was evicted.
-            let _changing = self.fronts.changing(key);
+            let _changing = self.memory.changing(key);
             let usable = there.as_ref().is_some_and(|entry| self.is_usable(entry, || now));
             if let Some(entry) = &there {
                 entry.end_freshness(now);
@@ -131,16 +129,9 @@ impl Engine {
     /// Invalidates every entry with this tag, in constant time.
     pub(crate) fn invalidate_tag(&self, tag: &str, by: Initiator<'_>) -> Result<(), Error> {
         tag::check_text(tag)?;
-        let early = planted(PlantedBug::MarkedBeforeCell);
-        if early {
-            self.note_invalidation();
-        }
-        let is_carried = self.tags.invalidate(tag, self.next_seq());
-        if !early {
-            self.note_invalidation();
-        }
+        let is_carried = self.validity.invalidate_tag(tag);
         self.sweep.note_dead();
-        self.counters.raise(Count::TagInvalidation);
+        self.tally.direct.raise(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
@@ -150,11 +141,10 @@ impl Engine {
     pub(crate) fn invalidate_namespace(&self, namespace: &str, by: Initiator<'_>) {
         let all: Vec<_> = iter::once(namespace.to_owned()).chain(in_other_versions(namespace)).collect();
         for namespace in &all {
-            self.namespaces.invalidate(namespace, self.next_seq());
+            self.validity.invalidate_namespace(namespace);
         }
-        self.note_invalidation();
         self.sweep.note_dead();
-        self.counters.raise(Count::NamespaceInvalidation);
+        self.tally.direct.raise(Count::NamespaceInvalidation);
         self.record_invalidation(Scope::Namespace, namespace, None, by);
         for namespace in &all {
             self.publish_now(CacheEventKind::NamespaceInvalidated, by, || Parts::namespace(namespace));
@@ -171,7 +161,7 @@ impl Engine {
     /// the store, and a load that ends later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = whole_segments(prefix);
-        self.counters.raise(Count::PrefixInvalidation);
+        self.tally.direct.raise(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
             + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
         self.record_invalidation(Scope::Prefix, prefix, Some(removed), by);
@@ -179,10 +169,9 @@ impl Engine {
     }
 
     fn invalidate_one_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
-        let seq = self.next_seq();
+        let seq = self.validity.next_seq();
         if !prefix.contains(':') {
-            self.namespaces.invalidate(prefix, seq);
-            self.note_invalidation();
+            self.validity.invalidate_namespace(prefix);
         }
         let covers = |key: &str| covers(prefix, key);
         for shard in self.flights.all() {
@@ -190,7 +179,7 @@ impl Engine {
         }
         // Dropped after the search: if the drop of one value panics, the other entries must still be removed.
         let mut removed = Vec::new();
-        self.config.store.visit(&mut |key, entry| {
+        self.memory.store().visit(&mut |key, entry| {
             if covers(key.as_str()) && entry.stamp < seq {
                 let owned = key.to_owned();
                 if self.remove_entry(owned.as_ref(), entry) {
@@ -199,11 +188,11 @@ impl Engine {
             }
         });
         // Fronts may have entries that were evicted, which the search did not find.
-        self.fronts.change_all();
+        self.memory.void_fronts();
         self.publish_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.
         let mut displaced = Displaced::default();
-        self.config.store.collect(&mut displaced);
+        self.memory.store().collect(&mut displaced);
         self.release(displaced);
         let count = removed.len() as u64;
         drop_each(removed);
@@ -212,31 +201,17 @@ impl Engine {
 
     /// Invalidates every entry, in constant time.
     pub(crate) fn flush(&self, by: Initiator<'_>) {
-        self.flushed.0.fetch_max(self.next_seq(), Ordering::Release);
-        self.note_invalidation();
+        self.validity.flush();
         self.sweep.note_dead();
-        self.counters.raise(Count::Flush);
+        self.tally.direct.raise(Count::Flush);
         self.record_invalidation(Scope::Everything, "", None, by);
         self.publish_now(CacheEventKind::Flushed, by, Parts::everything);
     }
 
-    /// Switches the cache off for good: from now on every entry counts as invalidated, so nothing is returned, stored or
-    /// shared.
+    /// Switches the cache off for good.
     pub(crate) fn switch_off(&self) {
-        self.flushed.0.store(u64::MAX, Ordering::Release);
-        self.note_invalidation();
+        self.validity.switch_off();
         self.sweep.note_dead();
-    }
-
-    /// Whether the cache is switched off.
-    pub(crate) fn is_off(&self) -> bool {
-        self.flushed.0.load(Ordering::Acquire) == u64::MAX
-    }
-
-    /// Makes readers check the cells of their entries again, see [`Engine::is_valid`]. Call it after the cell was
-    /// raised.
-    fn note_invalidation(&self) {
-        self.invalidations.0.fetch_add(1, Ordering::Release);
     }
 
     /// Removes `entry`, unless the key holds another one by now. Returns whether it was removed.
@@ -260,13 +235,12 @@ impl Engine {
         change: impl FnOnce() -> Option<Change<'static>>,
     ) -> bool {
         let removed = self.locked(key, |_, displaced| {
-            let Some(stored) = self.config.store.peek(key) else { return false };
+            let Some(stored) = self.memory.store().peek(key) else { return false };
             let same = Arc::ptr_eq(&stored, entry);
             if same {
-                let changing = self.fronts.changing(key);
-                self.config.store.remove(key, displaced);
-                drop(changing);
-                let change = if self.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
+                self.memory.remove(key, displaced);
+                let change =
+                    if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
                 if let Some(change) = change {
                     self.publish(change, displaced.wakes(), || {
                         Parts::entry(key.to_cache_key(), &entry.cells)

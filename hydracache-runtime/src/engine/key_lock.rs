@@ -9,7 +9,7 @@
 
 use std::mem;
 
-use super::flight_table::Shard;
+use super::Shard;
 use super::{Change, Engine};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count, Parts, Wakes};
@@ -27,43 +27,38 @@ impl Engine {
         result
     }
 
-    /// As [`locked`](Self::locked), but the caller must pass `displaced` to [`release`](Self::release) itself.
-    pub(super) fn locked_with<R>(
-        &self,
-        key: KeyRef<'_>,
-        displaced: &mut Displaced,
-        work: impl FnOnce(&mut Shard, &mut Displaced) -> R,
-    ) -> R {
-        lock(self.flights.shard(key), displaced, work)
-    }
-
     /// Whether the store holds a valid entry that was read from the source later than `entry`. A later error does not count if
     /// `entry` has a value. Call it under the lock of the key.
     pub(super) fn is_superseded(&self, key: KeyRef<'_>, entry: &Entry, displaced: &mut Displaced) -> bool {
-        let Some(stored) = self.config.store.peek(key) else { return false };
+        let Some(stored) = self.memory.store().peek(key) else { return false };
         let is_only_an_error = stored.stored.is_failure() && !entry.stored.is_failure();
-        let superseded = stored.reading > entry.reading && !is_only_an_error && self.is_valid(&stored);
+        let superseded =
+            stored.reading > entry.reading && !is_only_an_error && self.validity.is_valid(&stored);
         // This may be the last reference, if the entry is evicted right now. It must not be dropped under the lock.
         displaced.take(stored);
         superseded
     }
 
-    /// Counts evictions and emits their events, wakes subscribers, and drops the displaced entries.
+    /// Notes evictions, wakes subscribers, and drops the displaced entries.
     pub(super) fn release(&self, mut displaced: Displaced) {
-        if displaced.evicted() > 0 {
-            self.counters.raise_by(Count::Eviction, displaced.evicted());
+        self.note_evictions(&mut displaced);
+    }
+
+    /// Counts evictions, emits their events, and forgets the tags that no other entry has.
+    pub(super) fn note_evictions(&self, displaced: &mut Displaced) {
+        if displaced.evicted() == 0 {
+            return;
+        }
+        self.count_by(Count::Eviction, displaced.evicted());
+        if self.recorder().is_some() || self.events.wants(CacheEventKind::Evicted) {
+            let mut later = Displaced::default();
+            mem::swap(later.wakes(), displaced.wakes());
             for (key, entry) in displaced.evicted_entries() {
                 self.record_removal(key.as_ref(), entry, None);
-            }
-            if self.events.wants(CacheEventKind::Evicted) {
-                let mut later = Displaced::default();
-                mem::swap(later.wakes(), displaced.wakes());
-                for (key, entry) in displaced.evicted_entries() {
-                    self.emit_eviction(key.as_ref(), entry, &mut later);
-                }
+                self.emit_eviction(key.as_ref(), entry, &mut later);
             }
         }
-        drop(displaced);
+        displaced.unshared().for_each(|entry| self.validity.give_back(entry));
     }
 
     /// Emits the event of an eviction, under the lock of the evicted key.
@@ -72,11 +67,11 @@ impl Engine {
     /// come before the event that the entry was stored. If the key holds a new value by now, no event is emitted: it
     /// would come after the event of the new value.
     fn emit_eviction(&self, key: KeyRef<'_>, entry: &Entry, displaced: &mut Displaced) {
-        if entry.stored.is_failure() {
+        if entry.stored.is_failure() || !self.events.wants(CacheEventKind::Evicted) {
             return;
         }
-        self.locked_with(key, displaced, |_, displaced| {
-            let stored = self.config.store.peek(key);
+        lock(self.flights.shard(key), displaced, |_, displaced| {
+            let stored = self.memory.store().peek(key);
             if stored.as_ref().is_none_or(|stored| stored.stored.is_failure()) {
                 let parts = || Parts::entry(key.to_cache_key(), &entry.cells);
                 let (kind, origin) = (CacheEventKind::Evicted, CacheEventOrigin::Local);
@@ -92,7 +87,7 @@ impl Engine {
     /// Stores an entry and emits the event. Call it under the lock of the key.
     pub(super) fn store_key(
         &self,
-        key: &StoreKey,
+        key: StoreKey,
         entry: Arc<Entry>,
         change: Change<'_>,
         displaced: &mut Displaced,
@@ -100,10 +95,8 @@ impl Engine {
         // Built before `insert`, which may reject and drop the entry. Cached errors are not visible to subscribers.
         let wanted = self.events.wants(change.kind) && !entry.stored.is_failure();
         let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.cells));
-        self.record_storing(key, &entry);
-        let changing = self.fronts.changing(key.as_ref());
-        self.config.store.insert(key.clone(), entry, displaced);
-        drop(changing);
+        self.record_storing(&key, &entry);
+        self.memory.insert(key, entry, displaced);
         if let Some(parts) = parts {
             self.publish(change, displaced.wakes(), || parts);
         }

@@ -9,44 +9,18 @@ use crate::entry::Entry;
 use crate::entry::load_policy::{Decision, LoadPolicy, may_serve_stale};
 use crate::key::KeyRef;
 use crate::sync::{Arc, Ordering};
-use crate::tag::Cells;
 use crate::time::clock::Tick;
 
 impl Engine {
-    /// Whether none of `cells` was invalidated after `stamp`, and the cache was not flushed.
-    #[inline]
-    pub(crate) fn hold_since(&self, cells: &Cells, stamp: u64) -> bool {
-        self.flushed.0.load(Ordering::Acquire) <= stamp && cells.hold_since(stamp)
-    }
-
-    /// Whether nothing the entry depends on was invalidated since its source was read.
-    ///
-    /// The result is remembered in the entry, together with the number of invalidations so far. While that number
-    /// stays the same, the cells are not read again. This is safe because an invalidation raises its cell first and
-    /// the number second, and this function reads them in the opposite order.
-    #[allow(clippy::inline_always, reason = "each hit calls it")]
-    #[inline(always)]
-    pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
-        let invalidations = self.invalidations.0.load(Ordering::Acquire);
-        if entry.is_verified_at(invalidations) {
-            return true;
-        }
-        let holds = self.hold_since(&entry.cells, entry.stamp);
-        if holds {
-            entry.note_verified(invalidations);
-        }
-        holds
-    }
-
     /// Whether a new entry is valid, and no abandoned write may change its value.
     pub(super) fn may_store(&self, key: KeyRef<'_>, entry: &Entry) -> bool {
-        self.is_valid(entry) && !self.is_in_doubt(key.as_str(), &entry.cells)
+        self.validity.is_valid(entry) && !self.is_in_doubt(key.as_str(), &entry.cells)
     }
 
     /// Whether the entry is valid, and fresh at this time.
     #[inline]
     pub(super) fn is_usable(&self, entry: &Entry, now: impl FnOnce() -> Tick) -> bool {
-        self.is_valid(entry) && entry.is_fresh(now)
+        self.validity.is_valid(entry) && entry.is_fresh(now)
     }
 
     /// Whether the entry is valid, and fresh now. The coarse clock usually proves it, and costs less.
@@ -57,7 +31,7 @@ impl Engine {
 
     /// Whether some call may still return the entry, fresh or stale. If not, the sweeper removes it.
     pub(super) fn is_kept(&self, entry: &Entry, now: Tick) -> bool {
-        self.is_valid(entry) && now < self.kept_until(entry)
+        self.validity.is_valid(entry) && now < self.kept_until(entry)
     }
 
     /// When the entry becomes useless to every call.
@@ -66,7 +40,7 @@ impl Engine {
     /// only if it asked for one, no matter who stored it. So entries are kept for the longest stale window that any
     /// call has used.
     pub(crate) fn kept_until(&self, entry: &Entry) -> Tick {
-        entry.end(self.longest_stale_window.0.load(Ordering::Relaxed))
+        entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed))
     }
 
     /// The entry of `key` if it is valid and fresh. Counts as a use for eviction and the time to idle.
@@ -74,7 +48,7 @@ impl Engine {
     /// This is the hit path: it takes no lock of the engine, and reads the clock only if the entry can expire.
     #[inline]
     pub(crate) fn get_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        let entry = self.config.store.get(key)?;
+        let entry = self.memory.store().get(key)?;
         if !self.is_usable_now(&entry) {
             return None;
         }
@@ -87,17 +61,17 @@ impl Engine {
         if !self.may_answer() {
             return None;
         }
-        self.config.store.peek(key).filter(|entry| self.is_usable_now(entry))
+        self.memory.store().peek(key).filter(|entry| self.is_usable_now(entry))
     }
 
     /// The entry of `key`, and whether the policy of the call allows it fresh, stale or with a refresh. `None` if the
     /// call must load. Counts as a use.
     pub(crate) fn get_usable(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, Decision)> {
-        if policy.keep() > self.longest_stale_window.0.load(Ordering::Relaxed) {
-            self.longest_stale_window.0.fetch_max(policy.keep(), Ordering::Relaxed);
+        if policy.keep() > self.sweep.longest_stale_window.0.load(Ordering::Relaxed) {
+            self.sweep.longest_stale_window.0.fetch_max(policy.keep(), Ordering::Relaxed);
         }
-        let entry = self.config.store.get(key)?;
-        if !self.is_valid(&entry) {
+        let entry = self.memory.store().get(key)?;
+        if !self.validity.is_valid(&entry) {
             return None;
         }
         let mut decision = entry.decide(policy, || self.coarse_now());
@@ -126,6 +100,9 @@ impl Engine {
     /// The entry of `key` if it is valid, no matter how old. Ignores cached errors. Not for values that are returned, because
     /// it does not ask for the lease.
     pub(crate) fn peek_valid(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        self.config.store.peek(key).filter(|entry| self.is_valid(entry) && !entry.stored.is_failure())
+        self.memory
+            .store()
+            .peek(key)
+            .filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
     }
 }

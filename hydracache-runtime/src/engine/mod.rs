@@ -1,23 +1,20 @@
 //! The engine of one cache. Its main rule: **after an invalidation has returned, no read returns a value that was read
 //! from the source before it.**
 //!
-//! Each cache has a counter of sequence numbers. Two mechanisms use it:
+//! It joins three parts that know nothing of it:
 //!
-//! - **Tags, namespaces, flush.** Each tag has a *cell*, an atomic number with the sequence number of its latest
-//!   invalidation. A load notes the current sequence number (the read stamp) before it reads its source. An entry is
-//!   valid as long as no cell it depends on holds a higher number than its read stamp. So invalidating a tag takes
-//!   constant time, and there is no index from tags to keys. Invalid entries are removed later by the sweeper.
-//! - **Single keys.** A write to a key raises its epoch in the [`flight_table`]. A load that began in an earlier
-//!   epoch is not stored.
-//!
-//! Order matters: take the cells first, then the read stamp, then read the source. See [`Engine::read_stamp`].
+//! | part | knows |
+//! |---|---|
+//! | [`Memory`] | the entries: a store, and the fronts of threads before it |
+//! | [`Validity`] | which tags and namespaces were invalidated, and when the cache was flushed |
+//! | [`Flights`] | which keys are being loaded, and which of them were written since |
 //!
 //! | file | contains |
 //! |---|---|
 //! | `lookup.rs` | which entries a read may return |
-//! | `front/` | a table of each thread with the entries that it reads most |
-//! | `flight.rs`, `single_flight.rs`, `flight_table.rs` | one load for all concurrent callers of a key |
-//! | `detached_place.rs`, `dismissal.rs` | limits for loads without a caller |
+//! | `claim.rs`, `single_flight.rs` | one load for all concurrent callers of a key |
+//! | `commit.rs` | whether the value of a load is stored |
+//! | `detached_place.rs` | the limit for loads without a caller |
 //! | `queue.rs` | loads that queue for a connection end without callers |
 //! | `hedging.rs` | hedging: a second load if the first takes much longer than usual |
 //! | `key_lock.rs` | the lock under which entries are written |
@@ -33,13 +30,11 @@
 
 mod broadcast;
 mod bus_worker;
+mod claim;
+mod commit;
 mod deadlock;
 mod detached_place;
-mod dismissal;
 mod doubt;
-mod flight;
-mod flight_table;
-mod front;
 mod hedging;
 mod inspection;
 mod invalidate;
@@ -55,7 +50,7 @@ mod stats;
 mod sweeper;
 mod write_intent;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::BuildHasher;
 use std::panic::Location;
@@ -65,31 +60,29 @@ use std::time::Duration;
 use crate::cluster::{ClusterLease, Session};
 use crate::entry::codec::CacheCodec;
 use crate::error::Error;
-use crate::event::{CacheEventKind, CacheEventOrigin, Count, Counters, EventHub, Parts};
+use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
+use crate::flights::Flights;
 use crate::key::{KeyRef, check_key};
+use crate::memory::Memory;
 use crate::observe::Recorder;
-use crate::store::Store;
-use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex, StaticU64};
-use crate::tag::{TagCell, TagTable};
+use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, Tick};
 use crate::time::sleep::Sleep;
+use crate::validity::{ReadStamp, Validity, next_id};
 
+pub(crate) use claim::{Claim, Missing};
+pub(crate) use commit::Ending;
 pub(crate) use deadlock::{Blocked, BulkKeys, Edge, enter, repeated_bulk_load};
 pub(crate) use detached_place::DetachedPlace;
-pub(crate) use dismissal::Dismissal;
 pub(crate) use doubt::Doubt;
-pub(crate) use flight::{Flight, FlightResult};
-use flight_table::FlightTable;
-use front::Fronts;
-pub(crate) use front::{Front, Noted, Owner, ThisThread, is_offer_due};
 pub(crate) use hedging::Patience;
 pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, check_idle, check_jitter, check_ttl};
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
 use second_tier::SecondTier;
-pub(crate) use second_tier::{FoundInTier, Looked, TierConfig, TierLookup, TierWrite};
+pub(crate) use second_tier::{FoundInTier, TierAnswer, TierConfig, TierLookup, TierWrite};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
 pub(crate) use write_intent::Intent;
@@ -117,52 +110,34 @@ pub(crate) struct CacheConfig {
     pub(crate) is_standalone: bool,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) codec: Arc<dyn CacheCodec>,
-    pub(crate) store: Arc<dyn Store>,
     /// Without a valid lease the cache does not answer. `None`: it always answers.
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
     /// The longest time to live of copies whose owner is another node. Zero: none are kept.
     pub(crate) near_ttl: Duration,
 }
 
-/// An atomic number on its own cache line, so that writes to it do not slow down reads of its neighbours.
-#[derive(Debug, Default)]
-#[repr(align(128))]
-struct Padded(AtomicU64);
+/// The loads of some keys, under their lock.
+type Shard = crate::flights::Shard<Arc<Claim>>;
+
+/// The loads of one key.
+type Slot = crate::flights::Slot<Arc<Claim>>;
 
 /// The state of one cache, shared by all its handles.
 pub(crate) struct Engine {
     id: u64,
     config: CacheConfig,
     hasher: foldhash::quality::RandomState,
-    /// The latest sequence number.
-    seq: Padded,
-    /// The sequence number of the latest flush.
-    flushed: Padded,
-    /// The number of tag, namespace and flush invalidations so far, plus one. See [`Engine::is_valid`].
-    invalidations: Padded,
-    tags: TagTable,
-    namespaces: TagTable,
-    flights: FlightTable,
-    fronts: Fronts,
-    /// Namespaces for which a load that took longer than the time to live was logged.
-    slow_namespaces: PlainMutex<HashSet<String>>,
-    /// The number of running loads without a caller.
-    detached_loads: Padded,
-    /// Counts of calls without an annotated function.
-    counters: Counters,
-    /// Counts of functions that choose their cache on each call, and of those whose runtime was dropped.
-    other_functions: Counters,
+    pub(crate) memory: Memory,
+    pub(crate) validity: Validity,
+    flights: Flights<Arc<Claim>>,
+    tally: stats::Tally,
     events: EventHub,
-    /// Counters of the annotated functions that use this cache. The cache adds them to its own.
-    functions: PlainMutex<Vec<Arc<Counters>>>,
     sweep: sweeper::State,
     doubts: doubt::Doubts,
     /// The namespaces of `hydracache-db` in this cache.
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
     /// Set when the cache is passed to a runtime.
     pub(crate) in_a_runtime: OnceLock<()>,
-    /// The longest stale window of any call so far, in nanoseconds. See [`Engine::kept_until`].
-    longest_stale_window: Padded,
     /// Set by the builder if the cache has an invalidation bus.
     link: OnceLock<bus_worker::Link>,
     /// Set by the builder if the cache belongs to a cluster.
@@ -234,18 +209,6 @@ impl Change<'_> {
     const REFRESHED: Self = Self { kind: CacheEventKind::Refreshed, by: Initiator::Refresh };
 }
 
-/// Marks the moment before a source is read. Invalidations after it make the value invalid.
-#[derive(Debug, Clone, Copy)]
-pub struct ReadStamp {
-    /// The sequence number at that moment.
-    pub(crate) stamp: u64,
-    /// A number that rises with every read of a source. It orders two reads with no invalidation between them, so
-    /// that a slow load does not replace the value of a later one.
-    pub(crate) reading: u64,
-    /// The time to live counts from here.
-    pub(crate) at: Tick,
-}
-
 /// When a call arrived that will load, and what it may use.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Arrival {
@@ -257,6 +220,7 @@ pub(crate) struct Arrival {
 
 impl Engine {
     /// Whether a read may use what the cache knows. Ask it after the read has begun and before it looks for anything.
+    #[inline]
     pub(crate) fn may_answer(&self) -> bool {
         self.config.lease.as_ref().is_none_or(|lease| lease.is_valid())
     }
@@ -265,12 +229,13 @@ impl Engine {
     ///
     /// Without a lease, the cache may have missed invalidations. So their number proves nothing about the loads of others, and
     /// the call must load by itself. The number is read after the lease was checked, when all of them are counted.
+    #[inline]
     pub(crate) fn arrive(&self) -> Arrival {
         if planted(PlantedBug::ArrivalBeforeLease) {
-            return Arrival { seq: self.seq(), may_share: self.may_answer() };
+            return Arrival { seq: self.validity.seq(), may_share: self.may_answer() };
         }
         let may_share = self.may_answer() || planted(PlantedBug::JoinWithoutLease);
-        Arrival { seq: self.seq(), may_share }
+        Arrival { seq: self.validity.seq(), may_share }
     }
 
     /// Whether the cache exchanges invalidations with others.
@@ -298,32 +263,21 @@ impl Engine {
         let _ = self.session.set(session);
     }
 
-    pub(crate) fn start(config: CacheConfig) -> Arc<Self> {
+    pub(crate) fn start(config: CacheConfig, memory: Memory) -> Arc<Self> {
         let events = EventHub::new(config.event_capacity, config.access_events);
-        let id = next_id();
-        let fronts = Fronts::new(id, &config);
         let engine = Arc::new(Self {
-            id,
+            id: next_id(),
             config,
             hasher: foldhash::quality::RandomState::default(),
-            seq: Padded::default(),
-            flushed: Padded::default(),
-            invalidations: Padded(AtomicU64::new(1)),
-            tags: TagTable::new(),
-            namespaces: TagTable::new(),
-            flights: FlightTable::new(),
-            fronts,
-            slow_namespaces: PlainMutex::default(),
-            detached_loads: Padded::default(),
-            counters: Counters::default(),
-            other_functions: Counters::default(),
+            memory,
+            validity: Validity::new(),
+            flights: Flights::new(),
+            tally: stats::Tally::default(),
             events,
-            functions: PlainMutex::default(),
             sweep: sweeper::State::default(),
             doubts: doubt::Doubts::default(),
             db_namespaces: PlainMutex::default(),
             in_a_runtime: OnceLock::new(),
-            longest_stale_window: Padded::default(),
             link: OnceLock::new(),
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
@@ -333,34 +287,17 @@ impl Engine {
         engine
     }
 
+    #[inline]
     pub(crate) fn config(&self) -> &CacheConfig {
         &self.config
     }
 
+    #[inline]
     pub(crate) fn codec(&self) -> &dyn CacheCodec {
         &*self.config.codec
     }
 
-    /// Raises a counter of the cache and, if `function` is set, of an annotated function.
-    ///
-    /// Call it before the event is published: a subscriber that receives an event must find it counted.
     #[inline]
-    pub(crate) fn count(&self, function: Option<&Arc<Counters>>, count: Count) {
-        match function {
-            None => self.counters.raise(count),
-            Some(function) => {
-                function.raise(count);
-                if !function.is_part_of_a_cache() {
-                    self.other_functions.raise(count);
-                }
-            }
-        }
-    }
-
-    pub(crate) fn count_by(&self, count: Count, by: u64) {
-        self.counters.raise_by(count, by);
-    }
-
     pub(crate) fn now(&self) -> Tick {
         Tick::of(&*self.config.clock)
     }
@@ -372,22 +309,13 @@ impl Engine {
         Tick::of_coarse(&*self.config.clock)
     }
 
-    /// The latest sequence number. Every invalidation that returned before this call has this number or a lower one.
-    #[inline]
-    pub(crate) fn seq(&self) -> u64 {
-        self.seq.0.load(Ordering::Acquire)
-    }
-
     /// The read stamp of a source that is about to be read.
     ///
     /// Take it after the cells of the entry and before reading the source. Then every later invalidation of the tags
     /// has a higher number than the stamp, and is found in the cells.
+    #[inline]
     pub(crate) fn read_stamp(&self) -> ReadStamp {
-        ReadStamp { stamp: self.seq(), reading: next_id(), at: self.now() }
-    }
-
-    fn next_seq(&self) -> u64 {
-        self.seq.0.fetch_add(1, Ordering::AcqRel) + 1
+        ReadStamp { stamp: self.validity.seq(), reading: next_id(), at: self.now() }
     }
 
     /// A key with its hash. Does not check the length.
@@ -403,24 +331,8 @@ impl Engine {
         Ok(self.key(text))
     }
 
-    pub(crate) fn namespace_cell(&self, namespace: &str) -> Arc<TagCell> {
-        self.namespaces.take(namespace)
-    }
-
     /// Sleeps until the clock of the cache reaches `tick`.
     pub(crate) fn sleep_until(&self, tick: Tick) -> Sleep {
         Sleep::until(Arc::clone(&self.config.clock), tick)
     }
-}
-
-static NEXT_ID: StaticU64 = StaticU64::new(0);
-
-/// A number that is unique in this process. Later calls return higher numbers.
-fn next_id() -> u64 {
-    NEXT_ID.fetch_add(1, Ordering::Relaxed)
-}
-
-/// A number that changes whenever a source is read, in any cache: each read stamp takes an id.
-fn sources_read() -> u64 {
-    NEXT_ID.load(Ordering::Relaxed)
 }

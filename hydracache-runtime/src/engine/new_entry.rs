@@ -8,7 +8,7 @@ use crate::entry::options::{Absent, CacheOptions, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::error::{Error, ErrorKind, preview};
 use crate::sync::Arc;
-use crate::tag::{Cells, Tag, TagCell, check_count};
+use crate::tag::{Cells, TagCell};
 use crate::tier::CopyUse;
 use crate::time::clock::Tick;
 
@@ -55,11 +55,13 @@ impl Engine {
     ) -> Result<EntrySpec, Error> {
         let settings = self.settings(options, version)?;
         let mut cells = Cells::new(namespace);
-        self.take_cells(&mut cells, &options.tags)?;
+        self.validity.take_cells(&mut cells, &options.tags)?;
         Ok(EntrySpec { cells, settings, copy_use: CopyUse::default() })
     }
 
-    fn settings(&self, options: &CacheOptions, version: u32) -> Result<EntrySettings, Error> {
+    /// Validates options.
+    #[inline]
+    pub(crate) fn settings(&self, options: &CacheOptions, version: u32) -> Result<EntrySettings, Error> {
         if let Absent::KeptFor(ttl) = options.absent {
             check_span("`none_ttl`", ttl, "use `skip_none()` if `None` should not be stored")?;
         }
@@ -78,6 +80,7 @@ impl Engine {
         })
     }
 
+    #[inline]
     pub(crate) fn resolve_ttl(&self, ttl: Ttl) -> Result<Option<Duration>, Error> {
         match ttl {
             Ttl::Inherited => Ok(self.config.default_ttl),
@@ -85,15 +88,6 @@ impl Engine {
             Ttl::Unlimited => Ok(None),
             Ttl::Limited(span) => check_ttl(span).map(Some),
         }
-    }
-
-    /// Adds the cells of `tags`. If some tags are invalid, adds the cells of the others and returns an error.
-    pub(crate) fn take_cells(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
-        for tag in tags.iter().filter(|tag| tag.check().is_ok()) {
-            cells.add(tag.as_str(), || self.tags.take(tag.as_str()));
-        }
-        check_count(cells.tag_count())?;
-        tags.iter().try_for_each(Tag::check)
     }
 
     /// Builds an entry. `Err` contains the entry too, together with the reason why it must not be stored.
@@ -158,7 +152,7 @@ impl Engine {
     }
 
     fn max_entry_weight(&self) -> u64 {
-        let store = self.config.store.max_entry_weight();
+        let store = self.memory.store().max_entry_weight();
         self.config.max_entry_bytes.map_or(store, |limit| store.min(limit))
     }
 }

@@ -4,7 +4,6 @@ use std::time::SystemTime;
 
 use smol_str::SmolStr;
 
-use super::flight::FlightResult;
 use super::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::event::{
@@ -54,7 +53,7 @@ impl Engine {
 
     /// The profile of a function, or that of this cache for keys without a function.
     fn profile<'a>(&'a self, function: Option<&'a Arc<Counters>>) -> &'a Profile {
-        function.map_or(&self.counters, |function| function).recorded_profile()
+        function.map_or(&self.tally.direct, |function| function).recorded_profile()
     }
 
     /// Calls `listener` for the events that pass `filter`.
@@ -73,7 +72,7 @@ impl Engine {
 
     fn void_fronts_if_watched(&self) {
         if self.events.wants(CacheEventKind::Hit) {
-            self.void_fronts();
+            self.memory.void_fronts();
         }
     }
 
@@ -108,15 +107,27 @@ impl Engine {
     pub(crate) fn sample_below(&self, threshold: u32) {
         self.events.sample_below(threshold);
         if threshold > 0 {
-            self.void_fronts();
+            self.memory.void_fronts();
         }
     }
 
     /// Records why a read found no usable value. `is_forced`: the caller asked for a new value.
+    #[inline]
     pub(crate) fn record_miss(&self, function: Option<&Arc<Counters>>, key: KeyRef<'_>, is_forced: bool) {
-        let Some(recorder) = self.recorder() else { return };
+        if let Some(recorder) = self.recorder() {
+            self.record_miss_in(recorder, function, key, is_forced);
+        }
+    }
+
+    fn record_miss_in(
+        &self,
+        recorder: &Recorder,
+        function: Option<&Arc<Counters>>,
+        key: KeyRef<'_>,
+        is_forced: bool,
+    ) {
         let now = self.now();
-        let (reason, loaded) = if is_forced || self.is_off() {
+        let (reason, loaded) = if is_forced || self.validity.is_off() {
             (MissReason::Bypassed, None)
         } else {
             self.why_missed(recorder, key, now)
@@ -131,7 +142,7 @@ impl Engine {
         if let Some(outcome) = absence.filter(|absence| absence.reason.is_outcome_of_a_load()) {
             return (outcome.reason, None);
         }
-        match (self.config.store.peek(key), absence) {
+        match (self.memory.store().peek(key), absence) {
             (Some(entry), _) => match self.why_unusable(&entry, now) {
                 Some(MissReason::Expired) => (MissReason::Expired, Some(entry.created)),
                 Some(reason) => (reason, None),
@@ -146,7 +157,7 @@ impl Engine {
 
     /// Why a normal read does not return the entry. `None` if it does.
     pub(crate) fn why_unusable(&self, entry: &Entry, now: Tick) -> Option<MissReason> {
-        if !self.is_valid(entry) {
+        if !self.validity.is_valid(entry) {
             Some(MissReason::Invalidated)
         } else if !entry.is_fresh(|| now) {
             Some(MissReason::Expired)
@@ -167,6 +178,7 @@ impl Engine {
     }
 
     /// Records that an entry is about to be stored.
+    #[inline]
     pub(super) fn record_storing(&self, key: &StoreKey, entry: &Arc<Entry>) {
         if let Some(recorder) = self.recorder() {
             recorder.absences.clear(key.as_ref().hash());
@@ -182,6 +194,7 @@ impl Engine {
     }
 
     /// Records how long a load took, successful or not. `is_awaited`: a caller waited for it.
+    #[inline]
     pub(crate) fn record_load(&self, function: Option<&Arc<Counters>>, nanos: u64, is_awaited: bool) {
         if self.recorder().is_some() {
             let profile = self.profile(function);
@@ -237,18 +250,5 @@ impl Engine {
             self.now(),
             Happened::Invalidated { scope, target: SmolStr::new(target), entries, by },
         );
-    }
-}
-
-impl FlightResult {
-    /// Why the key is absent after a load with this result, if nothing was stored. `has_entry`: there was something to store.
-    pub(super) fn absence(&self, has_entry: bool) -> Option<MissReason> {
-        match self {
-            Self::Value(_) if has_entry => Some(MissReason::Overtaken),
-            Self::Value(_) | Self::Absent => Some(MissReason::NotStored),
-            Self::Failed(_) | Self::Refused(_) | Self::Panicked => Some(MissReason::Error),
-            // The caller was cancelled, which says nothing about the key.
-            Self::Abandoned => None,
-        }
     }
 }

@@ -30,12 +30,12 @@ impl Engine {
     /// Stores a value now. Loads of the key that are still running will not overwrite it.
     pub(crate) fn put(&self, key: &StoreKey, entry: Arc<Entry>) {
         self.locked(key.as_ref(), |shard, displaced| {
-            shard.note_write(key.as_ref(), self.next_seq());
-            self.counters.raise(Count::Put);
-            if self.is_off() {
+            shard.note_write(key.as_ref(), self.validity.next_seq());
+            self.tally.direct.raise(Count::Put);
+            if self.validity.is_off() {
                 displaced.take(entry);
             } else {
-                self.store_key(key, entry, Change::STORED, displaced);
+                self.store_key(key.clone(), entry, Change::STORED, displaced);
             }
         });
     }
@@ -80,9 +80,9 @@ impl Engine {
             let quiet = shard.last_write <= entry.stamp && !shard.is_busy(key.as_ref());
             let allowed = planted(PlantedBug::FillWithoutToken)
                 || (quiet && !superseded && self.may_store(key.as_ref(), &entry));
-            self.counters.raise(if allowed { Count::Put } else { Count::RefusedFill });
+            self.tally.direct.raise(if allowed { Count::Put } else { Count::RefusedFill });
             if allowed {
-                self.store_key(key, entry, Change::STORED, displaced);
+                self.store_key(key.clone(), entry, Change::STORED, displaced);
             } else {
                 displaced.take(entry);
             }

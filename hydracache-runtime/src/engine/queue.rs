@@ -6,23 +6,23 @@
 
 use std::future::{Future, poll_fn};
 
+use super::claim::Claim;
 use super::deadlock::polled;
-use super::flight::Flight;
 use crate::sync::{Arc, Ordering};
 
-/// A caller that waits for a flight. Dropping it ends the waiting.
-pub(crate) struct Waiter(Arc<Flight>);
+/// A caller that waits for a claim. Dropping it ends the waiting.
+pub(crate) struct Waiter(Arc<Claim>);
 
 impl Waiter {
-    pub(crate) fn new(flight: &Arc<Flight>) -> Self {
-        flight.waiters.fetch_add(1, Ordering::SeqCst);
-        Self(Arc::clone(flight))
+    pub(crate) fn new(claim: &Arc<Claim>) -> Self {
+        claim.flight().waiters.fetch_add(1, Ordering::SeqCst);
+        Self(Arc::clone(claim))
     }
 }
 
 impl Drop for Waiter {
     fn drop(&mut self) {
-        let was_last = self.0.waiters.fetch_sub(1, Ordering::SeqCst) == 1;
+        let was_last = self.0.flight().waiters.fetch_sub(1, Ordering::SeqCst) == 1;
         if was_last && let Some(dismissal) = self.0.dismissal() {
             // The load checks whether it is still needed.
             dismissal.wake();
@@ -30,15 +30,15 @@ impl Drop for Waiter {
     }
 }
 
-impl Flight {
-    /// Whether the loader queues. For a bulk load, ask its first flight.
+impl Claim {
+    /// Whether the loader queues. For a bulk load, ask its first claim.
     pub(crate) fn is_queued(&self) -> bool {
         self.is_queued.load(Ordering::SeqCst)
     }
 
     /// Whether a caller waits, besides the one that runs the loader.
     pub(crate) fn has_waiters(&self) -> bool {
-        self.waiters.load(Ordering::SeqCst) > 0
+        self.flight.get().is_some_and(|flight| flight.waiters.load(Ordering::SeqCst) > 0)
     }
 }
 
@@ -50,8 +50,8 @@ pub(crate) fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Fu
     let mut part = Box::pin(part);
     poll_fn(move |context| {
         let polled_part = part.as_mut().poll(context);
-        if let Some(flight) = polled() {
-            flight.is_queued.store(polled_part.is_pending() && is_queued(), Ordering::SeqCst);
+        if let Some(claim) = polled() {
+            claim.is_queued.store(polled_part.is_pending() && is_queued(), Ordering::SeqCst);
         }
         polled_part
     })

@@ -1,19 +1,53 @@
 //! Counters, diagnostics and event subscriptions of a cache.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use super::bus_worker::Link;
 use super::{Engine, EntryState};
 use crate::entry::Entry;
-use crate::event::{CacheDiagnostics, CacheStats, Counters, EventHub};
+use crate::event::{CacheDiagnostics, CacheStats, Count, Counters, EventHub};
 use crate::store::Displaced;
-use crate::sync::{Arc, Ordering};
+use crate::sync::{Arc, Ordering, PlainMutex};
+
+/// The counters of a cache.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    /// Counts of calls without an annotated function.
+    pub(super) direct: Counters,
+    /// Counts of functions that choose their cache on each call, and of those whose runtime was dropped.
+    other_functions: Counters,
+    /// Counters of the annotated functions that use this cache. The cache adds them to its own.
+    functions: PlainMutex<Vec<Arc<Counters>>>,
+    /// Namespaces for which a load that took longer than the time to live was logged.
+    slow_namespaces: PlainMutex<HashSet<String>>,
+}
 
 impl Engine {
+    /// Raises a counter of the cache and, if `function` is set, of an annotated function.
+    ///
+    /// Call it before the event is published: a subscriber that receives an event must find it counted.
+    #[inline]
+    pub(crate) fn count(&self, function: Option<&Arc<Counters>>, count: Count) {
+        match function {
+            None => self.tally.direct.raise(count),
+            Some(function) => {
+                function.raise(count);
+                if !function.is_part_of_a_cache() {
+                    self.tally.other_functions.raise(count);
+                }
+            }
+        }
+    }
+
+    pub(crate) fn count_by(&self, count: Count, by: u64) {
+        self.tally.direct.raise_by(count, by);
+    }
+
     /// Warns that a load took longer than the time to live of its value. Once for each function or namespace.
     pub(crate) fn warn_about_slow_load(&self, entry: &Entry, took: Duration) {
         let namespace = entry.cells.namespace_name();
-        if self.slow_namespaces.lock().insert(namespace.to_owned()) {
+        if self.tally.slow_namespaces.lock().insert(namespace.to_owned()) {
             tracing::warn!(
                 cache = self.config.name,
                 namespace,
@@ -26,7 +60,7 @@ impl Engine {
 
     /// The counts of calls without an annotated function.
     pub(crate) fn direct_counters(&self) -> &Counters {
-        &self.counters
+        &self.tally.direct
     }
 
     pub(crate) fn events(&self) -> &EventHub {
@@ -35,26 +69,26 @@ impl Engine {
 
     /// Adds the counters of an annotated function to those of this cache.
     pub(crate) fn count_function(&self, counters: &Arc<Counters>) {
-        self.functions.lock().push(Arc::clone(counters));
+        self.tally.functions.lock().push(Arc::clone(counters));
     }
 
     /// Keeps the counts of a function whose runtime is dropped.
     pub(crate) fn forget_function(&self, counters: &Arc<Counters>) {
-        let mut functions = self.functions.lock();
+        let mut functions = self.tally.functions.lock();
         if let Some(at) = functions.iter().position(|known| Arc::ptr_eq(known, counters)) {
             functions.swap_remove(at);
-            self.other_functions.add(counters);
+            self.tally.other_functions.add(counters);
         }
     }
 
     pub(crate) fn stats(&self) -> CacheStats {
         let mut displaced = Displaced::default();
-        self.config.store.collect(&mut displaced);
+        self.memory.store().collect(&mut displaced);
         self.release(displaced);
         let mut stats = CacheStats::default();
-        let functions = self.functions.lock();
-        self.counters.add_to(&mut stats);
-        self.other_functions.add_to(&mut stats);
+        let functions = self.tally.functions.lock();
+        self.tally.direct.add_to(&mut stats);
+        self.tally.other_functions.add_to(&mut stats);
         for function in functions.iter() {
             function.add_to(&mut stats);
         }
@@ -82,14 +116,14 @@ impl Engine {
         let stats = self.stats();
         CacheDiagnostics {
             name: self.config.name.clone(),
-            estimated_entries: self.config.store.len() as u64,
+            estimated_entries: self.memory.store().len() as u64,
             live_entries: live,
             stale_entries: stale,
             dead_entries: dead,
-            weight: self.config.store.weight(),
+            weight: self.memory.store().weight(),
             capacity: self.config.capacity,
-            tags: self.tags.len() as u64,
-            detached_loads: self.detached_loads.0.load(Ordering::Relaxed),
+            tags: self.validity.tag_count() as u64,
+            detached_loads: self.flights.detached.0.load(Ordering::Relaxed),
             unpublished_invalidations: self.link.get().map_or(0, Link::waiting),
             stats,
         }

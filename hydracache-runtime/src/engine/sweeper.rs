@@ -15,12 +15,14 @@ use std::sync::atomic::AtomicU32;
 use std::time::{Duration, Instant};
 use std::{panic, thread};
 
+use super::Engine;
 use super::invalidate::drop_each;
-use super::{Engine, front};
+use crate::entry::lingering;
 use crate::key::StoreKey;
+use crate::memory::clear_fronts;
 use crate::store::Displaced;
 use crate::sync::fork::process_id;
-use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex};
+use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
 use crate::time::clock::Tick;
 use crate::time::suspend;
 
@@ -35,6 +37,8 @@ pub(super) struct State {
     /// When the next entry expires. May be too early if that entry was removed; then a pass finds nothing.
     first_end: AtomicU64,
     paused_until: PlainMutex<Instant>,
+    /// The longest stale window of any call so far, in nanoseconds. See [`Engine::kept_until`].
+    pub(super) longest_stale_window: Padded,
 }
 
 impl Default for State {
@@ -43,6 +47,7 @@ impl Default for State {
             dead: AtomicBool::new(false),
             first_end: AtomicU64::new(Tick::NEVER.raw()),
             paused_until: PlainMutex::new(Instant::now()),
+            longest_stale_window: Padded::default(),
         }
     }
 }
@@ -81,7 +86,7 @@ impl Engine {
         let now = self.now();
         // Dropped at the end: if the drop of one value panics, the pass must be complete.
         let (mut removed, mut dead) = (0, Vec::new());
-        self.config.store.visit(&mut |key, entry| {
+        self.memory.store().visit(&mut |key, entry| {
             if self.is_kept(entry, now) {
                 self.sweep.note_expiring(self.kept_until(entry));
             } else {
@@ -91,14 +96,13 @@ impl Engine {
             }
         });
         let mut displaced = Displaced::default();
-        self.config.store.collect(&mut displaced);
+        self.memory.store().collect(&mut displaced);
         self.release(displaced);
         if removed > 0 {
-            front::clear_all();
+            clear_fronts();
         }
         let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
-        self.tags.prune();
-        self.namespaces.prune();
+        self.validity.prune();
         dropped.map_or_else(|panic| panic::resume_unwind(panic), |()| removed)
     }
 }
@@ -160,6 +164,7 @@ fn run() {
     loop {
         thread::park_timeout(TICK);
         suspend::measure();
+        lingering::measure_in_background();
         {
             let mut caches = CACHES.lock();
             caches.retain(|engine| engine.strong_count() > 0);

@@ -41,16 +41,16 @@ impl Engine {
         let key = intent.key.as_ref();
         let stored = self.locked(key, |shard, displaced| {
             let alone = shard.close_intent(key, intent.epoch);
-            shard.note_write(key, self.next_seq());
+            shard.note_write(key, self.validity.next_seq());
             if let Some(entry) = outcome {
                 if alone && self.may_store(key, &entry) && !self.is_superseded(key, &entry, displaced) {
-                    self.counters.raise(Count::Put);
-                    self.store_key(&intent.key, entry, Change::STORED, displaced);
+                    self.tally.direct.raise(Count::Put);
+                    self.store_key(intent.key.clone(), entry, Change::STORED, displaced);
                     return true;
                 }
                 displaced.take(entry);
             }
-            self.counters.raise(Count::KeyInvalidation);
+            self.tally.direct.raise(Count::KeyInvalidation);
             if let Some(there) = self.take_out(key, Initiator::Caller, displaced) {
                 // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
                 // lock.

@@ -1,12 +1,24 @@
 //! Which values the fronts of threads may keep. An idle thread keeps them after the cache has removed them.
 //!
 //! Small values are bounded by the number of slots. Large ones share a budget, which they return when they are dropped.
+//!
+//! Only `Serialize` knows the size of a value. It is user code, and may take a lock that the caller of a hit holds. So a
+//! hit only asks for the size, and a thread of its own measures it. Until then, hits go to the store.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
+use std::thread;
 
+use arrayvec::ArrayVec;
+
+use super::Entry;
 use super::codec::PostcardCodec;
-use super::content::Content;
+use crate::sync::PlainMutex;
+
+pub(super) const NOT_MEASURED: u8 = 0;
+const REFUSED: u8 = 1;
+const ADMITTED: u8 = 2;
 
 /// The largest value that needs no part of the budget, in encoded bytes.
 const SMALL: usize = 4 << 10;
@@ -16,6 +28,12 @@ const UNKNOWN: usize = 256 << 10;
 
 /// The bytes that remain for the large values of all caches.
 static BUDGET: AtomicUsize = AtomicUsize::new(16 << 20);
+
+/// The entries that wait to be measured. If it is full, a later hit asks again.
+static WAITING: PlainMutex<ArrayVec<Weak<Entry>, 4_096>> = PlainMutex::new(ArrayVec::new_const());
+
+/// Held while values are measured.
+static MEASURING: PlainMutex<()> = PlainMutex::new(());
 
 /// A part of the budget.
 #[derive(Debug)]
@@ -27,14 +45,43 @@ impl Drop for Loan {
     }
 }
 
-/// Measures a value, and returns whether it may linger. `keep` gets the loan of a large one.
-pub(super) fn admit(value: &dyn Content, keep: impl FnOnce(Loan)) -> bool {
-    // To serialize a lock takes it, and the caller may hold it.
-    let has_lock = value
-        .value()
-        .is_some_and(|(_, of)| ["Mutex<", "RwLock<"].iter().any(|lock| of.name().contains(lock)));
-    let measure = || catch_unwind(AssertUnwindSafe(|| value.encoded_len(&PostcardCodec).ok())).ok().flatten();
-    let size = (!has_lock).then(measure).flatten().unwrap_or(UNKNOWN);
-    let borrow = || BUDGET.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size));
-    size <= SMALL || borrow().map(|_| keep(Loan(size))).is_ok()
+/// Whether a front may keep a value of this size. `false` until it is measured.
+pub(crate) fn may_linger(entry: &Arc<Entry>) -> bool {
+    let state = entry.lingers.load(Ordering::Relaxed);
+    if state == NOT_MEASURED
+        && let Some(mut waiting) = WAITING.try_lock()
+        && waiting.try_push(Arc::downgrade(entry)).is_ok()
+    {
+        entry.lingers.store(REFUSED, Ordering::Relaxed);
+    }
+    state == ADMITTED
+}
+
+/// Starts a thread for the waiting values, unless the last one still runs.
+pub(crate) fn measure_in_background() {
+    if WAITING.try_lock().is_some_and(|waiting| !waiting.is_empty()) && MEASURING.try_lock().is_some() {
+        // Without a thread the values stay out of the fronts.
+        let _ = thread::Builder::new().name("hydracache-sizes".into()).spawn(measure_values);
+    }
+}
+
+/// Measures the values that wait to enter the fronts of threads.
+pub fn measure_values() {
+    let _alone = MEASURING.lock();
+    let waiting: Vec<_> = WAITING.lock().drain(..).collect();
+    for entry in waiting.iter().filter_map(Weak::upgrade) {
+        // A value that panics stays out.
+        let _ = catch_unwind(AssertUnwindSafe(move || measure(&entry)));
+    }
+}
+
+fn measure(entry: &Entry) {
+    let size = entry.stored.encoded_len(&PostcardCodec).unwrap_or(UNKNOWN);
+    if size > SMALL {
+        if BUDGET.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size)).is_err() {
+            return;
+        }
+        drop(entry.rare.get_or_init(Box::default).loan.set(Loan(size)));
+    }
+    entry.lingers.store(ADMITTED, Ordering::Relaxed);
 }

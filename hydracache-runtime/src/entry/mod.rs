@@ -4,7 +4,7 @@ pub(crate) mod cached;
 pub(crate) mod codec;
 pub(crate) mod content;
 mod limited;
-mod lingering;
+pub(crate) mod lingering;
 pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
@@ -50,8 +50,9 @@ pub struct Entry<C: ?Sized = dyn Content> {
     pub(crate) version: u32,
     /// A [`StoredBy`].
     stored_by: AtomicU8,
-    /// The result of [`may_linger`](Self::may_linger), or [`NOT_MEASURED`].
+    /// See [`lingering`].
     lingers: AtomicU8,
+    is_in_front_by_text: std::sync::atomic::AtomicBool,
     pub(crate) cells: Cells,
     /// Boxed, because most entries do not need it.
     rare: OnceBox<Rare>,
@@ -63,8 +64,6 @@ pub struct Entry<C: ?Sized = dyn Content> {
 
 #[cfg(target_pointer_width = "64")]
 const _: () = assert!(std::mem::offset_of!(Entry<()>, rare) >= 64 + size_of::<u32>());
-
-const NOT_MEASURED: u8 = 2;
 
 /// State that only some entries need: those with a time to idle, those refreshed in the background, and copies of values in a
 /// second tier.
@@ -153,7 +152,8 @@ impl Unfinished {
             weight: 0,
             hits: AtomicU32::new(0),
             stored_by: AtomicU8::new(StoredBy::Put as u8),
-            lingers: AtomicU8::new(NOT_MEASURED),
+            lingers: AtomicU8::new(lingering::NOT_MEASURED),
+            is_in_front_by_text: false.into(),
             cells: Cells::default(),
             rare: OnceBox::new(),
             fresh_until: AtomicU64::new(0),
@@ -166,6 +166,7 @@ impl Unfinished {
         &self.0.stored
     }
 
+    #[inline]
     pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
         let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
         if parts.idle != 0 || parts.near.is_some() {
@@ -192,17 +193,14 @@ impl fmt::Debug for Entry {
 }
 
 impl Entry {
-    /// Whether the front of a thread may keep a value of this size. The first call measures it.
-    pub(crate) fn may_linger(&self) -> bool {
-        if self.lingers.load(Ordering::Relaxed) == NOT_MEASURED {
-            // `Serialize` is user code, and may read this entry again.
-            self.lingers.store(0, Ordering::Relaxed);
-            let admitted = lingering::admit(&self.stored, |loan| {
-                drop(self.rare.get_or_init(Box::default).loan.set(loan));
-            });
-            self.lingers.store(admitted.into(), Ordering::Relaxed);
-        }
-        self.lingers.load(Ordering::Relaxed) == 1
+    /// Whether a call by hand has offered the entry to the front of its thread.
+    #[inline]
+    pub(crate) fn is_in_front_by_text(&self) -> bool {
+        self.is_in_front_by_text.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_in_front_by_text(&self) {
+        self.is_in_front_by_text.store(true, Ordering::Relaxed);
     }
 
     /// The share of the capacity that the entry uses: 1 in a cache limited by entries, bytes in a cache limited

@@ -315,7 +315,7 @@ impl RefreshOptions {
     ///
     /// The call waits less long for a load that takes much longer than loads of the same function usually take: 8 times as
     /// long, and at least one second. If the caller of that load was cancelled, twice the usual time is enough, and at least
-    /// 20 milliseconds. A load that is older than this limit is not joined at all. For these reasons, at most 4 loads of one
+    /// 20 milliseconds; one second until a load has ended. A load that is older than this limit is not joined at all. For these reasons, at most 4 loads of one
     /// key run at a time.
     pub const fn wait_timeout(mut self, limit: Duration) -> Self {
         self.wait_timeout = Some(limit);

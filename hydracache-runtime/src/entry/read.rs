@@ -45,6 +45,12 @@ impl dyn Content {
         }
     }
 
+    /// The value, if it has this type and needs no decoding.
+    #[inline]
+    pub(crate) fn decoded<T: 'static>(&self, format: &ValueFormat<T>) -> Option<&T> {
+        self.value_in_entry(format).or_else(|| self.value()?.0.downcast_ref())
+    }
+
     /// The value. Decodes it first if only its bytes are present.
     ///
     /// Bytes of another type are a miss and stay in the store. Only a load or a write replaces them.

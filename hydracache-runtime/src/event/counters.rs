@@ -3,10 +3,12 @@
 use std::array;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
+
+use once_cell::race::OnceBox;
 
 use super::load_times::LoadTimes;
 use super::profile::Profile;
+use super::thread_number as number;
 
 macro_rules! counts {
     ($($(#[$doc:meta])* $variant:ident $field:ident,)*) => {
@@ -19,7 +21,9 @@ macro_rules! counts {
         impl Counters {
             /// Adds the current counts to `stats`.
             pub(crate) fn add_to(&self, stats: &mut super::CacheStats) {
-                $(stats.$field += self.sum(Count::$variant);)*
+                for stripe in self.stripes() {
+                    $(stats.$field += stripe.0[Count::$variant as usize].load(Ordering::Relaxed);)*
+                }
             }
         }
     };
@@ -78,6 +82,35 @@ counts! {
 #[repr(align(128))]
 struct Stripe([AtomicU64; COUNTS]);
 
+impl Default for Stripe {
+    fn default() -> Self {
+        Self(array::from_fn(|_| AtomicU64::new(0)))
+    }
+}
+
+/// The number of threads in one [`Stripes`].
+const THREADS: usize = 32;
+
+/// The stripes of threads by their number. Each is created when its thread first counts.
+#[derive(Debug, Default)]
+struct Stripes {
+    own: [OnceBox<Stripe>; THREADS],
+    further: OnceBox<Stripes>,
+}
+
+impl Stripes {
+    fn of(&self, number: usize) -> &Stripe {
+        let stripes =
+            (0..number / THREADS).fold(self, |stripes, _| stripes.further.get_or_init(Box::default));
+        stripes.own[number % THREADS].get_or_init(Box::default)
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Stripe> {
+        let all = std::iter::successors(Some(self), |stripes| stripes.further.get());
+        all.flat_map(|stripes| &stripes.own).filter_map(OnceBox::get)
+    }
+}
+
 impl Stripe {
     /// Call it only for the stripe of this thread. No other thread writes to it, so no update is lost.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
@@ -90,12 +123,11 @@ impl Stripe {
 
 /// A set of counters, striped over threads and summed when read.
 ///
-/// Each thread has its own stripe and updates it without a locked instruction. Threads without one share a stripe.
+/// Each thread has its own stripe and updates it without a locked instruction. Threads that are ending share one.
 #[derive(Debug)]
 pub(crate) struct Counters {
-    /// The stripe of the thread with the number 1, and so on.
-    own: Box<[Stripe]>,
-    shared: Box<Stripe>,
+    own: Stripes,
+    shared: OnceBox<Stripe>,
     part_of_a_cache: bool,
     load_times: LoadTimes,
     /// Exists only if the cache is observed.
@@ -112,12 +144,9 @@ impl Counters {
     /// Counters at zero. `part_of_a_cache` is true for a function that always uses the same cache: that cache
     /// includes the counts in its own.
     pub(crate) fn new(part_of_a_cache: bool) -> Self {
-        let cores = thread::available_parallelism().map_or(1, usize::from);
-        let stripes = (2 * cores).next_power_of_two().min(32);
-        let zero = || Stripe(array::from_fn(|_| AtomicU64::new(0)));
         Self {
-            own: (0..stripes).map(|_| zero()).collect(),
-            shared: Box::new(zero()),
+            own: Stripes::default(),
+            shared: OnceBox::new(),
             part_of_a_cache,
             load_times: LoadTimes::default(),
             profile: OnceLock::new(),
@@ -154,33 +183,38 @@ impl Counters {
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn raise_by(&self, count: Count, by: u64) {
-        match self.own.get(number::known().wrapping_sub(1)) {
+        match self.own.own.get(number::known()).and_then(OnceBox::get) {
             Some(own) => own.raise(count, by),
-            None => self.raise_first(count, by),
+            None => self.raise_further(count, by),
         }
     }
 
-    /// For the first count of a thread, and for threads without their own stripe.
+    /// For the first count of a thread, and for threads with high numbers.
     #[cold]
-    fn raise_first(&self, count: Count, by: u64) {
-        match self.own.get(number::of_this_thread().wrapping_sub(1)) {
-            Some(own) => own.raise(count, by),
-            None => _ = self.shared.0[count as usize].fetch_add(by, Ordering::Relaxed),
+    fn raise_further(&self, count: Count, by: u64) {
+        match number::of_this_thread() {
+            number::NONE => _ = self.shared().0[count as usize].fetch_add(by, Ordering::Relaxed),
+            number => self.own.of(number).raise(count, by),
         }
+    }
+
+    fn shared(&self) -> &Stripe {
+        self.shared.get_or_init(Box::default)
     }
 
     fn stripes(&self) -> impl Iterator<Item = &Stripe> {
-        self.own.iter().chain([&*self.shared])
+        self.own.all().chain(self.shared.get())
     }
 
     /// Adds the counts of another set.
     pub(crate) fn add(&self, others: &Self) {
-        for (number, total) in self.shared.0.iter().enumerate() {
+        for (number, total) in self.shared().0.iter().enumerate() {
             let sum = others.stripes().map(|stripe| stripe.0[number].load(Ordering::Relaxed)).sum();
             total.fetch_add(sum, Ordering::Relaxed);
         }
     }
 
+    #[cfg(test)]
     fn sum(&self, count: Count) -> u64 {
         self.stripes().map(|stripe| stripe.0[count as usize].load(Ordering::Relaxed)).sum()
     }
@@ -192,81 +226,30 @@ pub(crate) fn thread_number() -> usize {
     number::of_this_thread()
 }
 
-/// Small unique numbers for threads. The number of a thread that ended is used again.
-mod number {
-    use std::cell::Cell;
-    use std::collections::BTreeSet;
-    use std::sync::{Mutex, PoisonError};
-
-    /// The number of a thread that has none yet, or that is ending.
-    const NONE: usize = 0;
-
-    /// Numbers of ended threads, and the next number that was never used.
-    struct Free {
-        returned: BTreeSet<usize>,
-        next: usize,
-    }
-
-    static FREE: Mutex<Free> = Mutex::new(Free { returned: BTreeSet::new(), next: NONE + 1 });
-
-    fn with_free<R>(work: impl FnOnce(&mut Free) -> R) -> R {
-        work(&mut FREE.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Returns the number when the thread ends. The lock orders the thread's updates before those of the next
-    /// owner.
-    struct Held(usize);
-
-    impl Drop for Held {
-        fn drop(&mut self) {
-            // Later updates on this thread, from other destructors, go to the shared stripe.
-            let _ = NUMBER.try_with(|number| number.set(NONE));
-            with_free(|free| free.returned.insert(self.0));
-        }
-    }
-
-    thread_local! {
-        static NUMBER: Cell<usize> = const { Cell::new(NONE) };
-        static HELD: Held = Held(with_free(|free| {
-            free.returned.pop_first().unwrap_or_else(|| {
-                free.next += 1;
-                free.next - 1
-            })
-        }));
-    }
-
-    /// The number of the current thread, if it already has one. Otherwise 0.
-    #[inline]
-    pub(super) fn known() -> usize {
-        NUMBER.get()
-    }
-
-    /// The number of the current thread.
-    #[inline]
-    pub(super) fn of_this_thread() -> usize {
-        match NUMBER.get() {
-            NONE => take(),
-            number => number,
-        }
-    }
-
-    #[cold]
-    fn take() -> usize {
-        let number = HELD.try_with(|held| held.0).unwrap_or(NONE);
-        NUMBER.set(number);
-        number
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::thread;
+
     use super::*;
 
     #[test]
-    fn no_count_is_lost_with_more_threads_than_stripes() {
+    fn each_thread_that_counts_gets_a_stripe_and_no_other() {
+        let (counters, all_counted) = (Counters::new(true), std::sync::Barrier::new(40));
+        assert_eq!(counters.stripes().count(), 0);
+        thread::scope(|scope| {
+            for _ in 0..40 {
+                scope.spawn(|| (counters.raise(Count::Hit), all_counted.wait()));
+            }
+        });
+        let hits = counters.stripes().map(|stripe| stripe.0[Count::Hit as usize].load(Ordering::Relaxed));
+        assert_eq!(hits.collect::<Vec<_>>(), [1; 40]);
+    }
+
+    #[test]
+    fn no_count_is_lost() {
         const ROUNDS: u64 = 2_000;
         let (counters, more) = (Counters::new(true), Counters::new(true));
-        let threads = 2 * counters.own.len() as u64;
+        let threads = 8;
         for _ in 0..3 {
             thread::scope(|scope| {
                 for _ in 0..threads {

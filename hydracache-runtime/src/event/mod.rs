@@ -21,6 +21,7 @@ mod stats;
 mod subscriber;
 #[cfg(test)]
 mod tests;
+mod thread_number;
 mod wakes;
 mod watch;
 

@@ -154,14 +154,15 @@ impl CallSite {
         self.facts.ttl.or_else(|| self.defaults().ttl.map(|(written, _)| written))
     }
 
-    /// Adds what `cached_defaults!` sets for the module: the time to live if the attribute has none, and tags.
+    /// Adds the defaults of the module.
     #[inline]
-    pub(crate) fn with_defaults(&self, options: CacheOptions) -> CacheOptions {
+    pub(crate) fn add_defaults(&self, options: &mut CacheOptions) {
         let defaults = self.defaults();
-        if defaults.ttl.is_none() && defaults.tags.is_empty() {
-            return options;
+        if defaults.ttl.is_some() || !defaults.tags.is_empty() {
+            *options = std::mem::take(options)
+                .or_ttl(defaults.ttl.map(|(_, ttl)| ttl))
+                .tags(defaults.tags.iter().copied());
         }
-        options.or_ttl(defaults.ttl.map(|(_, ttl)| ttl)).tags(defaults.tags.iter().copied())
     }
 
     /// The tags of `cached_defaults!` in the module of the function.

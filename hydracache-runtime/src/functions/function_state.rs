@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::cache::HydraCache;
-use crate::engine::Owner;
 use crate::entry::load_policy::LoadPolicy;
 use crate::event::Counters;
+use crate::memory::KeySpace;
 use crate::sync::Arc;
 use crate::tag::TagCell;
 
@@ -17,7 +17,7 @@ pub(crate) struct FunctionState {
     /// `None` if the cache is an expression of the attribute, or if the runtime has no cache with that name.
     pub(crate) cache: Option<HydraCache>,
     /// Its number in the fronts of threads.
-    pub(crate) owner: Owner,
+    pub(crate) space: KeySpace,
     /// The cell of its namespace in `cache`.
     pub(super) namespace: OnceLock<Arc<TagCell>>,
     counters: OnceLock<Arc<Counters>>,
@@ -37,9 +37,9 @@ impl FunctionState {
     pub(super) fn new(cache: Option<HydraCache>, configured: Configured) -> Self {
         // Fronts do not ask for the lease of a cluster.
         let has_lease = cache.as_ref().is_some_and(|cache| cache.engine.config().lease.is_some());
-        let owner = if has_lease { Owner::NONE } else { Owner::new() };
+        let space = if has_lease { KeySpace::NONE } else { KeySpace::new() };
         let bypassed = AtomicBool::new(false);
-        Self { cache, owner, namespace: OnceLock::new(), counters: OnceLock::new(), bypassed, configured }
+        Self { cache, space, namespace: OnceLock::new(), counters: OnceLock::new(), bypassed, configured }
     }
 
     /// The counters of the function. Its cache includes them in its own.
@@ -72,7 +72,7 @@ impl FunctionState {
     pub(crate) fn bypass(&self, bypassed: bool) {
         self.bypassed.store(bypassed, Ordering::Relaxed);
         if let (true, Some(cache)) = (bypassed, &self.cache) {
-            cache.engine.void_fronts();
+            cache.engine.memory.void_fronts();
         }
     }
 

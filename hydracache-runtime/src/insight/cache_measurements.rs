@@ -9,10 +9,10 @@ type Measure = (&'static str, Kind, &'static str, fn(&Watched, &CacheStats) -> u
 
 const MEASURES: [Measure; 13] = [
     ("hydracache_entries", Kind::Gauge, "Entries in the cache, including expired ones.", |cache, _| {
-        cache.cache.engine.config().store.len() as u64
+        cache.cache.engine.memory.store().len() as u64
     }),
     ("hydracache_weight", Kind::Gauge, "The used part of the capacity: entries or bytes.", |cache, _| {
-        cache.cache.engine.config().store.weight()
+        cache.cache.engine.memory.store().weight()
     }),
     ("hydracache_capacity", Kind::Gauge, "The capacity: entries or bytes. 0 if unknown.", |cache, _| {
         cache.cache.engine.config().capacity

@@ -88,7 +88,7 @@ impl Insight {
     pub fn caches(&self) -> Vec<CacheSummary> {
         let summary = |known: &Watched| CacheSummary {
             name: known.name.clone(),
-            entries: known.cache.engine.config().store.len() as u64,
+            entries: known.cache.engine.memory.store().len() as u64,
             hit_ratio: known.cache.stats().hit_ratio().map(rounded),
         };
         self.caches.iter().map(summary).collect()
@@ -112,7 +112,7 @@ impl Insight {
         loads.truncate(RUNNING);
         Some(CacheReport {
             diagnostics: CacheDiagnostics { name: name.to_owned(), ..diagnostics },
-            policy: engine.config().store.policy_name(),
+            policy: engine.memory.store().policy_name(),
             weight_bytes: contents.bytes,
             capacity: Capacity::of(engine, 1.0),
             what_if: known.what_if.report(engine),

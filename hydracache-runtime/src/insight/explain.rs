@@ -225,7 +225,7 @@ fn author(event: &JournalEvent) -> Option<AuthorReport> {
 /// Looks for a key in the store, among the running loads, and in the records.
 fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
     let (now, recorder) = (engine.now(), engine.observe());
-    let stored = engine.config().store.peek(key);
+    let stored = engine.memory.store().peek(key);
     let stored = stored.filter(|entry| !entry.stored.is_failure());
     let state = stored.as_ref().map(|entry| engine.state_of(entry, now));
     let facts = stored.as_ref().map(|entry| FoundEntry {

@@ -126,7 +126,7 @@ impl Insight {
 
     /// The number of entries of each cache.
     pub fn sizes(&self) -> Vec<(String, u64)> {
-        let size = |cache: &Watched| (cache.name.clone(), cache.cache.engine.config().store.len() as u64);
+        let size = |cache: &Watched| (cache.name.clone(), cache.cache.engine.memory.store().len() as u64);
         self.caches.iter().map(size).collect()
     }
 

@@ -31,5 +31,5 @@ pub use in_memory::InMemoryInvalidationBus;
 pub(crate) use log::{Log, Next, Tail};
 pub use message::{CacheInvalidation, CacheInvalidationMessage};
 pub(crate) use positions::{Positions, Verdict};
-pub(crate) use publish_queue::Outbox;
+pub(crate) use publish_queue::PublishQueue;
 pub(crate) use ticket::{Resolver, Ticket, ticket};

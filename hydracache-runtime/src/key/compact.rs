@@ -1,6 +1,6 @@
 //! The compact form of a key: its values as numbers, which are compared without writing text.
 //!
-//! A hit in the front of a thread (`engine/front`) needs no text key. It compares the values of a call with those of an
+//! A hit in the front of a thread (`memory/front`) needs no text key. It compares the values of a call with those of an
 //! earlier one. Each value has a kind, and texts also have a length. So the same compact key always means the same text
 //! key, whatever the types of the values are.
 
@@ -17,6 +17,9 @@ const VALUES: u32 = 8;
 
 /// The longest text in a compact key, in bytes.
 const MAX_TEXT: usize = 8 * WORDS;
+
+/// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own begin.
+const TOO_LONG: u64 = u64::MAX;
 
 /// What a value is. Two values of different kinds are different, even if their words are equal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,8 +78,6 @@ pub(crate) struct CompactKey {
     words: [u64; WORDS],
     used: usize,
     values: u32,
-    /// The key has more values or longer ones than fit.
-    too_long: bool,
 }
 
 /// The kinds of all values, and the first words.
@@ -105,6 +106,20 @@ impl KeyHead {
     fn hash(&self) -> u64 {
         let product = |at: usize| self.words[at].wrapping_mul(FACTORS[at]);
         product(0).wrapping_add(product(1)).wrapping_add(product(2)).wrapping_add(self.kinds << 48)
+    }
+
+    /// The key of a text of 8 to 24 bytes, as [`CompactKey::push_text`] writes it. It stays in registers.
+    #[inline(always)]
+    pub(crate) fn parts_of_text(text: &str) -> Option<KeyParts<'static>> {
+        let bytes = text.as_bytes();
+        let word = |at: usize| Some(u64::from_le_bytes(*bytes.get(at..)?.first_chunk()?));
+        let [second, third] = match bytes.len() {
+            8 => [0, 0],
+            length @ 9..=16 => [word(length - 8)?, 0],
+            length @ 17..=24 => [word(8)?, word(length - 8)?],
+            _ => return None,
+        };
+        Some(Self::parts_of([u64::from(Kind::TEXT) + bytes.len() as u64, word(0)?, second, third]))
     }
 
     /// The key whose [`short`](CompactKey::short) form this is.
@@ -153,11 +168,11 @@ impl CompactKey {
 
     /// Adds a text.
     #[inline]
-    pub(super) fn push_text(&mut self, text: &str) {
+    pub(crate) fn push_text(&mut self, text: &str) {
         let bytes = text.as_bytes();
         let length = u8::try_from(bytes.len()).ok().filter(|&length| usize::from(length) <= MAX_TEXT);
         let Some(length) = length else {
-            self.too_long = true;
+            self.kinds = TOO_LONG;
             return;
         };
         let begin = self.used;
@@ -195,7 +210,7 @@ impl CompactKey {
     /// Whether all values are in the key. If not, it must not be compared.
     #[inline]
     pub(crate) fn is_complete(&self) -> bool {
-        !self.too_long
+        self.kinds != TOO_LONG
     }
 
     /// A hash of the key. Different keys may have the same one.
@@ -248,7 +263,7 @@ impl CompactKey {
             self.values += 1;
             self.used += words;
         } else {
-            self.too_long = true;
+            self.kinds = TOO_LONG;
         }
         fits
     }
@@ -333,6 +348,27 @@ mod tests {
             }
         }
         assert!(texts.len() > 50_000, "{} compact keys", texts.len());
+    }
+
+    #[test]
+    fn a_key_that_does_not_fit_differs_from_its_begin() {
+        let (short, long): (Value, Value) =
+            (|out| "a".write_segment(out), |out| "b".repeat(99).write_segment(out));
+        let [begin, whole] = [vec![short], vec![short, long]].map(|values| {
+            let mut key = KeyBuf::only_compact();
+            key.push_segment(&Segment(values));
+            key.compact().head()
+        });
+        assert!(!begin.is(&whole));
+    }
+
+    #[test]
+    fn both_ways_to_write_a_text_agree() {
+        for length in 8..=24 {
+            let (text, mut key) = (&"abcdefghijklmnopqrstuvwxyz"[..length], super::CompactKey::default());
+            key.push_text(text);
+            assert!(super::KeyHead::parts_of_text(text).is_some_and(|parts| parts.head.is(&key.head())));
+        }
     }
 
     #[test]

@@ -54,6 +54,7 @@ pub struct CacheKey(SmolStr, spelling::HasSpellings);
 
 impl CacheKey {
     /// The key as text, with escaped segments.
+    #[inline]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -109,11 +110,13 @@ impl<'a> KeyRef<'a> {
     }
 
     /// The hash of the key. Each cache hashes with its own random seed.
+    #[inline]
     pub fn hash(&self) -> u64 {
         self.hash
     }
 
     /// The text of the key.
+    #[inline]
     pub fn as_str(&self) -> &'a str {
         self.text
     }
@@ -123,6 +126,7 @@ impl<'a> KeyRef<'a> {
     }
 
     /// An owned key, for insertion.
+    #[inline]
     pub fn to_owned(&self) -> StoreKey {
         StoreKey { hash: self.hash, text: SmolStr::new(self.text) }
     }
@@ -143,13 +147,20 @@ pub struct StoreKey {
 
 impl StoreKey {
     /// The borrowed form, for look-ups.
+    #[inline]
     pub fn as_ref(&self) -> KeyRef<'_> {
         KeyRef { hash: self.hash, text: &self.text }
     }
 
     /// The text of the key.
+    #[inline]
     pub fn as_str(&self) -> &str {
         &self.text
+    }
+
+    #[inline]
+    pub(crate) fn hash_value(&self) -> u64 {
+        self.hash
     }
 
     pub(crate) fn to_cache_key(&self) -> CacheKey {

@@ -6,15 +6,14 @@ use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
-use crate::engine::{
-    Arrival, Blocked, Edge, Flight, FlightRequest, FlightResult, FlightStart, LoadMode, Patience, Waiter,
-};
+use crate::engine::{Arrival, Blocked, Claim, Edge, FlightRequest, FlightStart, LoadMode, Patience, Waiter};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::GRACE;
 use crate::entry::read::ReadError;
 use crate::event::{CacheEventKind, Count};
 use crate::fault_injection::{PlantedBug, planted};
+use crate::flights::FlightResult;
 use crate::load::leader::Leader;
 use crate::load::task_scope::TaskScope;
 use crate::load::{Failure, LoadParams, Loaded};
@@ -25,8 +24,8 @@ use crate::time::sleep::Sleep;
 /// A call that missed. [`next`](Self::next) returns what its driver must do: return, run the loader, or wait.
 pub(crate) struct Call<T, E> {
     /// Begins if the call becomes a leader.
-    pub(super) own: Arc<Flight>,
-    params: LoadParams<T, E>,
+    pub(super) own: Arc<Claim>,
+    pub(super) params: LoadParams<T, E>,
     /// The sequence number at the start of the call. Whatever was invalidated before it must not be returned.
     arrival: u64,
     /// Join only flights that began at this sequence number or later. Set when a joined value was too old.
@@ -34,21 +33,21 @@ pub(crate) struct Call<T, E> {
     /// Boxed, because most calls never wait.
     joined: Option<Box<Joined>>,
     /// The flight for which the call has waited long enough, or must not wait. It is not joined again.
-    timed_out: Option<Arc<Flight>>,
+    timed_out: Option<Arc<Claim>>,
     rejected: Option<Arc<Entry>>,
     /// When the soft timeout expires. `None` after that.
     pub(super) soft_deadline: Option<Tick>,
     /// Joined flights that failed or panicked without an error for this call.
     unshared_failures: u8,
     /// The loader that makes this call is a bulk load that already loads the key.
-    pub(crate) beside_bulk_load: bool,
+    beside_bulk_load: bool,
     /// The call was counted as a hit, a miss or a join.
     counted: bool,
 }
 
 /// A flight that the call waits for.
 struct Joined {
-    flight: Arc<Flight>,
+    claim: Arc<Claim>,
     /// Registers the wait for deadlock detection.
     #[allow(dead_code, reason = "it acts when it is dropped")]
     edge: Option<Edge>,
@@ -62,17 +61,13 @@ struct Joined {
 }
 
 /// What the driver of a [`Call`] does next.
-#[allow(
-    clippy::large_enum_variant,
-    reason = "most misses lead a load, and a box would be one more allocation"
-)]
 pub(crate) enum Step<T, E> {
     /// Return the result.
     Done(Result<Loaded<T>, Failure<E>>),
-    /// Run the loader. This ends the call.
-    Leader(Leader<T, E>),
+    /// Take the [`leader`](Call::leader) at once, and run the loader.
+    Leads,
     /// Wait, then call [`Call::next`] again.
-    Wait(Waiting),
+    Wait(Box<Waiting>),
 }
 
 /// Ends when the joined flight has finished or a timeout of the call has expired.
@@ -96,12 +91,13 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// A call whose look-up missed.
     ///
     /// `arrival` may be noted after the look-up: a later number only makes the check of joined values stricter.
-    pub(crate) fn new(own: Arc<Flight>, arrival: Arrival, mut params: LoadParams<T, E>) -> Self {
+    #[inline]
+    pub(crate) fn new(own: Arc<Claim>, arrival: Arrival, mut params: LoadParams<T, E>) -> Self {
         if !arrival.may_share {
             params.mode = LoadMode::ForceReload;
         }
         let soft_timeout = own.policy.soft_timeout;
-        let soft_deadline = (soft_timeout != 0).then(|| own.engine.now().plus(soft_timeout));
+        let soft_deadline = (soft_timeout != 0).then(|| own.read_stamp.at.plus(soft_timeout));
         Self {
             own,
             params,
@@ -136,6 +132,21 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
+    /// Claims the key if this is the first step and nobody else wants it. Then go on as after [`Step::Leads`].
+    #[inline]
+    pub(crate) fn claim_free_key(&mut self) -> bool {
+        let leads = !self.counted && !self.own.policy.alone && self.own.engine.claim(&self.own);
+        if leads {
+            self.count_call(Count::Miss, None);
+        }
+        leads
+    }
+
+    /// The load that the call could not join, because its own loader is a part of a bulk load.
+    pub(crate) fn beside_bulk_load(&self) -> Option<Arc<Claim>> {
+        self.timed_out.clone().filter(|_| self.beside_bulk_load)
+    }
+
     /// Advances the call and returns what its driver must do. Never blocks.
     pub(crate) fn next(&mut self) -> Step<T, E> {
         loop {
@@ -151,24 +162,24 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     pub(crate) fn next_in_bulk(&mut self) -> Option<Step<T, E>> {
         loop {
             if let Some(joined) = &self.joined {
-                let flight = Arc::clone(&joined.flight);
-                match flight.result_or_wait() {
+                let claim = Arc::clone(&joined.claim);
+                match claim.flight().result_or_wait() {
                     Ok(result) => {
                         self.end_wait();
                         if let FlightResult::Absent = result
-                            && self.knows_absence(&flight)
+                            && self.knows_absence(&claim)
                         {
                             return None;
                         }
-                        if let Some(result) = self.on_flight_result(&flight, result) {
+                        if let Some(result) = self.on_flight_result(&claim, result) {
                             return Some(Step::Done(result));
                         }
                     }
                     Err(finished) => {
-                        if let Some(result) = self.stored_by_rival(&flight) {
+                        if let Some(result) = self.stored_by_rival(&claim) {
                             return Some(Step::Done(result));
                         }
-                        if let Some(step) = self.wait_for(flight, finished) {
+                        if let Some(step) = self.wait_for(claim, finished) {
                             return Some(step);
                         }
                     }
@@ -182,7 +193,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// Waits for a flight, or returns a stale value after the soft timeout. `None` if the flight takes too long: the
     /// call then loads itself.
-    fn wait_for(&mut self, flight: Arc<Flight>, finished: EventListener) -> Option<Step<T, E>> {
+    fn wait_for(&mut self, claim: Arc<Claim>, finished: EventListener) -> Option<Step<T, E>> {
         let now = self.own.engine.now();
         let soft_timeout_expired = self.soft_deadline.is_some_and(|deadline| now >= deadline);
         if let Some(stale) = self.stale_after_soft_timeout(soft_timeout_expired) {
@@ -192,18 +203,18 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         if now >= deadline {
             self.count(Count::WaitTimeout);
             self.end_wait();
-            self.timed_out = Some(flight);
+            self.timed_out = Some(claim);
             return None;
         }
-        let overdue_at = flight.overdue_at(self.patience());
-        if now >= overdue_at && self.own.engine.can_leave(&flight) {
+        let overdue_at = claim.overdue_at(self.patience());
+        if now >= overdue_at && self.own.engine.can_leave(&claim) {
             self.end_wait();
-            self.timed_out = Some(flight);
+            self.timed_out = Some(claim);
             return None;
         }
         let wake_at = if now < overdue_at { deadline.min(overdue_at) } else { deadline };
         let timer = self.own.engine.sleep_until(self.soft_deadline.map_or(wake_at, |soft| soft.min(wake_at)));
-        Some(Step::Wait(Waiting { finished, timer }))
+        Some(Step::Wait(Box::new(Waiting { finished, timer })))
     }
 
     /// Ends the wait for a flight and records how long it took.
@@ -220,9 +231,9 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         Patience::new(usual, self.own.policy.wait_timeout)
     }
 
-    /// The value of another load of the key that has ended before `flight`.
-    fn stored_by_rival(&mut self, flight: &Flight) -> Option<Result<Loaded<T>, Failure<E>>> {
-        if !flight.has_rivals {
+    /// The value of another load of the key that has ended before `claim`.
+    fn stored_by_rival(&mut self, claim: &Claim) -> Option<Result<Loaded<T>, Failure<E>>> {
+        if !claim.has_rivals {
             return None;
         }
         let entry = self.own.engine.stored_by_rival(&self.own, &self.flight_request(self.patience()))?;
@@ -245,10 +256,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         engine.begin(&mut self.own, &request)
     }
 
-    fn leader(&mut self, refreshes: Option<Arc<Entry>>) -> Leader<T, E> {
+    /// `refreshes` is the entry that callers get during a background refresh.
+    #[inline]
+    pub(crate) fn leader(&mut self, refreshes: Option<Arc<Entry>>) -> Leader<T, E> {
         let reloads = self.rejected.is_some() || self.params.mode == LoadMode::ForceReload;
-        let leader = Leader::new(Arc::clone(&self.own), self.params.take(), refreshes);
-        if reloads { leader.reloading() } else { leader }
+        Leader::new(Arc::clone(&self.own), self.params.take(), refreshes, reloads)
     }
 
     /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on in
@@ -256,19 +268,19 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     fn join_or_lead(&mut self) -> Option<Step<T, E>> {
         match self.request_flight(self.patience()) {
             FlightStart::Found(entry) => self.on_found(entry).map(Step::Done),
-            FlightStart::Joined(flight) => {
-                match Edge::join(&flight) {
+            FlightStart::Joined(claim) => {
+                match Edge::join(&claim) {
                     Ok(edge) => {
                         // Before it is counted, so that whoever sees the counter can rely on the waiter.
-                        let waiter = Waiter::new(&flight);
+                        let waiter = Waiter::new(&claim);
                         self.count_call(Count::Join, None);
                         let since = self.own.engine.now();
-                        let deadline = self.wait_deadline(&flight, since);
-                        self.joined = Some(Box::new(Joined { flight, edge, since, waiter, deadline }));
+                        let deadline = self.wait_deadline(&claim, since);
+                        self.joined = Some(Box::new(Joined { claim, edge, since, waiter, deadline }));
                     }
                     Err(Blocked::ByBulkLoad) => {
                         self.beside_bulk_load = true;
-                        self.timed_out = Some(flight);
+                        self.timed_out = Some(claim);
                     }
                     Err(Blocked::Cycle(cycle)) => {
                         self.count_call(Count::Join, None);
@@ -283,7 +295,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                 if self.own.is_hedge {
                     self.count(Count::Hedge);
                 }
-                Some(Step::Leader(self.leader(None)))
+                Some(Step::Leads)
             }
         }
     }
@@ -309,23 +321,23 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// When the call stops waiting for `flight`: after the wait timeout.
+    /// When the call stops waiting for `claim`: after the wait timeout.
     ///
     /// If the load timeout of the flight expires by then, the call waits a little longer than that. Otherwise all
     /// waiters would start loads of their own at the moment in which the flight reports its timeout.
-    fn wait_deadline(&self, flight: &Flight, since: Tick) -> Tick {
+    fn wait_deadline(&self, claim: &Claim, since: Tick) -> Tick {
         let deadline = since.plus(self.own.policy.wait_timeout);
-        if flight.deadline <= deadline { deadline.max(flight.deadline.plus(GRACE)) } else { deadline }
+        if claim.deadline() <= deadline { deadline.max(claim.deadline().plus(GRACE)) } else { deadline }
     }
 
     /// Turns the result of a joined flight into the result of this call. `None` if the call must join or lead again.
     fn on_flight_result(
         &mut self,
-        flight: &Flight,
+        claim: &Claim,
         result: &FlightResult,
     ) -> Option<Result<Loaded<T>, Failure<E>>> {
         match result {
-            FlightResult::Value(entry) if self.is_recent_enough(flight, entry) => match self.read(entry) {
+            FlightResult::Value(entry) if self.is_recent_enough(claim, entry) => match self.read(entry) {
                 Ok(()) => Some(Ok(self.loaded(entry, Source::Joined))),
                 Err(error) => {
                     self.count_read_error(&error);
@@ -369,13 +381,13 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// Whether `flight`, which found no value, reflects every invalidation from before this call.
+    /// Whether `claim`, which found no value, reflects every invalidation from before this call.
     ///
     /// A missing value has no tags, so any invalidation between the start of the flight and this call may have been about
     /// it. In that case the call then joins only flights that began after it.
-    fn knows_absence(&mut self, flight: &Flight) -> bool {
+    fn knows_absence(&mut self, claim: &Claim) -> bool {
         let recent = self.since.is_some()
-            || flight.read_stamp.stamp >= self.arrival
+            || claim.read_stamp.stamp >= self.arrival
             || planted(PlantedBug::OutdatedAbsence);
         if !recent {
             self.count(Count::Rejoin);
@@ -392,14 +404,14 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     ///
     /// It would be wrong to check only for invalidations between the start of the flight and the arrival of the call: a
     /// tag remembers its latest invalidation only, so a later one hides an earlier one.
-    fn is_recent_enough(&self, flight: &Flight, entry: &Entry) -> bool {
+    fn is_recent_enough(&self, claim: &Claim, entry: &Entry) -> bool {
         if planted(PlantedBug::JoinerChecksArrival) {
-            return !entry.cells.last_raised_within(flight.read_stamp.stamp, self.arrival);
+            return !entry.cells.last_raised_within(claim.read_stamp.stamp, self.arrival);
         }
         self.since.is_some()
-            || flight.read_stamp.stamp >= self.arrival
-            || (self.own.engine.hold_since(&entry.cells, flight.read_stamp.stamp)
-                && self.own.cells.hold_since(flight.read_stamp.stamp))
+            || claim.read_stamp.stamp >= self.arrival
+            || (self.own.engine.validity.hold_since(&entry.cells, claim.read_stamp.stamp)
+                && self.own.cells.hold_since(claim.read_stamp.stamp))
     }
 
     /// Reads the value of an entry as a `T`.
@@ -415,6 +427,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// Counts the call as a hit, a miss or a join and emits the event. `entry` is the entry of a hit. Does nothing from the
     /// second time on, so that a call which joins several flights is counted once.
+    #[inline]
     fn count_call(&mut self, count: Count, entry: Option<&Entry>) {
         if !self.counted {
             self.counted = true;
@@ -442,6 +455,6 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     }
 
     pub(crate) fn count(&self, count: Count) {
-        self.own.engine.count(self.own.counters.as_ref(), count);
+        self.own.count(count);
     }
 }

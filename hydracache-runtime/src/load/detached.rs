@@ -7,8 +7,9 @@ use std::task::{Context, Poll};
 use event_listener::EventListener;
 use smallvec::SmallVec;
 
-use crate::engine::{DetachedPlace, Dismissal, Flight};
+use crate::engine::{Claim, DetachedPlace};
 use crate::event::Count;
+use crate::flights::Dismissal;
 use crate::load::task_scope::{InScope, TaskScope};
 use crate::sync::{Arc, Handle};
 use crate::time::clock::Tick;
@@ -27,20 +28,20 @@ pub(crate) struct Adoptable<F: Future + Send + 'static> {
     in_poll: bool,
     scope: TaskScope,
     /// Several for a bulk load, none for work other than a load.
-    flights: Flights,
+    claims: Claims,
 }
 
-/// The flights of one loader.
-pub(crate) type Flights = SmallVec<[Arc<Flight>; 1]>;
+/// The claims of one loader.
+pub(crate) type Claims = SmallVec<[Arc<Claim>; 1]>;
 
 impl<F: Future + Send + 'static> Adoptable<F> {
-    pub(crate) fn new(load: F, flights: Flights) -> Self {
-        Self { load: Some(Box::pin(load)), in_poll: false, scope: TaskScope::current(), flights }
+    pub(crate) fn new(load: F, claims: Claims) -> Self {
+        Self { load: Some(Box::pin(load)), in_poll: false, scope: TaskScope::current(), claims }
     }
 
     /// Work other than a load, such as a transaction. It is detached in the same way, but neither counted nor limited.
     pub(crate) fn uncounted(work: F) -> Self {
-        Self::new(work, Flights::new())
+        Self::new(work, Claims::new())
     }
 }
 
@@ -64,10 +65,10 @@ impl<F: Future + Send + 'static> Drop for Adoptable<F> {
     fn drop(&mut self) {
         let Some(load) = self.load.take().filter(|_| !self.in_poll) else { return };
         let Ok(runtime) = Handle::try_current() else { return };
-        let place = if self.flights.is_empty() {
+        let place = if self.claims.is_empty() {
             None
         } else {
-            let Some(place) = detach(&self.flights) else { return };
+            let Some(place) = detach(&self.claims) else { return };
             Some(place)
         };
         let scope = std::mem::take(&mut self.scope);
@@ -80,33 +81,32 @@ impl<F: Future + Send + 'static> Drop for Adoptable<F> {
 
 /// Marks a load as one without a caller. `None` if it must end instead: it still queues and nobody waits for it, or the
 /// cache has too many such loads.
-fn detach(flights: &[Arc<Flight>]) -> Option<DetachedPlace> {
-    let first = &flights[0];
-    let count = |count| first.engine.count(first.counters.as_ref(), count);
+fn detach(claims: &[Arc<Claim>]) -> Option<DetachedPlace> {
+    let first = &claims[0];
     // If it has a dismissal, its caller has left earlier, with a stale value. Then the load is a refresh.
-    if first.dismissal().is_none() && queues_for_nobody(first, || has_waiters(flights)) {
-        count(Count::AdoptedEnded);
+    if first.dismissal().is_none() && queues_for_nobody(first, || has_waiters(claims)) {
+        first.count(Count::AdoptedEnded);
         return None;
     }
     let Some(place) = first.engine.detached_place() else {
-        count(Count::AdoptedEnded);
+        first.count(Count::AdoptedEnded);
         return None;
     };
-    count(Count::Adopted);
+    first.count(Count::Adopted);
     let dismissal = Dismissal::new(true);
-    for flight in flights {
-        flight.detach(&dismissal);
+    for claim in claims {
+        claim.detach(&dismissal);
     }
     Some(place)
 }
 
-/// Whether a caller waits for any of these flights, besides the one that runs the loader.
-pub(crate) fn has_waiters(flights: &[Arc<Flight>]) -> bool {
-    flights.iter().any(|flight| flight.has_waiters())
+/// Whether a caller waits for any of these claims, besides the one that runs the loader.
+pub(crate) fn has_waiters(claims: &[Arc<Claim>]) -> bool {
+    claims.iter().any(|claim| claim.has_waiters())
 }
 
-/// Whether a load still queues for a connection, and no caller waits for any of its flights.
-fn queues_for_nobody(first: &Flight, has_waiters: impl FnOnce() -> bool) -> bool {
+/// Whether a load still queues for a connection, and no caller waits for any of its claims.
+fn queues_for_nobody(first: &Claim, has_waiters: impl FnOnce() -> bool) -> bool {
     first.is_queued() && !has_waiters()
 }
 
@@ -124,18 +124,18 @@ struct Running {
 impl DetachedLimit {
     /// Ready when a load must end. Pending as long as it has a caller.
     ///
-    /// `flight` is its first flight, and `has_waiters` whether a caller waits for any of its flights.
+    /// `claim` is its first claim, and `has_waiters` whether a caller waits for any of its claims.
     pub(crate) fn poll(
         &mut self,
-        flight: &Flight,
+        claim: &Claim,
         has_waiters: impl Fn() -> bool,
         context: &mut Context<'_>,
     ) -> Poll<()> {
-        let engine = &flight.engine;
-        let Some(dismissal) = flight.dismissal() else { return Poll::Pending };
+        let engine = &claim.engine;
+        let Some(dismissal) = claim.dismissal() else { return Poll::Pending };
         let running = self.0.get_or_insert_with(|| {
             // A load with a timeout of its own needs no other one.
-            let limited = flight.deadline != Tick::NEVER;
+            let limited = claim.deadline() != Tick::NEVER;
             let until = engine.now().plus(engine.config().detached_load_timeout);
             let timer = (!limited).then(|| engine.sleep_until(until));
             Box::new(Running { dismissal: Arc::clone(dismissal), woken: dismissal.listen(), timer })
@@ -143,8 +143,7 @@ impl DetachedLimit {
         loop {
             // A load whose caller left with a stale value, or never had one, is a refresh. It needs no waiters.
             let needs_waiters = running.dismissal.caller_left;
-            if running.dismissal.is_dismissed() || (needs_waiters && queues_for_nobody(flight, &has_waiters))
-            {
+            if running.dismissal.is_dismissed() || (needs_waiters && queues_for_nobody(claim, &has_waiters)) {
                 return Poll::Ready(());
             }
             // Polling it makes this task wake.

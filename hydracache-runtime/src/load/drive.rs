@@ -1,100 +1,94 @@
-//! Runs a [`Call`] to its end: in an async task or on a blocking thread.
-//!
-//! The two differ only in how they wait and how they run the loader. All decisions are made by [`Call::next`], so async
-//! and blocking callers of one key share flights.
+//! Runs a [`Call`] to its end in an async task.
 
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
-use std::task::{Context, Poll};
+use std::task::Poll;
 
-use crate::engine::{Dismissal, Edge, Flight};
-use crate::load::leader::Leader;
-use crate::load::{Call, Failure, Loaded, Step};
-use crate::sync::{Arc, Handle, block_on};
+use crate::engine::Edge;
+use crate::flights::Dismissal;
+use crate::key::StoreKey;
+use crate::load::leader::{Leader, Loading};
+use crate::load::{Call, Failure, Loaded, Step, claim};
+use crate::sync::Handle;
+
+/// A call that has not ended in its first poll.
+#[allow(clippy::large_enum_variant, reason = "it is moved into a box at once")]
+enum Rest<T, E, L, F> {
+    /// It waits for another caller, and may still need its loader.
+    Waits(Step<T, E>, L),
+    /// Its own load waits. The call holds the edge, because it does not wait for a load that continues without it.
+    Leads(Leader<T, E>, Loading<F>, Option<Edge>),
+}
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// Runs the call in an async task. Calls `run` at most once, when this call becomes the leader.
+    /// Steps 3 to 6. `split` separates what the loader returns into value and error. `run` wraps [`Leader::run`] for a
+    /// load that waits, and so decides what happens to it if the caller gives up.
     ///
-    /// The first step happens now. Most misses then lead a load without a stale value to fall back on, and need nothing
-    /// else. Everything that waits is boxed, so that the future of the caller stays small.
-    pub(crate) fn drive<F>(
-        mut self,
-        run: impl FnOnce(Leader<T, E>) -> F,
-    ) -> impl Future<Output = Result<Loaded<T>, Failure<E>>> + Unpin
-    where
-        F: Future<Output = Result<Loaded<T>, Failure<E>>> + Unpin,
-    {
-        match self.next() {
-            Step::Leader(leader) if !self.may_fall_back() => {
-                let edge = Edge::lead(leader.flight());
-                Driven::Leads { load: run(leader), edge }
+    /// A load that ends in its first poll stays on the stack. Everything that waits is boxed, so that the future of the
+    /// caller stays small.
+    #[inline]
+    pub(crate) fn drive<F: Future, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
+        self,
+        loader: impl FnOnce() -> F,
+        split: fn(&StoreKey, F::Output) -> Result<T, E>,
+        run: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
+    ) -> impl Future<Output = Result<Loaded<T>, Failure<E>>> {
+        let (mut unpolled, mut start, mut waiting) = (Some(self), Some((loader, run)), None);
+        poll_fn(move |context| {
+            if let (Some(call), Some((loader, run))) = (&mut unpolled, start.take()) {
+                let rest = match claim(call) {
+                    Step::Leads => {
+                        let (mut leader, edge) = (call.leader(None), Edge::lead(&call.own));
+                        let loading = if leader.may_look_elsewhere() {
+                            leader.begin_loader(loader)
+                        } else {
+                            match leader.poll_first(loader, split, context) {
+                                Ok(result) => return Poll::Ready(call.or_stale(result)),
+                                Err(loading) => loading,
+                            }
+                        };
+                        Rest::Leads(leader, loading, edge)
+                    }
+                    step => Rest::Waits(step, loader),
+                };
+                waiting = unpolled.take().map(|call| Box::pin(call.go_on(rest, run)));
             }
-            first => Driven::GoesOn(Box::pin(self.drive_from(first, run))),
-        }
+            waiting
+                .as_mut()
+                .expect("a future must not be polled after it returned `Ready`")
+                .as_mut()
+                .poll(context)
+        })
     }
 
-    /// Runs the call from the result of its first [`next`](Self::next).
-    async fn drive_from<F>(
+    async fn go_on<F, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
         mut self,
-        first: Step<T, E>,
-        run: impl FnOnce(Leader<T, E>) -> F,
-    ) -> Result<Loaded<T>, Failure<E>>
-    where
-        F: Future<Output = Result<Loaded<T>, Failure<E>>>,
-    {
-        let mut step = first;
-        loop {
-            match step {
-                Step::Done(result) => return result,
-                Step::Leader(leader) => {
-                    let flight = Arc::clone(leader.flight());
-                    // Held by the call and not by the load, for the reason given at `Driven::Leads`.
-                    let _edge = Edge::lead(&flight);
-                    // Pinned once and passed on by reference. Each move would add its size to this future.
-                    let mut load = pin!(run(leader));
-                    return match self.into_fallback() {
-                        None => load.await,
-                        Some(fallback) => fallback.run_with_fallback(&flight, load.as_mut()).await,
-                    };
-                }
-                Step::Wait(waiting) => waiting.await,
-            }
-            step = self.next();
-        }
-    }
-
-    /// Runs the call on a thread that may block. Calls `run` at most once, when this call becomes the leader.
-    pub(crate) fn drive_blocking(
-        mut self,
-        run: impl FnOnce(Leader<T, E>) -> Result<Loaded<T>, Failure<E>>,
+        rest: Rest<T, E, impl FnOnce() -> F, F>,
+        run: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
     ) -> Result<Loaded<T>, Failure<E>> {
-        loop {
-            match self.next() {
-                Step::Done(result) => return result,
-                Step::Leader(leader) => {
-                    let _edge = Edge::lead(leader.flight());
-                    let fallback = self.into_fallback();
-                    return run(leader)
-                        .or_else(|failure| fallback.and_then(|it| it.stale_fallback()).ok_or(failure));
+        let (_edge, load) = match rest {
+            Rest::Leads(leader, loading, edge) => (edge, run(leader, loading)),
+            Rest::Waits(mut step, loader) => {
+                loop {
+                    match step {
+                        Step::Done(result) => return result,
+                        Step::Wait(waiting) => waiting.await,
+                        Step::Leads => break,
+                    }
+                    step = claim(&mut self);
                 }
-                Step::Wait(waiting) => block_on(waiting),
+                let (leader, edge) = (self.leader(None), Edge::lead(&self.own));
+                let loading = leader.begin_loader(loader);
+                (edge, run(leader, loading))
             }
-        }
-    }
-
-    /// Keeps the call only if its policy allows a stale value in place of a failed load.
-    fn into_fallback(self) -> Option<Self> {
-        self.may_fall_back().then_some(self)
+        };
+        self.run_with_fallback(pin!(load)).await
     }
 
     /// Waits for the call's own load. Returns a stale value instead if the load fails or exceeds the soft timeout.
     ///
     /// After a soft timeout the caller drops `load`. It then continues detached, see [`detached`](super::detached).
-    async fn run_with_fallback<F>(
-        mut self,
-        flight: &Flight,
-        mut load: Pin<&mut F>,
-    ) -> Result<Loaded<T>, Failure<E>>
+    async fn run_with_fallback<F>(&mut self, mut load: Pin<&mut F>) -> Result<Loaded<T>, Failure<E>>
     where
         F: Future<Output = Result<Loaded<T>, Failure<E>>>,
     {
@@ -112,41 +106,13 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             match self.stale_after_soft_timeout(expired) {
                 Some(stale) => {
                     // The caller has a value and does not give up, so others wait for the load as long as usual.
-                    flight.detach(&Dismissal::new(false));
+                    self.own.detach(&Dismissal::new(false));
                     Poll::Ready(Ok(stale))
                 }
                 None => Poll::Pending,
             }
         });
-        loaded.await.or_else(|failure| self.stale_fallback().ok_or(failure))
-    }
-}
-
-/// An async call after its first step.
-enum Driven<Load, Rest> {
-    /// The call is the leader and has no stale value to fall back on.
-    Leads {
-        load: Load,
-        /// Held by the call and not by the load: if the caller is dropped and the load continues detached, the caller no
-        /// longer waits for it.
-        #[allow(dead_code, reason = "it acts when it is dropped, after the load")]
-        edge: Option<Edge>,
-    },
-    /// All other cases: another leader, or a stale value to fall back on.
-    GoesOn(Pin<Box<Rest>>),
-}
-
-impl<Output, Load, Rest> Future for Driven<Load, Rest>
-where
-    Load: Future<Output = Output> + Unpin,
-    Rest: Future<Output = Output>,
-{
-    type Output = Output;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Output> {
-        match &mut *self {
-            Self::Leads { load, .. } => Pin::new(load).poll(context),
-            Self::GoesOn(rest) => rest.as_mut().poll(context),
-        }
+        let result = loaded.await;
+        self.or_stale(result)
     }
 }

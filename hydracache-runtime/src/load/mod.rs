@@ -1,78 +1,185 @@
-//! One load of one key, from the cache miss to the stored value. Read this file first.
+//! A whole call in six steps: [`look_up`], [`decide`], [`claim`], [`load`], [`commit`], [`notify`].
 //!
-//! A `get_or_load` takes five steps:
+//! A call first asks the front of its thread (`memory/front`), where most hits end. Annotated functions then come here
+//! from `codegen/lookup.rs`, calls by hand from `cache/key_ops`. [`run_blocking`] shows the last four steps in their
+//! order. `drive.rs` does the same for async callers, so both kinds share loads.
 //!
-//! 1. **Look up.** `KeyOps::start` reads the entry with `Engine::get_usable`. (Annotated functions: `codegen::lookup`.)
-//! 2. **Decide.** `load_policy::decide` compares the times of the entry with the [`LoadPolicy`] of the call: return the
-//!    value, return it and refresh in the background, return it stale, or load.
-//! 3. **Join or lead.** [`Call::next`] calls `Engine::begin`. If a flight (a running load of this key) exists, the call
-//!    waits for it. Otherwise the call becomes the leader of a new flight. This is single-flight, also called request
-//!    coalescing; it protects the source against cache stampedes. If the flight takes much longer than usual, a caller
-//!    starts a second one (hedging, see `engine/hedging.rs`).
-//! 4. **Commit.** [`Leader::run`](leader::Leader::run) runs the loader. `Leader::commit` builds the entry, and
-//!    `Engine::finish_flight` stores it, unless the key was written or one of its tags invalidated since the load
-//!    began.
-//! 5. **Notify.** `Engine::finish_flight` wakes the waiters. Each one checks in [`Call::next`] that the value is recent
-//!    enough for it, and returns it or starts again at step 3.
-//!
-//! | file | contains |
+//! | if | read |
 //! |---|---|
-//! | `call.rs` | [`Call`], the state machine of steps 3 and 5. It does no waiting itself. |
-//! | `drive.rs` | runs a [`Call`] in an async task or on a blocking thread |
-//! | `stale_fallback.rs` | stale values for loads that fail or are slow |
-//! | `leader.rs` | [`Leader`](leader::Leader): runs the loader and commits its value, step 4 |
-//! | `open_flight.rs` | the flight of a leader: counts, events, and its end if the leader is dropped |
-//! | `detached.rs` | loads that continue after their caller was dropped, and their limits |
-//! | `task_scope.rs` | the caller's `Runtime`, passed on to detached loads |
-//! | `value_hook.rs` | entry settings that depend on the loaded value |
-//! | `error_sharing.rs` | how a loader's error reaches the waiters |
-//! | `loaded.rs` | [`Loaded`], the result |
+//! | another caller loads the key | `call.rs` |
+//! | the value may be in a second tier, or at the owner of the key | `elsewhere.rs` |
+//! | the loader waits, fails or panics | `leader.rs`, `open_claim.rs`, `error_sharing.rs`, `stale_fallback.rs` |
+//! | the caller gives up | `detached.rs`, `task_scope.rs` |
+//! | settings depend on the value | `build.rs`, `value_hook.rs` |
 
+mod build;
 mod call;
 pub(crate) mod detached;
 mod drive;
+mod elsewhere;
 pub(crate) mod error_sharing;
+mod key_ops;
 pub(crate) mod leader;
 mod loaded;
-mod open_flight;
+mod looked;
+mod open_claim;
+mod params;
 mod stale_fallback;
 pub(crate) mod task_scope;
 pub(crate) mod value_hook;
 
-use crate::cluster::PeerCall;
-use crate::engine::LoadMode;
-use crate::entry::value::ValueFormat;
-use crate::error::Error;
-use crate::load::error_sharing::Sharing;
-use crate::load::value_hook::ValueHook;
+use std::time::Duration;
+
+use tracing::Span;
+
+use self::build::{Built, Found, Place};
+use self::key_ops::HitAction;
+use self::leader::Leader;
+use crate::engine::{Claim, Edge, Ending, enter};
+use crate::entry::cached::Source;
+use crate::entry::load_policy::{Decision, LoadPolicy};
+use crate::entry::read::ReadError;
+use crate::entry::value::{MemoryValue, ValueFormat};
+use crate::event::Count;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::flights::FlightResult;
+use crate::key::KeyRef;
+use crate::sync::stack::with_room;
+use crate::sync::{Arc, block_on};
 
 pub(crate) use call::{Call, Step};
+pub(crate) use key_ops::{KeyOps, Namespace, NamespaceName};
 pub(crate) use loaded::Loaded;
+pub(crate) use looked::{Looked, Verdict};
+pub(crate) use params::{Failure, LoadParams};
 
-/// How a call handles its values and errors, and how it loads.
-#[derive(Debug)]
-pub(crate) struct LoadParams<T, E> {
-    pub(crate) format: ValueFormat<T>,
-    pub(crate) value_hook: Option<ValueHook<T>>,
-    pub(crate) sharing: Sharing<E>,
-    pub(crate) mode: LoadMode,
-    /// The same call at the owner of the key, if that is another node of the cluster.
-    pub(crate) at_owner: Option<Box<PeerCall>>,
+/// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows others.
+#[inline]
+pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Looked {
+    let engine = ops.engine;
+    let early = planted(PlantedBug::WatchedBeforeNoted).then(|| engine.events().watched());
+    // Noted first: if the fronts were voided before, the reason is already visible.
+    let noted = engine.memory.note_version(key);
+    let watched = early.unwrap_or_else(|| engine.events().watched());
+    let found = match policy {
+        None => engine.get_fresh(key).map(|entry| (entry, Decision::Hit)),
+        Some(policy) => engine.get_usable(key, policy),
+    };
+    let found = found.filter(|(entry, _)| !ops.is_cleared(entry));
+    Looked { found, noted, watched }
 }
 
-impl<T, E> LoadParams<T, E> {
-    /// Moves out everything that only the leader needs.
-    fn take(&mut self) -> Self {
-        let Self { value_hook, at_owner, .. } = self;
-        Self { value_hook: value_hook.take(), at_owner: at_owner.take(), ..*self }
+/// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is possible.
+#[inline]
+pub(crate) fn decide<'e, T: MemoryValue>(
+    ops: &KeyOps<'_>,
+    key: KeyRef<'_>,
+    looked: &'e Looked,
+    format: &ValueFormat<T>,
+    policy: Option<&LoadPolicy>,
+    accepts: impl FnOnce(&T) -> bool,
+    background: impl FnOnce() -> bool,
+) -> Verdict<'e, T> {
+    let Some((entry, decision)) = &looked.found else { return Verdict::Load };
+    let value = match entry.stored.read(format, ops.engine.codec(), ops.version) {
+        Ok(value) => value,
+        Err(ReadError::Failure(error)) => return Verdict::Error(error, entry),
+        // An unreadable value is loaded again. It is counted when that load starts.
+        Err(_) => return Verdict::Load,
+    };
+    if !accepts(value) {
+        return Verdict::Rejected(entry);
+    }
+    let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
+        ops.hit(key, entry);
+        return Verdict::Value { value, entry, source: Source::Hit, refreshes: false };
+    };
+    match ops.serve_expiring(key, entry, *decision, policy, background()) {
+        HitAction::Serve(source) => Verdict::Value { value, entry, source, refreshes: false },
+        HitAction::ServeAndRefresh(source) => Verdict::Value { value, entry, source, refreshes: true },
+        HitAction::Load => Verdict::Load,
     }
 }
 
-/// Why a call returns no value.
-#[derive(Debug)]
-pub(crate) enum Failure<E> {
-    /// The loader failed, in this call or in the flight that it waited for.
-    Loader(E),
-    /// The cache ended the load, for example with a timeout.
-    Cache(Error),
+/// Steps 3 to 6 on a thread that may block.
+pub(crate) fn run_blocking<T: MemoryValue, E>(
+    call: &mut Call<T, E>,
+    loader: impl FnOnce() -> Result<T, E>,
+) -> Result<Loaded<T>, Failure<E>> {
+    loop {
+        match claim(call) {
+            Step::Done(result) => return result,
+            Step::Wait(waiting) => block_on(waiting),
+            Step::Leads => break,
+        }
+    }
+    let _edge = Edge::lead(&call.own);
+    let result = lead_blocking(&mut call.leader(None), loader);
+    call.or_stale(result)
+}
+
+/// Steps 4 to 6 on a thread that may block.
+pub(crate) fn lead_blocking<T: MemoryValue, E>(
+    leader: &mut Leader<T, E>,
+    loader: impl FnOnce() -> Result<T, E>,
+) -> Result<Loaded<T>, Failure<E>> {
+    if leader.may_look_elsewhere()
+        && let Some(found) = block_on(Box::pin(leader.look_elsewhere()))
+    {
+        return Ok(found);
+    }
+    let span = leader.claim.span();
+    let result = load(leader.claim(), &span, loader);
+    finish(leader, &span, result)
+}
+
+/// Step 3. Claims the key, which makes the call the *leader* of its load. If another caller has claimed it, joins the
+/// flight of that load and waits (single-flight). Never blocks.
+#[inline]
+fn claim<T: MemoryValue, E>(call: &mut Call<T, E>) -> Step<T, E> {
+    if call.claim_free_key() { Step::Leads } else { call.next() }
+}
+
+/// Step 4. Runs the loader, or polls it once. Cached calls inside it know whose loader they are a part of.
+#[inline]
+fn load<R>(claim: &Arc<Claim>, span: &Span, loader: impl FnOnce() -> R) -> R {
+    enter(claim, || span.in_scope(|| with_room(loader)))
+}
+
+/// Steps 5 and 6 with the result of a loader.
+#[inline]
+pub(crate) fn finish<T: MemoryValue, E>(
+    leader: &mut Leader<T, E>,
+    span: &Span,
+    result: Result<T, E>,
+) -> Result<Loaded<T>, Failure<E>> {
+    match result {
+        Ok(value) => Ok(commit(leader, value, Found::Nowhere)),
+        Err(error) => Err(leader.fail_with(span, error)),
+    }
+}
+
+/// Step 5. Builds the entry and stores it, unless its key was written or one of its tags invalidated since the claim.
+/// The caller and the waiters get the value in any case.
+fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) -> Loaded<T> {
+    let Built { entry, source, place } = leader.build(value, found);
+    let by = leader.claim.close();
+    let mut ending = Ending::new(&leader.claim, FlightResult::Value(Arc::clone(&entry)));
+    let stored = ending.store((place == Place::Memory).then_some(&entry), by);
+    notify(&mut ending);
+    let engine = &leader.claim.engine;
+    match place {
+        Place::Memory if !stored && engine.validity.is_off() => {}
+        Place::Memory if !stored => leader.claim.count(Count::StaleDiscard),
+        Place::Memory | Place::Tier => leader.tier_write.store(engine, &entry),
+        Place::Nowhere => leader.tier_write.discard(),
+    }
+    Loaded::new(entry, source, Duration::ZERO)
+}
+
+/// Step 6. Wakes the waiters. Each checks that the result is recent enough for it, or starts again at step 3.
+#[inline]
+fn notify(ending: &mut Ending<'_>) {
+    ending.wake_waiters();
+    ending.release();
 }

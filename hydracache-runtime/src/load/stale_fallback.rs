@@ -2,12 +2,13 @@
 
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
-use crate::load::{Call, Loaded};
+use crate::load::{Call, Failure, Loaded};
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// Whether the policy of the call allows stale values.
-    pub(crate) fn may_fall_back(&self) -> bool {
-        self.own.policy.keep() != 0
+    /// The result of the call's own load, or a stale value in place of a failure.
+    #[inline]
+    pub(super) fn or_stale(&self, result: Result<Loaded<T>, Failure<E>>) -> Result<Loaded<T>, Failure<E>> {
+        result.or_else(|failure| self.stale_fallback().ok_or(failure))
     }
 
     /// The stale value, if the soft timeout has `expired` and the store holds one. The soft timeout acts once.

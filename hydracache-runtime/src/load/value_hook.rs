@@ -120,7 +120,7 @@ impl EntryOverrides {
     /// Applies the overrides to the entry of a load. Returns `false` if the value must not be stored.
     pub(crate) fn apply(self, engine: &Engine, spec: &mut EntrySpec) -> Result<bool, Error> {
         // First, even if something below fails: waiters use the tags to check whether the value is recent enough.
-        let tags = engine.take_cells(&mut spec.cells, &self.tags);
+        let tags = engine.validity.take_cells(&mut spec.cells, &self.tags);
         if let Some(ttl) = self.ttl {
             spec.settings.ttl = engine.resolve_ttl(ttl)?;
         }

@@ -1,8 +1,9 @@
 //! Stores: the maps that hold the entries of a cache and evict some of them when it is full.
 //!
-//! A store knows nothing of expiry or invalidation; the engine does that. The crate has two stores, see [`Eviction`].
+//! A store knows nothing of expiry or invalidation; the engine does that. The crate has three stores, see [`Eviction`].
 //! To test your own store, use `store_suite!` (feature `test-util`).
 
+mod clock;
 mod leased;
 mod s3_fifo;
 mod tiny_lfu;
@@ -14,6 +15,7 @@ use crate::entry::Entry;
 use crate::event::Wakes;
 use crate::key::{KeyRef, StoreKey};
 
+pub(crate) use clock::ClockStore;
 pub(crate) use leased::LeasedStore;
 pub(crate) use s3_fifo::S3FifoStore;
 pub(crate) use tiny_lfu::TinyLfuStore;
@@ -103,6 +105,11 @@ impl Displaced {
         &self.evicted
     }
 
+    /// The evicted entries that nobody else refers to.
+    pub(crate) fn unshared(&mut self) -> impl Iterator<Item = &mut Entry> {
+        self.evicted.iter_mut().filter_map(|(_, entry)| Arc::get_mut(entry))
+    }
+
     pub(crate) fn clear_taken(&mut self) {
         self.taken.clear();
         self.evicted.clear();
@@ -113,13 +120,15 @@ impl Displaced {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub enum Eviction {
-    /// [S3-FIFO](https://s3fifo.com/), implemented as a clock with a ghost list. Fastest hits, and resistant to
-    /// scans.
-    #[default]
+    /// [S3-FIFO](https://s3fifo.com/), implemented as a clock with a ghost list. Resistant to scans.
     S3Fifo,
     /// [W-TinyLFU](https://arxiv.org/abs/1512.00727): keeps the entries that are used most often. A better hit ratio
     /// for some workloads, but hits cost several times as much.
     TinyLfu,
+    /// A window for new entries and a clock for the others. A key that returns soon after its eviction skips the
+    /// window, as in LIRS. Resistant to scans and loops, and has no setting.
+    #[default]
+    Clock,
 }
 
 /// The capacity of a store.
@@ -133,8 +142,19 @@ pub(crate) struct Capacity {
     pub(crate) min_entry_weight: u64,
 }
 
+impl Capacity {
+    /// The number of shards of a store bounded in bytes: a power of two. Small stores have one, so that large entries
+    /// fit.
+    fn shards_for_bytes(&self) -> Option<usize> {
+        const SMALLEST_SHARD: u64 = 8 << 20;
+        let shard = SMALLEST_SHARD.max(self.min_entry_weight.saturating_add(self.min_entry_weight / 16));
+        (self.min_entry_weight > 1).then(|| 1 << (self.weight / shard).clamp(1, 64).ilog2())
+    }
+}
+
 pub(crate) fn build(eviction: Eviction, capacity: Capacity) -> Arc<dyn Store> {
     match eviction {
+        Eviction::Clock => Arc::new(ClockStore::new(capacity)),
         Eviction::S3Fifo => Arc::new(S3FifoStore::new(capacity)),
         Eviction::TinyLfu => Arc::new(TinyLfuStore::new(capacity)),
     }

@@ -12,10 +12,6 @@ use super::{Capacity, Displaced, KeyHash, Store};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 
-/// Minimum size of a shard in a cache bounded in bytes. Smaller caches have a single shard, so that large entries
-/// fit.
-const SMALLEST_SHARD_BYTES: u64 = 8 << 20;
-
 /// The part of a shard for frequently used ("hot") entries. It also limits the size of one entry.
 const HOT_SHARE: f64 = 0.97;
 
@@ -31,12 +27,8 @@ impl S3FifoStore {
             .weight_capacity(capacity.weight)
             .estimated_items_capacity(capacity.estimated_entries)
             .hot_allocation(HOT_SHARE);
-        if capacity.min_entry_weight > 1 {
-            let shard = SMALLEST_SHARD_BYTES
-                .max(capacity.min_entry_weight.saturating_add(capacity.min_entry_weight / 16));
-            let shards = (capacity.weight / shard).clamp(1, 64);
-            // quick_cache rounds up to a power of two, which could make the shards too small. So round down here.
-            options.shards(1 << shards.ilog2());
+        if let Some(shards) = capacity.shards_for_bytes() {
+            options.shards(shards);
         }
         let options = options.build().expect("capacity and estimate are always given");
         let cache = Cache::with_options(options, ByWeight, KeyHash, CollectEvicted);

@@ -48,6 +48,16 @@ pub(crate) const fn shards(usual: usize) -> usize {
     if cfg!(hydracache_shuttle) { 1 } else { usual }
 }
 
+/// The number of cores that the process may use.
+pub(crate) fn cores() -> u64 {
+    static CORES: std::sync::OnceLock<u64> = std::sync::OnceLock::new();
+    if cfg!(hydracache_shuttle) {
+        // The schedules of a model must not depend on the machine.
+        return 4;
+    }
+    *CORES.get_or_init(|| std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64))
+}
+
 /// A mutex without poisoning that the model checker does not control. Use [`Mutex`] unless the lock is static or
 /// irrelevant for models.
 ///
@@ -74,3 +84,8 @@ impl<T> PlainMutex<T> {
         }
     }
 }
+
+/// An atomic number on its own cache line, so that writes to it do not slow down reads of its neighbours.
+#[derive(Debug, Default)]
+#[repr(align(128))]
+pub(crate) struct Padded(pub(crate) AtomicU64);

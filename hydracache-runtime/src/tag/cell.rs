@@ -18,7 +18,7 @@ pub(crate) struct TagCell {
 }
 
 impl TagCell {
-    pub(super) fn new(text: &str, hash: u64, last_invalidated: u64) -> Self {
+    pub(crate) fn new(text: &str, hash: u64, last_invalidated: u64) -> Self {
         Self { text: SmolStr::new(text), hash, last_invalidated: AtomicU64::new(last_invalidated) }
     }
 
@@ -31,23 +31,40 @@ impl TagCell {
     }
 
     /// The sequence number of the latest invalidation. `Acquire` pairs with the `Release` in
-    /// [`raise`](Self::raise).
+    /// [`invalidate`](Self::invalidate).
     #[inline]
     pub(crate) fn last_invalidated(&self) -> u64 {
         self.last_invalidated.load(Ordering::Acquire)
     }
 
-    /// Records an invalidation. A lower number that arrives late changes nothing.
-    pub(super) fn raise(&self, seq: u64) {
-        self.last_invalidated.fetch_max(seq, Ordering::Release);
+    /// Records an invalidation. Call it under a lock that all invalidations of the cell take.
+    ///
+    /// All entries with the cell are invalid while `number` runs. Otherwise a load with the new number could read one
+    /// of them, and its own entry would count as newer than the invalidation.
+    pub(crate) fn invalidate(&self, number: impl FnOnce() -> u64) {
+        let before = self.last_invalidated();
+        if !planted(PlantedBug::NumberBeforeCell) {
+            self.last_invalidated.store(before.max(u64::MAX - 1), Ordering::Release);
+        }
+        self.last_invalidated.store(before.max(number()), Ordering::Release);
     }
 }
 
 /// The cells of an entry or a load: its tags and, if it has one, its namespace.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Cells {
     tags: SmallVec<[Arc<TagCell>; 2]>,
     namespace: Option<Arc<TagCell>>,
+}
+
+impl Clone for Cells {
+    /// Each miss calls it, and `SmallVec::clone` takes several times as long for few cells.
+    #[inline]
+    fn clone(&self) -> Self {
+        let mut tags = SmallVec::new();
+        self.tags.iter().for_each(|cell| tags.push(Arc::clone(cell)));
+        Self { tags, namespace: self.namespace.clone() }
+    }
 }
 
 impl Cells {
@@ -61,10 +78,17 @@ impl Cells {
     }
 
     /// Adds a tag, without duplicates. `cell` finds the cell of a new one.
+    #[inline]
     pub(crate) fn add(&mut self, tag: &str, cell: impl FnOnce() -> Arc<TagCell>) {
         if !self.tag_names().any(|known| known == tag) {
             self.tags.push(cell());
         }
+    }
+
+    /// Removes one tag.
+    #[inline]
+    pub(crate) fn pop(&mut self) -> Option<Arc<TagCell>> {
+        self.tags.pop()
     }
 
     /// Whether none of the tags, nor the namespace, was invalidated after `stamp`.

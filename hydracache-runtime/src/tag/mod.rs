@@ -147,6 +147,7 @@ impl AsRef<str> for Tag {
 }
 
 impl From<&str> for Tag {
+    #[inline]
     fn from(text: &str) -> Self {
         Self(SmolStr::new(text))
     }

@@ -35,7 +35,7 @@ async fn a_cache_without_a_lease_returns_nothing_and_keeps_its_entries() {
 
 #[tokio::test]
 async fn each_call_without_a_lease_loads_and_the_last_value_is_stored() {
-    let (cache, lease) = leased(Eviction::S3Fifo).await;
+    let (cache, lease) = leased(Eviction::Clock).await;
     put(&cache, 1).await;
     lease.set(false);
     for value in [2_u8, 3] {
@@ -48,7 +48,7 @@ async fn each_call_without_a_lease_loads_and_the_last_value_is_stored() {
 
 #[tokio::test]
 async fn hits_of_annotated_functions_need_the_lease_however_often_they_are_read() {
-    let (cache, lease) = leased(Eviction::S3Fifo).await;
+    let (cache, lease) = leased(Eviction::Clock).await;
     let (function, source) = (Function::new(cache), Source::new(1));
     let row = function.call(1, || source.load()).await;
     for _ in 0..1_000 {
@@ -62,7 +62,7 @@ async fn hits_of_annotated_functions_need_the_lease_however_often_they_are_read(
 
 #[tokio::test]
 async fn a_failed_load_without_a_lease_does_not_fall_back_on_a_stale_value() {
-    let (cache, lease) = leased(Eviction::S3Fifo).await;
+    let (cache, lease) = leased(Eviction::Clock).await;
     let refresh = RefreshOptions::new().stale_on_loader_error(Duration::from_secs(60));
     let read = async || {
         let options = CacheOptions::new().ttl(Duration::from_secs(60));

@@ -7,6 +7,7 @@ mod support;
 
 mod bounds;
 mod drops;
+mod first_poll;
 mod fronts;
 mod interleavings;
 mod leases;

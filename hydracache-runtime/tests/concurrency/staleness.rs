@@ -116,13 +116,13 @@ fn without_room(eviction: Eviction, entrance: Entrance) {
 }
 
 #[test]
-fn typed_reads_over_s3_fifo_are_never_stale() {
-    with_room(Eviction::S3Fifo, Entrance::Typed);
+fn typed_reads_over_the_clock_are_never_stale() {
+    with_room(Eviction::Clock, Entrance::Typed);
 }
 
 #[test]
-fn typed_reads_over_a_crowded_s3_fifo_are_never_stale() {
-    without_room(Eviction::S3Fifo, Entrance::Typed);
+fn typed_reads_over_a_crowded_clock_are_never_stale() {
+    without_room(Eviction::Clock, Entrance::Typed);
 }
 
 #[test]
@@ -136,13 +136,13 @@ fn typed_reads_over_a_crowded_tiny_lfu_are_never_stale() {
 }
 
 #[test]
-fn calls_with_late_tags_over_s3_fifo_are_never_stale() {
-    with_room(Eviction::S3Fifo, Entrance::Function);
+fn calls_with_late_tags_over_the_clock_are_never_stale() {
+    with_room(Eviction::Clock, Entrance::Function);
 }
 
 #[test]
-fn calls_with_late_tags_over_a_crowded_s3_fifo_are_never_stale() {
-    without_room(Eviction::S3Fifo, Entrance::Function);
+fn calls_with_late_tags_over_a_crowded_clock_are_never_stale() {
+    without_room(Eviction::Clock, Entrance::Function);
 }
 
 #[test]
@@ -163,7 +163,7 @@ mod with_a_tier {
     use super::*;
 
     fn race_with_tier(entrance: Entrance, capacity: u64) {
-        race_with(Eviction::S3Fifo, entrance, capacity, |builder| builder.tier(InMemoryTier::new()));
+        race_with(Eviction::Clock, entrance, capacity, |builder| builder.tier(InMemoryTier::new()));
     }
 
     #[test]

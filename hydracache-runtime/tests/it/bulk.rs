@@ -11,7 +11,7 @@ use crate::refresh_scene::{NANO, just_before};
 use crate::stats::assert_counted;
 use crate::support::{assert_says, cache, plain, seconds, tagged, timed};
 
-over_both_stores! {
+over_all_stores! {
     get_many_returns_the_cached_values,
     get_many_of_another_type_is_an_error,
     only_missing_keys_are_loaded,

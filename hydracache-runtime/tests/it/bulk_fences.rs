@@ -12,7 +12,7 @@ use crate::manual_bulk_source::{ManualBulkSource, rows};
 use crate::refresh_scene::{ManualSource, settle};
 use crate::support::{cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     invalidating_one_key_during_a_bulk_load_discards_only_its_row,
     invalidating_a_tag_during_a_bulk_load_discards_all_rows,
     a_value_put_during_a_bulk_load_stays,
@@ -184,7 +184,7 @@ async fn a_detached_bulk_load_does_not_store_invalidated_rows(eviction: Eviction
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn bulk_calls_with_overlapping_keys_do_not_block_each_other() {
     const ALL: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let cache = cache(eviction);
         let barrier = Arc::new(Barrier::new(8));
         let tasks = (0..8_usize).map(|number| {

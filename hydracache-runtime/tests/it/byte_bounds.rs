@@ -4,7 +4,7 @@ use hydracache_runtime::{Eviction, HydraCache};
 
 use crate::support::plain;
 
-over_both_stores! {
+over_all_stores! {
     the_weight_includes_the_value_the_key_and_the_tags,
     an_explicit_weight_replaces_the_encoded_size,
     the_limit_is_not_exceeded_and_evictions_are_counted,

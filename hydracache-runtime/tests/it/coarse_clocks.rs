@@ -12,7 +12,7 @@ use hydracache_runtime::{Alarm, CacheResult, Clock, ErrorKind, Eviction, HydraCa
 
 use crate::support::{plain, ready, seconds, soon};
 
-over_both_stores! {
+over_all_stores! {
     a_load_timeout_works_if_its_alarm_fires_early,
     a_wait_timeout_works_if_its_alarm_fires_early,
     a_load_timeout_works_with_a_coarse_clock,

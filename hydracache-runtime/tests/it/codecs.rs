@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 
 use crate::support::{assert_says, plain};
 
-over_both_stores! {
+over_all_stores! {
     a_custom_codec_is_used_for_bytes,
     bytes_of_another_codec_are_a_miss,
     bytes_after_a_value_are_a_miss,

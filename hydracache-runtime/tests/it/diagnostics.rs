@@ -4,7 +4,7 @@ use hydracache_runtime::{CacheDiagnostics, Eviction, HydraCache};
 
 use crate::support::{cache, plain, tagged};
 
-over_both_stores! {
+over_all_stores! {
     diagnostics_of_an_empty_cache,
     diagnostics_contain_entries_weight_capacity_and_tags,
     the_weight_of_a_cache_limited_by_bytes_is_in_bytes,

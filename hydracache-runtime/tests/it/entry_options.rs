@@ -4,7 +4,7 @@ use hydracache_runtime::{CacheOptions, Eviction, Tag, TagSet};
 
 use crate::support::{cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     each_tag_invalidates_the_entry,
     duplicate_tags_count_once,
 }

@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 use crate::support::{cache, kinds, plain, read_all, ready, seconds, tagged};
 
-over_both_stores! {
+over_all_stores! {
     access_events_are_disabled_by_default,
     a_read_has_a_hit_or_a_miss_event,
     peeking_has_no_event,

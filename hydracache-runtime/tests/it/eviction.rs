@@ -7,7 +7,7 @@ use hydracache_runtime::{Eviction, HydraCache, TypedCache};
 
 use crate::support::{plain, ready};
 
-over_both_stores! {
+over_all_stores! {
     the_capacity_is_respected_and_evictions_are_counted,
     frequently_used_entries_survive_a_scan,
     replacing_removing_and_expiring_are_no_evictions,

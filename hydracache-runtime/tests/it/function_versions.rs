@@ -16,7 +16,7 @@ over_every_bus! {
     an_invalidation_reaches_the_entries_of_other_versions_in_other_caches,
 }
 
-over_both_stores! {
+over_all_stores! {
     an_invalidation_reaches_the_entries_of_other_versions_in_the_same_cache,
     a_load_of_another_version_that_began_earlier_is_not_stored,
 }

@@ -243,8 +243,8 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: crate::support::count("HYDRACACHE_HISTORIES", 200), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn random_histories_match_the_model_over_s3_fifo(steps in prop::collection::vec(step(), 1..60)) {
-        run(Eviction::S3Fifo, &steps);
+    fn random_histories_match_the_model_over_the_clock(steps in prop::collection::vec(step(), 1..60)) {
+        run(Eviction::Clock, &steps);
     }
 
     #[test]

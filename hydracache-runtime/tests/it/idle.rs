@@ -8,7 +8,7 @@ use hydracache_runtime::{CacheOptions, ErrorKind, Eviction, HydraCache, RefreshO
 use crate::refresh_scene::{NANO, just_before};
 use crate::support::{assert_says, cache, plain, ready, seconds, timed};
 
-over_both_stores! {
+over_all_stores! {
     an_entry_that_is_not_read_expires,
     an_entry_that_is_read_stays,
     each_kind_of_read_resets_the_time_to_idle,

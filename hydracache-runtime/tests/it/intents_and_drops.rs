@@ -102,7 +102,7 @@ fn a_value_evicted_while_an_intent_removes_it_may_call_the_cache() {
 }
 
 fn over_both(scenario: fn(&Callers)) {
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         assert_completes(cache(eviction), scenario);
     }
 }

@@ -9,7 +9,7 @@ use hydracache_runtime::{CacheOptions, ErrorKind, Eviction, HydraCache, RefreshO
 use crate::refresh_scene::just_before;
 use crate::support::{assert_says, cache, plain, ready, seconds};
 
-over_both_stores! {
+over_all_stores! {
     refresh_windows_need_a_ttl,
     the_default_ttl_of_the_cache_is_sufficient,
     refresh_ahead_must_be_shorter_than_the_ttl,

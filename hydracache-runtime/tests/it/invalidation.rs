@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use crate::support::{cache, plain, tagged};
 
-over_both_stores! {
+over_all_stores! {
     invalidating_a_tag_affects_exactly_the_entries_with_the_tag,
     each_tag_of_an_entry_invalidates_it,
     invalidating_an_unused_tag_has_no_effect,

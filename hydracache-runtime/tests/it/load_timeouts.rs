@@ -14,7 +14,7 @@ use crate::refresh_scene::{NANO, Scene, just_before, settle, with_ttl};
 use crate::stats::assert_counted;
 use crate::support::{assert_says, plain, ready, seconds};
 
-over_both_stores! {
+over_all_stores! {
     a_load_is_cancelled_and_dropped_at_its_timeout,
     a_load_that_ends_in_time_is_not_affected,
     all_waiting_callers_get_the_timeout_error,
@@ -192,7 +192,7 @@ async fn endless(cache: HydraCache) -> CacheResult<u32> {
 #[test]
 fn a_load_timeout_works_in_a_runtime_without_a_time_driver() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let cache = crate::support::cache(eviction);
         let error = runtime.block_on(endless(cache.clone())).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::LoadTimeout, "{error}");
@@ -210,7 +210,7 @@ impl Wake for Unpark {
 
 #[test]
 fn a_load_timeout_works_outside_an_async_runtime() {
-    let mut call = pin!(endless(crate::support::cache(Eviction::S3Fifo)));
+    let mut call = pin!(endless(crate::support::cache(Eviction::Clock)));
     let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
     let mut context = Context::from_waker(&waker);
     let error = loop {
@@ -226,7 +226,7 @@ fn a_load_timeout_works_outside_an_async_runtime() {
 #[test]
 fn a_detached_load_times_out_without_a_time_driver() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
-    let cache = crate::support::cache(Eviction::S3Fifo);
+    let cache = crate::support::cache(Eviction::Clock);
     let error = runtime.block_on(async {
         assert!(endless(cache.clone()).now_or_never().is_none());
         cache.get_or_load("k", plain(), || async { Ok::<_, io::Error>(7_u32) }).await.unwrap_err()

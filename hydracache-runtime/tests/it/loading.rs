@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 
 use crate::support::{cache, plain, seconds, tagged, timed};
 
-over_both_stores! {
+over_all_stores! {
     a_value_is_loaded_once_and_then_cached,
     each_loading_method_applies_its_options,
     the_source_of_the_error_is_the_loaders_own_error,

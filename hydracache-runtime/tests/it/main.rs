@@ -30,6 +30,7 @@ mod coarse_clocks;
 mod codecs;
 mod custom_bus;
 mod custom_store;
+mod default_store;
 mod detached_loads;
 mod diagnostics;
 mod drops_that_panic;

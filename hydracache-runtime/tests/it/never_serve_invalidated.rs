@@ -11,7 +11,7 @@ use hydracache_runtime::{Eviction, RefreshOptions};
 use crate::refresh_scene::{ENDINGS, Scene, revalidating, settle, stale_on_error};
 use crate::support::{ready, seconds};
 
-over_both_stores! {
+over_all_stores! {
     an_invalidated_stale_value_is_not_served_while_revalidating,
     an_invalidated_fresh_value_is_not_served_while_revalidating,
     a_value_that_expired_and_was_then_invalidated_is_not_served,

@@ -12,7 +12,7 @@ use crate::manual_bulk_source::ManualBulkSource;
 use crate::refresh_scene::{ManualSource, Scene, revalidating, settle, stale_on_error};
 use crate::support::{cache, only, plain, read_all, ready, seconds, timed};
 
-over_both_stores! {
+over_all_stores! {
     a_prefix_matches_whole_segments_only,
     an_escaped_segment_does_not_match_the_prefix,
     a_longer_prefix_matches_fewer_keys,

@@ -6,7 +6,7 @@ use hydracache_runtime::{CacheKeyBuilder, Eviction, Source};
 
 use crate::support::{cache, plain, seconds, timed};
 
-over_both_stores! {
+over_all_stores! {
     every_read_method_returns_a_cached_value,
     every_read_method_returns_nothing_for_an_absent_key,
     get_arc_returns_the_shared_value,

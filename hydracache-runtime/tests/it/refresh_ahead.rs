@@ -11,7 +11,7 @@ use crate::refresh_scene::{NANO, Scene, just_before, settle, with_ttl};
 use crate::stats::assert_counted;
 use crate::support::{plain, ready, seconds};
 
-over_both_stores! {
+over_all_stores! {
     a_read_in_the_window_is_a_hit_and_starts_a_background_load,
     a_value_that_is_in_use_never_expires,
     the_ttl_of_a_refreshed_value_starts_with_its_load,
@@ -260,7 +260,7 @@ async fn a_value_without_a_ttl_is_not_refreshed(eviction: Eviction) {
 
 #[test]
 fn without_an_async_runtime_there_is_no_refresh_ahead() {
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let scene = ready(Scene::new(eviction));
         scene.clock.advance(seconds(8));
         assert_eq!(ready(scene.ask(ahead())).unwrap(), 1);

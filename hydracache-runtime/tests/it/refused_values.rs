@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 use crate::functions::{USERS, write_key};
 use crate::support::{cache, plain, ready as at_once, seconds, timed};
 
-over_both_stores! {
+over_all_stores! {
     a_refused_reload_removes_the_old_value,
     a_reload_that_is_too_large_removes_the_old_value,
     a_refused_reload_removes_a_cached_value_that_has_expired,

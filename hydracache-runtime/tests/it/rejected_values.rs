@@ -6,7 +6,7 @@ use hydracache_runtime::{ErrorKind, Eviction, HydraCache};
 
 use crate::support::{assert_says, cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     reading_another_type_is_an_error_that_names_the_key_and_both_types,
     reading_another_type_does_not_remove_the_entry,
     a_put_rejects_a_value_larger_than_the_entry_limit,

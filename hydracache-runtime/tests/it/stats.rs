@@ -4,7 +4,7 @@ use hydracache_runtime::{CacheStats, Eviction, HydraCache};
 
 use crate::support::{cache, plain, seconds, tagged, timed};
 
-over_both_stores! {
+over_all_stores! {
     all_counters_of_a_new_cache_are_zero,
     each_kind_of_read_counts_as_one_hit_or_miss,
     peeking_is_not_counted,

@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheStats, Eviction, HydraCache, Runtime};
 use crate::functions::{ODD, UNKNOWN, USERS, USERS_1, call, look};
 use crate::support::{cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     a_call_is_counted_for_its_function_and_its_cache,
     functions_are_counted_apart,
     a_call_with_too_long_a_key_runs_without_the_cache_and_is_counted,

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::stats::assert_counted;
 use crate::support::{cache, plain, tagged};
 
-over_both_stores! {
+over_all_stores! {
     a_load_counts_as_one_miss_and_one_load,
     a_failed_load_is_counted,
     waiting_callers_are_counted_as_joins,
@@ -120,7 +120,7 @@ async fn a_load_cycle_is_counted(eviction: Eviction) {
 /// Without a tokio runtime the load cannot continue in the background.
 #[test]
 fn a_load_cancelled_outside_a_runtime_is_counted_as_cancelled() {
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let cache = cache(eviction);
         let load = cache.get_or_insert_with("k", plain(), std::future::pending::<u8>);
         assert!(load.now_or_never().is_none());

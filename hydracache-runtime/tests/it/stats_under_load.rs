@@ -11,8 +11,8 @@ const TASKS: u64 = 8;
 const CALLS: u64 = 2_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn each_call_is_counted_once_over_s3_fifo() {
-    each_call_is_counted_once(Eviction::S3Fifo).await;
+async fn each_call_is_counted_once_over_the_clock() {
+    each_call_is_counted_once(Eviction::Clock).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

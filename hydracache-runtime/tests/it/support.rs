@@ -8,23 +8,19 @@ use hydracache_runtime::{
     CacheEvent, CacheEventKind, CacheEvents, CacheOptions, Error, ErrorKind, Eviction, HydraCache,
 };
 
-/// Generates two tests from each function, one for each built-in store.
-macro_rules! over_both_stores {
+/// Generates tests from each function, one for each built-in store.
+macro_rules! over_all_stores {
     ($($test:ident,)*) => {
-        mod s3_fifo {
+        over_all_stores!(clock Clock $($test)*);
+        over_all_stores!(s3_fifo S3Fifo $($test)*);
+        over_all_stores!(tiny_lfu TinyLfu $($test)*);
+    };
+    ($module:ident $eviction:ident $($test:ident)*) => {
+        mod $module {
             $(
                 #[tokio::test]
                 async fn $test() {
-                    super::$test(hydracache_runtime::Eviction::S3Fifo).await;
-                }
-            )*
-        }
-
-        mod tiny_lfu {
-            $(
-                #[tokio::test]
-                async fn $test() {
-                    super::$test(hydracache_runtime::Eviction::TinyLfu).await;
+                    super::$test(hydracache_runtime::Eviction::$eviction).await;
                 }
             )*
         }

@@ -7,7 +7,7 @@ use hydracache_runtime::{CacheOptions, Eviction, HydraCache};
 
 use crate::support::{plain, seconds, timed};
 
-over_both_stores! {
+over_all_stores! {
     without_a_ttl_an_entry_never_expires,
     the_default_ttl_applies_to_every_kind_of_write,
     the_ttl_of_an_entry_overrides_the_default,

@@ -9,7 +9,7 @@ use hydracache_runtime::{
 
 use crate::support::{assert_says, cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     the_longest_allowed_key_works_in_every_method,
     every_method_rejects_a_key_that_is_too_long,
     the_namespace_of_a_typed_cache_counts_towards_the_key_length,

@@ -11,7 +11,7 @@ use hydracache_runtime::{Eviction, RefreshOptions};
 use crate::refresh_scene::{ENDINGS, NANO, Scene, just_before, settle};
 use crate::support::seconds;
 
-over_both_stores! {
+over_all_stores! {
     after_the_wait_timeout_a_waiter_loads_itself,
     after_the_wait_timeout_only_one_waiter_loads_and_the_others_join_it,
     later_callers_join_the_second_load,

@@ -4,7 +4,7 @@ use hydracache_runtime::{Eviction, HydraCache};
 
 use crate::support::{cache, plain};
 
-over_both_stores! {
+over_all_stores! {
     a_put_replaces_the_value_its_type_and_its_options,
     remove_returns_whether_the_key_was_cached,
     expire_key_returns_whether_the_key_was_cached,

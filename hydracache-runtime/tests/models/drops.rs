@@ -45,11 +45,11 @@ fn displacing(eviction: Eviction) -> impl Fn() + Send + Sync + 'static {
 }
 
 hold! {
-    values_that_call_the_cache_are_dropped_without_its_locks: displacing(Eviction::S3Fifo);
+    values_that_call_the_cache_are_dropped_without_its_locks: displacing(Eviction::Clock);
     values_that_call_the_cache_are_dropped_without_the_locks_of_the_other_store:
         displacing(Eviction::TinyLfu);
 }
 
 notice! {
-    a_drop_under_the_lock_is_noticed: DropUnderLock, displacing(Eviction::S3Fifo);
+    a_drop_under_the_lock_is_noticed: DropUnderLock, displacing(Eviction::Clock);
 }

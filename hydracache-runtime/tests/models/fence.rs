@@ -39,15 +39,15 @@ fn race(
 }
 
 fn typed(upset: Upset) -> impl Fn() + Send + Sync + 'static {
-    race(Entrance::Typed, Eviction::S3Fifo, upset, 1)
+    race(Entrance::Typed, Eviction::Clock, upset, 1)
 }
 
 fn blocking(upset: Upset) -> impl Fn() + Send + Sync + 'static {
-    race(Entrance::Blocking, Eviction::S3Fifo, upset, 1)
+    race(Entrance::Blocking, Eviction::Clock, upset, 1)
 }
 
 fn late(changes: u32) -> impl Fn() + Send + Sync + 'static {
-    race(Entrance::Function, Eviction::S3Fifo, Upset::LateTag, changes)
+    race(Entrance::Function, Eviction::Clock, Upset::LateTag, changes)
 }
 
 hold! {

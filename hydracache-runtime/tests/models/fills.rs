@@ -36,7 +36,7 @@ fn load_another(world: &Arc<World>) {
 /// A fill, a concurrent load, and a writer.
 fn race(upset: Upset, filling: fn(&Arc<World>)) -> impl Fn() + Send + Sync + 'static {
     move || {
-        let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+        let world = World::new(Entrance::Typed, Eviction::Clock);
         let tasks = [
             world.spawn(filling),
             world.spawn(move |world| {
@@ -53,7 +53,7 @@ fn race(upset: Upset, filling: fn(&Arc<World>)) -> impl Fn() + Send + Sync + 'st
 /// Two callers request the same rows in opposite order. Each loads what the other does not. Neither waits before
 /// its own load is complete.
 fn bulk_callers() {
-    let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+    let world = World::new(Entrance::Typed, Eviction::Clock);
     let tasks = [["a", "b"], ["b", "a"]].map(|keys| {
         world.spawn(move |world| {
             let load = |missing: Vec<&'static str>| async move {

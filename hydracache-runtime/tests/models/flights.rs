@@ -125,3 +125,8 @@ hold! {
     a_leader_that_panics_leaves_its_place: hand_over(&[panic, wait_for_value, wait_for_value], false, 2);
     a_leader_that_panics_is_not_adopted: hand_over(&[panic, wait_for_value, cancel_early], true, 2);
 }
+
+notice! {
+    a_leader_that_misses_its_flight_is_noticed: FlightBeforeEnd, hand_over(&[wait_for_value, wait_for_value, wait_for_value], false, 1);
+    a_claim_of_a_stored_key_is_noticed: ClaimAfterWrite, hand_over(&[wait_for_value, wait_for_value, wait_for_value], false, 1);
+}

@@ -49,7 +49,7 @@ fn remove(world: &Arc<World>) {
 /// Runs all roles concurrently. Afterwards the cache must match the source or be empty.
 fn race(roles: &'static [Role]) -> impl Fn() + Send + Sync + 'static {
     move || {
-        let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+        let world = World::new(Entrance::Typed, Eviction::Clock);
         join(roles.iter().map(|role| world.spawn(role)));
         let (cached, source) = (world.get(), world.read());
         assert!(

@@ -31,7 +31,7 @@ fn call(world: &Arc<World>) -> Row {
 /// Several callers and a writer use a row that is `age` old.
 fn race(age: Duration, upset: Upset) -> impl Fn() + Send + Sync + 'static {
     move || {
-        let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+        let world = World::new(Entrance::Typed, Eviction::Clock);
         call(&world);
         world.clock.advance(age);
         let caller = |world: &Arc<World>| in_runtime(|| world.ask(|_| call(world)));

@@ -28,6 +28,6 @@ fn put_beside_a_sweep(eviction: Eviction) -> impl Fn() + Send + Sync + 'static {
 }
 
 hold! {
-    a_sweep_leaves_what_was_put_meanwhile: put_beside_a_sweep(Eviction::S3Fifo);
+    a_sweep_leaves_what_was_put_meanwhile: put_beside_a_sweep(Eviction::Clock);
     a_sweep_of_the_other_store_leaves_what_was_put_meanwhile: put_beside_a_sweep(Eviction::TinyLfu);
 }

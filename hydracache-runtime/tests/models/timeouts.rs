@@ -45,7 +45,7 @@ fn complete_with_timeouts(world: &Arc<World>) -> Row {
 /// A leader that is not polled, callers whose wait timeout ends, and a source that changes without an
 /// invalidation.
 fn stalled_leader() {
-    let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+    let world = World::new(Entrance::Typed, Eviction::Clock);
     let seen = Arc::new(AtomicU64::new(0));
     let mut leader = pin!(call(&world));
     assert!(leader.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
@@ -72,7 +72,7 @@ fn stalled_leader() {
 /// third caller waits for the second load, and must get the value of the first. The clock stands still, so no timeout ends
 /// the wait.
 fn first_of_two_loads() {
-    let world = World::new(Entrance::Typed, Eviction::S3Fifo);
+    let world = World::new(Entrance::Typed, Eviction::Clock);
     in_runtime(|| {
         abandon(call(&world), 1);
         world.clock.advance(WAIT_TIMEOUT);

@@ -2,7 +2,8 @@
 
 use std::thread;
 
-use hydracache_runtime::{HydraCache, PlantedBug};
+use futures_util::FutureExt as _;
+use hydracache_runtime::{CacheOptions, HydraCache, PlantedBug};
 
 use crate::must_go_red;
 use crate::support::function::Function;
@@ -10,8 +11,12 @@ use crate::support::kept::{LIMIT, kept_by_threads};
 use crate::support::source::Row;
 
 /// The bugs that the tests in this file detect.
-pub(crate) const COVERED: &[PlantedBug] =
-    &[PlantedBug::FrontsWithoutLimit, PlantedBug::FrontIgnoresTime, PlantedBug::FrontIgnoresRuntime];
+pub(crate) const COVERED: &[PlantedBug] = &[
+    PlantedBug::FrontsWithoutLimit,
+    PlantedBug::FrontIgnoresTime,
+    PlantedBug::FrontIgnoresRuntime,
+    PlantedBug::FrontIgnoresView,
+];
 
 /// Runs a scenario on a new thread, whose front is empty.
 fn with_new_front(scenario: fn() -> u64) -> u64 {
@@ -50,6 +55,20 @@ fn a_front_that_ignores_the_runtime_returns_values_of_others() {
                 function.get(*key) != Some(row)
             });
             wrong.count() as u64
+        })
+    });
+}
+
+#[test]
+fn a_front_that_ignores_the_view_returns_what_was_cleared() {
+    must_go_red(PlantedBug::FrontIgnoresView, || {
+        with_new_front(|| {
+            let cache = HydraCache::local().build();
+            let read = || cache.typed::<u64>("users").get("1").now_or_never().unwrap().unwrap();
+            cache.put("users:1", 1_u64, CacheOptions::new()).fire();
+            assert_eq!(read(), Some(1));
+            cache.invalidate_namespace("users").fire();
+            read().unwrap_or(0)
         })
     });
 }

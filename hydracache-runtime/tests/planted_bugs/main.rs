@@ -58,6 +58,7 @@ fn every_bug_has_a_test() {
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
             PlantedBug::FrontsWithoutLimit
             | PlantedBug::FrontIgnoresTime
+            | PlantedBug::FrontIgnoresView
             | PlantedBug::FrontIgnoresRuntime => fronts::COVERED.contains(&bug),
             PlantedBug::LookupBeforeLease | PlantedBug::JoinWithoutLease | PlantedBug::ArrivalBeforeLease => {
                 leases::COVERED.contains(&bug)
@@ -75,10 +76,12 @@ fn every_bug_has_a_test() {
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
-            // Threads rarely meet in the short windows of these bugs. Models of the fence, of timeouts and of fronts detect
-            // them.
+            // Threads rarely meet in the short windows of these bugs. Models detect them.
             PlantedBug::MarkedBeforeCell
             | PlantedBug::SilentRival
+            | PlantedBug::FlightBeforeEnd
+            | PlantedBug::ClaimAfterWrite
+            | PlantedBug::NumberBeforeCell
             | PlantedBug::VersionRaisedOnlyBefore
             | PlantedBug::VersionRaisedOnlyAfter
             | PlantedBug::WatchedBeforeNoted => true,

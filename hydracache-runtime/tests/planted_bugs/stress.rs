@@ -10,7 +10,7 @@ const ROUNDS: u64 = 20_000;
 
 fn violations(entrance: Entrance, upsets: &'static [Upset], asks: &'static [Ask]) -> u64 {
     let scenario = Scenario {
-        eviction: Eviction::S3Fifo,
+        eviction: Eviction::Clock,
         entrance,
         capacity: 10_000,
         // Only a few keys, so that loads, writes and reads of the same key overlap.

@@ -64,6 +64,13 @@ impl<V: MemoryValue> Reader<V> {
         })
     }
 
+    /// As [`read`](Self::read). The next read of a value that was a hit can put it into the front.
+    pub(crate) fn read_and_measure(&self, key: u64, load: impl FnOnce() -> V) -> V {
+        let value = self.read(key, load);
+        hydracache_runtime::codegen::measure_values();
+        value
+    }
+
     /// Removes all entries from the cache.
     pub(crate) fn remove_all(&self) {
         self.cache.flush().local().expect("a flush cannot fail");
@@ -94,7 +101,8 @@ pub(crate) fn kept_by_an_ended_thread() -> u64 {
     let reader = Reader::of(CAPACITY, ValueFormat::encodable());
     let value = Counted { references: Arc::default() };
     thread::scope(|scope| {
-        let reads = || (0..20).cycle().take(200).for_each(|key| _ = reader.read(key, || value.clone()));
+        let reads =
+            || (0..20).cycle().take(200).for_each(|key| _ = reader.read_and_measure(key, || value.clone()));
         scope.spawn(reads).join().expect("the reads do not panic");
     });
     reader.remove_all();
@@ -112,7 +120,7 @@ fn kept(format: ValueFormat<Counted>) -> u64 {
             scope.spawn(move || {
                 // Each thread has keys of its own, so that the fronts keep different entries.
                 for key in (20 * first..20 * (first + 1)).cycle().take(200) {
-                    reader.read(key, || value.clone());
+                    reader.read_and_measure(key, || value.clone());
                 }
                 read_all.wait();
                 counted.wait();

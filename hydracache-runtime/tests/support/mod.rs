@@ -21,7 +21,7 @@ use std::time::Duration;
 use hydracache_runtime::{Eviction, HydraCache};
 
 /// The built-in stores. All guarantees hold for both.
-pub(crate) const EVICTIONS: [Eviction; 2] = [Eviction::S3Fifo, Eviction::TinyLfu];
+pub(crate) const EVICTIONS: [Eviction; 3] = [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu];
 
 /// A cache that is large enough for every scenario.
 pub(crate) fn roomy(eviction: Eviction) -> HydraCache {

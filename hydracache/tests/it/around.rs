@@ -8,7 +8,7 @@ use crate::support::{isolated, isolated_sync};
 
 #[test]
 fn the_maximum_capacity_is_accepted() {
-    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let entries = HydraCache::local().eviction(eviction).max_capacity(u64::MAX).build();
         let bytes = HydraCache::local().eviction(eviction).max_bytes(u64::MAX).build();
         for cache in [entries, bytes] {

@@ -105,9 +105,12 @@ fn report(id: u32) -> Report {
 #[test]
 fn an_idle_thread_keeps_at_most_sixteen_megabytes_of_large_values() {
     isolated_sync(|| {
-        (0..20).flat_map(|_| 0..100).for_each(|id| drop(report(id)));
+        for _ in 0..20 {
+            (0..100).for_each(|id| drop(report(id)));
+            hydracache::__private::measure_values();
+        }
         (0..100).for_each(|id| report::invalidate(id).fire());
-        assert!(REPORTS.load(Ordering::Relaxed) <= 16, "{REPORTS:?}");
+        assert!((1..=16).contains(&REPORTS.load(Ordering::Relaxed)), "{REPORTS:?}");
     });
 }
 
@@ -128,16 +131,19 @@ impl<T: Serialize + Default> Clone for Shared<T> {
     }
 }
 
+#[derive(Clone, Serialize, Deserialize)]
+struct Counter(Shared<std::sync::Mutex<u32>>);
+
 #[cached]
-fn counter() -> Shared<std::sync::Mutex<u32>> {
-    Shared { value: std::sync::Arc::default() }
+fn counter() -> Counter {
+    Counter(Shared { value: std::sync::Arc::default() })
 }
 
 #[test]
 fn a_hit_does_not_take_the_lock_of_its_value() {
     isolated_sync(|| {
         let first = counter();
-        let _held = first.value.lock().unwrap();
-        assert!((0..1_000).all(|_| counter().value.try_lock().is_err()));
+        let _held = first.0.value.lock().unwrap();
+        assert!((0..1_000).all(|_| counter().0.value.try_lock().is_err()));
     });
 }

@@ -2,19 +2,14 @@
 
 use super::KeyOps;
 use super::read_through::{BackgroundRefresh, ReadThrough};
-use crate::engine::{Flight, LoadMode};
-use crate::entry::Entry;
-use crate::entry::cached::Source;
-use crate::entry::load_policy::{Decision, LoadPolicy};
+use crate::engine::{Claim, LoadMode, Missing};
+use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
-use crate::entry::read::ReadError;
 use crate::entry::value::ValueFormat;
 use crate::error::{CacheResult, Error};
-use crate::event::{CacheEventKind, Count};
-use crate::key::KeyRef;
 use crate::load::error_sharing::Sharing;
 use crate::load::value_hook::ValueHook;
-use crate::load::{Call, LoadParams, Loaded};
+use crate::load::{Call, LoadParams, Verdict, decide, look_up};
 use crate::sync::{Arc, Handle};
 use crate::tag::Tag;
 
@@ -34,134 +29,44 @@ impl KeyOps<'_> {
             Some(refresh) => LoadPolicy::new(refresh, self.engine.resolve_ttl(request.options.ttl)?)
                 .map_err(|error| error.about(text))?,
         };
-        let sharing = Sharing::OWN;
-        let mut rejected = None;
-        if let Some((entry, decision)) = self.get_usable(key, &policy) {
-            match entry.stored.read(&format, self.engine.codec(), self.version) {
-                Ok(value) if request.accepts.is_none_or(|accepts| accepts(value)) => {
-                    let found = FoundEntry { entry, decision };
-                    if let Some(started) = self.serve(key, format, request, policy, found)? {
-                        return Ok(started);
-                    }
-                }
-                Err(ReadError::Failure(shared)) => {
-                    if let Some(error) = (sharing.unshare)(&shared) {
-                        self.hit(key, &entry);
-                        return Err(error);
-                    }
-                }
-                Ok(_) => rejected = Some(entry),
-                // An unreadable value is loaded again. It is counted when that load starts.
-                Err(_) => {}
+        let looked = look_up(self, key, Some(&policy));
+        let accepts = |value: &T| request.accepts.is_none_or(|accepts| accepts(value));
+        let background = || !request.in_place && Handle::try_current().is_ok();
+        let call = || self.call(self.missing(key, looked.absent_since()), format, request, &policy);
+        Ok(match decide(self, key, &looked, &format, Some(&policy), accepts, background) {
+            Verdict::Value { value, refreshes: false, .. } => {
+                self.offer(key, &looked, &format);
+                ReadThrough::Hit(value.clone())
             }
-        }
-        let call = self.call(key, format, request, policy)?;
-        Ok(ReadThrough::Miss(match rejected {
-            None => call,
-            Some(entry) => call.rejecting(entry),
-        }))
-    }
-
-    /// Turns a cached value into a hit, with or without a refresh. `None` if the call must load.
-    fn serve<T: Clone + Send + Sync + 'static>(
-        &self,
-        key: KeyRef<'_>,
-        format: ValueFormat<T>,
-        request: &LoadRequest<'_, T>,
-        policy: LoadPolicy,
-        found: FoundEntry,
-    ) -> CacheResult<Option<ReadThrough<T>>> {
-        let FoundEntry { entry, decision } = found;
-        let runtime = if request.in_place { None } else { Handle::try_current().ok() };
-        let background = runtime.is_some();
-        let loaded = |source| Loaded::new(Arc::clone(&entry), source, self.age(&entry));
-        Ok(match (self.service(key, &entry, decision, &policy, || background), runtime) {
-            (HitAction::Load, _) => None,
-            (HitAction::ServeAndRefresh(source), Some(runtime)) => {
-                let loaded = loaded(source);
-                let call = self.call(key, format, request, policy)?;
-                let entry = Arc::clone(&entry);
-                Some(ReadThrough::HitAndRefresh(loaded, BackgroundRefresh { call, entry, runtime }))
+            Verdict::Value { value, entry, .. } => ReadThrough::HitAndRefresh(
+                value.clone(),
+                Box::new(BackgroundRefresh { call: call()?, entry: Arc::clone(entry) }),
+            ),
+            Verdict::Error(shared, entry) => {
+                let Some(error) = (Sharing::OWN.unshare)(&shared) else {
+                    return call().map(ReadThrough::Miss);
+                };
+                self.hit(key, entry);
+                return Err(error);
             }
-            (HitAction::Serve(source) | HitAction::ServeAndRefresh(source), _) => {
-                Some(ReadThrough::Hit(loaded(source)))
-            }
+            Verdict::Rejected(entry) => ReadThrough::Miss(call()?.rejecting(Arc::clone(entry))),
+            Verdict::Load => ReadThrough::Miss(call()?),
         })
-    }
-
-    /// Chooses what to do with a cached value. Counts it and emits the event. `background` returns whether a
-    /// background load is possible.
-    #[inline]
-    pub(crate) fn service(
-        &self,
-        key: KeyRef<'_>,
-        entry: &Entry,
-        decision: Decision,
-        policy: &LoadPolicy,
-        background: impl FnOnce() -> bool,
-    ) -> HitAction {
-        if decision == Decision::Hit {
-            self.hit(key, entry);
-            return HitAction::Serve(Source::Hit);
-        }
-        self.serve_expiring(key, entry, decision, policy, background())
-    }
-
-    #[cold]
-    fn serve_expiring(
-        &self,
-        key: KeyRef<'_>,
-        entry: &Entry,
-        decision: Decision,
-        policy: &LoadPolicy,
-        background: bool,
-    ) -> HitAction {
-        let (source, refreshes) = match decision {
-            Decision::Load => return HitAction::Load,
-            // Without a tokio runtime there is no background load, so the caller loads itself.
-            Decision::StaleAndRefresh if !background => return HitAction::Load,
-            Decision::Hit => (Source::Hit, false),
-            Decision::HitAndRefresh => (Source::Hit, background),
-            Decision::StaleAndRefresh => (Source::Stale, true),
-            Decision::Stale | Decision::StaleAfterFailure => (Source::Stale, false),
-        };
-        if source == Source::Hit {
-            self.hit(key, entry);
-        } else {
-            self.count(Count::StaleServed);
-            if decision == Decision::StaleAfterFailure {
-                self.count(Count::StaleOnError);
-            }
-            entry.note_hits(1);
-            self.engine.report_read(CacheEventKind::StaleServed, key, Some(entry));
-        }
-        // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the refresh
-        // fails.
-        if refreshes && entry.claim_refresh(self.engine.now(), policy.retry_after) {
-            HitAction::ServeAndRefresh(source)
-        } else {
-            HitAction::Serve(source)
-        }
-    }
-
-    /// The entry of `key` and how this call may use it. `None` if it must load.
-    pub(crate) fn get_usable(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, Decision)> {
-        self.engine.get_usable(key, policy).filter(|(entry, _)| !self.is_cleared(entry))
     }
 
     fn call<T: Clone + Send + Sync + 'static>(
         &self,
-        key: KeyRef<'_>,
+        missing: Missing,
         format: ValueFormat<T>,
         request: &LoadRequest<'_, T>,
-        policy: LoadPolicy,
+        policy: &LoadPolicy,
     ) -> CacheResult<Call<T, Error>> {
-        let spec = match request.tags {
-            None => self.spec(key.as_str(), request.options)?,
-            Some(tags) => self.spec(key.as_str(), &request.options.clone().tags(tags()))?,
-        };
-        let (engine, counters) = (Arc::clone(self.engine), self.counters.cloned());
-        let flight = Flight::new::<T>(engine, counters, key.to_owned(), spec, policy, false);
+        let (arrival, key) = (self.engine.arrive(), missing.key.as_str());
+        let mut spec = self.spec(key, request.options)?;
+        if let Some(tags) = request.tags {
+            self.engine.validity.take_cells(&mut spec.cells, &tags()).map_err(|error| error.about(key))?;
+        }
+        let claim = Claim::new::<T>(missing, spec.cells, spec.settings, policy, false);
         let params = LoadParams {
             format,
             value_hook: request.value_hook.cloned(),
@@ -169,7 +74,7 @@ impl KeyOps<'_> {
             mode: if request.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
             at_owner: None,
         };
-        Ok(Call::new(flight, self.engine.arrive(), params))
+        Ok(Call::new(claim, arrival, params))
     }
 }
 
@@ -179,7 +84,7 @@ pub(crate) struct LoadRequest<'a, T> {
     pub(crate) refresh: Option<&'a RefreshOptions>,
     pub(crate) value_hook: Option<&'a ValueHook<T>>,
     /// Further tags. Only computed if the value is loaded.
-    pub(crate) tags: Option<&'a (dyn Fn() -> Vec<Tag> + Sync)>,
+    pub(crate) tags: Option<&'a dyn Fn() -> Vec<Tag>>,
     /// Which cached values the caller accepts. `None`: all. A value that is not accepted is loaded again.
     pub(crate) accepts: Option<fn(&T) -> bool>,
     /// The load runs in the task of the caller, on its database connection. So there is no background refresh, and the
@@ -201,21 +106,4 @@ impl<'a, T> LoadRequest<'a, Option<T>> {
             ..Self::new(options)
         }
     }
-}
-
-/// What to do with a cached value.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HitAction {
-    /// Return it.
-    Serve(Source),
-    /// Return it and refresh it in the background. The caller must start the refresh.
-    ServeAndRefresh(Source),
-    /// Ignore it and load.
-    Load,
-}
-
-/// An entry whose value was found and read.
-struct FoundEntry {
-    entry: Arc<Entry>,
-    decision: Decision,
 }

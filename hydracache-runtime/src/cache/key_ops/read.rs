@@ -14,6 +14,8 @@ use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Count;
 use crate::key::KeyRef;
+use crate::load::{Looked, look_up};
+use crate::memory::ThisThread;
 use crate::sync::Arc;
 
 impl KeyOps<'_> {
@@ -57,7 +59,25 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         take: impl FnOnce(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        self.counted(text, |key, entry| self.read(key, entry, format, take))
+        if let Some((entry, value)) = self.in_front_if(&ThisThread::take(), text, format, None, |_| true) {
+            return Ok(Some(take(entry, value)));
+        }
+        self.get_in_store(text, format, take)
+    }
+
+    /// As [`get`](Self::get), without asking the front.
+    pub(crate) fn get_in_store<T: Send + Sync + 'static, R>(
+        &self,
+        text: &str,
+        format: &ValueFormat<T>,
+        take: impl FnOnce(&Entry, &T) -> R,
+    ) -> CacheResult<Option<R>> {
+        self.counted(text, |key, entry, looked| {
+            self.read(key, entry, format, |entry, value| {
+                self.offer(key, looked, format);
+                take(entry, value)
+            })
+        })
     }
 
     /// Reads a value in an `Arc`, and counts a hit or a miss.
@@ -101,16 +121,17 @@ impl KeyOps<'_> {
     fn counted<R>(
         &self,
         text: &str,
-        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>) -> CacheResult<Option<R>>,
+        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>, &Looked) -> CacheResult<Option<R>>,
     ) -> CacheResult<Option<R>> {
         let key = self.engine.checked_key(text)?;
-        let Some(entry) = self.get_fresh(key) else {
+        let looked = look_up(self, key, None);
+        let Some((entry, _)) = &looked.found else {
             self.miss(key);
             return Ok(None);
         };
-        let found = read(key, &entry);
+        let found = read(key, entry, &looked);
         match found {
-            Ok(Some(_)) => self.hit(key, &entry),
+            Ok(Some(_)) => self.hit(key, entry),
             _ => self.miss(key),
         }
         found
@@ -126,11 +147,16 @@ impl KeyOps<'_> {
         policy: &LoadPolicy,
         accepts: fn(&T) -> bool,
     ) -> Option<T> {
+        if let Some((_, value)) = self.in_front_if(&ThisThread::take(), text, format, Some(policy), accepts) {
+            return Some(value.clone());
+        }
         let key = self.engine.checked_key(text).ok()?;
-        let (entry, Decision::Hit) = self.get_usable(key, policy)? else { return None };
+        let looked = look_up(self, key, Some(policy));
+        let Some((entry, Decision::Hit)) = &looked.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
         let value = accepts(value).then(|| value.clone())?;
-        self.hit(key, &entry);
+        self.hit(key, entry);
+        self.offer(key, &looked, format);
         Some(value)
     }
 
@@ -151,10 +177,7 @@ impl KeyOps<'_> {
         text: &str,
         format: &ValueFormat<T>,
     ) -> CacheResult<Option<Cached<T>>> {
-        self.counted(text, |key, entry| {
-            let age = self.age(entry);
-            self.read(key, entry, format, |_, value| Cached::new(value.clone(), Source::Hit, age))
-        })
+        self.get(text, format, |entry, value| Cached::new(value.clone(), Source::Hit, self.age(entry)))
     }
 
     pub(crate) fn age(&self, entry: &Entry) -> Duration {
@@ -163,7 +186,7 @@ impl KeyOps<'_> {
 
     /// The value as bytes. Encodes it on the first call.
     pub(crate) fn get_encoded(&self, text: &str) -> CacheResult<Option<Bytes>> {
-        self.counted(text, |_, entry| {
+        self.counted(text, |_, entry, _| {
             if entry.stored.is_failure() {
                 return Ok(None);
             }

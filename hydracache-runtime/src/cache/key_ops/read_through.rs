@@ -3,19 +3,20 @@
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use futures_util::future::{Either, FutureExt as _, TryFuture};
+
 use crate::entry::Entry;
 use crate::error::{CacheResult, Error};
 use crate::key::StoreKey;
 use crate::load::detached::Adoptable;
-use crate::load::leader::Leader;
 use crate::load::task_scope::{InScope, TaskScope};
 use crate::load::{Call, Failure, Loaded};
 use crate::sync::{Arc, Handle};
 
 /// The result of the look-up. It does not borrow the key, so no key buffer is kept in the future of the caller.
 pub(crate) enum ReadThrough<T> {
-    Hit(Loaded<T>),
-    HitAndRefresh(Loaded<T>, BackgroundRefresh<T>),
+    Hit(T),
+    HitAndRefresh(T, Box<BackgroundRefresh<T>>),
     Miss(Call<T, Error>),
 }
 
@@ -23,7 +24,6 @@ pub(crate) enum ReadThrough<T> {
 pub(crate) struct BackgroundRefresh<T> {
     pub(super) call: Call<T, Error>,
     pub(super) entry: Arc<Entry>,
-    pub(super) runtime: Handle,
 }
 
 impl<T: Clone + Send + Sync + 'static> BackgroundRefresh<T> {
@@ -33,10 +33,15 @@ impl<T: Clone + Send + Sync + 'static> BackgroundRefresh<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
+        let Ok(runtime) = Handle::try_current() else { return };
         let Some(leader) = self.call.begin_refresh(self.entry) else { return };
         // The caller already has its value, so a panic of the loader must not reach it. The refresh counts as failed.
-        let Ok(load) = catch_unwind(AssertUnwindSafe(|| prepare(leader, loader))) else { return };
-        self.runtime.spawn(InScope::new(TaskScope::current(), async move { drop(load.await) }));
+        let begin = || {
+            let loading = leader.begin_loader(loader);
+            leader.run(loading, with_key::<T, Fut>)
+        };
+        let Ok(load) = catch_unwind(AssertUnwindSafe(begin)) else { return };
+        runtime.spawn(InScope::new(TaskScope::current(), async move { drop(load.await) }));
     }
 }
 
@@ -54,9 +59,9 @@ impl<T: Clone + Send + Sync + 'static> ReadThrough<T> {
                 refresh.begin(loader);
                 Err(loaded)
             }
-            Self::Miss(call) => Ok(call.drive(|leader| {
-                let flights = leader.flights();
-                Adoptable::new(prepare(leader, loader), flights)
+            Self::Miss(call) => Ok(call.drive(loader, with_key::<T, Fut>, |leader, loading| {
+                let claims = leader.claims();
+                Adoptable::new(leader.run(loading, with_key::<T, Fut>), claims)
             })),
         };
         value_of(loading)
@@ -72,48 +77,32 @@ impl<T: Clone + Send + Sync + 'static> ReadThrough<T> {
     {
         value_of(match self {
             Self::Hit(loaded) | Self::HitAndRefresh(loaded, _) => Err(loaded),
-            Self::Miss(call) => Ok(call.drive(|leader| {
-                let (loader, key) = (leader.begin_loader(loader), leader.key());
-                let split = move |result: Result<T, E>| with_key(&key, result);
-                Box::pin(leader.run(loader, split))
+            Self::Miss(call) => Ok(call.drive(loader, with_key::<T, Fut>, |leader, loading| {
+                Box::pin(leader.run(loading, with_key::<T, Fut>))
             })),
         })
     }
 }
 
 /// The value of a load, or of a hit.
-async fn value_of<T: Clone + Send + Sync + 'static>(
-    loading: Result<impl Future<Output = Result<Loaded<T>, Failure<Error>>>, Loaded<T>>,
-) -> CacheResult<T> {
-    let loaded = match loading {
-        Ok(loading) => loading.await,
-        Err(hit) => Ok(hit),
-    };
-    match loaded {
-        Ok(loaded) => Ok(loaded.into_value()),
-        Err(Failure::Loader(error) | Failure::Cache(error)) => Err(error),
+#[inline]
+fn value_of<T: Clone + Send + Sync + 'static>(
+    loading: Result<impl Future<Output = Result<Loaded<T>, Failure<Error>>>, T>,
+) -> impl Future<Output = CacheResult<T>> {
+    match loading {
+        Ok(loading) => Either::Left(loading.map(|loaded| match loaded {
+            Ok(loaded) => Ok(loaded.into_value()),
+            Err(Failure::Loader(error) | Failure::Cache(error)) => Err(error),
+        })),
+        Err(hit) => Either::Right(std::future::ready(Ok(hit))),
     }
 }
 
-/// Creates the loader's future and wraps it into the load.
-fn prepare<T, E, F, Fut>(
-    leader: Leader<T, Error>,
-    loader: F,
-) -> impl Future<Output = Result<Loaded<T>, Failure<Error>>> + Send + 'static
+/// Adds the key to an error of the loader. It names the future and not the error, of which nobody has said that it is
+/// `'static`.
+fn with_key<T, Fut>(key: &StoreKey, result: Result<T, Fut::Error>) -> CacheResult<T>
 where
-    T: Clone + Send + Sync + 'static,
-    E: Into<Box<dyn std::error::Error + Send + Sync>>,
-    F: FnOnce() -> Fut,
-    Fut: Future<Output = Result<T, E>> + Send + 'static,
-{
-    let (loader, key) = (leader.begin_loader(loader), leader.key());
-    leader.run(loader, move |result: Result<T, E>| with_key(&key, result))
-}
-
-/// Adds the key to an error of the loader.
-fn with_key<T, E>(key: &StoreKey, result: Result<T, E>) -> CacheResult<T>
-where
-    E: Into<Box<dyn std::error::Error + Send + Sync>>,
+    Fut: TryFuture<Error: Into<Box<dyn std::error::Error + Send + Sync>>>,
 {
     result.map_err(|error| Error::load(key.as_str(), error.into()))
 }

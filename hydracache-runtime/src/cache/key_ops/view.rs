@@ -5,8 +5,10 @@ use std::pin::Pin;
 
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, LoadRequest, ReadThrough};
+use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::{CacheValue, ValueFormat};
 use crate::error::{CacheResult, LoadError};
+use crate::memory::ThisThread;
 
 /// A cache as seen by readers of one value type.
 pub(crate) trait CacheView<T>: Clone + Send + Sync + 'static {
@@ -25,6 +27,22 @@ impl<T: CacheValue> CacheView<T> for HydraCache {
     fn with_key<R>(&self, key: &str, work: impl FnOnce(KeyOps<'_>, &str) -> R) -> R {
         work(self.ops(), key)
     }
+}
+
+/// The fresh value of a key. Counts a hit, but no miss.
+pub(crate) fn found<T: Clone + Send + Sync + 'static, V: CacheView<T>>(view: &V, key: &str) -> Option<T> {
+    view.with_key(key, |ops, text| ops.found(text, &view.format(), &LoadPolicy::NONE, |_| true))
+}
+
+/// As [`found`], in the front of this thread only.
+#[allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
+#[inline(always)]
+pub(crate) fn in_front<'t, T: 'static, V: CacheView<T>>(
+    view: &V,
+    thread: &'t ThisThread,
+    key: &str,
+) -> Option<&'t T> {
+    view.with_key(key, |ops, text| ops.in_front(thread, text, &view.format()))
 }
 
 /// Looks up a key for a caller that will load it on a miss.

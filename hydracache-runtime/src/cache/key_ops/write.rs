@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::KeyOps;
-use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, ReadStamp};
+use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent};
 use crate::entry::codec::Envelope;
 use crate::entry::content::of_bytes;
 use crate::entry::options::CacheOptions;
@@ -14,6 +14,7 @@ use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::StoreKey;
 use crate::sync::Arc;
+use crate::validity::ReadStamp;
 
 impl KeyOps<'_> {
     /// Removes a key. Returns `true` if a read would have returned its value.

@@ -10,6 +10,7 @@ use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::MemoryValue;
 use crate::error::CacheResult;
+use crate::memory::ThisThread;
 
 impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
@@ -28,7 +29,32 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
+        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+            return Ok(value.clone());
+        }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
+        started.or_load(loader).await
+    }
+
+    /// See [`HydraCache::get_or_load_with`](crate::HydraCache::get_or_load_with).
+    pub async fn get_or_load_with<E, F, Fut>(
+        &self,
+        key: impl AsRef<str>,
+        options: impl FnOnce() -> CacheOptions,
+        loader: F,
+    ) -> CacheResult<T>
+    where
+        E: Into<Box<dyn std::error::Error + Send + Sync>>,
+        F: FnOnce() -> Fut,
+        Fut: Future<Output = Result<T, E>> + Send + 'static,
+    {
+        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+            return Ok(value.clone());
+        }
+        if let Some(value) = view::found(self, key.as_ref()) {
+            return Ok(value);
+        }
+        let started = view::start(self, key.as_ref(), &LoadRequest::new(&options()))?;
         started.or_load(loader).await
     }
 
@@ -86,8 +112,11 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        let request = LoadRequest { refresh: Some(&refresh), ..LoadRequest::new(&options) };
-        let started = view::start(self, key.as_ref(), &request)?;
+        let started = view::start(
+            self,
+            key.as_ref(),
+            &LoadRequest { refresh: Some(&refresh), ..LoadRequest::new(&options) },
+        )?;
         started.or_load(loader).await
     }
 

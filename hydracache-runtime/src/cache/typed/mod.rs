@@ -65,7 +65,7 @@ impl<T: MemoryValue> TypedCache<T> {
     pub(crate) fn new(cache: HydraCache, namespace: &str, format: ValueFormat<T>) -> Self {
         let mut prefix = KeyBuf::new();
         prefix.push_segment(namespace);
-        let cell = cache.engine.namespace_cell(prefix.as_str());
+        let cell = cache.engine.validity.namespace_cell(prefix.as_str());
         prefix.push_raw(":");
         let namespace = ViewNamespace { name: namespace.into(), cell, prefix: prefix.as_str().into() };
         Self { cache, format, namespace: Arc::new(namespace) }

@@ -28,7 +28,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use super::{Engine, next_id};
 use crate::error::{Error, ErrorKind};
 use crate::invalidation::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceiver, Outbox, Positions, Ticket,
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceiver, Positions, PublishQueue, Ticket,
 };
 use crate::sync::Arc;
 
@@ -49,7 +49,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 /// The cache's side of the connection. Dropping it ends the thread.
 #[derive(Debug)]
 pub(super) struct Link {
-    queue: Arc<Outbox>,
+    queue: Arc<PublishQueue>,
 }
 
 impl Link {
@@ -136,7 +136,7 @@ impl Engine {
         let runtime =
             Builder::new_current_thread().enable_all().build().map_err(|error| refuse("runtime", error))?;
         let bus = bus(runtime.handle().clone());
-        let queue = Arc::new(Outbox::new(&node, generation));
+        let queue = Arc::new(PublishQueue::new(&node, generation));
         let receiver = {
             let _in_runtime = runtime.enter();
             bus.subscribe()

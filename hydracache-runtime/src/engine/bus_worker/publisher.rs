@@ -14,7 +14,7 @@ use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::event::Count;
-use crate::invalidation::{CacheInvalidationBus, CacheInvalidationMessage, Outbox};
+use crate::invalidation::{CacheInvalidationBus, CacheInvalidationMessage, PublishQueue};
 use crate::sync::Arc;
 use crate::time::clock::Clock;
 
@@ -25,7 +25,7 @@ pub(super) struct Publisher {
     pub(super) engine: Weak<Engine>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) bus: Arc<dyn CacheInvalidationBus>,
-    pub(super) queue: Arc<Outbox>,
+    pub(super) queue: Arc<PublishQueue>,
     pub(super) max_retry_delay: Duration,
 }
 

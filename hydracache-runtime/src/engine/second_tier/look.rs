@@ -44,7 +44,7 @@ pub(crate) struct TierLookup<'a> {
 
 /// The result of a look-up.
 #[derive(Debug)]
-pub(crate) enum Looked {
+pub(crate) enum TierAnswer {
     Found(FoundInTier),
     /// The caller must load the value.
     Load(TierWrite),
@@ -91,13 +91,13 @@ impl SecondTier {
     }
 
     /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed it.
-    pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> Looked {
+    pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> TierAnswer {
         let write = self.try_look(engine, lookup).await;
-        write.unwrap_or_else(|| Looked::Load(TierWrite::default()))
+        write.unwrap_or_else(|| TierAnswer::Load(TierWrite::default()))
     }
 
     /// `None` if the tier cannot be used.
-    async fn try_look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> Option<Looked> {
+    async fn try_look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> Option<TierAnswer> {
         if !self.is_up_to_date(engine).await {
             return None;
         }
@@ -116,14 +116,14 @@ impl SecondTier {
                     let remaining = present.map_or(Duration::ZERO, |(_, remaining)| remaining);
                     if let Some(found) = self.check(value, remaining, &markers, &read).await {
                         Counts::raise(&self.counts.hits);
-                        return Some(Looked::Found(found));
+                        return Some(TierAnswer::Found(found));
                     }
                 }
                 // A load that began before the latest invalidation is of no use to this caller.
                 Some(Some(Record::Claim(claim))) if !lookup.reloads && claim == Claim::new(&read.markers) => {
                     if !lookup.waits || waited >= LONGEST_WAIT {
                         Counts::raise(&self.counts.misses);
-                        return Some(Looked::Load(TierWrite::unclaimed(CopyUse::under(read.lease))));
+                        return Some(TierAnswer::Load(TierWrite::unclaimed(CopyUse::under(read.lease))));
                     }
                     if waited.is_zero() {
                         Counts::raise(&self.counts.waits);
@@ -141,7 +141,7 @@ impl SecondTier {
             attempts += 1;
             if write.is_some() || attempts == CLAIM_ATTEMPTS {
                 Counts::raise(&self.counts.misses);
-                return Some(Looked::Load(
+                return Some(TierAnswer::Load(
                     write.unwrap_or_else(|| TierWrite::unclaimed(CopyUse::under(lease))),
                 ));
             }

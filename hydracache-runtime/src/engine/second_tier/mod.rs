@@ -36,7 +36,7 @@ use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::tier::{Breaker, CopyUse, Counts, Names, Tier, TierStatus};
 use crate::time::clock::{SystemClock, Tick, nanos};
 
-pub(crate) use look::{FoundInTier, Looked, TierLookup};
+pub(crate) use look::{FoundInTier, TierAnswer, TierLookup};
 pub(crate) use store::TierWrite;
 
 /// How long markers live, unless the tier keeps those longer on which many values depend.
@@ -94,7 +94,7 @@ impl Engine {
     /// The second tier, if the cache has one and is not switched off.
     #[inline]
     pub(crate) fn second_tier(&self) -> Option<&Arc<SecondTier>> {
-        self.second_tier.get().filter(|_| !self.is_off())
+        self.second_tier.get().filter(|_| !self.validity.is_off())
     }
 
     /// Call it before an invalidation begins in memory, and drop the result after [`announced`](Self::announced).

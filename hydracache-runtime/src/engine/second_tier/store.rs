@@ -55,6 +55,7 @@ impl TierWrite {
 
     /// How the copy in memory may be used. `adds_tags`: the value has tags that were not known before the load. The tier does not
     /// report their changes until [`store`](Self::store) has read their markers.
+    #[inline]
     pub(crate) fn copy_use(&self, adds_tags: bool) -> CopyUse {
         match &self.copy_use {
             CopyUse::Leased(_) if adds_tags => CopyUse::NotYet,
@@ -68,8 +69,14 @@ impl TierWrite {
     }
 
     /// Stores the value of an entry in the background.
-    pub(crate) fn store(mut self, engine: &Engine, entry: Arc<Entry>) {
-        let Some(target) = self.target.take() else { return };
+    #[inline]
+    pub(crate) fn store(&mut self, engine: &Engine, entry: &Arc<Entry>) {
+        if let Some(target) = self.target.take() {
+            self.store_at(target, engine, Arc::clone(entry));
+        }
+    }
+
+    fn store_at(&mut self, target: Box<Target>, engine: &Engine, entry: Arc<Entry>) {
         let ttl = remaining(&entry, engine.now());
         if ttl.is_zero() {
             return target.remove();
@@ -93,7 +100,7 @@ impl TierWrite {
     }
 
     /// Removes what the tier holds: the load has shown that there is no value to cache.
-    pub(crate) fn discard(mut self) {
+    pub(crate) fn discard(&mut self) {
         if let Some(target) = self.target.take() {
             target.remove();
         }

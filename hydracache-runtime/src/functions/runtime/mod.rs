@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use crate::cache::HydraCache;
 use crate::engine::Engine;
 use crate::entry::load_policy::LoadPolicy;
-use crate::entry::options::CacheOptions;
+use crate::entry::options::{CacheOptions, Ttl};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::HydraCacheConfig;
 use crate::functions::function_state::FunctionState;
@@ -67,7 +67,7 @@ impl FunctionState {
             return Arc::clone(cell);
         }
         // Searched before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
-        let cell = engine.namespace_cell(site.escaped_namespace());
+        let cell = engine.validity.namespace_cell(site.escaped_namespace());
         if is_own { Arc::clone(self.namespace.get_or_init(|| cell)) } else { cell }
     }
 
@@ -80,12 +80,11 @@ impl FunctionState {
         }
     }
 
-    /// The options of a call, with the defaults of the module and the configuration.
-    pub(crate) fn options(&self, site: &CallSite, options: CacheOptions) -> CacheOptions {
-        let options = site.with_defaults(options);
-        match self.configured.ttl {
-            None => options,
-            Some(ttl) => options.ttl(ttl),
+    /// Applies the configuration to the options of a call.
+    #[inline]
+    pub(crate) fn configure(&self, options: &mut CacheOptions) {
+        if let Some(ttl) = self.configured.ttl {
+            options.ttl = Ttl::Limited(ttl);
         }
     }
 }

@@ -34,7 +34,7 @@ const MAX_BATCH_BYTES: usize = 5 << 10;
 /// The waiting invalidations use at most [`MAX_BYTES`]. The next one replaces all of them, and itself, by one flush with
 /// the highest number. Receivers see a gap, which the flush covers.
 #[derive(Debug)]
-pub(crate) struct Outbox {
+pub(crate) struct PublishQueue {
     publisher: SmolStr,
     generation: u64,
     state: PlainMutex<State>,
@@ -96,7 +96,7 @@ impl Queued {
     }
 }
 
-impl Outbox {
+impl PublishQueue {
     /// An empty queue. The first message gets the number 1.
     pub(crate) fn new(publisher: &str, generation: u64) -> Self {
         Self { publisher: publisher.into(), generation, state: PlainMutex::default(), work: Event::new() }

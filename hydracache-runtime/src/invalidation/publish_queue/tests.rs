@@ -2,8 +2,8 @@ use futures_util::FutureExt;
 
 use super::*;
 
-fn outbox() -> Outbox {
-    Outbox::new("a", 7)
+fn queue() -> PublishQueue {
+    PublishQueue::new("a", 7)
 }
 
 fn key(n: usize) -> CacheInvalidation {
@@ -11,12 +11,12 @@ fn key(n: usize) -> CacheInvalidation {
 }
 
 /// Fills the queue until a flush replaces everything. Returns the tickets.
-fn overflow(outbox: &Outbox) -> Vec<Ticket> {
-    let before = outbox.replaced();
+fn overflow(queue: &PublishQueue) -> Vec<Ticket> {
+    let before = queue.replaced();
     let long = CacheInvalidation::Key("k".repeat(1_000));
     let mut tickets = Vec::new();
-    while outbox.replaced() == before {
-        tickets.push(outbox.push(long.clone()));
+    while queue.replaced() == before {
+        tickets.push(queue.push(long.clone()));
     }
     tickets
 }
@@ -33,37 +33,37 @@ fn result_of(ticket: &Ticket) -> Option<Result<(), u64>> {
 
 #[test]
 fn messages_are_numbered_and_published_in_order() {
-    let outbox = outbox();
-    let tickets: Vec<_> = (0..3).map(|n| outbox.push(key(n))).collect();
+    let queue = queue();
+    let tickets: Vec<_> = (0..3).map(|n| queue.push(key(n))).collect();
     for (n, ticket) in tickets.iter().enumerate() {
-        let head = outbox.head().unwrap();
+        let head = queue.head().unwrap();
         assert_eq!((head.publisher(), head.generation(), head.sequence()), ("a", 7, n as u64 + 1));
         assert_eq!(*head.invalidation(), key(n));
         assert_eq!(head.position(), ticket.position());
         assert_eq!(result_of(ticket), None);
-        outbox.confirm(head.sequence());
+        queue.confirm(head.sequence());
         assert_eq!(result_of(ticket), Some(Ok(())));
     }
-    assert_eq!(outbox.head(), None);
+    assert_eq!(queue.head(), None);
 }
 
 #[test]
 fn a_failed_message_stays_the_head_and_all_waiting_tickets_fail() {
-    let outbox = outbox();
-    let (first, second) = (outbox.push(key(1)), outbox.push(key(2)));
-    outbox.failed(1, &gone());
+    let queue = queue();
+    let (first, second) = (queue.push(key(1)), queue.push(key(2)));
+    queue.failed(1, &gone());
     assert_eq!(result_of(&first), Some(Err(1)));
     assert_eq!(result_of(&second), Some(Err(2)), "it cannot be published before the first");
     assert!(first.outcome().unwrap().unwrap_err().to_string().ends_with("the bus is gone"));
-    assert_eq!(*outbox.head().unwrap().invalidation(), key(1));
+    assert_eq!(*queue.head().unwrap().invalidation(), key(1));
 
-    let third = outbox.push(key(3));
+    let third = queue.push(key(3));
     assert_eq!(result_of(&third), Some(Err(3)), "callers do not wait for the next attempt");
-    outbox.confirm(1);
-    let fourth = outbox.push(key(4));
+    queue.confirm(1);
+    let fourth = queue.push(key(4));
     for sequence in 2..=4 {
         assert_eq!(result_of(&fourth), None);
-        outbox.confirm(sequence);
+        queue.confirm(sequence);
     }
     assert_eq!(result_of(&fourth), Some(Ok(())));
     assert_eq!(result_of(&first), Some(Err(1)), "the first result is final");
@@ -71,55 +71,55 @@ fn a_failed_message_stays_the_head_and_all_waiting_tickets_fail() {
 
 #[test]
 fn a_full_queue_is_replaced_by_one_flush_with_the_last_number() {
-    let outbox = outbox();
-    outbox.push(key(0));
-    outbox.confirm(1);
-    let tickets = overflow(&outbox);
-    assert_eq!((outbox.len(), outbox.replaced()), (1, tickets.len() as u64));
+    let queue = queue();
+    queue.push(key(0));
+    queue.confirm(1);
+    let tickets = overflow(&queue);
+    assert_eq!((queue.len(), queue.replaced()), (1, tickets.len() as u64));
     assert_eq!(tickets.len(), MAX_BYTES / 1_103 + 1);
-    let flush = outbox.head().unwrap();
+    let flush = queue.head().unwrap();
     assert_eq!(*flush.invalidation(), CacheInvalidation::Flush);
     assert_eq!(flush.position(), tickets.last().unwrap().position());
     assert!(tickets.iter().all(|ticket| result_of(ticket).is_none()));
-    outbox.confirm(flush.sequence());
+    queue.confirm(flush.sequence());
     assert!(tickets.iter().all(|ticket| result_of(ticket) == Some(Ok(()))), "the flush covers all of them");
-    outbox.push(key(0));
-    assert_eq!(outbox.head().unwrap().sequence(), flush.sequence() + 1);
+    queue.push(key(0));
+    assert_eq!(queue.head().unwrap().sequence(), flush.sequence() + 1);
 }
 
 #[test]
 fn a_burst_is_published_in_few_messages_in_its_order() {
-    let outbox = outbox();
-    let tickets: Vec<_> = (0..20_000).map(|n| outbox.push(key(n))).collect();
-    assert_eq!((outbox.len(), outbox.replaced()), (20_000, 0));
+    let queue = queue();
+    let tickets: Vec<_> = (0..20_000).map(|n| queue.push(key(n))).collect();
+    assert_eq!((queue.len(), queue.replaced()), (20_000, 0));
     let (mut published, mut messages) = (Vec::new(), 0);
-    while let Some(head) = outbox.head() {
+    while let Some(head) = queue.head() {
         messages += 1;
         assert_eq!(head.sequence(), messages, "each message has one number");
         assert!(messages >= BATCH_FROM as u64 || head.invalidation().count() == 1);
         assert!(encoded_len(head.invalidation()) <= MAX_BATCH_BYTES);
         let ticket = &tickets[published.len()];
         assert_eq!((ticket.position(), result_of(ticket)), (head.position(), None));
-        outbox.confirm(messages);
+        queue.confirm(messages);
         assert_eq!(result_of(ticket), Some(Ok(())));
         published.extend_from_slice(head.invalidation().each());
     }
     assert!(published.iter().cloned().eq((0..20_000).map(key)));
     assert!(tickets.iter().all(|ticket| result_of(ticket) == Some(Ok(()))));
     assert!(messages < 150, "{messages} messages");
-    assert_eq!(outbox.state.lock().bytes, 0);
+    assert_eq!(queue.state.lock().bytes, 0);
 }
 
 #[test]
 fn a_flush_is_never_part_of_a_batch() {
-    let outbox = outbox();
+    let queue = queue();
     for n in 0..2 * BATCH_FROM {
-        outbox.push(key(n));
+        queue.push(key(n));
     }
-    outbox.push(CacheInvalidation::Flush);
-    outbox.push(key(0));
+    queue.push(CacheInvalidation::Flush);
+    queue.push(key(0));
     let last_two: Vec<_> =
-        outbox.state.lock().queue.iter().rev().take(2).map(|queued| queued.message.clone()).collect();
+        queue.state.lock().queue.iter().rev().take(2).map(|queued| queued.message.clone()).collect();
     assert_eq!(
         (last_two[1].invalidation(), last_two[0].invalidation()),
         (&CacheInvalidation::Flush, &key(0))
@@ -128,94 +128,94 @@ fn a_flush_is_never_part_of_a_batch() {
 
 #[test]
 fn a_batch_that_the_bus_cannot_carry_becomes_a_flush() {
-    let outbox = outbox();
+    let queue = queue();
     for n in 0..BATCH_FROM + 10 {
-        outbox.push(key(n));
+        queue.push(key(n));
     }
     for sequence in 1..BATCH_FROM as u64 {
-        outbox.confirm(sequence);
+        queue.confirm(sequence);
     }
-    assert_eq!(outbox.len(), 11);
-    outbox.failed(BATCH_FROM as u64, &Error::new(ErrorKind::Encode, "unknown"));
-    assert_eq!((outbox.len(), outbox.replaced()), (1, 11));
-    assert_eq!(*outbox.head().unwrap().invalidation(), CacheInvalidation::Flush);
-    outbox.confirm(BATCH_FROM as u64);
-    assert_eq!((outbox.len(), outbox.state.lock().bytes), (0, 0));
+    assert_eq!(queue.len(), 11);
+    queue.failed(BATCH_FROM as u64, &Error::new(ErrorKind::Encode, "unknown"));
+    assert_eq!((queue.len(), queue.replaced()), (1, 11));
+    assert_eq!(*queue.head().unwrap().invalidation(), CacheInvalidation::Flush);
+    queue.confirm(BATCH_FROM as u64);
+    assert_eq!((queue.len(), queue.state.lock().bytes), (0, 0));
 }
 
 #[test]
 fn a_message_in_transit_is_confirmed_by_the_flush_that_replaced_it() {
-    let outbox = outbox();
-    let first = outbox.push(key(0));
-    let in_transit = outbox.head().unwrap();
-    overflow(&outbox);
-    outbox.confirm(in_transit.sequence());
-    assert_eq!(outbox.position().sequence(), 1);
-    assert_eq!(outbox.len(), 1, "the flush is still to be published");
+    let queue = queue();
+    let first = queue.push(key(0));
+    let in_transit = queue.head().unwrap();
+    overflow(&queue);
+    queue.confirm(in_transit.sequence());
+    assert_eq!(queue.position().sequence(), 1);
+    assert_eq!(queue.len(), 1, "the flush is still to be published");
     assert_eq!(result_of(&first), None);
-    outbox.confirm(outbox.head().unwrap().sequence());
+    queue.confirm(queue.head().unwrap().sequence());
     assert_eq!(result_of(&first), Some(Ok(())));
-    assert_eq!(outbox.len(), 0);
+    assert_eq!(queue.len(), 0);
 }
 
 #[test]
 fn tickets_that_were_dropped_use_no_memory() {
-    let outbox = outbox();
-    let patient = outbox.push(key(0));
-    while outbox.replaced() < 5 * (MAX_BYTES as u64 / 1_103) {
-        outbox.push(CacheInvalidation::Key("k".repeat(1_000)));
+    let queue = queue();
+    let patient = queue.push(key(0));
+    while queue.replaced() < 5 * (MAX_BYTES as u64 / 1_103) {
+        queue.push(CacheInvalidation::Key("k".repeat(1_000)));
     }
     // The resolver of the last overflowing message is kept even if its ticket was dropped.
-    let remembered = outbox.state.lock().queue.iter().map(|queued| queued.resolvers.len()).max();
+    let remembered = queue.state.lock().queue.iter().map(|queued| queued.resolvers.len()).max();
     assert_eq!(remembered, Some(2));
     assert_eq!(result_of(&patient), None);
-    outbox.failed(outbox.head().unwrap().sequence(), &gone());
+    queue.failed(queue.head().unwrap().sequence(), &gone());
     assert_eq!(result_of(&patient), Some(Err(1)));
 }
 
 #[test]
 fn a_message_that_the_bus_cannot_carry_becomes_a_flush() {
-    let outbox = outbox();
-    let (first, second) = (outbox.push(key(1)), outbox.push(key(2)));
+    let queue = queue();
+    let (first, second) = (queue.push(key(1)), queue.push(key(2)));
     let cannot = Error::new(ErrorKind::Encode, "too long");
-    outbox.failed(1, &cannot);
+    queue.failed(1, &cannot);
     assert_eq!((result_of(&first), result_of(&second)), (None, None), "the flush has not been tried yet");
-    let head = outbox.head().unwrap();
+    let head = queue.head().unwrap();
     assert_eq!((head.sequence(), head.invalidation()), (1, &CacheInvalidation::Flush));
-    assert_eq!(outbox.replaced(), 1);
-    outbox.failed(1, &cannot);
+    assert_eq!(queue.replaced(), 1);
+    queue.failed(1, &cannot);
     assert_eq!(result_of(&first), Some(Err(1)), "the bus cannot carry the flush either");
 }
 
 #[test]
 fn the_position_contains_the_last_published_number() {
-    let outbox = outbox();
-    assert_eq!(outbox.position(), CacheInvalidationMessage::new("a", 7, 0, CacheInvalidation::Position));
-    outbox.push(key(1));
-    outbox.push(key(2));
-    assert_eq!(outbox.position().sequence(), 0);
-    outbox.confirm(1);
-    assert_eq!(outbox.position().sequence(), 1);
+    let queue = queue();
+    assert_eq!(queue.position(), CacheInvalidationMessage::new("a", 7, 0, CacheInvalidation::Position));
+    queue.push(key(1));
+    queue.push(key(2));
+    assert_eq!(queue.position().sequence(), 0);
+    queue.confirm(1);
+    assert_eq!(queue.position().sequence(), 1);
 }
 
 #[test]
 fn wait_for_work_ends_with_a_message_or_when_the_queue_is_closed() {
-    let outbox = outbox();
-    assert_eq!(outbox.wait_for_work().now_or_never(), None);
-    let mut waiting = Box::pin(outbox.wait_for_work());
+    let queue = queue();
+    assert_eq!(queue.wait_for_work().now_or_never(), None);
+    let mut waiting = Box::pin(queue.wait_for_work());
     assert_eq!(waiting.as_mut().now_or_never(), None);
-    outbox.push(key(1));
+    queue.push(key(1));
     assert_eq!(waiting.now_or_never(), Some(true));
-    outbox.close();
-    assert_eq!(outbox.wait_for_work().now_or_never(), Some(true), "one message is left");
-    outbox.confirm(1);
-    assert_eq!(outbox.wait_for_work().now_or_never(), Some(false));
+    queue.close();
+    assert_eq!(queue.wait_for_work().now_or_never(), Some(true), "one message is left");
+    queue.confirm(1);
+    assert_eq!(queue.wait_for_work().now_or_never(), Some(false));
 }
 
 #[test]
 fn dropping_the_queue_fails_its_tickets() {
-    let outbox = outbox();
-    let ticket = outbox.push(key(1));
-    drop(outbox);
+    let queue = queue();
+    let ticket = queue.push(key(1));
+    drop(queue);
     assert_eq!(result_of(&ticket), Some(Err(1)));
 }

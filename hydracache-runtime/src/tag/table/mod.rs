@@ -21,12 +21,8 @@ const SHARDS: usize = shards(32);
 /// How many invalidations of absent tags a shard remembers. Few in a model, so that the floor is reached.
 const RING: usize = if cfg!(hydracache_shuttle) { 2 } else { 64 };
 
-/// Unused cells are looked for after this many insertions. Several checks in a row cost less than one for each insertion, because
-/// the CPU then fetches several cells at a time.
-const INSERTS_PER_CHECK: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
-
-/// How many cells are checked then, so that unused ones are removed as fast as new ones are added.
-const CHECKED: usize = 4 * INSERTS_PER_CHECK;
+/// A shard with fewer cells does not look for unused ones.
+const FEW_CELLS: usize = if cfg!(hydracache_shuttle) { 0 } else { 16 };
 
 /// Maps the text of a tag or namespace to its shared cell.
 #[derive(Debug)]
@@ -37,13 +33,10 @@ pub(crate) struct TagTable {
 
 #[derive(Debug, Default)]
 struct Shard {
-    /// Positions in `cells`, by the hash of the text.
-    index: HashTable<usize>,
-    cells: Vec<Arc<TagCell>>,
-    /// Where the next check for unused cells continues.
-    cursor: usize,
-    /// The number of cells that were ever inserted.
-    inserted: usize,
+    /// With their hashes, so that the table grows without reading the cells.
+    cells: HashTable<(u64, Arc<TagCell>)>,
+    /// The number of cells after the last search for unused ones.
+    in_use: usize,
     /// Hashes of absent tags with the number of their latest invalidation, the oldest first.
     ring: VecDeque<(u64, u64)>,
     /// The number with which a new cell starts, unless the ring has a higher one.
@@ -59,31 +52,40 @@ impl TagTable {
     pub(crate) fn take(&self, text: &str) -> Arc<TagCell> {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
-        if let Some(at) = shard.position(hash, text) {
-            return Arc::clone(&shard.cells[at]);
-        }
-        shard.insert(hash, text)
+        shard.find(hash, text).cloned().unwrap_or_else(|| shard.insert(hash, text))
     }
 
-    /// Invalidates everything that carries `text` and has a stamp below `seq`. Returns `false` if nothing does.
-    pub(crate) fn invalidate(&self, text: &str, seq: u64) -> bool {
+    /// Invalidates everything that carries `text` and has a stamp below the result of `number`, see
+    /// [`TagCell::invalidate`]. Returns `false` if nothing carries it.
+    pub(crate) fn invalidate(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
-        let found = shard.position(hash, text);
-        match found {
-            Some(at) => shard.cells[at].raise(seq),
-            None => shard.remember(hash, seq),
+        let Some(cell) = shard.find(hash, text) else {
+            shard.remember(hash, number());
+            return false;
+        };
+        cell.invalidate(number);
+        true
+    }
+
+    /// Drops a reference to a cell, and removes the cell if only the table has another one.
+    #[inline]
+    pub(crate) fn give_back(&self, cell: Arc<TagCell>) {
+        if Arc::strong_count(&cell) > 2 {
+            return;
         }
-        found.is_some()
+        let mut shard = self.shard(cell.hash()).lock();
+        if Arc::strong_count(&cell) == 2
+            && let Ok(found) = shard.cells.find_entry(cell.hash(), |(_, known)| Arc::ptr_eq(known, &cell))
+        {
+            found.remove();
+            shard.remember(cell.hash(), cell.last_invalidated());
+        }
     }
 
     /// Removes all cells that no entry or load uses.
     pub(crate) fn prune(&self) {
-        for shard in &self.shards {
-            let mut shard = shard.lock();
-            let all = shard.cells.len();
-            shard.remove_unused(all);
-        }
+        self.shards.iter().for_each(|shard| shard.lock().remove_unused());
     }
 
     /// The number of cells.
@@ -98,20 +100,18 @@ impl TagTable {
 }
 
 impl Shard {
-    fn position(&self, hash: u64, text: &str) -> Option<usize> {
-        self.index.find(hash, |&at| self.cells[at].text() == text).copied()
+    #[inline]
+    fn find(&self, hash: u64, text: &str) -> Option<&Arc<TagCell>> {
+        self.cells.find(hash, |(known, cell)| *known == hash && cell.text() == text).map(|(_, cell)| cell)
     }
 
     fn insert(&mut self, hash: u64, text: &str) -> Arc<TagCell> {
-        self.inserted = self.inserted.wrapping_add(1);
-        if self.inserted.is_multiple_of(INSERTS_PER_CHECK) {
-            self.remove_unused(CHECKED);
+        // Evicted entries give their cells back, so a full cache rarely gets here.
+        if self.cells.len() >= (2 * self.in_use).max(FEW_CELLS) {
+            self.remove_unused();
         }
         let cell = Arc::new(TagCell::new(text, hash, self.known_invalidation(hash)));
-        let at = self.cells.len();
-        self.cells.push(Arc::clone(&cell));
-        let cells = &self.cells;
-        self.index.insert_unique(hash, at, |&at| cells[at].hash());
+        self.cells.insert_unique(hash, (hash, Arc::clone(&cell)), |(hash, _)| *hash);
         cell
     }
 
@@ -141,46 +141,18 @@ impl Shard {
         self.ring.push_back((hash, known.map_or(seq, |(_, known)| known.max(seq))));
     }
 
-    /// Checks up to `count` cells and removes those that only the table holds.
+    /// Removes the cells that only the table holds.
     ///
     /// A reference count of 1 is reliable: new references are created under this shard's lock, or from another
     /// reference.
-    fn remove_unused(&mut self, count: usize) {
-        for _ in 0..count.min(self.cells.len()) {
-            if self.cursor >= self.cells.len() {
-                self.cursor = 0;
-            }
-            if Arc::strong_count(&self.cells[self.cursor]) == 1 {
-                self.remove(self.cursor);
-            } else {
-                self.cursor += 1;
-            }
+    #[cold]
+    fn remove_unused(&mut self) {
+        let mut cells = std::mem::take(&mut self.cells);
+        for (hash, cell) in cells.extract_if(|(_, cell)| Arc::strong_count(cell) == 1) {
+            self.remember(hash, cell.last_invalidated());
         }
-        if self.cells.capacity() > 4 * self.cells.len().max(16) {
-            self.cells.shrink_to(2 * self.cells.len());
-            let cells = &self.cells;
-            self.index.shrink_to(2 * cells.len(), |&at| cells[at].hash());
-        }
-    }
-
-    fn remove(&mut self, at: usize) {
-        self.unlink(at, at);
-        let last = self.cells.len() - 1;
-        if at != last {
-            self.unlink(last, last);
-        }
-        let cell = self.cells.swap_remove(at);
-        if at != last {
-            let cells = &self.cells;
-            self.index.insert_unique(cells[at].hash(), at, |&at| cells[at].hash());
-        }
-        self.remember(cell.hash(), cell.last_invalidated());
-    }
-
-    fn unlink(&mut self, at: usize, position: usize) {
-        if let Ok(found) = self.index.find_entry(self.cells[at].hash(), |&known| known == position) {
-            found.remove();
-        }
+        cells.shrink_to(4 * cells.len() + FEW_CELLS, |(hash, _)| *hash);
+        (self.in_use, self.cells) = (cells.len(), cells);
     }
 }
 
@@ -195,7 +167,7 @@ mod tests {
     fn the_last_invalidation_of_a_removed_cell_is_remembered() {
         let table = TagTable::new();
         let cell = table.take("users");
-        table.invalidate("users", 7);
+        table.invalidate("users", || 7);
         assert_eq!(cell.last_invalidated(), 7);
         drop(cell);
         table.prune();
@@ -204,9 +176,21 @@ mod tests {
     }
 
     #[test]
+    fn a_cell_leaves_with_its_last_user() {
+        let table = TagTable::new();
+        let [first, second] = [table.take("users"), table.take("users")];
+        table.invalidate("users", || 7);
+        table.give_back(first);
+        assert_eq!(table.len(), 1);
+        table.give_back(second);
+        assert_eq!(table.len(), 0);
+        assert_eq!(table.take("users").last_invalidated(), 7);
+    }
+
+    #[test]
     fn an_invalidation_of_an_absent_tag_applies_to_its_later_cell() {
         let table = TagTable::new();
-        table.invalidate("late", 3);
+        table.invalidate("late", || 3);
         assert_eq!(table.take("late").last_invalidated(), 3);
         assert_eq!(table.take("other").last_invalidated(), 0);
     }
@@ -216,7 +200,7 @@ mod tests {
         let table = TagTable::new();
         let many = SHARDS as u64 * RING as u64 * 4;
         for seq in 1..=many {
-            table.invalidate(&format!("absent-{seq}"), seq);
+            table.invalidate(&format!("absent-{seq}"), || seq);
         }
         assert!(table.take("absent-1").last_invalidated() >= 1, "the floor covers the oldest");
         assert_eq!(table.take(&format!("absent-{many}")).last_invalidated(), many);

@@ -39,7 +39,7 @@ impl World {
     }
 
     fn invalidate_other(&self, text: &str) {
-        self.table.invalidate(text, self.seq.fetch_add(1, Ordering::AcqRel) + 1);
+        self.table.invalidate(text, || self.seq.fetch_add(1, Ordering::AcqRel) + 1);
     }
 
     /// Checks that every cell is found under its text, that none is there twice, and that the ring is bounded.
@@ -58,7 +58,7 @@ impl World {
 fn invalidate(world: &World) {
     for _ in 0..2 {
         let seq = world.seq.fetch_add(1, Ordering::AcqRel) + 1;
-        world.table.invalidate(TAG, seq);
+        world.table.invalidate(TAG, || seq);
         world.acknowledged.fetch_max(seq, Ordering::SeqCst);
     }
 }

@@ -91,7 +91,7 @@ macro_rules! store_suite {
 
 #[cfg(test)]
 mod built_in {
-    use crate::store::{Capacity, S3FifoStore, TinyLfuStore};
+    use crate::store::{Capacity, ClockStore, S3FifoStore, TinyLfuStore};
 
     fn in_entries(entries: u64) -> Capacity {
         let estimated_entries = usize::try_from(entries).expect("the capacity of a test is small");
@@ -102,6 +102,8 @@ mod built_in {
         Capacity { min_entry_weight: 512, ..in_entries(bytes) }
     }
 
+    crate::store_suite!(clock, |capacity: u64| ClockStore::new(in_entries(capacity)));
+    crate::store_suite!(clock_in_bytes, |capacity: u64| ClockStore::new(in_bytes(capacity)));
     crate::store_suite!(s3_fifo, |capacity: u64| S3FifoStore::new(in_entries(capacity)));
     crate::store_suite!(s3_fifo_in_bytes, |capacity: u64| S3FifoStore::new(in_bytes(capacity)));
     crate::store_suite!(tiny_lfu, |capacity: u64| TinyLfuStore::new(in_entries(capacity)));

@@ -32,7 +32,7 @@ async fn call(cache: &HydraCache) -> u64 {
 
 #[tokio::test]
 async fn a_call_counts_in_the_cache_that_it_uses() {
-    let (used, other) = (roomy(Eviction::S3Fifo), roomy(Eviction::S3Fifo));
+    let (used, other) = (roomy(Eviction::Clock), roomy(Eviction::Clock));
     call(&used).await;
     call(&used).await;
     call(&other).await;

@@ -43,7 +43,7 @@ fn they_may_call_cached_functions() {
     std::thread::spawn(|| {
         for round in 0..20 {
             for key in 0..500 {
-                let found = READER.with(|reader| reader.read(key, || Nested(key)));
+                let found = READER.with(|reader| reader.read_and_measure(key, || Nested(key)));
                 assert_eq!(found.0, key);
             }
             if round % 5 == 4 {

@@ -161,7 +161,7 @@ async fn the_same_rules_apply_to_fills_with_bytes() {
 
 #[tokio::test]
 async fn a_token_of_another_cache_is_an_error() {
-    let (one, other) = (roomy(Eviction::S3Fifo), roomy(Eviction::S3Fifo));
+    let (one, other) = (roomy(Eviction::Clock), roomy(Eviction::Clock));
     let token = one.fill_token("k").unwrap();
     let error = other.fill(&token, NEW, tagged()).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::ForeignToken);

@@ -18,7 +18,7 @@ fn a_thousand_callers_cause_one_load_per_round() {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(4).enable_time().build().unwrap();
     runtime.block_on(within("a thousand callers", async {
-        let cache = roomy(Eviction::S3Fifo);
+        let cache = roomy(Eviction::Clock);
         for round in 0..ROUNDS {
             let loads = Arc::new(AtomicU64::new(0));
             let calls = (0..CALLERS).map(|_| {

@@ -222,7 +222,7 @@ fn the_search_for_cycles_visits_each_load_once() {
     let search = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(async {
-            let (cache, gate) = (roomy(Eviction::S3Fifo), Arc::new(Semaphore::new(0)));
+            let (cache, gate) = (roomy(Eviction::Clock), Arc::new(Semaphore::new(0)));
             let mut top = pin!(rung(cache.clone(), 0, DEPTH, Arc::clone(&gate)));
             assert!(poll!(top.as_mut()).is_pending());
             let inner = cache.clone();

@@ -121,7 +121,7 @@ async fn loads_with_cycles_always_end() {
 
 #[tokio::test]
 async fn a_cycle_through_another_cache_is_an_error() {
-    let (one, other) = (roomy(Eviction::S3Fifo), roomy(Eviction::TinyLfu));
+    let (one, other) = (roomy(Eviction::Clock), roomy(Eviction::TinyLfu));
     let (inner_one, inner_other) = (one.clone(), other.clone());
     let call = one.get_or_load("k", CacheOptions::new(), || async move {
         inner_other

@@ -4,6 +4,7 @@
 //!
 //! - All fronts together keep at most a sixteenth of the capacity. The slots are divided among as many threads as the
 //!   machine has cores, at most [`MAX_SLOTS`] for each. Further threads get a place only if there is one left.
+//! - Small values that are read by hand may use all slots of two threads for each core.
 //! - In a cache bounded in bytes, only entries of at most 4 KiB are kept.
 //! - Larger values of all caches together take at most 16 MiB, see `entry/lingering.rs`.
 //! - The capacity of a custom store is not known. It is taken to be 10,000 entries, or less if that is the greatest weight of
@@ -11,13 +12,11 @@
 //! - Values without a byte form are kept only if they need no `drop`. So a connection or a file is never kept open.
 //! - After a sweep has removed entries, each thread clears its front.
 
-use std::sync::OnceLock;
-use std::thread;
-
-use crate::engine::CacheConfig;
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::sync::{Arc, AtomicU64, Ordering};
+use crate::store::Store;
+use crate::sync::{Arc, AtomicU64, Ordering, cores};
+use crate::validity::next_id;
 
 /// The part of the capacity that all fronts may keep.
 const SHARE: u64 = 16;
@@ -31,10 +30,13 @@ const MAX_ENTRY_BYTES: u32 = 4 << 10;
 /// The most slots of one thread.
 pub(super) const MAX_SLOTS: usize = 4_096;
 
-#[derive(Debug)]
-pub(super) struct Room {
-    /// The id of the cache.
-    cache: u64,
+/// The least capacity in which small values get more slots. The store hardly learns of hits in a front, until writes
+/// of other keys have changed the version: after about 1,000. In a smaller cache the entry would be evicted by then.
+const LARGE_ENOUGH: u64 = 2_000;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Room {
+    id: u64,
     in_bytes: bool,
     /// The slots of each thread: 0 or a power of two.
     slots: usize,
@@ -47,7 +49,7 @@ pub(super) struct Room {
 /// The right of one thread to keep entries of one cache.
 #[derive(Debug)]
 pub(super) struct Place {
-    pub(super) cache: u64,
+    pub(super) room: u64,
     places: Arc<AtomicU64>,
 }
 
@@ -58,21 +60,30 @@ impl Drop for Place {
 }
 
 impl Room {
-    pub(super) fn new(cache: u64, config: &CacheConfig) -> Self {
-        let &CacheConfig { capacity, in_bytes, .. } = config;
+    /// The rooms of a cache, one for each [`Quota`](super::Quota). The capacity of a custom store is 0.
+    pub(crate) fn of_cache(store: &dyn Store, capacity: u64, in_bytes: bool) -> [Self; 2] {
         let is_custom = capacity == 0;
-        let weight = if is_custom { config.store.max_entry_weight() } else { capacity };
+        let weight = if is_custom { store.max_entry_weight() } else { capacity };
         let entries = if in_bytes { weight / u64::from(MAX_ENTRY_BYTES) } else { weight };
         let entries = if is_custom { entries.min(CUSTOM_CAPACITY) } else { entries };
-        let (slots, places) = divide(entries / SHARE, cores());
-        // Knuth's multiplicative hash spreads consecutive numbers evenly.
-        let base = usize::try_from(cache.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 48).unwrap_or(0);
-        Self { cache, in_bytes, slots, base, places: Arc::new(AtomicU64::new(places)) }
+        let usual = Self::new(in_bytes, divide(entries / SHARE, cores()));
+        let small = if entries < LARGE_ENOUGH {
+            usual.clone()
+        } else {
+            Self::new(in_bytes, (MAX_SLOTS, 2 * cores()))
+        };
+        [usual, small]
     }
 
-    /// The id of the cache.
-    pub(super) fn cache(&self) -> u64 {
-        self.cache
+    fn new(in_bytes: bool, (slots, places): (usize, u64)) -> Self {
+        let id = next_id();
+        // Knuth's multiplicative hash spreads consecutive numbers evenly.
+        let base = usize::try_from(id.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 48).unwrap_or(0);
+        Self { id, in_bytes, slots, base, places: Arc::new(AtomicU64::new(places)) }
+    }
+
+    pub(super) fn id(&self) -> u64 {
+        self.id
     }
 
     /// The slots of each thread.
@@ -94,10 +105,7 @@ impl Room {
 
     /// Whether a front may keep the entry.
     pub(super) fn admits(&self, entry: &Entry) -> bool {
-        // Entries without a namespace were stored under a raw key. `KeyOps::is_cleared` checks them on each read.
-        entry.cells.have_namespace()
-            && !entry.has_time_to_idle()
-            && (!self.in_bytes || entry.weight() <= MAX_ENTRY_BYTES)
+        !entry.has_time_to_idle() && (!self.in_bytes || entry.weight() <= MAX_ENTRY_BYTES)
     }
 
     /// A place for this thread, if there is one left.
@@ -106,7 +114,7 @@ impl Room {
             self.places.fetch_add(1, Ordering::AcqRel);
         }
         let taken = self.places.fetch_update(Ordering::AcqRel, Ordering::Acquire, |left| left.checked_sub(1));
-        taken.is_ok().then(|| Place { cache: self.cache, places: Arc::clone(&self.places) })
+        taken.is_ok().then(|| Place { room: self.id, places: Arc::clone(&self.places) })
     }
 }
 
@@ -118,15 +126,6 @@ fn divide(entries: u64, threads: u64) -> (usize, u64) {
     }
     let slots = 1 << each.ilog2();
     (slots, entries / slots as u64)
-}
-
-fn cores() -> u64 {
-    static CORES: OnceLock<u64> = OnceLock::new();
-    if cfg!(hydracache_shuttle) {
-        // The schedules of a model must not depend on the machine.
-        return 4;
-    }
-    *CORES.get_or_init(|| thread::available_parallelism().map_or(1, |cores| cores.get() as u64))
 }
 
 #[cfg(test)]

@@ -5,63 +5,65 @@
 //! still the one in which it began.
 
 use hashbrown::HashTable;
+use hashbrown::hash_table::Entry;
 
-use super::flight::Flight;
 use crate::key::{KeyRef, StoreKey};
-use crate::sync::{Arc, Mutex, shards};
+use crate::sync::{Mutex, Padded, shards};
 
 const SHARDS: usize = shards(128);
 
-/// All keys that are being loaded. Locked on misses and writes, never on hits.
+/// All keys that are being loaded. Locked on misses and writes, never on hits. `C` is the claim of a load.
 #[derive(Debug)]
-pub(super) struct FlightTable {
-    shards: Box<[Mutex<Shard>]>,
+pub(crate) struct Flights<C> {
+    /// The number of running loads without a caller.
+    pub(crate) detached: Padded,
+    shards: Box<[Mutex<Shard<C>>]>,
 }
 
-/// A part of the key space. Its lock is the lock of all its keys, see [`key_lock`](super::key_lock).
-#[derive(Debug, Default)]
-pub(super) struct Shard {
+/// A part of the key space. Its lock is the lock of all its keys, see `engine/key_lock.rs`.
+#[derive(Debug)]
+pub(crate) struct Shard<C> {
     /// The sequence number of the latest put, remove or expire in this shard.
-    pub(super) last_write: u64,
-    slots: HashTable<Slot>,
+    pub(crate) last_write: u64,
+    slots: HashTable<Slot<C>>,
 }
 
 /// The loads of one key. Exists exactly as long as the key has loads or write intents.
 #[derive(Debug)]
-pub(super) struct Slot {
+pub(crate) struct Slot<C> {
     key: StoreKey,
     /// Raised by every write to the key.
-    pub(super) epoch: u64,
+    pub(crate) epoch: u64,
     /// Loads and write intents.
     users: u32,
-    /// The latest load whose value was refused, as a [`reading`](super::ReadStamp::reading). Earlier loads are outdated.
+    /// The latest load whose value was refused, as a [`reading`](crate::validity::ReadStamp::reading). Earlier loads are outdated.
     refused: u64,
-    /// The flight that new callers join.
-    pub(super) current: Option<Arc<Flight>>,
+    /// The load that new callers join.
+    pub(crate) current: Option<C>,
     /// Open write intents. They count as users too.
     intents: u32,
     /// Two write intents were open at the same time, so their order in the source is unknown.
     contested: bool,
 }
 
-impl FlightTable {
-    pub(super) fn new() -> Self {
-        Self { shards: (0..SHARDS).map(|_| Mutex::default()).collect() }
+impl<C> Flights<C> {
+    pub(crate) fn new() -> Self {
+        Self { detached: Padded::default(), shards: (0..SHARDS).map(|_| Mutex::default()).collect() }
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = &Mutex<Shard>> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Mutex<Shard<C>>> {
         self.shards.iter()
     }
 
-    pub(super) fn shard(&self, key: KeyRef<'_>) -> &Mutex<Shard> {
+    pub(crate) fn shard(&self, key: KeyRef<'_>) -> &Mutex<Shard<C>> {
         // `HashTable` uses the lowest and the highest bits of the hash, so the shard is chosen by those in the middle.
         &self.shards[(key.hash() >> 32) as usize % SHARDS]
     }
 }
 
-impl Slot {
+impl<C> Slot<C> {
     /// The number of running loads.
-    pub(super) fn loads(&self) -> u32 {
+    pub(crate) fn loads(&self) -> u32 {
         self.users - self.intents
     }
 
@@ -69,42 +71,60 @@ impl Slot {
         Self { key, epoch: 0, refused: 0, users: 0, current: None, intents: 0, contested: false }
     }
 
-    /// Whether the value of a flight may still be stored.
-    pub(super) fn allows(&self, flight: &Flight) -> bool {
-        flight.epoch == self.epoch && flight.read_stamp.reading >= self.refused
+    /// Whether the value of a load may still be stored: the key was not written since its epoch, and no later load was
+    /// refused.
+    pub(crate) fn allows(&self, epoch: u64, reading: u64) -> bool {
+        epoch == self.epoch && reading >= self.refused
     }
 }
 
-impl Shard {
-    /// The flights that new callers join.
-    pub(super) fn current(&self) -> impl Iterator<Item = &Arc<Flight>> {
+impl<C> Default for Shard<C> {
+    fn default() -> Self {
+        Self { last_write: 0, slots: HashTable::new() }
+    }
+}
+
+impl<C> Shard<C> {
+    /// The loads that new callers join.
+    pub(crate) fn current(&self) -> impl Iterator<Item = &C> {
         self.slots.iter().filter_map(|slot| slot.current.as_ref())
     }
 
-    pub(super) fn slot(&mut self, key: KeyRef<'_>) -> Option<&mut Slot> {
+    pub(crate) fn slot(&mut self, key: KeyRef<'_>) -> Option<&mut Slot<C>> {
         self.slots.find_mut(key.hash(), |slot| slot.key.as_str() == key.as_str())
     }
 
     /// Whether the key has loads or write intents.
-    pub(super) fn is_busy(&mut self, key: KeyRef<'_>) -> bool {
+    pub(crate) fn is_busy(&mut self, key: KeyRef<'_>) -> bool {
         self.slot(key).is_some()
+    }
+
+    /// Makes a load the first user of `key`, in epoch 0. Returns `false` if the key is busy.
+    #[inline]
+    pub(crate) fn claim(&mut self, key: &StoreKey, claim: &C) -> bool
+    where
+        C: Clone,
+    {
+        let Entry::Vacant(place) = self.place(key) else { return false };
+        place.insert(Slot { users: 1, current: Some(claim.clone()), ..Slot::new(key.clone()) });
+        true
+    }
+
+    #[inline]
+    fn place(&mut self, key: &StoreKey) -> Entry<'_, Slot<C>> {
+        self.slots.entry(key.hash_value(), |slot| slot.key == *key, |slot| slot.key.hash_value())
     }
 
     /// The slot of `key` with one more user. Each user must call [`leave`](Self::leave) or
     /// [`close_intent`](Self::close_intent).
-    pub(super) fn enter(&mut self, key: &StoreKey) -> &mut Slot {
-        let hash = key.as_ref().hash();
-        let slot = self
-            .slots
-            .entry(hash, |slot| slot.key == *key, |slot| slot.key.as_ref().hash())
-            .or_insert_with(|| Slot::new(key.clone()))
-            .into_mut();
+    pub(crate) fn enter(&mut self, key: &StoreKey) -> &mut Slot<C> {
+        let slot = self.place(key).or_insert_with(|| Slot::new(key.clone())).into_mut();
         slot.users += 1;
         slot
     }
 
     /// Records a write to `key`. Loads of the key that are running now will not be stored.
-    pub(super) fn note_write(&mut self, key: KeyRef<'_>, seq: u64) {
+    pub(crate) fn note_write(&mut self, key: KeyRef<'_>, seq: u64) {
         self.last_write = self.last_write.max(seq);
         if let Some(slot) = self.slot(key) {
             slot.epoch += 1;
@@ -112,7 +132,7 @@ impl Shard {
     }
 
     /// Records a write to every key for which `covers` returns `true`.
-    pub(super) fn note_writes(&mut self, covers: impl Fn(&str) -> bool, seq: u64) {
+    pub(crate) fn note_writes(&mut self, covers: impl Fn(&str) -> bool, seq: u64) {
         self.last_write = self.last_write.max(seq);
         for slot in self.slots.iter_mut().filter(|slot| covers(slot.key.as_str())) {
             slot.epoch += 1;
@@ -121,25 +141,24 @@ impl Shard {
 
     /// Records that a load of `key` was stored. If a write intent is open, nobody knows whether the load read the
     /// source before or after that write, so the intent must not store its value.
-    pub(super) fn note_load(&mut self, key: KeyRef<'_>) {
+    pub(crate) fn note_load(&mut self, key: KeyRef<'_>) {
         if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
             slot.epoch += 1;
         }
     }
 
-    /// Records that the value of a flight must not be stored. Loads of the key that read the source earlier will not be
+    /// Records that the value of a load must not be stored. Loads of the key that read the source earlier will not be
     /// stored either, because their values are older. The same applies to open write intents, as in
     /// [`note_load`](Self::note_load).
-    pub(super) fn note_refusal(&mut self, flight: &Flight) {
-        let key = flight.key.as_ref();
+    pub(crate) fn note_refusal(&mut self, key: KeyRef<'_>, reading: u64) {
         if let Some(slot) = self.slot(key) {
-            slot.refused = slot.refused.max(flight.read_stamp.reading);
+            slot.refused = slot.refused.max(reading);
         }
         self.note_load(key);
     }
 
     /// Opens a write intent and returns the current epoch.
-    pub(super) fn open_intent(&mut self, key: &StoreKey) -> u64 {
+    pub(crate) fn open_intent(&mut self, key: &StoreKey) -> u64 {
         let slot = self.enter(key);
         slot.intents += 1;
         slot.contested |= slot.intents > 1;
@@ -147,9 +166,9 @@ impl Shard {
     }
 
     /// Closes a write intent. Returns `true` if there was no other write, load or intent since `epoch`.
-    pub(super) fn close_intent(&mut self, key: KeyRef<'_>, epoch: u64) -> bool {
+    pub(crate) fn close_intent(&mut self, key: KeyRef<'_>, epoch: u64) -> bool {
         let mut undisturbed = false;
-        self.leave_slot(key, |slot| {
+        self.leave(key, |slot| {
             undisturbed = slot.epoch == epoch && !slot.contested;
             slot.intents -= 1;
             slot.contested &= slot.intents > 0;
@@ -157,30 +176,15 @@ impl Shard {
         undisturbed
     }
 
-    /// Removes a flight from its slot. Returns `true` if its value may be stored: the key was not written since the
-    /// flight began, and no later load was refused.
-    pub(super) fn leave(&mut self, flight: &Arc<Flight>) -> bool {
-        let mut allowed = false;
-        self.leave_slot(flight.key.as_ref(), |slot| {
-            allowed = slot.allows(flight);
-            if slot.current.as_ref().is_some_and(|current| Arc::ptr_eq(current, flight)) {
-                slot.current = None;
-            }
-        });
-        allowed
-    }
-
-    fn leave_slot(&mut self, key: KeyRef<'_>, leaving: impl FnOnce(&mut Slot)) {
+    /// Removes a user from the slot of `key`. After the last one, returns the key of the slot.
+    #[inline]
+    pub(crate) fn leave(&mut self, key: KeyRef<'_>, leaving: impl FnOnce(&mut Slot<C>)) -> Option<StoreKey> {
         let found = self.slots.find_entry(key.hash(), |slot| slot.key.as_str() == key.as_str());
-        let Ok(mut occupied) = found else {
-            debug_assert!(false, "a slot exists as long as it has users");
-            return;
-        };
+        debug_assert!(found.is_ok(), "a slot exists as long as it has users");
+        let mut occupied = found.ok()?;
         let slot = occupied.get_mut();
         leaving(slot);
         slot.users -= 1;
-        if slot.users == 0 {
-            occupied.remove();
-        }
+        (slot.users == 0).then(|| occupied.remove().0.key)
     }
 }

@@ -1,52 +1,62 @@
-//! The flight of a leader: counts, events and the end of a load.
+//! The claim of a leader: counts, events and the end of a load.
 
 use std::ops::Deref;
 
 use tracing::Span;
 
-use crate::engine::{Flight, FlightResult};
-use crate::entry::Entry;
+use crate::engine::{Claim, Ending};
+use crate::entry::{Entry, StoredBy};
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
+use crate::flights::FlightResult;
 use crate::sync::Arc;
 
-/// A flight that is not finished yet. Dropping it finishes the flight as abandoned, or as panicked.
-pub(super) struct OpenFlight {
-    flight: Arc<Flight>,
+/// A claim that is not finished yet. Dropping it finishes the claim as abandoned, or as panicked.
+pub(super) struct OpenClaim {
+    claim: Arc<Claim>,
     is_finished: bool,
     /// In a background refresh: the entry that callers get meanwhile.
     pub(super) refreshes: Option<Arc<Entry>>,
 }
 
-impl Deref for OpenFlight {
-    type Target = Arc<Flight>;
+impl Deref for OpenClaim {
+    type Target = Arc<Claim>;
 
-    fn deref(&self) -> &Arc<Flight> {
-        &self.flight
+    #[inline]
+    fn deref(&self) -> &Arc<Claim> {
+        &self.claim
     }
 }
 
-impl OpenFlight {
-    /// A flight that has just begun. `refreshes` is the entry that callers get during a background refresh.
-    pub(super) fn new(flight: Arc<Flight>, refreshes: Option<Arc<Entry>>) -> Self {
-        Self { flight, is_finished: false, refreshes }
+impl OpenClaim {
+    /// A claim that has just begun. `refreshes` is the entry that callers get during a background refresh.
+    #[inline]
+    pub(super) fn new(claim: Arc<Claim>, refreshes: Option<Arc<Entry>>) -> Self {
+        Self { claim, is_finished: false, refreshes }
     }
 
     /// Counts the load. With a second tier it begins only if the tier has no value.
+    #[inline]
     pub(super) fn begin_load(&self) {
         self.count(Count::Load);
         self.emit(CacheEventKind::LoadStarted, None);
     }
 
-    /// Finishes the flight. Returns whether `entry` was stored.
-    pub(super) fn finish(&mut self, entry: Option<Arc<Entry>>, result: FlightResult) -> bool {
+    /// Leaves the end of the claim to the caller.
+    #[inline]
+    pub(super) fn close(&mut self) -> StoredBy {
         self.is_finished = true;
-        self.engine.finish_flight(&self.flight, entry, result, self.refreshes.is_some())
+        if self.refreshes.is_some() { StoredBy::Refresh } else { StoredBy::Load }
     }
 
-    pub(super) fn count(&self, count: Count) {
-        self.engine.count(self.counters.as_ref(), count);
+    /// Ends the claim without a value. `error` is the entry of a cached error.
+    pub(super) fn finish(&mut self, error: Option<&Arc<Entry>>, result: FlightResult) {
+        let by = self.close();
+        let mut ending = Ending::new(&self.claim, result);
+        ending.store(error, by);
+        super::notify(&mut ending);
     }
 
+    #[inline]
     pub(super) fn emit(&self, kind: CacheEventKind, entry: Option<&Entry>) {
         let origin =
             if self.refreshes.is_some() { CacheEventOrigin::Refresh } else { CacheEventOrigin::Local };
@@ -85,7 +95,7 @@ impl OpenFlight {
     }
 }
 
-impl Drop for OpenFlight {
+impl Drop for OpenClaim {
     fn drop(&mut self) {
         if !self.is_finished {
             let panicked = std::thread::panicking();

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use super::{Noted, Owner};
+use super::{KeySpace, Noted};
 use crate::entry::Entry;
 use crate::key::KeyHead;
 use crate::sync::Arc;
@@ -27,7 +27,7 @@ const RECENT: u8 = 0x80;
 #[derive(Debug)]
 #[repr(align(64))]
 pub(super) struct Slot {
-    owner: Owner,
+    space: KeySpace,
     /// Which version belongs to the key. See also [`CELL_BITS`].
     cell: Cell<u16>,
     /// How many hits remain until a call asks the store. Also contains [`RECENT`].
@@ -44,7 +44,7 @@ const _: () = assert!(size_of::<Slot>() == 64, "a slot takes one cache line");
 impl Slot {
     pub(super) fn empty() -> Self {
         Self {
-            owner: Owner::NONE,
+            space: KeySpace::NONE,
             cell: Cell::new(0),
             left: Cell::new(0),
             rival: 0,
@@ -54,10 +54,10 @@ impl Slot {
         }
     }
 
-    /// Whether the slot has a key of this owner that begins with `head`.
+    /// Whether the slot has a key of this space that begins with `head`.
     #[inline]
-    pub(super) fn begins_with(&self, owner: Owner, head: KeyHead) -> bool {
-        self.owner == owner && self.head.is(&head)
+    pub(super) fn begins_with(&self, space: KeySpace, head: KeyHead) -> bool {
+        self.space == space && self.head.is(&head)
     }
 
     /// The entry, if its key was not written since. `version` returns the current version of a cell, and ignores the bits after
@@ -113,13 +113,13 @@ impl Slot {
     /// Fills the slot. Returns the entry that was in it.
     pub(super) fn fill(
         &mut self,
-        owner: Owner,
+        space: KeySpace,
         head: KeyHead,
         noted: Noted,
         entry: &Arc<Entry>,
     ) -> Option<Arc<Entry>> {
         self.restart();
-        (self.owner, self.head) = (owner, head);
+        (self.space, self.head) = (space, head);
         self.cell.set(noted.cell);
         self.version = noted.version;
         // The reference count is shared by all threads, so it is changed only if necessary.
@@ -130,7 +130,7 @@ impl Slot {
     /// Empties the slot.
     pub(super) fn take(&mut self) -> Option<Arc<Entry>> {
         self.restart();
-        self.owner = Owner::NONE;
+        self.space = KeySpace::NONE;
         self.entry.take()
     }
 

@@ -6,7 +6,7 @@ use event_listener::EventListener;
 
 use crate::sync::{Arc, AtomicBool, Event, Ordering};
 
-/// Ends a load without a caller. All flights of a bulk load share one.
+/// Ends a load without a caller. All claims of a bulk load share one.
 pub(crate) struct Dismissal {
     /// The load had a caller, which was cancelled. A background refresh never had one.
     pub(crate) caller_left: bool,
@@ -26,13 +26,13 @@ impl Dismissal {
     }
 
     /// Ends the load. Do not call it under a lock, because it wakes a task.
-    pub(super) fn dismiss(&self) {
+    pub(crate) fn dismiss(&self) {
         self.dismissed.store(true, Ordering::Release);
         self.wake();
     }
 
     /// Makes the load check whether it must end. Do not call it under a lock, because it wakes a task.
-    pub(super) fn wake(&self) {
+    pub(crate) fn wake(&self) {
         self.event.notify(usize::MAX);
     }
 

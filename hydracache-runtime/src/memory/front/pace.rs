@@ -34,7 +34,7 @@ thread_local! {
     static PACE: Cell<Pace> = const { Cell::new(Pace { calls: 0, balance: 0, is_next_due: false }) };
 }
 
-/// Whether a call that asks the store for a key with this hash [offers](crate::engine::Engine::offer_to_front) what it finds. Counts
+/// Whether a call that asks the store for a key with this hash [offers](crate::memory::Memory::offer_to_front) what it finds. Counts
 /// the call.
 #[inline]
 pub(crate) fn is_offer_due(hash: u64) -> bool {

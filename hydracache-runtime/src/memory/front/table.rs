@@ -10,11 +10,11 @@ use arrayvec::ArrayVec;
 use super::pace::note_offer;
 use super::room::{MAX_SLOTS, Place, Room};
 use super::slot::Slot;
-use super::{Noted, Owner};
-use crate::engine::sources_read;
+use super::{KeySpace, Noted};
 use crate::entry::Entry;
 use crate::key::{CompactKey, KeyParts, KeyRest};
 use crate::sync::{Arc, Ordering, StaticU64, thread_local};
+use crate::validity::sources_read;
 
 /// Raised when all threads must clear their fronts.
 static CLEARINGS: StaticU64 = StaticU64::new(0);
@@ -96,12 +96,12 @@ struct CacheLine<T>(T);
 struct Refused;
 
 /// Makes each thread clear its front soon.
-pub(super) fn request_clearing() {
+pub(crate) fn clear_fronts() {
     CLEARINGS.fetch_add(1, Ordering::Relaxed);
 }
 
 /// Puts an entry into the front of this thread, if its key is wanted often enough and the cache still has room.
-pub(super) fn offer(room: &Room, owner: Owner, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
+pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
     let clearings = CLEARINGS.load(Ordering::Relaxed);
     if change(|front| front.cleared != clearings) == Some(true) {
         clear(clearings);
@@ -109,7 +109,7 @@ pub(super) fn offer(room: &Room, owner: Owner, key: &CompactKey, noted: Noted, e
     // Dropped after the change, because dropping a value is user code.
     let before = change(|front| {
         let smaller = (front.slots.len() < room.slots()).then(|| front.grow(room.slots()));
-        let placed = front.place(room, owner, key, noted, entry);
+        let placed = front.place(room, space, key, noted, entry);
         note_offer(placed.is_ok());
         (smaller, placed)
     });
@@ -170,13 +170,13 @@ impl Front {
 
     /// The slot with this key.
     #[inline(always)]
-    pub(super) fn find(&self, room: &Room, owner: Owner, key: KeyParts<'_>) -> Option<&Slot> {
-        let (first, second) = self.positions(room, owner, key.hash);
+    pub(super) fn find(&self, room: &Room, space: KeySpace, key: KeyParts<'_>) -> Option<&Slot> {
+        let (first, second) = self.positions(room, space, key.hash);
         let mut at = first;
         let mut slot = self.slots.get(first)?;
-        if !slot.begins_with(owner, key.head) {
+        if !slot.begins_with(space, key.head) {
             at = second;
-            slot = self.slots.get(second).filter(|slot| slot.begins_with(owner, key.head))?;
+            slot = self.slots.get(second).filter(|slot| slot.begins_with(space, key.head))?;
         }
         match key.rest {
             Some(rest) if !self.has_rest(at, rest) => None,
@@ -211,9 +211,9 @@ impl Front {
 
     /// The two slots in which a key may be. All keys of a cache together use as many as its room allows.
     #[inline(always)]
-    fn positions(&self, room: &Room, owner: Owner, hash: u64) -> (usize, usize) {
+    fn positions(&self, room: &Room, space: KeySpace, hash: u64) -> (usize, usize) {
         #[allow(clippy::cast_possible_truncation, reason = "the highest bits of a hash are a small number")]
-        let hash = (hash.wrapping_add(owner.hash()) >> (u64::BITS - MAX_SLOTS.ilog2())) as usize;
+        let hash = (hash.wrapping_add(space.hash()) >> (u64::BITS - MAX_SLOTS.ilog2())) as usize;
         let first = (hash & room.mask() ^ room.base()) & self.slots.len().wrapping_sub(1);
         (first, first ^ (room.mask() & 1))
     }
@@ -222,19 +222,19 @@ impl Front {
     fn place(
         &mut self,
         room: &Room,
-        owner: Owner,
+        space: KeySpace,
         key: &CompactKey,
         noted: Noted,
         entry: &Arc<Entry>,
     ) -> Result<Option<Arc<Entry>>, Refused> {
-        let (first, second) = self.positions(room, owner, key.hash());
+        let (first, second) = self.positions(room, space, key.hash());
         #[allow(clippy::cast_possible_truncation, reason = "a part of the hash is enough")]
         let rival = (key.hash() >> 32) as u8;
         let find = |suits: &dyn Fn(usize, &Slot) -> bool| {
             [first, second].into_iter().find(|&at| self.slots.get(at).is_some_and(|slot| suits(at, slot)))
         };
         let has_key = |at: usize, slot: &Slot| {
-            slot.begins_with(owner, key.head()) && key.rest().is_none_or(|rest| self.has_rest(at, rest))
+            slot.begins_with(space, key.head()) && key.rest().is_none_or(|rest| self.has_rest(at, rest))
         };
         let at = find(&has_key)
             .or_else(|| find(&|_, slot| slot.is_empty()))
@@ -251,15 +251,15 @@ impl Front {
             self.rests.resize(self.slots.len(), CacheLine::default());
             self.rests[at] = CacheLine(*rest);
         }
-        Ok(self.slots[at].fill(owner, key.head(), noted, entry))
+        Ok(self.slots[at].fill(space, key.head(), noted, entry))
     }
 
     /// Whether this thread may keep entries of the cache. Takes a place if necessary.
     fn has_place(&mut self, room: &Room) -> bool {
-        let has_one = self.places.iter().any(|place| place.cache == room.cache());
+        let has_one = self.places.iter().any(|place| place.room == room.id());
         if !has_one {
             self.places.extend(room.take_place());
         }
-        has_one || self.places.last().is_some_and(|place| place.cache == room.cache())
+        has_one || self.places.last().is_some_and(|place| place.room == room.id())
     }
 }

@@ -3,15 +3,17 @@
 //! A hit in the store writes a text key, hashes it, takes a lock of the store and changes a reference count. All cores
 //! write to the lock and the count of a hot key, which limits how fast they can read it together. A hit in the front does
 //! none of this: it compares the arguments of the call with those of an earlier call of this thread, and reads memory that
-//! no other thread writes to. Only annotated functions use it.
+//! no other thread writes to.
+//! Calls by hand compare the text of their key instead.
 //!
 //! # Why it returns nothing stale
 //!
-//! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does ([`Engine::is_valid`]).
+//! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does ([`Validity::is_valid`]).
 //! - **Single keys.** The front does not learn of writes. Instead, a write changes the version of its key, before and after
 //!   it changes the store. A slot is used only while the version is the one from before its entry was read. See
 //!   `key_versions.rs`.
-//! - **Evictions** need nothing. An evicted value is as correct as before.
+//! - **Evictions** need nothing: an evicted value is as correct as before. They change the version of a key that was
+//!   read by hand all the same, so that `get` agrees with `contains_key`.
 //!
 //! # What a front may keep
 //!
@@ -21,7 +23,7 @@
 //!
 //! Calls while somebody watches the hits of the cache, entries with a time to idle, `cache = expression`, `fetch`, `peek`
 //! and `refresh`. Caches with a lease of a cluster, because the lease must be checked for each read before anything is looked
-//! up: their functions are [`Owner::NONE`].
+//! up: their functions are [`KeySpace::NONE`].
 //!
 //! # User code
 //!
@@ -34,18 +36,18 @@ mod room;
 mod slot;
 mod table;
 
-use super::{CacheConfig, Engine};
+use super::Memory;
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::key::{CompactKey, KeyParts, KeyRef};
+use crate::key::{CompactKey, KeyParts};
 use crate::sync::{Arc, Ordering, StaticU64};
+use crate::validity::Validity;
 
-pub(super) use key_versions::Changing;
-use key_versions::KeyVersions;
+pub(super) use key_versions::{Changing, KeyVersions};
 pub(crate) use pace::is_offer_due;
-use room::Room;
+pub(super) use room::Room;
 use slot::Slot;
-pub(crate) use table::{Front, ThisThread};
+pub(crate) use table::{Front, ThisThread, clear_fronts};
 
 /// A valid entry in the front of a thread.
 #[derive(Debug)]
@@ -62,16 +64,25 @@ impl FoundInFront<'_> {
     }
 }
 
-/// What the fronts of all threads share about one cache.
-#[derive(Debug)]
-pub(super) struct Fronts {
-    versions: KeyVersions,
-    room: Room,
+/// Which limit applies to an entry in the fronts.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Quota {
+    Usual,
+    /// For small values without memory on the heap that are read by hand.
+    Small,
 }
 
-/// One annotated function in one runtime. Keys in the front belong to it, so functions and runtimes never share them.
+impl Quota {
+    /// The quota of values that are read by hand.
+    #[inline]
+    pub(crate) const fn of<T>() -> Self {
+        if std::mem::needs_drop::<T>() || size_of::<T>() > 256 { Self::Usual } else { Self::Small }
+    }
+}
+
+/// The keys of one annotated function in one runtime, or the text keys of one cache. Equal keys of two spaces differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Owner(u32);
+pub(crate) struct KeySpace(u32);
 
 /// The version of a key, noted before the store was asked for its entry.
 #[derive(Debug, Clone, Copy)]
@@ -80,7 +91,7 @@ pub(crate) struct Noted {
     version: u64,
 }
 
-impl Owner {
+impl KeySpace {
     /// Does not use the front.
     pub(crate) const NONE: Self = Self(0);
 
@@ -100,43 +111,21 @@ impl Owner {
     }
 }
 
-impl Fronts {
-    pub(super) fn new(cache: u64, config: &CacheConfig) -> Self {
-        Self { versions: KeyVersions::new(), room: Room::new(cache, config) }
-    }
-
-    /// Call it under the lock of `key`, before the store is changed. Drop the result afterwards.
-    pub(super) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
-        self.versions.changing(key)
-    }
-
-    /// Call it after entries of unknown keys were removed.
-    pub(super) fn change_all(&self) {
-        self.versions.change_all();
-    }
-}
-
-impl Drop for Fronts {
-    /// The cache is gone, so no front needs its entries any more.
-    fn drop(&mut self) {
-        table::request_clearing();
-    }
-}
-
-impl Engine {
-    /// Finds the entry of a call in the front of its thread. `None` if the call must ask the store. The caller decides whether
-    /// the entry is fresh.
+impl Memory {
+    /// Finds the entry of a call in the front of its thread. `None` if the call must ask the store. The caller decides
+    /// whether the entry is fresh.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn find_in_front<'f>(
         &self,
         front: &'f Front,
-        owner: Owner,
+        (space, quota): (KeySpace, Quota),
         key: KeyParts<'_>,
+        validity: &Validity,
     ) -> Option<FoundInFront<'f>> {
-        let slot = front.find(&self.fronts.room, owner, key)?;
-        if let Some(entry) = slot.entry(|cell| self.fronts.versions.load(cell))
-            && self.is_valid(entry)
+        let slot = front.find(&self.rooms[quota as usize], space, key)?;
+        if let Some(entry) = slot.entry(|cell| self.versions.load(cell))
+            && validity.is_valid(entry)
             && front.may_use(slot)
         {
             return Some(FoundInFront { entry, slot });
@@ -145,30 +134,17 @@ impl Engine {
         None
     }
 
-    /// Makes each later call ask the store, until it has found its entry there.
-    ///
-    /// Call it after something was switched on that hits in a front do not ask for.
-    pub(crate) fn void_fronts(&self) {
-        self.fronts.change_all();
-    }
-
-    /// Notes the version of a key. Call it before the store is asked, and pass the result to
-    /// [`offer_to_front`](Self::offer_to_front).
-    #[inline]
-    pub(crate) fn note_version(&self, key: KeyRef<'_>) -> Noted {
-        self.fronts.versions.note(key)
-    }
-
-    /// Puts an entry that the store has just returned into the front of this thread, if it is read often enough. Call it
-    /// for a hit, and without a lock.
-    pub(crate) fn offer_to_front(&self, owner: Owner, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
-        if owner != Owner::NONE && key.is_complete() && noted.is_settled() && self.fronts.room.admits(entry) {
-            table::offer(&self.fronts.room, owner, key, noted, entry);
+    /// Puts the entry of a hit into the front of this thread, if it is read often enough. Call it without a lock.
+    pub(crate) fn offer_to_front(
+        &self,
+        (space, quota): (KeySpace, Quota),
+        key: &CompactKey,
+        noted: Noted,
+        entry: &Arc<Entry>,
+    ) {
+        let room = &self.rooms[quota as usize];
+        if key.is_complete() && noted.is_settled() && room.admits(entry) {
+            table::offer(room, space, key, noted, entry);
         }
     }
-}
-
-/// Makes the threads release what their fronts keep, each at its next call that asks a store.
-pub(super) fn clear_all() {
-    table::request_clearing();
 }

@@ -25,15 +25,15 @@ use crate::sync::{AtomicU64, Ordering, shards};
 const VERSIONS: usize = shards(1 << CELL_BITS);
 
 #[derive(Debug)]
-pub(super) struct KeyVersions(Box<[AtomicU64; VERSIONS]>);
+pub(crate) struct KeyVersions(Box<[AtomicU64; VERSIONS]>);
 
 /// A write in progress.
 #[derive(Debug)]
 #[must_use = "dropping it ends the write"]
-pub(in crate::engine) struct Changing<'a>(&'a AtomicU64);
+pub(crate) struct Changing<'a>(&'a AtomicU64);
 
 impl KeyVersions {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let versions: Box<[AtomicU64]> = (0..VERSIONS).map(|_| AtomicU64::new(0)).collect();
         Self(versions.try_into().expect("there are as many as the type says"))
     }
@@ -47,21 +47,31 @@ impl KeyVersions {
     }
 
     #[inline]
-    pub(super) fn note(&self, key: KeyRef<'_>) -> Noted {
+    pub(crate) fn note(&self, key: KeyRef<'_>) -> Noted {
         let cell = cell_of(key);
         Noted { cell, version: self.load(cell) }
     }
 
     /// Begins a write of `key`. The write ends when the result is dropped, also by a panic.
-    pub(super) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
+    pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
         let version = &self.0[usize::from(cell_of(key)) % VERSIONS];
         let by = steps(PlantedBug::VersionRaisedOnlyAfter, PlantedBug::VersionRaisedOnlyBefore);
         version.fetch_add(by, Ordering::AcqRel);
         Changing(version)
     }
 
+    #[inline]
+    pub(crate) fn is_unchanged(&self, noted: Noted) -> bool {
+        self.load(noted.cell) == noted.version
+    }
+
+    /// Raises the version of a key without a write. It needs no lock.
+    pub(crate) fn change(&self, key: KeyRef<'_>) {
+        self.0[usize::from(cell_of(key)) % VERSIONS].fetch_add(2, Ordering::AcqRel);
+    }
+
     /// Raises all versions. No write is in progress afterwards that was not before.
-    pub(super) fn change_all(&self) {
+    pub(crate) fn change_all(&self) {
         for version in self.0.iter() {
             version.fetch_add(2, Ordering::AcqRel);
         }
@@ -85,7 +95,7 @@ fn steps(without_this: PlantedBug, without_the_other: PlantedBug) -> u64 {
     }
 }
 
-/// The lock of a key is chosen by the same bits of its hash, see `FlightTable::shard`.
+/// The lock of a key is chosen by the same bits of its hash, see `Flights::shard`.
 #[inline]
 #[allow(clippy::cast_possible_truncation, reason = "the remainder is below 1,024")]
 fn cell_of(key: KeyRef<'_>) -> u16 {

@@ -1,0 +1,9 @@
+//! The running loads of one cache: who has claimed a key, who waits for it, and whether it was written since.
+
+mod dismissal;
+mod flight;
+mod table;
+
+pub(crate) use dismissal::Dismissal;
+pub(crate) use flight::{Flight, FlightResult};
+pub(crate) use table::{Flights, Shard, Slot};

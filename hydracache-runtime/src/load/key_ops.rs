@@ -1,0 +1,157 @@
+//! [`KeyOps`]: who asks a cache, and how its reads are counted.
+
+use std::fmt;
+
+use crate::engine::{Engine, Missing};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
+use crate::entry::load_policy::{Decision, LoadPolicy};
+use crate::event::{CacheEventKind, Count, Counters};
+use crate::key::KeyRef;
+use crate::memory::Noted;
+use crate::sync::Arc;
+use crate::tag::TagCell;
+
+/// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct KeyOps<'a> {
+    pub(crate) engine: &'a Arc<Engine>,
+    pub(crate) counters: Option<&'a Arc<Counters>>,
+    pub(crate) namespace: Namespace<'a>,
+    pub(crate) version: u32,
+}
+
+/// The namespace of new entries. Its cell is looked up when it is needed.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Namespace<'a> {
+    None,
+    Cell(&'a Arc<TagCell>),
+    Of(&'static dyn NamespaceName),
+}
+
+/// An annotated function, which has a namespace.
+pub(crate) trait NamespaceName: fmt::Debug + Sync {
+    /// The escaped namespace, as in keys.
+    fn namespace_name(&self) -> &str;
+}
+
+impl<'a> KeyOps<'a> {
+    /// Access by raw keys, without a namespace.
+    pub(crate) fn raw(engine: &'a Arc<Engine>) -> Self {
+        Self { engine, counters: None, namespace: Namespace::None, version: 0 }
+    }
+
+    #[inline]
+    pub(crate) fn count(&self, count: Count) {
+        self.engine.count(self.counters, count);
+    }
+
+    /// Counts a hit and emits its event.
+    #[inline]
+    pub(crate) fn hit(&self, key: KeyRef<'_>, entry: &Entry) {
+        self.count(Count::Hit);
+        entry.note_hits(1);
+        self.engine.report_read(CacheEventKind::Hit, key, Some(entry));
+    }
+
+    pub(crate) fn miss(&self, key: KeyRef<'_>) {
+        self.count(Count::Miss);
+        self.engine.record_miss(self.counters, key, false);
+        self.engine.report_read(CacheEventKind::Miss, key, None);
+    }
+
+    /// Whether the entry is older than the last invalidation of this namespace.
+    ///
+    /// Normally the entry checks that itself. But an entry that was stored under its raw key does not carry the
+    /// namespace, so it is checked here.
+    #[inline]
+    pub(crate) fn is_cleared(&self, entry: &Entry) -> bool {
+        match self.namespace {
+            Namespace::None => false,
+            _ if entry.cells.have_namespace() => false,
+            Namespace::Cell(cell) => cell.last_invalidated() > entry.stamp,
+            Namespace::Of(name) => {
+                self.engine.validity.namespace_cell(name.namespace_name()).last_invalidated() > entry.stamp
+            }
+        }
+    }
+
+    pub(crate) fn namespace_cell(&self) -> Option<Arc<TagCell>> {
+        match self.namespace {
+            Namespace::None => None,
+            Namespace::Cell(cell) => Some(Arc::clone(cell)),
+            Namespace::Of(name) => Some(self.engine.validity.namespace_cell(name.namespace_name())),
+        }
+    }
+
+    /// The entry of `key` if it is valid and fresh, except a cached error. Does not count as a use, if the store
+    /// supports that.
+    pub(crate) fn peek_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry))
+    }
+
+    /// Whether a read without a loader may see the entry. It must not see cached errors.
+    pub(crate) fn is_visible(&self, entry: &Entry) -> bool {
+        !self.is_cleared(entry) && !entry.stored.is_failure()
+    }
+
+    /// What the load of a key begins with.
+    #[inline]
+    pub(crate) fn missing(&self, key: KeyRef<'_>, absent_since: Option<Noted>) -> Missing {
+        Missing {
+            engine: Arc::clone(self.engine),
+            counters: self.counters.cloned(),
+            key: key.to_owned(),
+            absent_since,
+        }
+    }
+
+    /// Chooses what to do with a value that is stale or expires soon. Counts it and emits the event.
+    #[cold]
+    pub(super) fn serve_expiring(
+        &self,
+        key: KeyRef<'_>,
+        entry: &Entry,
+        decision: Decision,
+        policy: &LoadPolicy,
+        background: bool,
+    ) -> HitAction {
+        let (source, refreshes) = match decision {
+            Decision::Load => return HitAction::Load,
+            // Without a tokio runtime there is no background load, so the caller loads itself.
+            Decision::StaleAndRefresh if !background => return HitAction::Load,
+            Decision::Hit => (Source::Hit, false),
+            Decision::HitAndRefresh => (Source::Hit, background),
+            Decision::StaleAndRefresh => (Source::Stale, true),
+            Decision::Stale | Decision::StaleAfterFailure => (Source::Stale, false),
+        };
+        if source == Source::Hit {
+            self.hit(key, entry);
+        } else {
+            self.count(Count::StaleServed);
+            if decision == Decision::StaleAfterFailure {
+                self.count(Count::StaleOnError);
+            }
+            entry.note_hits(1);
+            self.engine.report_read(CacheEventKind::StaleServed, key, Some(entry));
+        }
+        // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the refresh
+        // fails.
+        if refreshes && entry.claim_refresh(self.engine.now(), policy.retry_after) {
+            HitAction::ServeAndRefresh(source)
+        } else {
+            HitAction::Serve(source)
+        }
+    }
+}
+
+/// What to do with a cached value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HitAction {
+    /// Return it.
+    Serve(Source),
+    /// Return it and refresh it in the background. The caller must start the refresh.
+    ServeAndRefresh(Source),
+    /// Ignore it and load.
+    Load,
+}

@@ -1,0 +1,68 @@
+//! The results of the first two steps of a call.
+
+use std::mem::needs_drop;
+
+use crate::entry::cached::Source;
+use crate::entry::load_policy::Decision;
+use crate::entry::value::ValueFormat;
+use crate::entry::{Entry, lingering};
+use crate::error::SharedError;
+use crate::event::{CacheEventKind, Watched};
+use crate::key::KeyRef;
+use crate::memory::{KeySpace, Noted, is_offer_due};
+use crate::sync::Arc;
+
+/// What the store holds for a call.
+#[derive(Debug)]
+pub(crate) struct Looked {
+    /// A valid entry that is young enough.
+    pub(crate) found: Option<(Arc<Entry>, Decision)>,
+    /// The version of the key before the store was asked.
+    pub(crate) noted: Noted,
+    pub(super) watched: Watched,
+}
+
+impl Looked {
+    /// See [`Missing::absent_since`](crate::engine::Missing::absent_since).
+    #[inline]
+    pub(crate) fn absent_since(&self) -> Option<Noted> {
+        self.found.is_none().then_some(self.noted)
+    }
+
+    /// The entry of a hit, if the call should offer it to the front of its thread.
+    ///
+    /// Hits there do not ask whether somebody watches them. So nothing is offered while that is the case, and the
+    /// fronts are voided when it begins.
+    #[inline]
+    pub(crate) fn for_front<T>(
+        &self,
+        space: KeySpace,
+        key: KeyRef<'_>,
+        format: &ValueFormat<T>,
+    ) -> Option<&Arc<Entry>> {
+        let Some((entry, Decision::Hit)) = &self.found else { return None };
+        let is_wanted = format.may_linger()
+            && space != KeySpace::NONE
+            && is_offer_due(key.hash())
+            && !self.watched.wants(CacheEventKind::Hit)
+            // The simulation of other cache sizes needs every access to its sample of keys.
+            && !self.watched.samples(key.hash());
+        (is_wanted && (!needs_drop::<T>() || lingering::may_linger(entry))).then_some(entry)
+    }
+}
+
+/// What a call does with the result of its look-up.
+pub(crate) enum Verdict<'e, T> {
+    /// Return the value. It is counted. With `refreshes`, the caller must start a refresh in the background.
+    Value {
+        value: &'e T,
+        entry: &'e Arc<Entry>,
+        source: Source,
+        refreshes: bool,
+    },
+    /// Return this cached error, if it has the right type. It is not counted yet.
+    Error(SharedError, &'e Arc<Entry>),
+    /// Load, because the caller does not accept this entry.
+    Rejected(&'e Arc<Entry>),
+    Load,
+}

@@ -1,0 +1,87 @@
+//! [`Memory`]: the entries of one cache. A store holds them, and the front of each thread those that it reads most.
+
+mod front;
+
+use self::front::{Changing, KeyVersions, Room};
+use crate::entry::Entry;
+use crate::key::{KeyRef, StoreKey};
+use crate::store::{Displaced, Store};
+use crate::sync::Arc;
+
+pub(crate) use front::{FoundInFront, Front, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due};
+
+/// A store with its fronts. Write only through this type and under the lock of the key, so that the fronts notice.
+#[derive(Debug)]
+pub(crate) struct Memory {
+    store: Arc<dyn Store>,
+    versions: KeyVersions,
+    rooms: [Room; 2],
+    /// The keys of calls by hand in the fronts.
+    pub(crate) texts: KeySpace,
+}
+
+impl Memory {
+    /// `needs_each_read`: calls by hand always ask the store, for example because it counts how often a key is read.
+    pub(crate) fn new(store: Arc<dyn Store>, capacity: u64, in_bytes: bool, needs_each_read: bool) -> Self {
+        let texts = if needs_each_read { KeySpace::NONE } else { KeySpace::new() };
+        Self {
+            rooms: Room::of_cache(&*store, capacity, in_bytes),
+            store,
+            versions: KeyVersions::new(),
+            texts,
+        }
+    }
+
+    /// The store, for reading.
+    #[inline]
+    pub(crate) fn store(&self) -> &dyn Store {
+        &*self.store
+    }
+
+    /// Notes the version of a key. Call it before the store is asked.
+    #[inline]
+    pub(crate) fn note_version(&self, key: KeyRef<'_>) -> Noted {
+        self.versions.note(key)
+    }
+
+    /// Whether the key was not written since. Call it under the lock of the key.
+    #[inline]
+    pub(crate) fn is_unchanged(&self, noted: Noted) -> bool {
+        self.versions.is_unchanged(noted)
+    }
+
+    #[inline]
+    pub(crate) fn insert(&self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
+        let _changing = self.changing(key.as_ref());
+        self.store.insert(key, entry, displaced);
+        for (key, _) in displaced.evicted_entries().iter().filter(|(_, entry)| entry.is_in_front_by_text()) {
+            self.versions.change(key.as_ref());
+        }
+    }
+
+    /// Call it also if the store has no entry: a front may have one that was evicted.
+    pub(crate) fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) {
+        let _changing = self.changing(key);
+        self.store.remove(key, displaced);
+    }
+
+    /// Call it before the entry of `key` is changed. Drop the result afterwards.
+    #[inline]
+    pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
+        self.versions.changing(key)
+    }
+
+    /// Makes each later call ask the store, until it has found its entry there.
+    ///
+    /// Call it after entries of unknown keys were removed, or something was switched on that hits in a front do not
+    /// ask for.
+    pub(crate) fn void_fronts(&self) {
+        self.versions.change_all();
+    }
+}
+
+impl Drop for Memory {
+    fn drop(&mut self) {
+        clear_fronts();
+    }
+}

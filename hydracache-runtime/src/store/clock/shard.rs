@@ -1,0 +1,150 @@
+//! The eviction policy: a window for new entries, a clock for the others, and a table of evicted keys.
+//!
+//! - A new entry enters the **window**, a queue with a twelfth of the capacity. At its end, an entry that was read
+//!   moves to the clock. Others are evicted if the shard is full. So a scan displaces little.
+//! - The **clock** is a queue too. At its end, an entry that was read goes round again. The first one that was not is
+//!   evicted.
+//! - A key that **returns** skips the window if it was used later than the entry at the end of the clock. This is the
+//!   rule of LIRS (Jiang and Zhang, 2002). If every returning key did, a loop over too many keys would never hit.
+//!
+//! Time is the number of insertions. A hit only raises a small counter.
+
+use std::mem;
+use std::sync::Arc;
+
+use hashbrown::HashTable;
+
+use super::evicted::EvictedKeys;
+use super::slots::{Queue, Slot, Slots};
+use crate::entry::Entry;
+use crate::key::{KeyRef, StoreKey};
+use crate::store::Displaced;
+
+/// The window has this part of the capacity.
+const WINDOW_PART: u64 = 12;
+
+/// The most entries that go round before one is evicted, so that no write takes long.
+const MAX_ROUNDS: usize = 32;
+
+/// An empty shard with more slots returns its memory.
+const SPARE_SLOTS: usize = 256;
+
+pub(super) struct Shard {
+    index: HashTable<u32>,
+    slots: Slots,
+    evicted: EvictedKeys,
+    now: u32,
+    capacity: u64,
+}
+
+impl Shard {
+    pub(super) fn new(capacity: u64) -> Self {
+        Self {
+            index: HashTable::new(),
+            slots: Slots::new(),
+            evicted: EvictedKeys::default(),
+            now: 0,
+            capacity,
+        }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.index.len()
+    }
+
+    pub(super) fn weight(&self) -> u64 {
+        self.slots.weight(Queue::Window) + self.slots.weight(Queue::Clock)
+    }
+
+    pub(super) fn slots(&self) -> &[Slot] {
+        self.slots.all()
+    }
+
+    #[inline]
+    pub(super) fn find(&self, key: KeyRef<'_>) -> Option<&Slot> {
+        self.position(key).map(|at| &self.slots[at])
+    }
+
+    #[inline]
+    fn position(&self, key: KeyRef<'_>) -> Option<u32> {
+        self.index.find(key.hash(), |&at| self.slots[at].has(key)).copied()
+    }
+
+    /// Stores an entry. A key that is present keeps its rank.
+    #[inline]
+    pub(super) fn insert(&mut self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
+        if let Some(at) = self.position(key.as_ref()) {
+            displaced.take(self.slots.replace(at, entry));
+        } else {
+            self.now = self.now.wrapping_add(1);
+            let hash = key.hash_value();
+            let queue = if self.returns_in_time(hash) { Queue::Clock } else { Queue::Window };
+            let at = self.slots.add(queue, key, entry, self.now);
+            self.index.insert_unique(hash, at, |&at| self.slots[at].hash());
+        }
+        while let Some(at) = self.next_victim() {
+            self.evicted.make_room_for(self.len());
+            let (key, entry) = self.take(at);
+            displaced.evict(key, entry);
+        }
+    }
+
+    /// Removes a key. It counts as evicted, so a popular key returns to the clock after an invalidation.
+    pub(super) fn remove(&mut self, key: KeyRef<'_>, displaced: &mut Displaced) {
+        let Some(at) = self.position(key) else { return };
+        if *self.slots[at].uses() > 0 {
+            self.slots[at].used = self.now;
+        }
+        displaced.take(self.take(at).1);
+        if self.index.is_empty() && self.slots().len() > SPARE_SLOTS {
+            *self = Self::new(self.capacity);
+        }
+    }
+
+    fn returns_in_time(&mut self, hash: u64) -> bool {
+        let (Some(used), now) = (self.evicted.take(hash), self.now) else { return false };
+        self.end_of_clock().is_some_and(|at| now.wrapping_sub(used) < now.wrapping_sub(self.slots[at].used))
+    }
+
+    /// The slot to evict. `None` if all entries fit.
+    fn next_victim(&mut self) -> Option<u32> {
+        let is_full = self.weight() > self.capacity;
+        while let Some(at) = self.end_of_window() {
+            if mem::take(self.slots[at].uses()) > 0 {
+                self.slots[at].used = self.now;
+            } else if is_full {
+                return Some(at);
+            }
+            self.slots.requeue(at, Queue::Clock);
+        }
+        if is_full { self.end_of_clock().or_else(|| self.slots.oldest(Queue::Window)) } else { None }
+    }
+
+    /// The slot that must leave the window. The newest entry stays, however large it is.
+    fn end_of_window(&self) -> Option<u32> {
+        let is_over = self.slots.weight(Queue::Window) > self.capacity / WINDOW_PART;
+        self.slots.oldest(Queue::Window).filter(|&at| is_over && !self.slots[at].is_newest())
+    }
+
+    /// Lets the entries that were read go round, and returns the first one that was not.
+    fn end_of_clock(&mut self) -> Option<u32> {
+        for _ in 0..MAX_ROUNDS {
+            let at = self.slots.oldest(Queue::Clock)?;
+            let slot = &mut self.slots[at];
+            let Some(left) = slot.uses().checked_sub(1) else { break };
+            (*slot.uses(), slot.used) = (left, self.now);
+            self.slots.requeue(at, Queue::Clock);
+        }
+        self.slots.oldest(Queue::Clock)
+    }
+
+    #[inline]
+    fn take(&mut self, at: u32) -> (StoreKey, Arc<Entry>) {
+        let slot = &self.slots[at];
+        if let Ok(found) = self.index.find_entry(slot.hash(), |&other| other == at) {
+            found.remove();
+        }
+        self.evicted.add(slot.hash(), slot.used, self.now);
+        self.slots.take(at)
+    }
+}

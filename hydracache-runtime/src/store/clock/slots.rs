@@ -1,0 +1,179 @@
+//! The slots of a shard, linked into two queues by their numbers.
+
+use std::mem;
+use std::ops::{Index, IndexMut};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
+
+use crate::entry::Entry;
+use crate::key::{KeyRef, StoreKey};
+
+/// An entry goes round at most this often without another use.
+const MAX_USES: u8 = 3;
+
+/// The number of no slot.
+const NONE: u32 = u32::MAX;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Queue {
+    Window,
+    Clock,
+}
+
+/// It takes one cache line.
+#[repr(align(64))]
+pub(super) struct Slot {
+    /// `None` in a free slot.
+    pub(super) held: Option<(StoreKey, Arc<Entry>)>,
+    /// When the entry was inserted, or last found to have been read.
+    pub(super) used: u32,
+    newer: u32,
+    /// In a free slot: the next free one.
+    older: u32,
+    uses: AtomicU8,
+    queue: Queue,
+}
+
+impl Slot {
+    #[inline]
+    pub(super) fn has(&self, key: KeyRef<'_>) -> bool {
+        self.held.as_ref().is_some_and(|(held, _)| held.as_ref() == key)
+    }
+
+    #[inline]
+    pub(super) fn entry(&self) -> Option<&Arc<Entry>> {
+        self.held.as_ref().map(|(_, entry)| entry)
+    }
+
+    pub(super) fn hash(&self) -> u64 {
+        self.held.as_ref().map_or(0, |(key, _)| key.hash_value())
+    }
+
+    /// Not an atomic addition: a lost use does no harm, and a popular entry is not written at all.
+    #[inline]
+    pub(super) fn note_use(&self) {
+        let uses = self.uses.load(Ordering::Relaxed);
+        if uses < MAX_USES {
+            self.uses.store(uses + 1, Ordering::Relaxed);
+        }
+    }
+
+    pub(super) fn uses(&mut self) -> &mut u8 {
+        self.uses.get_mut()
+    }
+
+    pub(super) fn is_newest(&self) -> bool {
+        self.newer == NONE
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Ends {
+    newest: u32,
+    oldest: u32,
+    weight: u64,
+}
+
+pub(super) struct Slots {
+    all: Vec<Slot>,
+    free: u32,
+    queues: [Ends; 2],
+}
+
+impl Slots {
+    pub(super) fn new() -> Self {
+        Self { all: Vec::new(), free: NONE, queues: [Ends { newest: NONE, oldest: NONE, weight: 0 }; 2] }
+    }
+
+    pub(super) fn all(&self) -> &[Slot] {
+        &self.all
+    }
+
+    pub(super) fn weight(&self, queue: Queue) -> u64 {
+        self.queues[queue as usize].weight
+    }
+
+    pub(super) fn oldest(&self, queue: Queue) -> Option<u32> {
+        Some(self.queues[queue as usize].oldest).filter(|&at| at != NONE)
+    }
+
+    /// Adds an entry as the newest one of a queue.
+    #[inline]
+    pub(super) fn add(&mut self, queue: Queue, key: StoreKey, entry: Arc<Entry>, now: u32) -> u32 {
+        self.queues[queue as usize].weight += u64::from(entry.weight());
+        let held = Some((key, entry));
+        let slot = Slot { held, used: now, newer: NONE, older: NONE, uses: AtomicU8::new(0), queue };
+        let mut at = self.free;
+        if at == NONE {
+            self.all.push(slot);
+            at = u32::try_from(self.all.len()).expect("a shard has fewer than 2^32 entries") - 1;
+        } else {
+            self.free = mem::replace(&mut self[at], slot).older;
+        }
+        self.link(at);
+        at
+    }
+
+    pub(super) fn replace(&mut self, at: u32, entry: Arc<Entry>) -> Arc<Entry> {
+        let slot = &mut self.all[at as usize];
+        let (_, held) = slot.held.as_mut().expect("a slot in the index has an entry");
+        let weight = &mut self.queues[slot.queue as usize].weight;
+        *weight = *weight + u64::from(entry.weight()) - u64::from(held.weight());
+        mem::replace(held, entry)
+    }
+
+    /// Makes a slot the newest one of a queue.
+    pub(super) fn requeue(&mut self, at: u32, to: Queue) {
+        self.unlink(at);
+        let from = mem::replace(&mut self[at].queue, to);
+        // The entry is rarely in a cache of the CPU, so it is read only if necessary.
+        if from != to {
+            let weight = self[at].entry().map_or(0, |entry| u64::from(entry.weight()));
+            self.queues[from as usize].weight -= weight;
+            self.queues[to as usize].weight += weight;
+        }
+        self.link(at);
+    }
+
+    /// Frees a slot.
+    #[inline]
+    pub(super) fn take(&mut self, at: u32) -> (StoreKey, Arc<Entry>) {
+        self.unlink(at);
+        let slot = &mut self.all[at as usize];
+        slot.older = mem::replace(&mut self.free, at);
+        let (key, entry) = slot.held.take().expect("a slot in a queue has an entry");
+        self.queues[slot.queue as usize].weight -= u64::from(entry.weight());
+        (key, entry)
+    }
+
+    fn link(&mut self, at: u32) {
+        let slot = &mut self.all[at as usize];
+        let ends = &mut self.queues[slot.queue as usize];
+        let older = mem::replace(&mut ends.newest, at);
+        (slot.newer, slot.older) = (NONE, older);
+        *self.all.get_mut(older as usize).map_or(&mut ends.oldest, |slot| &mut slot.newer) = at;
+    }
+
+    fn unlink(&mut self, at: u32) {
+        let Slot { newer, older, queue, .. } = self[at];
+        let ends = &mut self.queues[queue as usize];
+        *self.all.get_mut(newer as usize).map_or(&mut ends.newest, |slot| &mut slot.older) = older;
+        *self.all.get_mut(older as usize).map_or(&mut ends.oldest, |slot| &mut slot.newer) = newer;
+    }
+}
+
+impl Index<u32> for Slots {
+    type Output = Slot;
+
+    #[inline]
+    fn index(&self, at: u32) -> &Slot {
+        &self.all[at as usize]
+    }
+}
+
+impl IndexMut<u32> for Slots {
+    #[inline]
+    fn index_mut(&mut self, at: u32) -> &mut Slot {
+        &mut self.all[at as usize]
+    }
+}

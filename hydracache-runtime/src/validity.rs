@@ -1,0 +1,180 @@
+//! [`Validity`]: which entries of a cache were invalidated by a tag, a namespace or a flush.
+//!
+//! Each cache has a counter of sequence numbers. Each tag has a *cell* with the number of its latest invalidation. A
+//! load notes the current number (its *read stamp*) before it reads its source. An entry is valid as long as none of
+//! its cells holds a higher number. So invalidating a tag takes constant time, without an index from tags to keys.
+//!
+//! Order matters: take the cells first, then the read stamp, then read the source.
+
+use crate::entry::Entry;
+use crate::error::Error;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
+use crate::tag::{Cells, MAX_TAG_BYTES, Tag, TagCell, TagTable, check_count};
+use crate::time::clock::Tick;
+
+/// The number of the flush that has switched a cache off.
+const OFF: u64 = u64::MAX;
+
+/// Marks the moment before a source is read. Invalidations after it make the value invalid.
+#[derive(Debug, Clone, Copy)]
+pub struct ReadStamp {
+    /// The sequence number at that moment.
+    pub(crate) stamp: u64,
+    /// A number that rises with every read of a source. It orders two reads with no invalidation between them, so
+    /// that a slow load does not replace the value of a later one.
+    pub(crate) reading: u64,
+    /// The time to live counts from here.
+    pub(crate) at: Tick,
+}
+
+/// The invalidations of one cache, apart from those of single keys.
+#[derive(Debug)]
+pub(crate) struct Validity {
+    /// The latest sequence number.
+    seq: Padded,
+    /// The number of invalidations so far, plus one. See [`is_valid`](Self::is_valid).
+    invalidations: Padded,
+    flushed: TagCell,
+    flushing: Mutex<()>,
+    tags: TagTable,
+    namespaces: TagTable,
+}
+
+impl Validity {
+    pub(crate) fn new() -> Self {
+        Self {
+            seq: Padded::default(),
+            invalidations: Padded(AtomicU64::new(1)),
+            flushed: TagCell::new("", 0, 0),
+            flushing: Mutex::default(),
+            tags: TagTable::new(),
+            namespaces: TagTable::new(),
+        }
+    }
+
+    /// Whether nothing the entry depends on was invalidated since its source was read.
+    ///
+    /// The result is remembered in the entry, together with the number of invalidations so far. While that number
+    /// stays the same, the cells are not read again. This is safe because an invalidation raises its cell first and
+    /// the number second, and this function reads them in the opposite order.
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
+    pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
+        let invalidations = self.invalidations.0.load(Ordering::Acquire);
+        if entry.is_verified_at(invalidations) {
+            return true;
+        }
+        let holds = self.hold_since(&entry.cells, entry.stamp);
+        if holds {
+            entry.note_verified(invalidations);
+        }
+        holds
+    }
+
+    /// Whether none of `cells` was invalidated after `stamp`, and the cache was not flushed.
+    #[inline]
+    pub(crate) fn hold_since(&self, cells: &Cells, stamp: u64) -> bool {
+        self.flushed.last_invalidated() <= stamp && cells.hold_since(stamp)
+    }
+
+    /// Whether the cache is switched off.
+    #[inline]
+    pub(crate) fn is_off(&self) -> bool {
+        self.flushed.last_invalidated() == OFF
+    }
+
+    /// The latest sequence number. Every invalidation that returned before this call has this number or a lower one.
+    #[inline]
+    pub(crate) fn seq(&self) -> u64 {
+        self.seq.0.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn next_seq(&self) -> u64 {
+        self.seq.0.fetch_add(1, Ordering::AcqRel) + 1
+    }
+
+    /// Adds the cells of `tags`. If some tags are invalid, adds the cells of the others and returns an error.
+    pub(crate) fn take_cells(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
+        let mut too_long = None;
+        for tag in tags {
+            match tag.as_str() {
+                text if text.len() <= MAX_TAG_BYTES => cells.add(text, || self.tags.take(text)),
+                _ => too_long = too_long.or(Some(tag)),
+            }
+        }
+        check_count(cells.tag_count())?;
+        too_long.map_or(Ok(()), Tag::check)
+    }
+
+    pub(crate) fn namespace_cell(&self, namespace: &str) -> Arc<TagCell> {
+        self.namespaces.take(namespace)
+    }
+
+    /// Forgets the tags that only this entry has. It must not be used afterwards.
+    pub(crate) fn give_back(&self, entry: &mut Entry) {
+        while let Some(cell) = entry.cells.pop() {
+            self.tags.give_back(cell);
+        }
+    }
+
+    /// Forgets all tags and namespaces that nothing has.
+    pub(crate) fn prune(&self) {
+        self.tags.prune();
+        self.namespaces.prune();
+    }
+
+    pub(crate) fn tag_count(&self) -> usize {
+        self.tags.len()
+    }
+
+    /// Returns `false` if nothing has the tag.
+    pub(crate) fn invalidate_tag(&self, tag: &str) -> bool {
+        if planted(PlantedBug::MarkedBeforeCell) {
+            self.check_again();
+            return self.tags.invalidate(tag, || self.next_seq());
+        }
+        self.tags.invalidate(tag, || self.number())
+    }
+
+    pub(crate) fn invalidate_namespace(&self, namespace: &str) {
+        self.namespaces.invalidate(namespace, || self.number());
+    }
+
+    pub(crate) fn flush(&self) {
+        let _alone = self.flushing.lock();
+        self.flushed.invalidate(|| self.number());
+    }
+
+    /// From now on every entry counts as invalidated, so nothing is returned, stored or shared.
+    pub(crate) fn switch_off(&self) {
+        let _alone = self.flushing.lock();
+        self.flushed.invalidate(|| OFF);
+        self.check_again();
+    }
+
+    /// Makes readers check the cells of their entries again. Call it after a cell was raised.
+    pub(crate) fn check_again(&self) {
+        self.invalidations.0.fetch_add(1, Ordering::Release);
+    }
+
+    /// The number of an invalidation whose cell is raised. No load with this stamp finds an entry that it has ended.
+    fn number(&self) -> u64 {
+        self.check_again();
+        self.next_seq()
+    }
+}
+
+static NEXT_ID: StaticU64 = StaticU64::new(0);
+
+/// A number that is unique in this process. Later calls return higher numbers.
+#[inline]
+pub(crate) fn next_id() -> u64 {
+    NEXT_ID.fetch_add(1, Ordering::Relaxed)
+}
+
+/// A number that changes whenever a source is read, in any cache: each read stamp takes an id.
+#[inline]
+pub(crate) fn sources_read() -> u64 {
+    NEXT_ID.load(Ordering::Relaxed)
+}
