@@ -37,7 +37,7 @@ pub fn cached(attribute: TokenStream, item: TokenStream) -> TokenStream {
 
 /// Runs an async test with caches of its own.
 ///
-/// Annotated functions use an empty [`Runtime`](https://docs.rs/hydracache/latest/hydracache/struct.Runtime.html) in it, also in
+/// Annotated functions use an empty `Runtime` in it, also in
 /// tasks that the test spawns. So tests do not see the cached values of other tests. Otherwise like `#[tokio::test]` with one
 /// thread. Needs no other crate.
 ///

@@ -6,20 +6,8 @@ use syn::parse::{ParseStream, Parser};
 use syn::{Ident, Token};
 
 use super::fragments::unwrapped;
+use super::other_libraries::{SYNONYMS, instead_of};
 use crate::diagnostics::{Errors, did_you_mean, listed};
-
-/// What other libraries call our options.
-const SYNONYMS: [(&str, &str); 9] = [
-    ("time", "ttl"),
-    ("expire", "ttl"),
-    ("expires", "ttl"),
-    ("expire_after", "ttl"),
-    ("time_to_live", "ttl"),
-    ("time_to_idle", "idle"),
-    ("convert", "key"),
-    ("sync_writes", "single_flight"),
-    ("condition", "when"),
-];
 
 /// The options that an attribute accepts.
 #[derive(Debug, Clone, Copy)]
@@ -91,6 +79,12 @@ impl Accepted {
 
     fn unknown(&self, option: &Ident) -> syn::Error {
         let name = option.to_string();
+        if let Some(cure) = instead_of(&name).filter(|_| self.attribute == "#[cached]") {
+            let message = format!(
+                "`{name}` is an option of another library: {cure}\nsee `hydracache::moving_over` for the others"
+            );
+            return syn::Error::new(option.span(), message);
+        }
         let synonym =
             SYNONYMS.iter().find(|(other, ours)| name == *other && self.names().any(|known| known == *ours));
         let suggestion = match synonym {

@@ -21,9 +21,13 @@ pub(super) struct Values<V> {
     value_hook: Option<fn(&V, &mut EntryOverrides)>,
 }
 
-impl<V> Values<V> {
-    pub(super) fn value_hook(&self) -> Option<ValueHook<V>> {
-        self.value_hook.map(ValueHook::Function)
+impl<V: 'static> Values<V> {
+    /// The hook of the call, or else that of the function.
+    pub(super) fn value_hook(&self, options: &CacheOptions) -> Option<ValueHook<V>> {
+        match &options.value_hook {
+            Some(hook) => hook.0.downcast_ref().cloned(),
+            None => self.value_hook.map(ValueHook::Function),
+        }
     }
 
     /// Adds the defaults of the module and the configuration to `options`. Returns the load policy.
@@ -40,7 +44,7 @@ impl<V> Values<V> {
     /// The options of an entry with a known value; `None` if the value must not be stored.
     pub(super) fn with_value(&self, mut options: CacheOptions, value: &V) -> Option<CacheOptions> {
         self.configure(&mut options);
-        ValueHook::apply(self.value_hook().as_ref(), options, value)
+        ValueHook::apply(self.value_hook(&options).as_ref(), options, value)
     }
 }
 

@@ -70,8 +70,13 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
             call.timeout = Duration::from_nanos(policy.wait_timeout);
         }
         let claim = Claim::new::<V>(missing, cells, settings, &policy, at_owner.is_some());
-        let params =
-            LoadParams { format: self.format, value_hook: self.value_hook(), sharing, mode, at_owner };
+        let params = LoadParams {
+            format: self.format,
+            value_hook: self.value_hook(&options),
+            sharing,
+            mode,
+            at_owner,
+        };
         Some(Call::new(claim, arrival, params))
     }
 }

@@ -32,6 +32,7 @@ mod all_entries;
 mod at_commit;
 pub(crate) mod bounds;
 mod bulk;
+mod captures;
 mod deprecated;
 mod entry_ref;
 mod expressions;
@@ -67,6 +68,7 @@ pub use self::bulk::{
     Awaited, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Map, MapOf, keys_of,
     list, load_many, load_many_blocking, map,
 };
+pub use self::captures::{Captured, GivenCapture, capture};
 pub use self::deprecated::{Living, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking};
 pub use self::entry_ref::EntryRef;
 pub use self::expressions::{of_value, run, run_test, tag};

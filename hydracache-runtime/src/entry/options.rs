@@ -1,9 +1,12 @@
 //! Options of one entry, and of the call that loads it.
 
+use std::any::Any;
+use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use smallvec::SmallVec;
 
+use crate::sync::Arc;
 use crate::tag::{Tag, TagSet};
 
 /// The time to live of an entry.
@@ -60,6 +63,8 @@ pub struct CacheOptions {
     pub(crate) absent: Absent,
     pub(crate) errors: Option<Duration>,
     pub(crate) tier_only: bool,
+    /// The `ValueHook` of one call of an annotated function. Boxed twice, so that it takes one word.
+    pub(crate) value_hook: Option<Arc<AssertUnwindSafe<Box<dyn Any + Send + Sync>>>>,
 }
 
 impl CacheOptions {

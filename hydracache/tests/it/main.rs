@@ -8,6 +8,7 @@ mod adoption_shapes;
 mod around;
 mod at_commit;
 mod bulk;
+mod closures;
 mod configuration;
 mod defaults;
 mod entangled;

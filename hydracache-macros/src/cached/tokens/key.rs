@@ -156,6 +156,18 @@ pub(crate) fn of_template(
     segments.written
 }
 
+/// One placeholder of a template.
+pub(super) fn of_placeholder(
+    expr: Expr,
+    arguments: Arguments<'_>,
+    signature: &Signature,
+    errors: &mut Errors,
+) -> Written {
+    let mut segments = Segments::new(signature, arguments);
+    segments.placeholder(expr, errors);
+    segments.written
+}
+
 struct Segments<'a> {
     signature: &'a Signature,
     arguments: Arguments<'a>,
@@ -232,18 +244,19 @@ impl<'a> Segments<'a> {
         for piece in pieces {
             match piece {
                 Piece::Text(text) => self.written.parts.push(Part::Raw(text)),
-                Piece::Value(expr) => {
-                    if let Some(wrong) = self.unknown(&expr) {
-                        errors.at(expr.span(), wrong);
-                        continue;
-                    }
-                    let expr = self.in_scope_of_function(expr);
-                    self.written.uses.note(&expr, self.signature);
-                    let value = self.reference(&expr);
-                    self.written.parts.push(Part::Segment(value, expr.span()));
-                }
+                Piece::Value(expr) => self.placeholder(expr, errors),
             }
         }
+    }
+
+    fn placeholder(&mut self, expr: Expr, errors: &mut Errors) {
+        if let Some(wrong) = self.unknown(&expr) {
+            return errors.at(expr.span(), wrong);
+        }
+        let expr = self.in_scope_of_function(expr);
+        self.written.uses.note(&expr, self.signature);
+        let value = self.reference(&expr);
+        self.written.parts.push(Part::Segment(value, expr.span()));
     }
 
     /// Lets a placeholder name an argument also if the template comes from outside of the macro that defines the function.
@@ -275,13 +288,18 @@ impl<'a> Segments<'a> {
         }
         let why = match root.unraw().to_string().as_str() {
             "self" => "`self` is only available in methods".to_owned(),
+            name @ ("value" | "result") => format!(
+                "{}\na tag can use the loaded value in a closure: `tags = |{name}| [\"name:{{{}}}\"]`",
+                self.signature.unknown_argument(name),
+                shown(expr)
+            ),
             name => self.signature.unknown_argument(name),
         };
         Some(format!("`{{{}}}`: {why}", shown(expr)))
     }
 }
 
-fn root(expr: &Expr) -> Option<&Ident> {
+pub(super) fn root(expr: &Expr) -> Option<&Ident> {
     match expr {
         Expr::Path(path) => path.path.get_ident(),
         Expr::Field(field) => root(&field.base),

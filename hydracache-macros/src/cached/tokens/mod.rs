@@ -8,6 +8,7 @@
 pub(crate) mod bulk;
 mod by_reference;
 mod call;
+mod captures;
 mod deprecated;
 mod description;
 mod handle;
@@ -95,6 +96,21 @@ impl<'a> Expansion<'a> {
             bulk: Bulk::of(args, signature),
             returned: returned(said, signature),
         }
+        .with_captures()
+    }
+
+    /// If a closure of the value uses arguments, all of them belong to the options of the call.
+    fn with_captures(mut self) -> Self {
+        if self.settings.value_hook.is_empty() {
+            return self;
+        }
+        let (value, function) = (self.value_type(), (self.signature, self.args.bulk.as_ref()));
+        let Settings { options, value_hook, captures, uses, .. } = &mut self.settings;
+        if let Some(option) = captures.option(value_hook, &value, function, uses) {
+            options.extend(option);
+            *value_hook = TokenStream::new();
+        }
+        self
     }
 
     /// The whole expansion.

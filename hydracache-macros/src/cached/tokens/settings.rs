@@ -3,9 +3,10 @@
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{Expr, ExprClosure, ExprLit, Ident, Lit};
+use syn::{Expr, ExprClosure, ExprLit, Ident, Lit, LitStr};
 
 use super::by_reference::by_reference;
+use super::captures::Captures;
 use super::key::{self, Arguments, Uses};
 use super::return_type::{is_option, value_part};
 use super::runtime_at;
@@ -14,6 +15,7 @@ use crate::cached::signature::{Signature, bound_names};
 use crate::diagnostics::{Errors, call_over, generated, spelled};
 use crate::parsing::duration;
 use crate::parsing::shared_options::{EMPTY_TAG, TAG_IS_NO_STRING};
+use crate::parsing::template::{self, Piece};
 use crate::parsing::values::mentions;
 
 /// The parts of the expansion that describe entries.
@@ -23,6 +25,7 @@ pub(crate) struct Settings {
     pub(crate) options: TokenStream,
     /// Statements that change `__overrides`, for options that depend on the value.
     pub(crate) value_hook: TokenStream,
+    pub(crate) captures: Captures,
     pub(crate) uses: Uses,
     pub(crate) shown_tags: Vec<String>,
     pub(crate) shown_ttl: Option<String>,
@@ -32,6 +35,7 @@ pub(crate) fn settings(args: &Args, signature: &Signature, errors: &mut Errors) 
     let settings = Settings {
         options: TokenStream::new(),
         value_hook: TokenStream::new(),
+        captures: Captures::default(),
         uses: Uses::nothing(signature),
         shown_tags: Vec::new(),
         shown_ttl: None,
@@ -107,6 +111,7 @@ impl Reading<'_> {
             hook.extend(quote_spanned!(span=> __overrides.none(#runtime::is_none(__value));));
         }
         if let Some(closure) = &args.unless {
+            self.settings.captures.note(closure);
             let span = generated(closure.span());
             let runtime = runtime_at(span);
             let given = quote_spanned!(span=> __value, #closure);
@@ -121,25 +126,77 @@ impl Reading<'_> {
         }
     }
 
-    /// The closure runs after the function has consumed its arguments. So tags of its list that need only arguments are made before.
+    /// Tags of the list that need only arguments are made before the load, which saves their copies.
     fn tags_of_value(&mut self, closure: &ExprClosure, errors: &mut Errors) {
-        let mut closure = closure.clone();
-        let (arguments, values) = (self.signature.names(), bound_names(&closure.inputs[0]));
-        if let Expr::Array(list) = &mut *closure.body {
-            let (early, late): (Vec<_>, Vec<_>) = list.elems.iter().cloned().partition(|tag| {
-                let is_used = |name: &str| mentions(&quote!(#tag), name);
-                arguments.iter().any(|name| is_used(name))
-                    && !values.iter().any(|name| is_used(&name.to_string()))
-            });
-            for tag in &early {
-                self.tag(tag, errors);
+        let mut rest = closure.clone();
+        if let Expr::Array(list) = &mut *rest.body
+            && !list.elems.is_empty()
+        {
+            let (all, tags) = (list.elems.len(), std::mem::take(&mut list.elems).into_iter());
+            let left = tags.filter_map(|tag| self.tag_in_closure(tag, closure, errors));
+            let (texts, others): (Vec<_>, Vec<_>) = left.partition(|tag| text_of(tag).is_some());
+            if texts.len() == all {
+                list.elems.extend(texts);
+            } else {
+                // An array has one type, so `["users", format!(..)]` could not stay together.
+                self.settings.options.extend(quote!(#(.tag(#texts))*));
+                self.settings.shown_tags.extend(texts.iter().filter_map(text_of).map(LitStr::value));
+                list.elems.extend(others);
             }
-            if late.is_empty() && !early.is_empty() {
+            if list.elems.is_empty() {
                 return;
             }
-            list.elems = late.into_iter().collect();
         }
-        self.settings.shown_tags.push(format!("{{{}}}", spelled(&closure)));
+        self.settings.shown_tags.push(format!("{{{}}}", spelled(&rest)));
+        self.of_value("tags", &quote!(_), &rest);
+    }
+
+    /// Returns the tag if it stays in the closure.
+    fn tag_in_closure(&mut self, tag: Expr, closure: &ExprClosure, errors: &mut Errors) -> Option<Expr> {
+        let template = text_of(&tag).and_then(|text| Some((text, template::parse(text).ok()?)));
+        let code = match &template {
+            Some((_, pieces)) => pieces.iter().filter_map(root_of).map(|name| quote!(#name)).collect(),
+            None => quote!(#tag),
+        };
+        let uses_value =
+            bound_names(&closure.inputs[0]).iter().any(|name| mentions(&code, &name.to_string()));
+        let uses_arguments = self.signature.names().iter().any(|name| mentions(&code, name))
+            || (template.is_some() && mentions(&code, "self"));
+        match template {
+            Some((text, pieces)) if uses_value => self.template_of_value(text, pieces, closure, errors),
+            _ if uses_arguments && !uses_value => self.tag(&tag, errors),
+            _ => return Some(tag),
+        }
+        None
+    }
+
+    fn template_of_value(
+        &mut self,
+        text: &LitStr,
+        pieces: Vec<Piece>,
+        closure: &ExprClosure,
+        errors: &mut Errors,
+    ) {
+        let (span, runtime) = (generated(text.span()), runtime_at(text.span()));
+        let values = bound_names(&closure.inputs[0]);
+        let mut statements = TokenStream::new();
+        for piece in pieces {
+            let is_of_value = root_of(&piece).is_some_and(|name| values.contains(name));
+            statements.extend(match piece {
+                Piece::Text(text) => key::raw(&text),
+                Piece::Value(expr) if is_of_value => key::segment(&quote!(#expr), expr.span()),
+                Piece::Value(expr) => {
+                    let arguments = Arguments::References { bulk: self.args.bulk.as_ref() };
+                    let written = key::of_placeholder(expr, arguments, self.signature, errors);
+                    self.settings.uses = self.settings.uses.and(&written.uses);
+                    let kept = self.settings.captures.text(&written.statements(), span);
+                    quote_spanned!(span=> __key.push_raw(#kept.as_str());)
+                }
+            });
+        }
+        let tag = quote_spanned!(span=> [#runtime::tag(|__key| { #(let _ = &#values;)* #statements })]);
+        let closure = ExprClosure { body: Box::new(Expr::Verbatim(tag)), ..closure.clone() };
+        self.settings.shown_tags.push(text.value());
         self.of_value("tags", &quote!(_), &closure);
     }
 
@@ -181,6 +238,7 @@ impl Reading<'_> {
 
     /// Calls a method of `__overrides` with the result of a closure that takes the value.
     fn of_value(&mut self, method: &str, made: &TokenStream, closure: &ExprClosure) {
+        self.settings.captures.note(closure);
         let span = generated(closure.span());
         let method = Ident::new(method, span);
         let runtime = runtime_at(span);
@@ -192,4 +250,13 @@ impl Reading<'_> {
     fn by_reference(&self, expr: &Expr) -> TokenStream {
         by_reference(expr, self.signature, self.args.bulk.as_ref())
     }
+}
+
+fn text_of(tag: &Expr) -> Option<&LitStr> {
+    if let Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) = tag { Some(text) } else { None }
+}
+
+/// The variable with which a placeholder begins.
+fn root_of(piece: &Piece) -> Option<&Ident> {
+    if let Piece::Value(expr) = piece { key::root(expr) } else { None }
 }
