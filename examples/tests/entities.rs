@@ -56,3 +56,33 @@ async fn an_annotated_write_reaches_the_row_and_its_lists() {
         assert_eq!(db.cache().contains_key(key).await, is_cached, "{key}");
     }
 }
+
+#[hydracache::test]
+async fn each_query_and_entity_is_a_row_of_the_actuator() {
+    use axum::body::{Body, to_bytes};
+    use tower::ServiceExt;
+
+    let routes = hydracache::actuator::HydraCacheActuator::discover().routes();
+    let db = DbCache::new(Runtime::current().default_cache().clone(), "shop");
+    let prepared = db.prepare(hydracache_db::PreparedQueryPolicy::named("hot").cache_entity::<User>());
+    let load = || async { Ok::<_, std::io::Error>(User) };
+    for _ in 0..100 {
+        db.for_entity::<User>(1).load(load).await.unwrap();
+        prepared.load_id(1, load).await.unwrap();
+        db.collection("friends:1").load(load).await.unwrap();
+        db.cached().key("other").load(load).await.unwrap();
+    }
+    let request = axum::http::Request::get("/functions").body(Body::empty()).unwrap();
+    let body = to_bytes(routes.oneshot(request).await.unwrap().into_body(), usize::MAX).await.unwrap();
+    let report: serde_json::Value = serde_json::from_slice(&body).unwrap();
+    for (name, loads) in [
+        ("query user of shop", 1),
+        ("query hot of shop", 0),
+        ("query friends of shop", 1),
+        ("direct calls of default", 1),
+    ] {
+        let row = report["functions"].as_array().unwrap().iter().find(|row| row["name"] == name).expect(name);
+        assert_eq!((&row["calls"], &row["loads"]), (&100.into(), &loads.into()), "{name}");
+    }
+    assert_eq!(db.cache().stats().hits, 397);
+}

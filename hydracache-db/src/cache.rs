@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use hydracache_runtime::db_support::{KeyBuf, add_namespace, publish_too};
+use hydracache_runtime::db_support::{KeyBuf, add_namespace, count_as, publish_too};
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
     KeySegment, Tag, TypedCache, WriteReceipt,
@@ -192,8 +192,15 @@ impl DbCache {
     }
 
     /// The namespace as a cache of values of one type.
-    pub(crate) fn view<V: CacheValue>(&self) -> TypedCache<V> {
-        self.0.view.retyped()
+    ///
+    /// Reads are counted under the name of the query, or else under its entity or collection.
+    pub(crate) fn view<V: CacheValue>(&self, name: Option<&str>, subject: Option<&str>) -> TypedCache<V> {
+        let mut view = self.0.view.retyped();
+        // What follows a colon, as in `orders:42`, is an id.
+        if let Some(query) = name.or_else(|| subject?.split(':').next()) {
+            count_as(&mut view, query);
+        }
+        view
     }
 
     /// The invalidation of a tag, as a message for other processes.

@@ -1,24 +1,16 @@
 //! The path of `hydracache` in generated code.
 
-use proc_macro_crate::{FoundCrate, crate_name};
+mod manifest;
+
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::{Ident, Path};
 
+use self::manifest::name_of;
 use crate::diagnostics::{generated, respanned};
 
 const FACADE: &str = "hydracache";
 const DATABASE: &str = "hydracache-db";
-
-/// The name of one of our packages in the user's `Cargo.toml`, if it is a dependency.
-fn name_of(package: &str) -> Option<String> {
-    match crate_name(package) {
-        Ok(FoundCrate::Name(name)) => Some(name),
-        // The package is expanded itself: its tests and examples use the name that users see.
-        Ok(FoundCrate::Itself) => Some(package.replace('-', "_")),
-        Err(_) => None,
-    }
-}
 
 /// The path of the facade: the value of the option `crate`, or the name in the user's `Cargo.toml`.
 #[derive(Debug)]

@@ -167,6 +167,11 @@ pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
     crate::functions::db_tags::prefix(namespace)
 }
 
+/// Counts the reads of a view under the name of a query, so that the actuator lists it like a function.
+pub fn count_as<V: MemoryValue>(view: &mut TypedCache<V>, query: &str) {
+    view.query = view.cache().engine.queries().number(view.namespace(), query);
+}
+
 /// The invalidations of all annotated functions that have tags, and so may depend on any row.
 pub fn functions_with_tags() -> impl Iterator<Item = CacheInvalidation> {
     let functions = crate::functions::submitted::functions().iter();

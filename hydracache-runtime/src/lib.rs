@@ -93,10 +93,15 @@
 //! | feature | adds |
 //! |---|---|
 //! | `chrono`, `time`, `uuid` | dates, times and ids of these crates as parts of keys and tags |
+//! | `insight` (default) | reports; `hydracache` enables it only for the actuator and for telemetry |
 //! | `toml` | `HydraCacheConfig` from a file |
 //! | `test-util` | `testing::ManualClock`, `testing::FaultyBus`, `testing::InMemoryTier`, `store_suite!`, `bus_suite!` and `tier_suite!` |
 //! | `planted-bugs` | deliberate bugs, for the tests of this project only |
 
+#![cfg_attr(
+    not(feature = "insight"),
+    allow(dead_code, unused_imports, reason = "only reports read some records")
+)]
 #![cfg_attr(hydracache_shuttle, allow(clippy::modulo_one, reason = "the tables of a model have one shard"))]
 
 #[doc(hidden)]
@@ -119,6 +124,7 @@ mod event;
 mod fault_injection;
 mod flights;
 mod functions;
+#[cfg(feature = "insight")]
 #[doc(hidden)]
 pub mod insight;
 mod invalidation;
@@ -170,6 +176,7 @@ pub use event::{
 };
 #[cfg(feature = "planted-bugs")]
 pub use fault_injection::{Planted, PlantedBug, plant};
+pub use functions::cache_registry::{CacheSnapshot, HydraCacheRegistry};
 pub use functions::call_site::{CacheChoice, CallSite};
 pub use functions::config::HydraCacheConfig;
 pub use functions::config::of_caches::RuntimeCache;
@@ -180,7 +187,6 @@ pub use functions::registry::Registry;
 pub use functions::runtime::{Runtime, RuntimeBuilder};
 #[cfg(feature = "tower")]
 pub use functions::tower::{ScopeFuture, ScopeLayer, ScopeService};
-pub use insight::registry::{CacheSnapshot, HydraCacheRegistry};
 pub use invalidation::receipt::WriteReceipt;
 pub use invalidation::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,

@@ -35,7 +35,7 @@ fn application() -> Router {
 async fn main() -> io::Result<()> {
     // Everything annotated is listed, without registration.
     let actuator = HydraCacheActuator::discover().routes();
-    let application = application().nest("/actuator/hydracache", actuator);
+    let application = application().nest_service("/actuator/hydracache", actuator);
 
     let port = std::env::args().nth(1).map_or(8080, |port| port.parse().expect("the argument is a port"));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;

@@ -69,7 +69,7 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
         .route("/times/{key}", get(read).delete(invalidate))
         .route("/ready", get(async |node: State<Arc<HydraCluster>>| status(node.is_ready())))
         .with_state(Arc::clone(cluster))
-        .nest("/actuator/hydracache", HydraCacheActuator::discover().routes());
+        .nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
     listen(ip, routes).await
 }
 

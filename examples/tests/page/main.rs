@@ -70,6 +70,29 @@ async fn each_view_is_legible_on_each_screen_in_light_and_dark() {
     .await;
 }
 
+#[tokio::test]
+async fn a_function_with_new_keys_and_long_names_of_writers_is_shown_as_it_is() {
+    let changed = "
+        const real = window.fetch;
+        window.fetch = async (address, ...more) => {
+          const answer = await real(address, ...more);
+          if (!String(address).endsWith('airports.rank')) return answer;
+          const long = 'favorite_articles_'.repeat(5);
+          const invalidated_by = [{ function: long, file: long, line: 1, target: long, per_minute: 1 }];
+          const counts = { calls: 100, hits: 44, misses: 56, missed: { first: 56 } };
+          return Response.json({ ...(await answer.json()), ...counts, invalidated_by });
+        };";
+    Browser::test(async |browser| {
+        browser.run(changed).await;
+        browser.resize(1400, 900).await;
+        browser.show("functions/airports.rank").await;
+        browser.until("document.body.innerText.includes('nearly all misses were for new keys')").await;
+        let table = "document.querySelector('[aria-label=Invalidators]').parentElement";
+        assert_eq!(browser.value(&format!("{table}.scrollWidth - {table}.clientWidth")).await, 0);
+    })
+    .await;
+}
+
 /// Some controls appear only with long lists. This repeats the functions of the example until there are 60, and adds nine warnings, some
 /// of them equal.
 const LONG_LISTS: &str = "

@@ -305,7 +305,7 @@ impl<T: CacheValue> DbQuery<T> {
         };
         context.key = Some(db.full_key(&key));
         Ok(CacheRead {
-            view: db.view(),
+            view: db.view(query_options.name.as_deref(), context.entity.as_deref()),
             key,
             options: query_options.options_in(&db),
             refresh: query_options.refresh,

@@ -72,7 +72,7 @@ impl DbCache {
         }
         let key_prefix = key.as_str().to_owned();
         PreparedQuery(Arc::new(Prepared {
-            view: self.view(),
+            view: self.view(policy.query_options.name.as_deref(), policy.entity.as_deref()),
             options: policy.query_options.options_in(self),
             value_hook: policy.query_options.row_hook(self),
             db: self.clone(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::bus_worker::Link;
 use super::{Engine, EntryState};
 use crate::entry::Entry;
+use crate::event::queries::Queries;
 use crate::event::{CacheDiagnostics, CacheStats, Count, Counters, EventHub};
 use crate::store::Displaced;
 use crate::sync::{Arc, Ordering, PlainMutex};
@@ -19,6 +20,7 @@ pub(super) struct Tally {
     other_functions: Counters,
     /// Counters of the annotated functions that use this cache. The cache adds them to its own.
     functions: PlainMutex<Vec<Arc<Counters>>>,
+    queries: Queries,
     /// Namespaces for which a load that took longer than the time to live was logged.
     slow_namespaces: PlainMutex<HashSet<String>>,
 }
@@ -63,6 +65,11 @@ impl Engine {
         &self.tally.direct
     }
 
+    #[inline]
+    pub(crate) fn queries(&self) -> &Queries {
+        &self.tally.queries
+    }
+
     pub(crate) fn events(&self) -> &EventHub {
         &self.events
     }
@@ -89,7 +96,7 @@ impl Engine {
         let functions = self.tally.functions.lock();
         self.tally.direct.add_to(&mut stats);
         self.tally.other_functions.add_to(&mut stats);
-        for function in functions.iter() {
+        for function in functions.iter().chain(self.queries().all().map(|query| &query.counters)) {
             function.add_to(&mut stats);
         }
         stats.events_published = self.events.events_published();

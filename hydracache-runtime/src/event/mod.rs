@@ -16,6 +16,7 @@ mod listener;
 mod load_times;
 mod miss_reason;
 mod profile;
+pub(crate) mod queries;
 mod recv_error;
 mod stats;
 mod subscriber;

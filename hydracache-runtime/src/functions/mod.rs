@@ -19,6 +19,7 @@
 //! | `process_caches.rs` | caches that belong to the installed runtime without being passed to it |
 //! | `for_peers.rs` | annotated functions that other nodes of a cluster call |
 
+pub(crate) mod cache_registry;
 pub(crate) mod call_site;
 pub(crate) mod config;
 pub(crate) mod db_tags;

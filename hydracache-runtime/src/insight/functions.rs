@@ -88,6 +88,8 @@ pub(super) struct Declared {
     pub(super) file: Option<&'static str>,
     pub(super) line: Option<u32>,
     loader: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    query: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -174,7 +176,9 @@ impl Insight {
         let at = self.position(name)?;
         let subject = &self.subjects[at];
         let (function, totals) = self.row(at)?;
-        let cache = subject.cache.as_deref().and_then(|cache| self.cache(cache));
+        // Queries share a namespace, so the entries of one of them are unknown.
+        let cache = subject.cache.as_deref().filter(|_| subject.query().is_none());
+        let cache = cache.and_then(|cache| self.cache(cache));
         let contents = cache.map(|cache| cache.contents.of(&cache.cache.engine));
         let namespace = subject.site().map_or("", CallSite::escaped_namespace);
         let share = contents.as_ref().and_then(|contents| contents.by_namespace.get(namespace));
@@ -201,13 +205,13 @@ impl Insight {
         })
     }
 
-    /// The report of a row, and its totals since the start. `None` for a cache without direct calls.
+    /// The report of a row, and its totals since the start. `None` for a query or a cache without calls.
     pub(super) fn row(&self, at: usize) -> Option<(FunctionReport, Totals)> {
         let subject = &self.subjects[at];
-        let (window, since_start) = self.window(at);
-        if subject.site().is_none() && since_start.calls == 0 {
+        if subject.site().is_none() && self.totals(at).calls == 0 {
             return None;
         }
+        let (window, since_start) = self.window(at);
         let times = self.load_times(at);
         let percentile = |share| millis(times.percentile(share).unwrap_or(0.0));
         let mean = if window.totals.finished_loads > 0 {
@@ -219,7 +223,7 @@ impl Insight {
         let missed =
             MissReason::ALL.into_iter().map(|reason| (reason.name(), window.totals.missed_because(reason)));
         let report = FunctionReport {
-            name: subject.name.clone(),
+            name: subject.name().to_owned(),
             declared: self.declared(subject),
             counts: Counts::new(&window.totals, mean),
             load_failures: window.totals.failures,
@@ -242,7 +246,11 @@ impl Insight {
 
     fn declared(&self, subject: &Subject) -> Declared {
         let Some(site) = subject.site() else {
-            return Declared { cache: subject.cache.clone(), ..Declared::default() };
+            return Declared {
+                cache: subject.cache.clone(),
+                query: subject.query().is_some(),
+                ..Declared::default()
+            };
         };
         let configured = subject.state().and_then(|state| state.configured_ttl());
         let of_cache = || {
@@ -260,6 +268,7 @@ impl Insight {
             ttl_ms: ttl.map(whole_millis),
             file: Some(site.file()),
             line: Some(site.line()),
+            query: false,
             loader: loaders()
                 .iter()
                 .any(|loader| (loader.name(), loader.version()) == (site.name(), site.version())),

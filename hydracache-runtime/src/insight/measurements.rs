@@ -189,7 +189,8 @@ impl Insight {
 
 /// The cache and the function of a row. Direct calls of a cache have no function.
 fn names(subject: &Subject) -> (String, String) {
-    let function = subject.site().map_or(String::new(), |_| subject.name.clone());
+    let has_name = subject.site().is_some() || subject.query().is_some();
+    let function = if has_name { subject.name().to_owned() } else { String::new() };
     (subject.cache.clone().unwrap_or_default(), function)
 }
 

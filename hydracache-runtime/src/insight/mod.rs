@@ -5,7 +5,6 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `registry.rs` | the caches to show |
 //! | `subject.rs`, `totals.rs`, `history.rs` | the rows of the list of functions, and their numbers over time |
 //! | `functions.rs` | the report about functions |
 //! | `caches.rs`, `contents.rs` | the report about a cache: memory, running loads, latest misses |
@@ -35,7 +34,6 @@ mod history;
 mod keys;
 mod measurements;
 mod numbers;
-pub(crate) mod registry;
 mod reloads;
 mod subject;
 mod tier_measurements;
@@ -49,13 +47,13 @@ use std::time::{Duration, SystemTime};
 
 use crate::cache::HydraCache;
 use crate::event::Histogram;
+use crate::functions::cache_registry::HydraCacheRegistry;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, SystemClock};
 use actions::Bypass;
 use contents::KnownContents;
 use history::{History, Window};
 use keys::KeyNames;
-use registry::HydraCacheRegistry;
 use reloads::ReloadCheck;
 use subject::Subject;
 use totals::Totals;
@@ -142,7 +140,8 @@ impl Insight {
         let functions =
             registry.runtime().into_iter().flat_map(|runtime| Subject::functions(runtime, &name_of));
         let direct = caches.iter().map(|cache| Subject::direct(&cache.name, &cache.cache));
-        let subjects: Vec<_> = functions.chain(direct).collect();
+        let queries = caches.iter().flat_map(|cache| Subject::queries(&cache.name, &cache.cache));
+        let subjects: Vec<_> = functions.chain(queries).chain(direct).collect();
         let keys = KeyNames::new(subjects.iter().filter_map(Subject::site));
         let totals = subjects.iter().map(|subject| subject.counters().map(Totals::of));
         let history = PlainMutex::new(History::new(totals));
@@ -179,7 +178,7 @@ impl Insight {
 
     /// Whether a function or a cache with this name is listed under `functions`.
     fn position(&self, function: &str) -> Option<usize> {
-        self.subjects.iter().position(|subject| subject.name == function)
+        self.subjects.iter().position(|subject| subject.name() == function)
     }
 
     fn cache(&self, name: &str) -> Option<&Watched> {

@@ -2,14 +2,15 @@
 
 use crate::cache::HydraCache;
 use crate::event::Counters;
+use crate::event::queries::{QUERIES, Query};
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::Runtime;
 
-/// An annotated function, or the calls of a cache that no annotated function makes.
+/// An annotated function, a database query, or the other calls of a cache.
 #[derive(Debug)]
 pub(crate) struct Subject {
-    pub(crate) name: String,
+    name: String,
     /// The name of the cache. `None` if the function chooses it on each call.
     pub(crate) cache: Option<String>,
     source: Source,
@@ -18,6 +19,7 @@ pub(crate) struct Subject {
 #[derive(Debug)]
 enum Source {
     Function { site: &'static CallSite, runtime: Runtime, at: usize },
+    Query { cache: HydraCache, number: usize },
     Direct(HydraCache),
 }
 
@@ -48,17 +50,35 @@ impl Subject {
         }
     }
 
+    /// A row for each query that a cache can have. It stays empty until a query gets its number.
+    pub(crate) fn queries(name: &str, cache: &HydraCache) -> impl Iterator<Item = Self> {
+        (0..QUERIES).map(|number| Self {
+            name: String::new(),
+            cache: Some(name.to_owned()),
+            source: Source::Query { cache: cache.clone(), number },
+        })
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.query().map_or(&self.name, |query| &query.name)
+    }
+
+    pub(crate) fn query(&self) -> Option<&Query> {
+        let Source::Query { cache, number } = &self.source else { return None };
+        cache.engine.queries().get(*number)
+    }
+
     pub(crate) fn site(&self) -> Option<&'static CallSite> {
         match self.source {
             Source::Function { site, .. } => Some(site),
-            Source::Direct(_) => None,
+            Source::Query { .. } | Source::Direct(_) => None,
         }
     }
 
     pub(crate) fn state(&self) -> Option<&FunctionState> {
         match &self.source {
             Source::Function { runtime, at, .. } => runtime.functions().nth(*at).map(|(_, state)| state),
-            Source::Direct(_) => None,
+            Source::Query { .. } | Source::Direct(_) => None,
         }
     }
 
@@ -66,6 +86,7 @@ impl Subject {
     pub(crate) fn counters(&self) -> Option<&Counters> {
         match &self.source {
             Source::Function { .. } => self.state()?.known_counters().map(|counters| &**counters),
+            Source::Query { .. } => Some(&self.query()?.counters),
             Source::Direct(cache) => Some(cache.engine.direct_counters()),
         }
     }

@@ -7,12 +7,17 @@
 //! use hydracache::actuator::HydraCacheActuator;
 //!
 //! let application: Router = Router::new(); // your routes
-//! let application = application.nest("/actuator/hydracache", HydraCacheActuator::discover().routes());
+//! // Keys may be personal data: put these routes behind your authentication.
+//! let actuator = HydraCacheActuator::discover().routes();
+//! let application = application.nest_service("/actuator/hydracache", actuator);
 //! # let _ = application;
 //! ```
 //!
 //! Then open `/actuator/hydracache/ui`. The page answers three questions: is the cache earning its keep, what is wrong, and which
 //! functions cost the most time. Its numbers cover the last 15 minutes.
+//!
+//! Reads of `hydracache-db` are listed like functions, as `query <name> of <namespace>`: by the name of the
+//! query, or else by its entity or collection. A cache lists 256 of them. Others count as its direct calls.
 //!
 //! # Routes
 //!
@@ -143,7 +148,7 @@ impl HydraCacheActuator {
     /// let cache = HydraCache::local().build();
     /// let registry = HydraCacheRegistry::new().with_cache("main", cache);
     /// let application: Router =
-    ///     Router::new().nest("/actuator/hydracache", HydraCacheActuator::new(registry).routes());
+    ///     Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::new(registry).routes());
     /// # let _ = application;
     /// ```
     pub fn new(registry: HydraCacheRegistry) -> Self {
@@ -182,7 +187,9 @@ impl HydraCacheActuator {
         self
     }
 
-    /// The routes, for [`Router::nest`]. From now on the caches record why calls miss.
+    /// The routes, for [`Router::nest_service`]. From now on the caches record why calls miss.
+    ///
+    /// [`Router::nest`] works too, but does not match the prefix with a slash at its end.
     pub fn routes(self) -> Router {
         let Self { registry, application, access } = self;
         let has_writes = access.is_some();

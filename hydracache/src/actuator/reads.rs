@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use axum::Router;
-use axum::extract::{Request, State};
+use axum::extract::{OriginalUri, Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -106,7 +106,12 @@ struct Root {
     links: BTreeMap<&'static str, String>,
 }
 
-async fn root(State(shared): Shares) -> Result<Response, Problem> {
+async fn root(State(shared): Shares, OriginalUri(uri): OriginalUri) -> Result<Response, Problem> {
+    // Links are relative, so that they work behind a proxy. They replace what follows the last slash.
+    let base = match uri.path().rsplit('/').next() {
+        None | Some("") => ".".to_owned(),
+        Some(last) => format!("./{last}"),
+    };
     let (application, writes) = (shared.application.clone(), shared.access.is_some());
     report(&shared, move |insight| {
         let started = insight.started_at().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -119,7 +124,10 @@ async fn root(State(shared): Shares) -> Result<Response, Problem> {
             writes,
             cluster: insight.cluster().is_some(),
             tier: insight.tier().is_some(),
-            links: LINKS.into_iter().map(|link| (link.trim_end_matches('/'), format!("./{link}"))).collect(),
+            links: LINKS
+                .into_iter()
+                .map(|link| (link.trim_end_matches('/'), format!("{base}/{link}")))
+                .collect(),
         })
     })
     .await
@@ -178,10 +186,6 @@ pub(super) fn no_cache(name: &str) -> Problem {
     Problem::unknown_name("cache", name, "/caches")
 }
 
-/// Every other path. A router that is nested under a prefix gets the prefix with a `/` at its end here.
-async fn elsewhere(state: Shares, request: Request) -> Response {
-    match request.uri().path() {
-        "/" | "" => root(state).await.into_response(),
-        path => Problem::unknown_route(path).into_response(),
-    }
+async fn elsewhere(request: Request) -> Problem {
+    Problem::unknown_route(request.uri().path())
 }

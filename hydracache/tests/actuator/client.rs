@@ -89,7 +89,7 @@ impl Client {
     }
 
     pub(crate) fn of(actuator: HydraCacheActuator) -> Self {
-        Self(Router::new().nest(PREFIX, actuator.routes()))
+        Self(Router::new().nest_service(PREFIX, actuator.routes()))
     }
 
     pub(crate) fn router(&self) -> Router {

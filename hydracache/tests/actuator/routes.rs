@@ -28,7 +28,8 @@ async fn everything_annotated_is_listed_before_its_first_call() {
                 (&root["application"], &root["version"], &root["caches"]),
                 (&json!("shop"), &json!("1.2.3"), &json!(["main"]))
             );
-            for link in root["links"].as_object().unwrap().values() {
+            assert_eq!(root["links"]["ui"], "./hydracache/ui/");
+            for link in client.get("/").await["links"].as_object().unwrap().values() {
                 let path = link.as_str().unwrap().trim_start_matches('.');
                 // The stream of events never ends.
                 if path != "/events" {

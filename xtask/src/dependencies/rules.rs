@@ -35,7 +35,7 @@ const TABLE: &[Row] = &[
 ];
 
 /// The only dependencies of the macro crate. Every other one would slow down the builds of all users.
-const MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "proc-macro-crate"];
+const MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "toml_parser"];
 
 /// Crates for databases, sockets and HTTP, with their families: `sqlx` includes `sqlx-core`.
 const IO_FAMILIES: &[&str] = &[

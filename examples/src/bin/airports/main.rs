@@ -136,7 +136,7 @@ fn routes(airports: Airports) -> Router {
     let actuator = HydraCacheActuator::discover().application("airports", env!("CARGO_PKG_VERSION"));
     // Everybody on this computer may change the cache of an example. A real service would pass its own rule here.
     let actuator = actuator.writes(|_: &Parts| Ok("a visitor".to_owned()));
-    Router::new().nest("/actuator/hydracache", actuator.routes()).merge(http::routes(airports))
+    Router::new().nest_service("/actuator/hydracache", actuator.routes()).merge(http::routes(airports))
 }
 
 /// Completes on ctrl-c, which starts a graceful shutdown.

@@ -43,6 +43,8 @@ pub struct TypedCache<T> {
     cache: HydraCache,
     format: ValueFormat<T>,
     namespace: Arc<ViewNamespace>,
+    /// The database query as which reads are counted.
+    pub(crate) query: Option<u8>,
 }
 
 /// The namespace of a view.
@@ -57,7 +59,7 @@ struct ViewNamespace {
 
 impl<T> Clone for TypedCache<T> {
     fn clone(&self) -> Self {
-        Self { cache: self.cache.clone(), format: self.format, namespace: Arc::clone(&self.namespace) }
+        Self { cache: self.cache.clone(), namespace: Arc::clone(&self.namespace), ..*self }
     }
 }
 
@@ -68,11 +70,12 @@ impl<T: MemoryValue> TypedCache<T> {
         let cell = cache.engine.validity.namespace_cell(prefix.as_str());
         prefix.push_raw(":");
         let namespace = ViewNamespace { name: namespace.into(), cell, prefix: prefix.as_str().into() };
-        Self { cache, format, namespace: Arc::new(namespace) }
+        Self { cache, format, namespace: Arc::new(namespace), query: None }
     }
 
     fn ops(&self) -> KeyOps<'_> {
-        KeyOps { namespace: Namespace::Cell(&self.namespace.cell), ..self.cache.ops() }
+        let counters = self.query.and_then(|at| Some(&self.cache.engine.queries().get(at.into())?.counters));
+        KeyOps { namespace: Namespace::Cell(&self.namespace.cell), counters, ..self.cache.ops() }
     }
 
     /// The hit path of the database crate: returns the value if it is fresh and accepted, and counts a hit. `text` is
@@ -118,6 +121,7 @@ impl<T: MemoryValue> TypedCache<T> {
             cache: self.cache.clone(),
             format: ValueFormat::shared(),
             namespace: Arc::clone(&self.namespace),
+            query: self.query,
         }
     }
 

@@ -16,7 +16,7 @@ export const functionView = {
       h(
         'div',
         { class: 'columns' },
-        h('div', null, misses(fn), ttl(fn), invalidators(fn)),
+        h('div', null, misses(fn), isAnnotated(fn) && [ttl(fn), invalidators(fn)]),
         h('div', { class: 'side' }, loads(fn), definition(fn), actions(fn, root)),
       ),
     ];
@@ -88,11 +88,13 @@ function misses(fn) {
   );
 }
 
-function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all }) {
+function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
   const question = 'Is the TTL right?';
   if (!ttlMs) return area({ question, answer: 'There is none: entries go when they are invalidated or evicted.' });
-  if (missed.first > all * 0.9)
+  if (missed.first > calls * 0.9)
     return area({ question, answer: 'No TTL would help: hardly any key is asked for twice.' });
+  if (missed.first > all * 0.9)
+    return area({ question, answer: 'A longer one would not help: nearly all misses were for new keys.' });
   if (!reloads.sampled) return area({ question, answer: 'Too few reloads to tell.' });
   const same = reloads.unchanged / reloads.sampled;
   return area(
@@ -141,7 +143,7 @@ function invalidators({ invalidated_by: list }) {
   const [most] = [...list].sort((a, b) => b.per_minute - a.per_minute);
   return area(
     { question, answer: `${most.function}, ${plural(Math.round(most.per_minute), 'time')} a minute.` },
-    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => each.function + each.target, kind: 'plain' }),
+    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => each.function + each.target, kind: 'plain wraps' }),
   );
 }
 
@@ -171,11 +173,12 @@ function definition(fn) {
     [
       ['Source', place(fn)],
       ['Cache', fn.cache],
-      ['Entries', count(fn.entries)],
-      ['Memory', bytes(fn.weight_bytes)],
+      ['Entries', !fn.query && count(fn.entries)],
+      ['Memory', !fn.query && bytes(fn.weight_bytes)],
     ],
     'rows',
   );
+  if (fn.query) return area({ question: 'How is it declared?', answer: 'As a query of a DbCache.' }, belongings);
   if (!isAnnotated(fn)) return area({ question: 'How is it declared?', answer: 'Not at all: code calls the cache.' }, belongings);
   const tags = Array.isArray(fn.tags)
     ? fn.tags.length > 0 && `[${fn.tags.map((tag) => `"${tag}"`).join(', ')}]`

@@ -83,7 +83,7 @@ impl HydraCacheRegistry {
     }
 
     /// Adds the caches of the process that were passed to no runtime. One without a name is called after its query results.
-    pub(super) fn with_other_caches(mut self) -> Self {
+    pub(crate) fn with_other_caches(mut self) -> Self {
         for cache in self.runtime().map(Runtime::other_caches).unwrap_or_default() {
             if self.caches().any(|(_, known)| known.engine.id() == cache.engine.id()) {
                 continue;

@@ -1,0 +1,138 @@
+//! The names that the user's `Cargo.toml` gives to its dependencies.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::{env, fs, mem};
+
+use toml_parser::Source;
+use toml_parser::parser::{Event, EventKind, parse_document};
+
+/// The name of a package in the crate that is compiled, if it is that crate or one of its dependencies.
+pub(super) fn name_of(package: &str) -> Option<String> {
+    let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
+    let manifest = Manifest::in_folder(&folder)?;
+    let workspace = match &manifest.path_of_workspace {
+        Some(path) => Manifest::in_folder(&folder.join(path)),
+        None => folder.ancestors().filter_map(Manifest::in_folder).find(|found| found.is_workspace),
+    };
+    manifest.name_of(package, &workspace.unwrap_or_default()).map(|name| name.replace('-', "_"))
+}
+
+#[derive(Debug, Default)]
+struct Manifest {
+    text: String,
+    name: String,
+    path_of_workspace: Option<String>,
+    is_workspace: bool,
+    dependencies: Vec<String>,
+    /// The dependencies with `workspace = true`.
+    inherited: Vec<String>,
+    /// The package of each renamed dependency.
+    packages: BTreeMap<String, String>,
+    /// The same for `[workspace.dependencies]`.
+    packages_of_workspace: BTreeMap<String, String>,
+}
+
+impl Manifest {
+    /// Parses a file only if it has changed: each attribute asks, and an editor keeps the macros loaded.
+    fn in_folder(folder: &Path) -> Option<Arc<Self>> {
+        static KNOWN: Mutex<BTreeMap<PathBuf, Arc<Manifest>>> = Mutex::new(BTreeMap::new());
+        let text = fs::read_to_string(folder.join("Cargo.toml")).ok()?;
+        let mut known = KNOWN.lock().ok()?;
+        let manifest = known.entry(folder.to_owned()).or_default();
+        if manifest.text != text {
+            *manifest = Arc::new(Self::parse(&text));
+        }
+        Some(Arc::clone(manifest))
+    }
+
+    fn parse(text: &str) -> Self {
+        let mut manifest = Self { text: text.to_owned(), ..Self::default() };
+        for_each_value(text, |key, value| manifest.add(key, value));
+        manifest
+    }
+
+    fn add(&mut self, key: &[&str], value: String) {
+        self.is_workspace |= key.first() == Some(&"workspace");
+        match *key {
+            ["package", "name"] => self.name = value,
+            ["package", "workspace"] => self.path_of_workspace = Some(value),
+            ["workspace", "dependencies", name, "package"] => {
+                self.packages_of_workspace.insert(name.to_owned(), value);
+            }
+            ["target", _, ref key @ ..] => self.add(key, value),
+            ["dependencies" | "dev-dependencies", name, ref field @ ..] => {
+                self.dependencies.push(name.to_owned());
+                match field {
+                    ["package"] => _ = self.packages.insert(name.to_owned(), value),
+                    ["workspace"] => self.inherited.push(name.to_owned()),
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// If several dependencies are this package, the last one counts.
+    fn name_of(&self, package: &str, workspace: &Self) -> Option<&String> {
+        if self.name == package {
+            return Some(&self.name);
+        }
+        self.dependencies.iter().rfind(|&name| {
+            let inherited =
+                workspace.packages_of_workspace.get(name).filter(|_| self.inherited.contains(name));
+            inherited.or(self.packages.get(name)).unwrap_or(name) == package
+        })
+    }
+}
+
+/// Passes each value of a document with its whole key. Cargo has checked the syntax.
+fn for_each_value(text: &str, mut take: impl FnMut(&[&str], String)) {
+    let source = Source::new(text);
+    let mut events: Vec<Event> = Vec::new();
+    parse_document(&source.lex().into_vec(), &mut events, &mut ());
+    // The keys of the open tables and arrays, and the key that is being read.
+    let (mut open, mut key) = (Vec::<Vec<String>>::new(), Vec::new());
+    for (kind, raw) in events.iter().filter_map(|event| Some((event.kind(), source.get(event)?))) {
+        let mut decoded = String::new();
+        match kind {
+            EventKind::SimpleKey => {
+                raw.decode_key(&mut decoded, &mut ());
+                key.push(decoded);
+            }
+            EventKind::StdTableClose | EventKind::ArrayTableClose => open = vec![mem::take(&mut key)],
+            EventKind::InlineTableOpen | EventKind::ArrayOpen => open.push(mem::take(&mut key)),
+            EventKind::InlineTableClose | EventKind::ArrayClose => _ = open.pop(),
+            EventKind::Scalar => {
+                let _ = raw.decode_scalar(&mut decoded, &mut ());
+                take(&open.iter().flatten().chain(&key).map(String::as_str).collect::<Vec<_>>(), decoded);
+                key.clear();
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Manifest;
+
+    #[test]
+    fn every_spelling_of_a_dependency_is_found() {
+        let workspace = Manifest::parse("[workspace.dependencies]\nshared = { package = 'hydracache' }");
+        for (text, expected) in [
+            ("[package]\nname = 'hydracache'", Some("hydracache")),
+            ("\u{feff}[dependencies]\r\nhydracache = '1'\r\n", Some("hydracache")),
+            ("[dependencies]\nc = { features = ['a', 'b'], package = \"hydracache\" }", Some("c")),
+            ("[[bin]]\nname = 'x'\n[dev-dependencies.\"c\"]\npackage = 'hydracache'", Some("c")),
+            ("[target.'cfg(unix)'.dependencies]\nc.package = 'hydracache'", Some("c")),
+            ("[dependencies]\nshared.workspace = true", Some("shared")),
+            ("[dependencies]\nshared = '1' # package = 'hydracache'", None),
+            ("[dependencies]\nhydracache = { package = 'other' }", None),
+        ] {
+            let manifest = Manifest::parse(text);
+            assert_eq!(manifest.name_of("hydracache", &workspace).map(String::as_str), expected, "{text}");
+        }
+    }
+}

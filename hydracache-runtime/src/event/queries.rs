@@ -1,0 +1,62 @@
+//! [`Queries`]: the counters of named database queries.
+
+use std::hash::BuildHasher;
+use std::sync::OnceLock;
+
+use foldhash::fast::FixedState;
+
+use super::Counters;
+use crate::sync::Arc;
+
+/// How many queries of a cache have counters of their own. Names are chosen at run time, and each one is a
+/// series in monitoring systems.
+pub(crate) const QUERIES: usize = 256;
+
+/// A hash table that only grows, so that a read finds its counters without a lock.
+#[derive(Debug, Default)]
+pub(crate) struct Queries(OnceLock<Box<[OnceLock<Query>]>>);
+
+#[derive(Debug)]
+pub(crate) struct Query {
+    hash: u64,
+    /// As the actuator shows it.
+    pub(crate) name: String,
+    pub(crate) counters: Arc<Counters>,
+}
+
+impl Queries {
+    /// The number of a query, which is added if it is new. `None` if the table is full.
+    pub(crate) fn number(&self, namespace: &str, name: &str) -> Option<u8> {
+        let slots = self.0.get_or_init(|| (0..QUERIES).map(|_| OnceLock::new()).collect());
+        let hash = FixedState::default().hash_one((namespace, name));
+        let new = || {
+            let name = format!("query {name} of {namespace}");
+            Query { hash, name, counters: Arc::new(Counters::new(true)) }
+        };
+        let mut numbers = (0..=u8::MAX).map(|step| step.wrapping_add(hash.to_be_bytes()[0]));
+        numbers.find(|&number| slots[usize::from(number)].get_or_init(new).hash == hash)
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, number: usize) -> Option<&Query> {
+        self.0.get()?.get(number)?.get()
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Query> {
+        self.0.get().into_iter().flatten().filter_map(OnceLock::get)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_table_keeps_its_queries_and_takes_no_more() {
+        let queries = Queries::default();
+        let numbers = || Vec::from_iter((0..=QUERIES).map(|name| queries.number("db", &name.to_string())));
+        let first = numbers();
+        assert_eq!(first.iter().position(Option::is_none), Some(QUERIES));
+        assert_eq!((numbers(), queries.all().count()), (first, QUERIES));
+    }
+}
