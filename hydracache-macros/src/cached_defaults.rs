@@ -24,6 +24,8 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
         );
     }
     let none = quote!(::core::option::Option::None);
+    let independent =
+        defaults.independent.map_or(none.clone(), |on| quote!(::core::option::Option::Some(#on)));
     let ttl = match &defaults.ttl {
         None => none.clone(),
         Some(Ttl::Literal(text, length)) => {
@@ -73,6 +75,7 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
                     ttl: #ttl,
                     cache: #cache,
                     tags: &[#(#tags),*],
+                    independent: #independent,
                     file: ::core::file!(),
                     line: ::core::line!(),
                 }

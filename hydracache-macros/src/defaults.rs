@@ -6,26 +6,29 @@ use syn::{Expr, LitStr, Path};
 
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, Given, read_list};
-use crate::parsing::shared_options::{Cache, Receiver, Tags, Ttl, read_crate, read_receiver, read_tags};
+use crate::parsing::shared_options::{
+    Cache, Receiver, Tags, Ttl, read_crate, read_receiver, read_switch, read_tags,
+};
 use crate::parsing::values::read_name;
 
 /// The options of `#[cached_impl]`.
-pub(crate) const OF_IMPL: Accepted = Accepted {
-    attribute: "#[cached_impl]",
-    options: &[
-        ("name", "name = \"orders\""),
-        ("receiver", "receiver = skip"),
-        ("ttl", "ttl = \"5m\""),
-        ("tags", "tags = [\"orders\"]"),
-        ("cache", "cache = \"sessions\""),
-        ("crate", "crate = my_crate::hydracache"),
-    ],
-    repeatable: &[],
-};
+/// The first two are for `#[cached_impl]` only, the last one is for modules only.
+const OPTIONS: &[(&str, &str)] = &[
+    ("name", "name = \"orders\""),
+    ("receiver", "receiver = skip"),
+    ("ttl", "ttl = \"5m\""),
+    ("tags", "tags = [\"orders\"]"),
+    ("cache", "cache = \"sessions\""),
+    ("crate", "crate = my_crate::hydracache"),
+    ("independent", "independent"),
+];
+
+pub(crate) const OF_IMPL: Accepted =
+    Accepted { attribute: "#[cached_impl]", options: OPTIONS.split_at(OPTIONS.len() - 1).0, repeatable: &[] };
 
 /// The options of `cached_defaults!`: those that do not concern methods.
 pub(crate) const OF_MODULE: Accepted =
-    Accepted { attribute: "cached_defaults!", options: OF_IMPL.options.split_at(2).1, repeatable: &[] };
+    Accepted { attribute: "cached_defaults!", options: OPTIONS.split_at(2).1, repeatable: &[] };
 
 #[derive(Debug, Default)]
 pub(crate) struct Defaults {
@@ -38,6 +41,7 @@ pub(crate) struct Defaults {
     pub(crate) cache: Option<Cache>,
     /// The value of `crate`.
     pub(crate) facade: Option<Path>,
+    pub(crate) independent: Option<bool>,
     given: Given,
 }
 
@@ -60,6 +64,9 @@ impl Defaults {
         errors: &mut Errors,
     ) -> syn::Result<()> {
         let option = self.given.read_name(accepted, input, errors)?;
+        if option.name == "independent" {
+            return read_switch(&option, input).map(|on| self.independent = Some(on));
+        }
         option.read_equals(input)?;
         match option.name {
             "name" => self.name = Some(read_name(input, &option.takes("a string"))?),

@@ -64,11 +64,29 @@ pub enum PlantedBug {
     FrontIgnoresView,
     /// An invalidation takes its number while the entries with its tag are still valid.
     NumberBeforeCell,
+    /// A write raises the cells of nested calls before it changes the cache.
+    RecordedBeforeChange,
+    /// A call inside a loader takes its stamp after it has looked.
+    StampAfterLook,
+    /// Entries that depend on another cache are not checked again after a change there.
+    OtherCachesNotTold,
+    /// A call inside a loader may be answered by the front of its thread, which notes nothing.
+    LoaderSeesFront,
+    /// A waiter takes the value of an older load whose dependency is broken.
+    WaiterIgnoresDependencies,
+    /// A family replaces dependencies that are already broken.
+    FamilyForgetsChanges,
+    /// An entry is used without the leases of the other caches that it has read.
+    OutlastsInnerLease,
+    /// A value enters the second tier without the markers of what it was made of.
+    RecordWithoutDependencies,
+    /// The copy of a value from another process has no dependencies.
+    CopyWithoutDependencies,
 }
 
 impl PlantedBug {
     /// All deliberate bugs.
-    pub const ALL: [Self; 28] = [
+    pub const ALL: [Self; 37] = [
         Self::NoFence,
         Self::NoStampCheck,
         Self::NoFloor,
@@ -97,6 +115,15 @@ impl PlantedBug {
         Self::FlightBeforeEnd,
         Self::FrontIgnoresView,
         Self::NumberBeforeCell,
+        Self::RecordedBeforeChange,
+        Self::StampAfterLook,
+        Self::OtherCachesNotTold,
+        Self::LoaderSeesFront,
+        Self::WaiterIgnoresDependencies,
+        Self::FamilyForgetsChanges,
+        Self::OutlastsInnerLease,
+        Self::RecordWithoutDependencies,
+        Self::CopyWithoutDependencies,
     ];
 }
 

@@ -104,6 +104,7 @@
 )]
 #![cfg_attr(hydracache_shuttle, allow(clippy::modulo_one, reason = "the tables of a model have one shard"))]
 
+mod audit;
 #[doc(hidden)]
 pub mod bus_support;
 mod cache;
@@ -131,6 +132,7 @@ mod invalidation;
 mod key;
 mod load;
 mod memory;
+mod nested;
 mod observe;
 mod position;
 mod store;
@@ -142,6 +144,7 @@ mod tier;
 mod time;
 mod validity;
 
+pub use audit::{Audit, AuditFinding, AuditReport, AuditedFunction};
 pub use cache::HydraCache;
 pub use cache::builder::LocalBuilder;
 pub use cache::bulk::BulkKey;
@@ -163,7 +166,7 @@ pub use cluster::{
 };
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use deprecated::Applied;
-pub use engine::FillToken;
+pub use engine::{FillToken, tracked, tracked_sync, untracked, untracked_sync};
 pub use entry::Entry;
 pub use entry::cached::{Cached, Source};
 pub use entry::codec::{CacheCodec, CodecError, PostcardCodec, ReadValue};

@@ -62,10 +62,13 @@ impl Validity {
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
         let invalidations = self.invalidations.0.load(Ordering::Acquire);
-        if entry.is_verified_at(invalidations) {
-            return true;
-        }
-        let holds = self.hold_since(&entry.cells, entry.stamp);
+        entry.is_verified_at(invalidations) || self.verify(entry, invalidations)
+    }
+
+    #[inline(never)]
+    fn verify(&self, entry: &Entry, invalidations: u64) -> bool {
+        let holds =
+            self.hold_since(&entry.cells, entry.stamp) && entry.dependencies().is_none_or(|all| all.hold());
         if holds {
             entry.note_verified(invalidations);
         }
@@ -105,6 +108,10 @@ impl Validity {
         }
         check_count(cells.tag_count())?;
         too_long.map_or(Ok(()), Tag::check)
+    }
+
+    pub(crate) fn tag_cell(&self, tag: &str) -> Arc<TagCell> {
+        self.tags.take(tag)
     }
 
     pub(crate) fn namespace_cell(&self, namespace: &str) -> Arc<TagCell> {

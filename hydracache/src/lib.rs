@@ -113,6 +113,12 @@ pub mod attributes {}
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}
 
+#[doc = include_str!("docs/nested.md")]
+pub mod nested {}
+
+#[doc = include_str!("docs/audit.md")]
+pub mod audit {}
+
 #[doc = include_str!("docs/limits.md")]
 pub mod limits {}
 
@@ -126,24 +132,25 @@ pub use hydracache_macros::{
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use hydracache_runtime::Applied;
 pub use hydracache_runtime::{
-    Alarm, AtCommit, BulkKey, CacheChoice, CacheCodec, CacheDiagnostics, CacheEntity, CacheError, CacheEvent,
-    CacheEventKind, CacheEventOrigin, CacheEventRecvError, CacheEvents, CacheInvalidation,
-    CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceive,
-    CacheInvalidationReceiver, CacheKey, CacheKeyBuilder, CacheOptions, CacheResult, CacheSnapshot,
-    CacheStats, CacheValue, Cached, CallSite, ChitchatStyleDiscovery, Clock, ClusterBuilder,
-    ClusterCandidate, ClusterChange, ClusterControlPlane, ClusterDiagnostics, ClusterDiscovery,
-    ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease, ClusterLifecycle, ClusterLoads,
-    ClusterLogStatus, ClusterMembership, ClusterMembershipEvent, ClusterMembershipEvents, ClusterNode,
-    ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics, ClusterPeerFetch, ClusterPeerFetchRequest,
-    ClusterPeerFetchResponse, ClusterRole, CodecError, CommitList, Displaced, EntityDescriptor, Entry, Error,
-    ErrorKind, EventListener, Eviction, FillToken, HydraCache, HydraCacheConfig, HydraCacheRegistry,
-    IgnoreCase, InMemoryCluster, InMemoryClusterDiscovery, InMemoryFramedInvalidationBus,
-    InMemoryInvalidationBus, InMemoryPeerFetch, Invalidator, KeyRef, KeySegment, LoadError, Loader,
-    LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS, Marker, MemoryValue, NearCopies, NearLease,
-    PeerCall, PeerFunctions, PeerValue, PostcardCodec, RaftStyleMetadataControlPlane, ReadValue,
-    RefreshOptions, Registry, Renewal, Runtime, RuntimeBuilder, RuntimeCache, SegmentWriter, Source, Store,
-    StoreKey, SystemClock, Tag, TagSet, Tier, TierRead, TierStatus, TypedCache, Warmed, WriteIntent,
-    WriteReceipt, load_each, load_each_infallible, warm,
+    Alarm, AtCommit, Audit, AuditFinding, AuditReport, AuditedFunction, BulkKey, CacheChoice, CacheCodec,
+    CacheDiagnostics, CacheEntity, CacheError, CacheEvent, CacheEventKind, CacheEventOrigin,
+    CacheEventRecvError, CacheEvents, CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame,
+    CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver, CacheKey, CacheKeyBuilder,
+    CacheOptions, CacheResult, CacheSnapshot, CacheStats, CacheValue, Cached, CallSite,
+    ChitchatStyleDiscovery, Clock, ClusterBuilder, ClusterCandidate, ClusterChange, ClusterControlPlane,
+    ClusterDiagnostics, ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease,
+    ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
+    ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
+    ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, CodecError, CommitList,
+    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, Eviction, FillToken, HydraCache,
+    HydraCacheConfig, HydraCacheRegistry, IgnoreCase, InMemoryCluster, InMemoryClusterDiscovery,
+    InMemoryFramedInvalidationBus, InMemoryInvalidationBus, InMemoryPeerFetch, Invalidator, KeyRef,
+    KeySegment, LoadError, Loader, LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS, Marker, MemoryValue,
+    NearCopies, NearLease, PeerCall, PeerFunctions, PeerValue, PostcardCodec, RaftStyleMetadataControlPlane,
+    ReadValue, RefreshOptions, Registry, Renewal, Runtime, RuntimeBuilder, RuntimeCache, SegmentWriter,
+    Source, Store, StoreKey, SystemClock, Tag, TagSet, Tier, TierRead, TierStatus, TypedCache, Warmed,
+    WriteIntent, WriteReceipt, load_each, load_each_infallible, tracked, tracked_sync, untracked,
+    untracked_sync, warm,
 };
 #[cfg(feature = "tower")]
 pub use hydracache_runtime::{

@@ -48,7 +48,7 @@ pub(super) struct Question {
     timeout: Duration,
 }
 
-/// The body of an answer.
+/// The body of an answer. The dependencies of the value follow it, where earlier releases do not look.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Answer {
     value: Bytes,
@@ -117,9 +117,10 @@ impl ClusterLoads for PeerLoads {
             })?,
             Err(error) => return Err(CacheError::caused_by("the request to the owner was ended", error)),
         };
-        let answer: Answer = postcard::from_bytes(&answer)
+        let (answer, rest) = postcard::take_from_bytes::<Answer>(&answer)
             .map_err(|error| CacheError::caused_by("the answer of the owner could not be read", error))?;
-        Ok(PeerValue::new(answer.value, answer.fingerprint, answer.age))
+        Ok(PeerValue::new(answer.value, answer.fingerprint, answer.age)
+            .with_dependencies(Bytes::copy_from_slice(rest)))
     }
 }
 
@@ -190,7 +191,9 @@ impl Answering {
         };
         let answer =
             Answer { value: value.value().clone(), fingerprint: value.fingerprint(), age: value.age() };
-        Ok(postcard::to_stdvec(&answer).expect("a vector accepts any number of bytes").into())
+        let mut body = postcard::to_stdvec(&answer).expect("a vector accepts any number of bytes");
+        body.extend_from_slice(value.dependencies());
+        Ok(body.into())
     }
 }
 

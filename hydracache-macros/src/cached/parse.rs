@@ -12,6 +12,7 @@ use super::values::{
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, OptionName, read_list};
 use crate::parsing::percentage::{self, JITTER};
+use crate::parsing::shared_options::read_switch;
 use crate::parsing::shared_options::{read_crate, read_path, read_receiver, read_tags};
 use crate::parsing::target::Target;
 use crate::parsing::values::{read, read_closure, read_expression, read_literal, read_name};
@@ -48,6 +49,10 @@ const ACCEPTED: Accepted = Accepted {
         ("cache", "cache = \"sessions\""),
         ("memory_only", "memory_only"),
         ("tier_only", "tier_only = |value| value.is_large()"),
+        ("independent", "independent"),
+        ("inherit_ttl", "inherit_ttl"),
+        ("audit", "audit = false"),
+        ("audit_by", "audit_by = |user| user.version"),
         ("bulk", "bulk = ids"),
         ("by", "by = |user| user.id"),
         ("entries", "entries = get_user(*ids)"),
@@ -60,7 +65,7 @@ const ACCEPTED: Accepted = Accepted {
 };
 
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 21] = [
+const SHOWN: [&str; 23] = [
     "idle",
     "jitter",
     "refresh_ahead",
@@ -82,6 +87,8 @@ const SHOWN: [&str; 21] = [
     "by",
     "entries",
     "tier_only",
+    "audit",
+    "audit_by",
 ];
 
 impl Args {
@@ -115,6 +122,15 @@ impl Args {
             "tier_only" if !input.peek(Token![=]) => {
                 option.read_flag(input)?;
                 self.tier_only = Some(TierOnly::All);
+                self.shown.push((option.name.to_owned(), "true".to_owned()));
+            }
+            "independent" => {
+                let independent = read_switch(&option, input)?;
+                self.independent = Some(independent);
+                self.shown.push((option.name.to_owned(), independent.to_string()));
+            }
+            "inherit_ttl" => {
+                option.read_flag(input)?;
                 self.shown.push((option.name.to_owned(), "true".to_owned()));
             }
             "loader" => {
@@ -154,6 +170,8 @@ impl Args {
             "unless" => self.unless = closure()?,
             "weight" => self.weight = closure()?,
             "tier_only" => self.tier_only = closure()?.map(TierOnly::Some),
+            "audit" => self.audit = Some(read_bool(option, input)?),
+            "audit_by" => self.audit_by = closure()?,
             "by" => self.by = closure()?,
             "none" => self.none = Some(read_none(option, input)?),
             "errors" => {

@@ -77,6 +77,15 @@ impl Returns {
     }
 }
 
+/// Reads an option that is on by its name alone, or has `= true` or `= false`.
+pub(crate) fn read_switch(option: &OptionName, input: ParseStream<'_>) -> syn::Result<bool> {
+    if input.parse::<Option<syn::Token![=]>>()?.is_none() {
+        return option.read_flag(input).map(|()| true);
+    }
+    super::values::read_literal(input, &option.takes("`true` or `false`"))
+        .map(|value: syn::LitBool| value.value)
+}
+
 /// Reads the value of `crate`: where generated code finds this library.
 pub(crate) fn read_crate(option: &OptionName, input: ParseStream<'_>) -> syn::Result<Path> {
     read_path(input, &option.takes("the path of a crate"))

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::audit::Audit;
 use crate::cache::HydraCache;
 use crate::cluster::ClusterLease;
 use crate::engine::{CacheConfig, Engine, TierConfig, check_idle, check_jitter, check_ttl};
@@ -70,6 +71,7 @@ pub struct LocalBuilder {
     max_bytes: Option<u64>,
     max_entry_bytes: Option<u64>,
     eviction: Eviction,
+    audit: Option<Audit>,
     store: Option<Arc<dyn Store>>,
     clock: Option<Arc<dyn Clock>>,
     codec: Option<Arc<dyn CacheCodec>>,
@@ -101,6 +103,7 @@ impl LocalBuilder {
             max_bytes: None,
             max_entry_bytes: None,
             eviction: Eviction::default(),
+            audit: None,
             store: None,
             clock: None,
             codec: None,
@@ -353,6 +356,12 @@ impl LocalBuilder {
         self
     }
 
+    /// Lets the cache check its own answers. Default: as `HYDRACACHE_AUDIT` or `#[hydracache::test(audit)]` says.
+    pub fn audit(mut self, audit: Audit) -> Self {
+        self.audit = Some(audit);
+        self
+    }
+
     /// Builds the cache. Works outside a tokio runtime, too.
     ///
     /// # Panics
@@ -407,12 +416,16 @@ impl LocalBuilder {
             in_bytes,
             capacity,
             max_entry_bytes: self.max_entry_bytes,
+            has_own_clock: self.clock.is_some(),
             clock: self.clock.unwrap_or_else(|| Arc::new(SystemClock::new())),
             codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
             lease: self.lease,
             near_ttl: self.near_ttl,
         };
         let engine = Engine::start(config, memory);
+        if let Some(audit) = &self.audit {
+            engine.start_audit(audit);
+        }
         if !self.enabled {
             engine.switch_off();
         }

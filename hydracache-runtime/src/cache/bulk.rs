@@ -27,7 +27,7 @@ use crate::event::Count;
 use crate::load::detached::{Adoptable, Claims, DetachedLimit, has_waiters};
 use crate::load::leader::Leader;
 use crate::load::value_hook::ValueHook;
-use crate::load::{Call, Failure, Step, finish};
+use crate::load::{Call, Check, Failure, Step, finish};
 use crate::sync::Arc;
 use crate::tag::Tag;
 use crate::validity::ReadStamp;
@@ -116,6 +116,11 @@ where
             ReadThrough::Miss(call) => pending.push((key, call)),
         }
     }
+    if let Some((keys, checks)) = take_checks(&mut pending) {
+        let (first, count) = (keys[0].as_ref().to_owned(), keys.len());
+        let checked = Box::pin(Check::run_all(checks, loader(keys))).await;
+        found.extend(checked.map_err(|error| Error::load_many(&first, count, error.into()))?);
+    }
     let loaded = drive_many(pending, |leaders| {
         let (first, count) = (leaders[0].1.key(), leaders.len());
         let (view, options, per_entry) = (view.clone(), options.clone(), per_entry.clone());
@@ -149,6 +154,18 @@ where
         }
         Some(Failure::Loader(error) | Failure::Cache(error)) => Err(error),
     }
+}
+
+type Checks<K, T> = Vec<(K, Check<T>)>;
+
+/// Takes out the calls that are hits which the audit checks. `None` if there are none.
+pub(crate) fn take_checks<K: Clone, T: Clone + Send + Sync + 'static, E>(
+    pending: &mut Vec<(K, Call<T, E>)>,
+) -> Option<(Vec<K>, Checks<K, T>)> {
+    let mut checks = Vec::new();
+    pending
+        .retain_mut(|(key, call)| call.take_check().map(|check| checks.push((key.clone(), check))).is_none());
+    (!checks.is_empty()).then(|| (checks.iter().map(|(key, _)| key.clone()).collect(), checks))
 }
 
 /// Drives the calls of all missing keys. Returns the loaded values and the first failure. `run` must run the loader
@@ -292,7 +309,9 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
             Poll::Ready(loaded) => Poll::Ready(Some(loaded)),
             Poll::Pending => detached.poll(&self.first, has_waiters, context).map(|()| None),
         });
-        let mut values = match loaded.await {
+        let loaded = loaded.await;
+        claims.iter().for_each(|claim| claim.share_reads(&self.first));
+        let mut values = match loaded {
             None => return Err(Failure::Cache(self.leaders[0].1.end_without_caller())),
             Some(Ok(values)) => values,
             Some(Err(error)) => {
@@ -313,7 +332,8 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
                 None => absent.push(leader),
             }
         }
-        for (key, value) in values {
+        // A fill has no dependencies.
+        for (key, value) in values.into_iter().filter(|_| !self.first.has_read()) {
             if let Err(error) = store_extra(key, value, self.read_stamp) {
                 tracing::debug!(%error, "a bulk loader returned a value for another key, which could not be stored");
             }

@@ -18,6 +18,7 @@ use std::fmt;
 use bytes::Bytes;
 use serde::Serialize;
 
+use crate::audit::AuditReport;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::typed::TypedCache;
@@ -389,6 +390,11 @@ impl HydraCache {
     /// The state of the second tier; `None` without one. See [`LocalBuilder::tier`].
     pub fn tier_status(&self) -> Option<TierStatus> {
         self.engine.tier_status()
+    }
+
+    /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after its grace period.
+    pub fn audit_report(&self) -> Option<AuditReport> {
+        self.engine.audit_report()
     }
 
     /// The counters of this cache, including those of annotated functions that use it.

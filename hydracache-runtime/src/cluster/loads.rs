@@ -87,12 +87,25 @@ pub struct PeerValue {
     value: Bytes,
     fingerprint: u64,
     age: Duration,
+    dependencies: Bytes,
 }
 
 impl PeerValue {
     /// The parts of a value, as they were received from another node.
     pub fn new(value: Bytes, fingerprint: u64, age: Duration) -> Self {
-        Self { value, fingerprint, age }
+        Self { value, fingerprint, age, dependencies: Bytes::new() }
+    }
+
+    /// Adds the [`dependencies`](Self::dependencies) that were received with the value.
+    #[must_use]
+    pub fn with_dependencies(self, dependencies: Bytes) -> Self {
+        Self { dependencies, ..self }
+    }
+
+    /// Names the cached values that this one was made of. A transport passes the bytes on as they are. Without them,
+    /// the invalidation of such a value does not reach the copy of the node that asked.
+    pub fn dependencies(&self) -> &Bytes {
+        &self.dependencies
     }
 
     /// The serialized value.

@@ -10,7 +10,7 @@ use super::load::surfaced;
 use super::locate::{Miss, Missed, no_cache};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
-use crate::cache::bulk::{Batch, distinct, drive_many};
+use crate::cache::bulk::{Batch, distinct, drive_many, take_checks};
 use crate::engine::LoadMode;
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
@@ -18,7 +18,7 @@ use crate::error::CacheResult;
 use crate::functions::call_site::CallSite;
 use crate::key::KeyBuf;
 use crate::load::error_sharing::Sharing;
-use crate::load::{Call, Verdict, decide, look_up};
+use crate::load::{Check, Verdict, decide, look_up};
 use crate::sync::block_on;
 use crate::validity::ReadStamp;
 
@@ -29,8 +29,7 @@ pub struct BulkEntry<V, Mode> {
     mode: PhantomData<fn() -> Mode>,
     values: Values<V>,
     found: Option<V>,
-    /// `None` if the key bypasses the cache.
-    at: Option<Missed>,
+    at: Miss,
     options: CacheOptions,
 }
 
@@ -62,8 +61,8 @@ impl<F: CachedFn> Entries<'_, F> {
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let values = self.function.describe().values;
-        let Miss(mut at) = self.skip(write_key, of_key);
-        let found = at.as_mut().filter(|_| looks).and_then(|at| at.look(&values));
+        let mut at = self.skip(write_key, of_key);
+        let found = at.as_mut().ok().filter(|_| looks).and_then(|at| at.look(&values));
         let options = if found.is_none() { options() } else { CacheOptions::new() };
         BulkEntry { mode: PhantomData, values, found, at, options }
     }
@@ -74,26 +73,20 @@ impl Missed {
     fn look<V: Clone + Send + Sync + 'static>(&mut self, values: &Values<V>) -> Option<V> {
         let (ops, key) = (self.ops(values.site), self.key.as_ref());
         let looked = look_up(&ops, key, None);
-        if let Verdict::Value { value, .. } =
-            decide(&ops, key, &looked, &values.format, None, |_| true, || false)
-        {
-            return Some(value.clone());
+        match decide(&ops, key, &looked, &values.format, None, |_| true, || false) {
+            Verdict::Value { value, .. } => return Some(value.clone()),
+            Verdict::Check(entry) => self.checked = Some(entry.clone()),
+            _ => self.absent_since = looked.absent_since(),
         }
-        self.absent_since = looked.absent_since();
         None
     }
 }
 
 impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
-    /// The load of this key; `None` if the key bypasses the cache.
-    fn call<E>(self, sharing: Sharing<E>, mode: LoadMode) -> Option<Call<V, E>> {
-        self.values.call(Miss(Some(self.at?)), self.options, sharing, mode)
-    }
-
     /// Stores a value that the function returned for a key that was not requested.
     fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
         let site = self.values.site;
-        let Some(at) = &self.at else { return Err(no_cache(site)) };
+        let Ok(at) = &self.at else { return Err(no_cache(site)) };
         let Some(options) = self.values.with_value(self.options.tags(at.spellings.as_deref()), &value) else {
             return at.ops(site).refuse_found(at.key.as_str(), read_stamp);
         };
@@ -296,10 +289,14 @@ where
             found.insert(key.clone(), value);
             continue;
         }
-        match entry.call(sharing, mode) {
-            Some(call) => pending.push((key.clone(), call)),
-            None => uncached.push(key.clone()),
+        match entry.values.call(entry.at, entry.options, sharing, mode) {
+            Ok(call) => pending.push((key.clone(), call)),
+            Err(bypass) => uncached.push((key.clone(), bypass.zip(Some(entry.values)))),
         }
+    }
+    if let Some((keys, checks)) = take_checks(&mut pending) {
+        let load = async { R::split(loader(keys).await).map(|values| form.split(values)) };
+        found.extend(Box::pin(Check::run_all(checks, load)).await?);
     }
     let loaded = drive_many(pending, |leads| {
         let beside = |key: K, value, read_stamp| entry(&key, false).fill(value, read_stamp);
@@ -315,7 +312,13 @@ where
     }
     found.extend(loaded);
     if !uncached.is_empty() {
-        found.extend(form.split(R::split(loader(uncached).await)?));
+        let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
+        found.extend(form.split(R::split(loader(keys).await)?));
+        for (key, bypass) in uncached {
+            if let (Some((bypass, values)), Some(value)) = (bypass, found.get(&key)) {
+                bypass.finish(&values, value);
+            }
+        }
     }
     let pairs = params.into_iter().filter_map(|key| found.remove(&key).map(|value| (key, value)));
     Ok(form.gather(pairs.collect()))

@@ -2,6 +2,8 @@
 
 use std::future::Future;
 
+use crate::audit::Audit;
+use crate::functions::auditing;
 use crate::functions::runtime::Runtime;
 use crate::key::KeyBuf;
 use crate::tag::Tag;
@@ -19,8 +21,8 @@ pub fn of_value<'a, V, R>(value: &'a V, closure: impl FnOnce(&'a V) -> R) -> R {
 }
 
 /// Runs a test with `#[hydracache::test]`.
-pub fn run_test<F: Future>(test: F) -> F::Output {
-    Runtime::isolated().run_test(test)
+pub fn run_test<F: Future>(audit: Option<Audit>, test: F) -> F::Output {
+    auditing::in_test(audit, || Runtime::isolated().run_test(test))
 }
 
 /// Calls a function body. The closure is called once, so the body may return what it captured.

@@ -3,6 +3,7 @@
 use std::marker::PhantomData;
 
 use super::Returned;
+use crate::audit::Compare;
 use crate::cache::HydraCache;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
@@ -19,6 +20,7 @@ pub(super) struct Values<V> {
     pub(super) format: ValueFormat<V>,
     /// Entry settings derived from the loaded value.
     value_hook: Option<fn(&V, &mut EntryOverrides)>,
+    pub(super) compare: Option<Compare<V>>,
 }
 
 impl<V: 'static> Values<V> {
@@ -75,7 +77,15 @@ impl<R: Returned> Description<R> {
     /// The parts that every attribute has.
     #[inline]
     pub fn new(site: &'static CallSite, format: ValueFormat<R::Value>, sharing: Sharing<R::Error>) -> Self {
-        Self { values: Values { site, format, value_hook: None }, sharing }
+        Self { values: Values { site, format, value_hook: None, compare: None }, sharing }
+    }
+
+    /// Sets how the audit compares values, instead of their byte form.
+    #[inline]
+    #[must_use]
+    pub fn compared(mut self, compare: Option<Compare<R::Value>>) -> Self {
+        self.values.compare = compare;
+        self
     }
 
     /// Adds entry settings that depend on the loaded value.

@@ -1,12 +1,15 @@
 //! The load of an annotated function after a miss: detached, in the task of the caller, or blocking.
 
 use std::future::{Future, poll_fn};
+use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _};
 
+use super::audit::{Again, Once, Runs};
+use super::bypass::Bypass;
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
 use super::locate::{Miss, Missed, log_bypass};
@@ -23,25 +26,51 @@ use crate::key::StoreKey;
 use crate::load::detached::Adoptable;
 use crate::load::error_sharing::Sharing;
 use crate::load::leader::{Leader, Loading};
-use crate::load::{Call, Failure, KeyOps, LoadParams, Loaded, run_blocking};
+use crate::load::{Audited, Call, Failure, KeyOps, LoadParams, Loaded, run_blocking};
 use crate::sync::stack::with_room;
 use crate::tag::{Cells, Tag};
 
 /// A call that must load.
-pub struct Load<F> {
-    pub(super) function: F,
-    pub(super) miss: Miss,
-    pub(super) request: Option<Request>,
+pub struct Load<F, R = Once> {
+    function: F,
+    miss: Miss,
+    request: Option<Request>,
+    runs: PhantomData<R>,
 }
 
-impl<F> std::fmt::Debug for Load<F> {
+impl<F> Load<F> {
+    #[inline]
+    pub(super) fn new(function: F, miss: Miss, request: Option<Request>) -> Self {
+        Self { function, miss, request, runs: PhantomData }
+    }
+
+    /// Lets the audit run the body twice.
+    #[inline]
+    pub fn again(self) -> Load<F, Again> {
+        Load { function: self.function, miss: self.miss, request: self.request, runs: PhantomData }
+    }
+}
+
+impl<F, R> std::fmt::Debug for Load<F, R> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Load").field("miss", &self.miss).finish_non_exhaustive()
     }
 }
 
 impl<V: Clone + Send + Sync + 'static> Values<V> {
-    /// The load of a key that was missed; `None` if the call bypasses the cache.
+    /// The result of a call that has bypassed the cache.
+    fn uncached<E>(
+        &self,
+        bypass: Option<Box<Bypass>>,
+        result: Result<V, E>,
+    ) -> Result<Loaded<V>, Failure<E>> {
+        if let (Some(bypass), Ok(value)) = (bypass, &result) {
+            bypass.finish(self, value);
+        }
+        result.map(Loaded::uncached).map_err(Failure::Loader)
+    }
+
+    /// The load of a key that was missed. `Err` if the call bypasses the cache.
     #[inline]
     pub(super) fn call<E>(
         &self,
@@ -49,9 +78,21 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
         mut options: CacheOptions,
         sharing: Sharing<E>,
         mode: LoadMode,
-    ) -> Option<Call<V, E>> {
-        let Missed { engine, counters, key, absent_since, namespace, arrival, mut at_owner, spellings } =
-            miss.0?;
+    ) -> Result<Call<V, E>, Option<Box<Bypass>>> {
+        let Missed {
+            engine,
+            counters,
+            key,
+            absent_since,
+            namespace,
+            arrival,
+            mut at_owner,
+            spellings,
+            checked,
+        } = match miss {
+            Ok(missed) => missed,
+            Err(bypass) => return Err(bypass.map(|bypass| bypass.with_options(self.site, options))),
+        };
         let missing = Missing { engine, counters: Some(counters), key, absent_since };
         if let Some(tag) = spellings {
             options.tags.push(Tag::from(&*tag));
@@ -63,12 +104,17 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
             Ok(settings) => settings,
             Err(error) => {
                 bypass_invalid(self.site, &missing, mode, &error);
-                return None;
+                let bypass = Bypass::begin(&missing.engine, self.site, Some(missing.key.as_str()), None);
+                return Err(bypass.map(|bypass| bypass.with_options(self.site, options)));
             }
         };
         if let Some(call) = &mut at_owner {
             call.timeout = Duration::from_nanos(policy.wait_timeout);
         }
+        let audit = missing
+            .engine
+            .auditor()
+            .map(|_| Box::new(Audited { function: Some(self.site), compare: self.compare, hit: checked }));
         let claim = Claim::new::<V>(missing, cells, settings, &policy, at_owner.is_some());
         let params = LoadParams {
             format: self.format,
@@ -76,8 +122,9 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
             sharing,
             mode,
             at_owner,
+            audit,
         };
-        Some(Call::new(claim, arrival, params))
+        Ok(Call::new(claim, arrival, params))
     }
 }
 
@@ -117,11 +164,11 @@ pub(super) fn surfaced<E>(failure: Failure<E>, sharing: Sharing<E>) -> E {
 
 impl Outlives {
     /// Loads. The load continues if the caller is dropped.
-    pub fn run<F, Fut>(
+    pub fn run<F, L: FnOnce() -> Fut, Fut>(
         self,
-        load: Load<F>,
+        load: Load<F, impl Runs<L>>,
         options: CacheOptions,
-        loader: impl FnOnce() -> Fut,
+        loader: L,
     ) -> impl Future<Output = OutputOf<F>>
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
@@ -136,11 +183,11 @@ impl Outlives {
 
 impl InPlace {
     /// Loads in the task of the caller.
-    pub fn run<F, Fut>(
+    pub fn run<F, L: FnOnce() -> Fut, Fut>(
         self,
-        load: Load<F>,
+        load: Load<F, impl Runs<L>>,
         options: CacheOptions,
-        loader: impl FnOnce() -> Fut,
+        loader: L,
     ) -> impl Future<Output = OutputOf<F>>
     where
         F: CachedFn,
@@ -150,26 +197,27 @@ impl InPlace {
     }
 }
 
-impl<F: CachedFn> Load<F> {
+impl<F: CachedFn, R> Load<F, R> {
     /// Lets the owner of the key run the function, if that is another node of the cluster. `write` adds the arguments that are
     /// part of the key.
     #[inline]
     #[must_use]
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         // A refresh wants a new value.
-        if let Some(missed) = self.miss.0.as_mut().filter(|_| self.request != Some(Request::Refresh)) {
+        if let Some(missed) = self.miss.as_mut().ok().filter(|_| self.request != Some(Request::Refresh)) {
             missed.find_owner(self.function.describe().values.site, write);
         }
         self
     }
 
     /// Loads in the task of the caller. The load ends with its caller.
-    pub fn run<Fut>(
+    pub fn run<L: FnOnce() -> Fut, Fut>(
         self,
         options: CacheOptions,
-        loader: impl FnOnce() -> Fut,
+        loader: L,
     ) -> impl Future<Output = OutputOf<F>>
     where
+        R: Runs<L>,
         Fut: Future<Output = OutputOf<F>>,
     {
         let site = self.function.describe().values.site;
@@ -182,38 +230,38 @@ impl<F: CachedFn> Load<F> {
 
     /// Loads on the calling thread, or waits there for another caller that loads the same key.
     #[inline(never)]
-    pub fn run_blocking(self, options: CacheOptions, loader: impl FnOnce() -> OutputOf<F>) -> OutputOf<F> {
+    pub fn run_blocking<L: FnOnce() -> OutputOf<F>>(self, options: CacheOptions, loader: L) -> OutputOf<F>
+    where
+        R: Runs<L>,
+    {
         let (request, Description { values, sharing }) = (self.request, self.function.describe());
-        let load = || F::Returned::split(loader());
         let result = match &mut values.call(self.miss, options, sharing, mode(request)) {
-            None => with_room(load).map(Loaded::uncached).map_err(Failure::Loader),
-            Some(call) => run_blocking(call, load),
+            Ok(call) => run_blocking(call, (loader, R::COPY), F::Returned::split),
+            Err(bypass) => values.uncached(bypass.take(), F::Returned::split(with_room(loader))),
         };
         finish::<F>(request, sharing, result)
     }
 
     /// Begins an async load. `run` runs the loader if this call is the leader.
     #[inline(never)]
-    fn begin<Fut, Run>(
+    fn begin<L: FnOnce() -> Fut, Fut, Run>(
         self,
         options: CacheOptions,
-        loader: impl FnOnce() -> Fut,
+        loader: L,
         run: impl FnOnce(Leader<ValueOf<F>, ErrorOf<F>>, Loading<Fut>) -> Run,
     ) -> impl Future<Output = OutputOf<F>>
     where
+        R: Runs<L>,
         Fut: Future<Output = OutputOf<F>>,
         Run: Future<Output = Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>>,
     {
         let (request, Description { values, sharing }) = (self.request, self.function.describe());
         let loading = match values.call(self.miss, options, sharing, mode(request)) {
-            Some(call) => Either::Left(call.drive(loader, split::<F::Returned>, run)),
-            None => {
-                let mut uncached = Box::pin(async move { F::Returned::split(loader().await) });
-                Either::Right(poll_fn(move |context| {
-                    with_room(|| uncached.as_mut().poll(context))
-                        .map_ok(Loaded::uncached)
-                        .map_err(Failure::Loader)
-                }))
+            Ok(call) => Either::Left(call.drive((loader, R::COPY), split::<F::Returned>, run)),
+            Err(bypass) => {
+                let mut uncached =
+                    Box::pin(async move { values.uncached(bypass, F::Returned::split(loader().await)) });
+                Either::Right(poll_fn(move |context| with_room(|| uncached.as_mut().poll(context))))
             }
         };
         loading.map(move |result| finish::<F>(request, sharing, result))

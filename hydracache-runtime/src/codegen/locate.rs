@@ -1,10 +1,12 @@
 //! Finds the cache and the key of a call.
 
+use super::bypass::Bypass;
 use super::named_loader::ArgumentsToSend;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cluster::{PeerCall, Session};
 use crate::engine::{Arrival, Engine};
+use crate::entry::Entry;
 use crate::error::{Error, ErrorKind};
 use crate::event::{Count, Counters};
 use crate::functions::call_site::{CacheChoice, CallSite};
@@ -16,9 +18,8 @@ use crate::memory::{KeySpace, Noted};
 use crate::sync::Arc;
 use crate::tag::TagCell;
 
-/// What a load needs after a look-up found nothing. `None` if the call runs without the cache.
-#[derive(Debug)]
-pub(super) struct Miss(pub(super) Option<Missed>);
+/// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
+pub(super) type Miss = Result<Missed, Option<Box<Bypass>>>;
 
 /// The cache and the key that a call missed.
 #[derive(Debug)]
@@ -36,6 +37,8 @@ pub(super) struct Missed {
     pub(super) at_owner: Option<Box<PeerCall>>,
     /// The tag that the key shares with its other spellings.
     pub(super) spellings: Option<Box<str>>,
+    /// The entry of a hit that the audit checks.
+    pub(super) checked: Option<Arc<Entry>>,
 }
 
 impl Missed {
@@ -114,21 +117,20 @@ pub(super) fn with<R>(
 pub(super) fn reach<'a, 'k>(
     site: &'static CallSite,
     function: Option<Located<'a>>,
-    text: &'k str,
-) -> Option<(Located<'a>, KeyRef<'k>)> {
+    written: &'k KeyBuf,
+) -> Result<(Located<'a>, KeyRef<'k>), Option<Box<Bypass>>> {
     let Some(function) = function else {
         bypass_without_cache(site);
-        return None;
+        return Err(None);
     };
     if function.state.is_bypassed() {
-        function.ops().count(Count::Bypassed);
-        return None;
+        return Err(bypass(&function, Some(written)));
     }
-    match function.engine.checked_key(text) {
-        Ok(key) => Some((function, key)),
+    match function.engine.checked_key(written.as_str()) {
+        Ok(key) => Ok((function, key)),
         Err(error) => {
-            bypass(site, &function.ops(), &error);
-            None
+            log_bypass(site, &error);
+            Err(bypass(&function, None))
         }
     }
 }
@@ -148,14 +150,20 @@ pub(super) fn missed(
         namespace: function.state.namespace(function.engine, function.site),
         arrival: function.engine.arrive(),
         at_owner: None,
+        checked: None,
         spellings: written.tag_of_spellings(),
     }
 }
 
 #[cold]
-fn bypass(site: &'static CallSite, ops: &KeyOps<'_>, error: &Error) {
-    ops.count(Count::Bypassed);
-    log_bypass(site, error);
+pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
+    function.ops().count(Count::Bypassed);
+    Bypass::begin(
+        function.engine,
+        function.site,
+        key.map(KeyBuf::as_str),
+        key.and_then(KeyBuf::tag_of_spellings).as_deref(),
+    )
 }
 
 pub(super) fn log_bypass(site: &'static CallSite, error: &Error) {

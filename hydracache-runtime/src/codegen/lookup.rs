@@ -3,12 +3,12 @@
 use tokio::runtime::Handle;
 
 use super::front::{FrontHit, offer, this_thread};
-use super::locate::{Miss, missed, reach, with};
+use super::locate::{Miss, Missed, bypass, missed, reach, with};
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
+use crate::engine::is_tracked;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
-use crate::event::Count;
 use crate::key::KeyBuf;
 use crate::load::{Verdict, decide, look_up};
 use crate::sync::Arc;
@@ -118,8 +118,9 @@ impl<F: CachedFn> Entries<'_, F> {
         let site = self.function.describe().values.site;
         let request = Request::take(site);
         if self.declined || request == Some(Request::Refresh) {
-            let miss = if self.declined { self.decline() } else { self.skip(write_key, of_key) };
-            return A::miss(Load { function: self.function, miss, request });
+            let miss =
+                if self.declined { self.decline(write_key, of_key) } else { self.skip(write_key, of_key) };
+            return A::miss(Load::new(self.function, miss, request));
         }
         let mut written = KeyBuf::with_compact();
         write_key(of_key, &mut written);
@@ -127,8 +128,9 @@ impl<F: CachedFn> Entries<'_, F> {
         with(site, self.cache, |located| {
             // Calls `describe` again in the closure, so that the compiler sees constants.
             let Description { values, sharing } = function.describe();
-            let Some((located, key)) = reach(values.site, located, written.as_str()) else {
-                return A::miss(Load { function, miss: Miss(None), request });
+            let (located, key) = match reach(values.site, located, &written) {
+                Ok(reached) => reached,
+                Err(bypass) => return A::miss(Load::new(function, Err(bypass), request)),
             };
             let (ops, policy) = (located.ops(), A::WINDOWS.then(|| located.state.load_policy(values.site)));
             let output = |result, entry: &Entry, source| {
@@ -153,9 +155,13 @@ impl<F: CachedFn> Entries<'_, F> {
                         return A::hit(output(Err(error), entry, Source::Hit), None);
                     }
                 }
+                Verdict::Check(entry) => {
+                    let miss = Ok(Missed { checked: Some(Arc::clone(entry)), ..missed() });
+                    return A::miss(Load::new(function, miss, request));
+                }
                 Verdict::Rejected(_) | Verdict::Load => {}
             }
-            A::miss(Load { function, miss: Miss(Some(missed())), request })
+            A::miss(Load::new(function, Ok(missed()), request))
         })
     }
 
@@ -165,21 +171,18 @@ impl<F: CachedFn> Entries<'_, F> {
         let mut written = KeyBuf::new();
         write_key(of_key, &mut written);
         with(site, self.cache, |function| {
-            Miss(
-                reach(site, function, written.as_str())
-                    .map(|(function, key)| missed(&function, key, &written, None)),
-            )
+            reach(site, function, &written).map(|(function, key)| missed(&function, key, &written, None))
         })
     }
 
     /// A call that bypasses the cache, because `when` or `enabled` is false.
     #[cold]
-    pub(super) fn decline(&self) -> Miss {
-        with(self.function.describe().values.site, self.cache, |function| {
-            if let Some(function) = function {
-                function.ops().count(Count::Bypassed);
-            }
-        });
-        Miss(None)
+    fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Miss {
+        let (site, mut written) = (self.function.describe().values.site, KeyBuf::new());
+        let has_key = is_tracked() && !site.has_guarded_key();
+        if has_key {
+            write_key(of_key, &mut written);
+        }
+        Err(with(site, self.cache, |function| bypass(&function?, has_key.then_some(&written))))
     }
 }

@@ -30,8 +30,10 @@
 
 mod all_entries;
 mod at_commit;
+mod audit;
 pub(crate) mod bounds;
 mod bulk;
+mod bypass;
 mod captures;
 mod deprecated;
 mod entry_ref;
@@ -64,6 +66,7 @@ pub use inventory;
 
 pub use self::all_entries::{clear, pending_all, stats};
 pub use self::at_commit::{CommitGuard, commit_list};
+pub use self::audit::{Again, Once, Runs};
 pub use self::bulk::{
     Awaited, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Map, MapOf, keys_of,
     list, load_many, load_many_blocking, map,
@@ -90,6 +93,7 @@ pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
 pub use self::write::{Guard, Published, Writing, pending_tag};
+pub use crate::audit::{Audit, Compare, Comparison, compare_by};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{
     GivenAgain, GivenArgument, GivenCache, GivenCarrier, GivenError, GivenOption, GivenProvided,

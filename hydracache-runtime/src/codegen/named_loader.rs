@@ -13,14 +13,17 @@ use super::Returned;
 use super::request::{with_origin, with_origin_blocking};
 use crate::cluster::PeerValue;
 use crate::codegen::bounds::GivenSent;
+use crate::engine::{Engine, noted_in, track_in, with_reads};
 use crate::entry::cached::Origin;
 use crate::entry::codec::fingerprint;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::CallSite;
 use crate::functions::loader::{Loading, decode_first, encode, no_rest, not_provided};
 use crate::functions::runtime::Runtime;
+use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorProbe;
 use crate::load::task_scope::TaskScope;
+use crate::nested::Reads;
 use crate::sync::Arc;
 
 /// The arguments of a call, read one after the other.
@@ -96,8 +99,9 @@ where
     R: Returned<Value: Serialize, Error: 'static> + 'static,
 {
     Box::pin(async move {
-        let (output, origin) = with_origin(site, call).await;
-        finish::<R>(site, output, origin, tell)
+        let asked = Asked::of(site);
+        let (output, origin) = noted_in(asked.reads.clone(), with_origin(site, call)).await;
+        finish::<R>(site, output, origin, tell).map(|value| asked.answer(value))
     })
 }
 
@@ -110,11 +114,13 @@ pub fn begin_blocking_load<R>(
 where
     R: Returned<Value: Serialize, Error: 'static> + 'static,
 {
-    let load = move || {
-        let (output, origin) = with_origin_blocking(site, call);
-        finish::<R>(site, output, origin, tell)
+    let load = move |asked: Asked| {
+        let (output, origin) = track_in(asked.reads.as_ref(), || with_origin_blocking(site, call));
+        finish::<R>(site, output, origin, tell).map(|value| asked.answer(value))
     };
     Box::pin(async move {
+        let asked = Asked::of(site);
+        let load = move || load(asked);
         let Ok(threads) = Handle::try_current() else { return load() };
         let scope = TaskScope::current();
         match threads.spawn_blocking(move || scope.enter(load)).await {
@@ -125,6 +131,31 @@ where
             },
         }
     })
+}
+
+/// Who learns what a call by name has read: another node, or the loader around the call.
+struct Asked {
+    reads: Option<Arc<Reads>>,
+    by_peer_of: Option<Arc<Engine>>,
+}
+
+impl Asked {
+    fn of(site: &'static CallSite) -> Self {
+        let around = with_reads(Arc::clone);
+        let is_peer = around.is_none() && TaskScope::answers_peer();
+        let by_peer_of =
+            with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref().filter(|_| is_peer)?.engine)));
+        Self {
+            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.ledger(), 0)).or(around),
+            by_peer_of,
+        }
+    }
+
+    fn answer(self, value: PeerValue) -> PeerValue {
+        let sent =
+            self.by_peer_of.zip(self.reads).map(|(engine, reads)| engine.dependencies_for_peer(&reads));
+        value.with_dependencies(sent.unwrap_or_default())
+    }
 }
 
 fn finish<R>(

@@ -1,6 +1,7 @@
 //! The traits with which generated code asks what a type can do. They are exported without names, so that a glob import
 //! hides no name of the user's code.
 
+pub use super::audit::{CanCompare as _, CannotCompare as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::missing_argument::{CannotMatter as _, MayMatter as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use tokio::runtime::Handle;
 
 use super::load::split;
-use super::locate::{Miss, Missed};
+use super::locate::Missed;
 use super::named_loader::ArgumentsToSend;
 use super::{CachedFn, Description, ErrorOf, OutputOf, Returned, ValueOf};
 use crate::engine::LoadMode;
@@ -40,7 +40,7 @@ impl<F: CachedFn> Refresh<F> {
 
     fn lead(self, options: CacheOptions) -> Option<Leader<ValueOf<F>, ErrorOf<F>>> {
         let Description { values, sharing } = self.function.describe();
-        let call = values.call(Miss(Some(self.missed)), options, sharing, LoadMode::Shared);
+        let call = values.call(Ok(self.missed), options, sharing, LoadMode::Shared).ok();
         call?.begin_refresh(self.entry)
     }
 
@@ -67,7 +67,7 @@ impl<F: CachedFn> Refresh<F> {
         let (missed, entry, scope) = (self.missed, self.entry, TaskScope::current());
         // The load begins on its own thread. If it began here, other callers would join a load that may wait for a free thread.
         let refresh = move || {
-            let call = values.call(Miss(Some(missed)), options, sharing, LoadMode::Shared);
+            let call = values.call(Ok(missed), options, sharing, LoadMode::Shared).ok();
             if let Some(mut lead) = call.and_then(|call| call.begin_refresh(entry)) {
                 drop(lead_blocking(&mut lead, || F::Returned::split(loader())));
             }

@@ -10,11 +10,13 @@ use std::sync::atomic::AtomicU64;
 use once_cell::race::OnceBox;
 
 use super::{Engine, EntrySettings};
+use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::event::{Count, Counters};
 use crate::flights::{Dismissal, Flight};
 use crate::key::StoreKey;
 use crate::memory::Noted;
+use crate::nested::{Reads, Recursions};
 use crate::sync::{Arc, AtomicBool, Ordering, PlainMutex};
 use crate::tag::Cells;
 use crate::time::clock::Tick;
@@ -63,6 +65,9 @@ pub(crate) struct Claim {
     pub(super) is_queued: AtomicBool,
     /// The loads that the loader waits for. See [`deadlock`](super::deadlock).
     pub(super) waits_for: PlainMutex<Vec<Arc<Claim>>>,
+    /// This and the next exist only for nested calls.
+    pub(super) reads: OnceLock<Arc<Reads>>,
+    pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
 }
 
 /// The value of [`Claim::bulk_load`] for a load of a single key.
@@ -98,6 +103,8 @@ impl Claim {
             bulk_load: AtomicU64::new(SINGLE),
             is_queued: AtomicBool::new(false),
             waits_for: PlainMutex::default(),
+            reads: OnceLock::new(),
+            recursions: OnceBox::new(),
         })
     }
 

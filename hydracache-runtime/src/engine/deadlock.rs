@@ -14,27 +14,15 @@
 //!
 //! Limit: a load that waits for itself through a task it has spawned is not detected. The wait timeout ends it.
 
-use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 
 use foldhash::fast::RandomState;
-use tokio::task;
 
 use super::Claim;
+use super::scope::polled;
 use crate::error::{Error, ErrorKind};
 use crate::key::{CacheKey, StoreKey};
-use crate::sync::{Arc, Ordering, PlainMutex, thread_local};
-
-thread_local! {
-    /// The claim whose loader is being polled on this thread, and the task that polls it.
-    static POLLED: RefCell<Option<Polled>> = const { RefCell::new(None) };
-}
-
-#[derive(Debug, Clone)]
-struct Polled {
-    claim: Arc<Claim>,
-    task: Option<task::Id>,
-}
+use crate::sync::{Arc, Ordering, PlainMutex};
 
 static GRAPH: PlainMutex<Option<Graph>> = PlainMutex::new(None);
 
@@ -64,20 +52,6 @@ pub(crate) struct Edge {
 /// The keys of a bulk load in the graph. Dropping it removes them.
 #[derive(Debug)]
 pub(crate) struct BulkKeys(u64);
-
-/// Runs `work` as part of the loader of `claim`.
-pub(crate) fn enter<R>(claim: &Arc<Claim>, work: impl FnOnce() -> R) -> R {
-    struct Restore(Option<Polled>);
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            let _ = POLLED.try_with(|polled| polled.replace(self.0.take()));
-        }
-    }
-    let now = Polled { claim: Arc::clone(claim), task: task::try_id() };
-    // While a thread ends, destructors of values may still load. Then cycles are not detected.
-    let _restore = Restore(POLLED.try_with(|polled| polled.replace(Some(now))).ok().flatten());
-    work()
-}
 
 impl Edge {
     /// The edge from the calling loader to a claim that it leads, or to the first one of a bulk load. `None` outside a
@@ -224,14 +198,6 @@ impl Graph {
             None => vec![loader.key.to_cache_key()],
         }
     }
-}
-
-/// The claim whose loader makes this call. If the loader blocks its thread on an executor, that executor may poll
-/// other tasks here. They do not belong to the loader, so the task id is checked.
-pub(super) fn polled() -> Option<Arc<Claim>> {
-    let polled = POLLED.try_with(|polled| polled.borrow().clone()).ok().flatten()?;
-    let task = task::try_id();
-    (task.is_none() || task == polled.task).then_some(polled.claim)
 }
 
 /// `path` leads from `caller` back to the load that it wanted to join.

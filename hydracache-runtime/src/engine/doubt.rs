@@ -80,6 +80,10 @@ impl Engine {
             || cells.tag_names().any(|tag| state.tags.contains_key(tag))
     }
 
+    pub(crate) fn doubts_anything(&self) -> bool {
+        self.doubts.has_abandoned.load(Ordering::Acquire)
+    }
+
     /// For entries whose tags are not all known yet.
     pub(crate) fn doubts_any_tag(&self) -> bool {
         self.doubts.has_abandoned.load(Ordering::Acquire) && !self.doubts.state.lock().tags.is_empty()

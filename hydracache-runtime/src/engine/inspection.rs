@@ -73,6 +73,6 @@ impl Engine {
             return u64::from(entry.weight());
         }
         let value = entry.stored.encoded_len(self.codec()).unwrap_or(0);
-        Self::with_overhead(value as u64, key, &entry.cells)
+        Self::with_overhead(value as u64, key, &entry.cells, entry.dependencies())
     }
 }

@@ -13,6 +13,7 @@ use crate::error::Error;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, covers, in_other_versions, whole_segments};
+use crate::nested::Written;
 use crate::observe::journal::Scope;
 use crate::store::Displaced;
 use crate::sync::Arc;
@@ -21,6 +22,7 @@ use crate::tag;
 impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.
     pub(crate) fn remove(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
+        let _writing = self.writing(Written::Key(key.as_str()));
         self.tally.direct.raise(Count::KeyInvalidation);
         let removed = self.remove_one(key, by);
         self.remove_other_versions(key.as_str(), by);
@@ -91,6 +93,7 @@ impl Engine {
     /// Ends the freshness of a key but keeps its entry for calls with a stale window. Returns the entry if it was
     /// valid and fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
+        let _writing = self.writing(Written::Key(key.as_str()));
         self.tally.direct.raise(Count::KeyInvalidation);
         let expired = self.expire_one(key, by);
         for other in in_other_versions(key.as_str()) {
@@ -129,7 +132,9 @@ impl Engine {
     /// Invalidates every entry with this tag, in constant time.
     pub(crate) fn invalidate_tag(&self, tag: &str, by: Initiator<'_>) -> Result<(), Error> {
         tag::check_text(tag)?;
+        let writing = self.writing(Written::Tag(tag));
         let is_carried = self.validity.invalidate_tag(tag);
+        drop(writing);
         self.sweep.note_dead();
         self.tally.direct.raise(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
@@ -139,6 +144,7 @@ impl Engine {
 
     /// Invalidates every entry of a namespace, in constant time. `namespace` is escaped, as in keys.
     pub(crate) fn invalidate_namespace(&self, namespace: &str, by: Initiator<'_>) {
+        let _writing = self.writing(Written::Namespace);
         let all: Vec<_> = iter::once(namespace.to_owned()).chain(in_other_versions(namespace)).collect();
         for namespace in &all {
             self.validity.invalidate_namespace(namespace);
@@ -161,6 +167,7 @@ impl Engine {
     /// the store, and a load that ends later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = whole_segments(prefix);
+        let _writing = self.writing(Written::Prefix(prefix));
         self.tally.direct.raise(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
             + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
@@ -201,6 +208,7 @@ impl Engine {
 
     /// Invalidates every entry, in constant time.
     pub(crate) fn flush(&self, by: Initiator<'_>) {
+        let _writing = self.writing(Written::Flush);
         self.validity.flush();
         self.sweep.note_dead();
         self.tally.direct.raise(Count::Flush);
@@ -210,6 +218,7 @@ impl Engine {
 
     /// Switches the cache off for good.
     pub(crate) fn switch_off(&self) {
+        let _writing = self.writing(Written::Flush);
         self.validity.switch_off();
         self.sweep.note_dead();
     }

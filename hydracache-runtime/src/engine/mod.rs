@@ -24,10 +24,11 @@
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
 //! | `second_tier/` | values that several processes share |
-//! | `deadlock.rs` | loads that would wait for themselves |
+//! | `scope.rs`, `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
-//! | `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
+//! | `auditing.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
 
+mod auditing;
 mod broadcast;
 mod bus_worker;
 mod claim;
@@ -40,10 +41,12 @@ mod inspection;
 mod invalidate;
 mod key_lock;
 mod lookup;
+mod nested;
 mod new_entry;
 mod observation;
 mod put;
 mod queue;
+mod scope;
 mod second_tier;
 mod single_flight;
 mod stats;
@@ -57,6 +60,7 @@ use std::panic::Location;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use crate::audit::Auditor;
 use crate::cluster::{ClusterLease, Session};
 use crate::entry::codec::CacheCodec;
 use crate::error::Error;
@@ -65,22 +69,27 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::flights::Flights;
 use crate::key::{KeyRef, check_key};
 use crate::memory::Memory;
+use crate::nested::Ledger;
 use crate::observe::Recorder;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, Tick};
 use crate::time::sleep::Sleep;
 use crate::validity::{ReadStamp, Validity, next_id};
 
+pub(crate) use bus_worker::{first_of, system_sleep};
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Ending;
-pub(crate) use deadlock::{Blocked, BulkKeys, Edge, enter, repeated_bulk_load};
+pub(crate) use deadlock::{Blocked, BulkKeys, Edge, repeated_bulk_load};
 pub(crate) use detached_place::DetachedPlace;
 pub(crate) use doubt::Doubt;
 pub(crate) use hedging::Patience;
 pub(crate) use inspection::{EntryState, RunningLoad};
-pub(crate) use new_entry::{EntrySettings, EntrySpec, check_idle, check_jitter, check_ttl};
+pub(crate) use nested::{note_stale, noted_in};
+pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
+pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
+pub(crate) use scope::{enter, is_tracked, track_in, with_reads};
 use second_tier::SecondTier;
 pub(crate) use second_tier::{FoundInTier, TierAnswer, TierConfig, TierLookup, TierWrite};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
@@ -89,6 +98,7 @@ pub(crate) use write_intent::Intent;
 
 /// The settings of a cache, validated by its builder.
 #[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub(crate) struct CacheConfig {
     pub(crate) name: String,
     pub(crate) default_ttl: Option<Duration>,
@@ -109,6 +119,7 @@ pub(crate) struct CacheConfig {
     /// The cache does not belong to the runtime of the process.
     pub(crate) is_standalone: bool,
     pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) has_own_clock: bool,
     pub(crate) codec: Arc<dyn CacheCodec>,
     /// Without a valid lease the cache does not answer. `None`: it always answers.
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
@@ -144,6 +155,10 @@ pub(crate) struct Engine {
     session: OnceLock<Arc<Session>>,
     /// Set by the builder if the cache has a second tier.
     second_tier: OnceLock<Arc<SecondTier>>,
+    /// Exists if the cache has nested calls, or gets values from other processes.
+    ledger: OnceLock<Arc<Ledger>>,
+    /// Set by the builder or by the configuration. Contains `None` if the audit is off.
+    auditor: OnceLock<Option<Box<Auditor>>>,
     /// Exists if the cache is observed.
     recorder: OnceLock<Recorder>,
 }
@@ -260,6 +275,7 @@ impl Engine {
 
     /// Makes the cache a node of a cluster that it has joined. The builder calls this once.
     pub(crate) fn enter_cluster(&self, session: Arc<Session>) {
+        self.ledger();
         let _ = self.session.set(session);
     }
 
@@ -281,6 +297,8 @@ impl Engine {
             link: OnceLock::new(),
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
+            ledger: OnceLock::new(),
+            auditor: OnceLock::new(),
             recorder: OnceLock::new(),
         });
         sweeper::watch(&engine);

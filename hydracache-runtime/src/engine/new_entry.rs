@@ -7,9 +7,10 @@ use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::error::{Error, ErrorKind, preview};
+use crate::nested::Dependencies;
 use crate::sync::Arc;
 use crate::tag::{Cells, TagCell};
-use crate::tier::CopyUse;
+use crate::tier::{CopyUse, SeenMarkers};
 use crate::time::clock::Tick;
 
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
@@ -28,6 +29,9 @@ pub(crate) struct EntrySpec {
     pub(crate) settings: EntrySettings,
     /// How long the entry may be used if it is the copy of a value in a second tier.
     pub(crate) copy_use: CopyUse,
+    /// Its markers there, if all are known.
+    pub(crate) markers: Option<SeenMarkers>,
+    pub(crate) dependencies: Option<Arc<Dependencies>>,
 }
 
 /// Validated settings of an entry.
@@ -43,6 +47,18 @@ pub(crate) struct EntrySettings {
     pub(crate) version: u32,
     /// The value of a load stays in the second tier.
     pub(crate) tier_only: bool,
+    pub(crate) independent: bool,
+    pub(crate) inherits: Inherits,
+}
+
+/// Whether an entry expires with the first value that its loader has read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Inherits {
+    #[default]
+    No,
+    /// Unless its value gives it a time to live. Otherwise it would keep a short-lived value for ever.
+    WithoutTtl,
+    Yes,
 }
 
 impl Engine {
@@ -56,7 +72,7 @@ impl Engine {
         let settings = self.settings(options, version)?;
         let mut cells = Cells::new(namespace);
         self.validity.take_cells(&mut cells, &options.tags)?;
-        Ok(EntrySpec { cells, settings, copy_use: CopyUse::default() })
+        Ok(EntrySpec { cells, settings, ..EntrySpec::default() })
     }
 
     /// Validates options.
@@ -77,6 +93,12 @@ impl Engine {
             weight: options.weight,
             version,
             tier_only: options.tier_only,
+            independent: options.independent == Some(true),
+            inherits: match options.ttl {
+                _ if options.inherit_ttl => Inherits::Yes,
+                Ttl::Inherited if self.config.default_ttl.is_none() => Inherits::WithoutTtl,
+                _ => Inherits::No,
+            },
         })
     }
 
@@ -101,17 +123,20 @@ impl Engine {
         let weight = self.weigh(key, &new, &spec);
         let ReadStamp { stamp, reading, at } = read_stamp;
         let settings = &spec.settings;
+        let limit =
+            spec.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
         let parts = EntryParts {
             stamp,
             reading,
             created: at,
             fresh_until: settings
                 .ttl
-                .map_or(Tick::NEVER, |ttl| end_of_life(at, ttl, settings.jitter, reading)),
+                .map_or(limit, |ttl| end_of_life(at, ttl, settings.jitter, reading).min(limit)),
             idle: settings.idle.map_or(0, nanos),
             version: settings.version,
             weight: *weight.as_ref().unwrap_or(&0),
-            near: self.near(at, &spec.copy_use),
+            near: self.near(at, &spec.copy_use, spec.markers),
+            dependencies: spec.dependencies,
             cells: spec.cells,
         };
         // The time to idle starts now and not at the start of the load, which may have taken long.
@@ -132,7 +157,7 @@ impl Engine {
             Some(weight) => u64::from(weight),
             None => new.content().encoded_len(self.codec()).map_err(|error| error.about(key))? as u64,
         };
-        let weight = Self::with_overhead(value, key, &spec.cells);
+        let weight = Self::with_overhead(value, key, &spec.cells, spec.dependencies.as_ref());
         let limit = self.max_entry_weight();
         u32::try_from(weight).ok().filter(|_| weight <= limit).ok_or_else(|| {
             let message = format!(
@@ -146,9 +171,16 @@ impl Engine {
     }
 
     /// The size of an entry whose value needs this many bytes.
-    pub(super) fn with_overhead(value: u64, key: &str, cells: &Cells) -> u64 {
+    pub(super) fn with_overhead(
+        value: u64,
+        key: &str,
+        cells: &Cells,
+        dependencies: Option<&Arc<Dependencies>>,
+    ) -> u64 {
         let tags: usize = cells.tag_names().map(str::len).sum();
-        value.saturating_add((ENTRY_OVERHEAD + key.len() + tags) as u64)
+        value.saturating_add(
+            (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
+        )
     }
 
     fn max_entry_weight(&self) -> u64 {

@@ -11,9 +11,10 @@ use crate::event::{
     LoadFailure, MissReason, Profile, Watched,
 };
 use crate::key::{KeyRef, StoreKey};
+use crate::nested::Name;
 use crate::observe::journal::{self, Author, Happened, Scope};
 use crate::observe::{Absence, Missed, Recorder, Removed};
-use crate::sync::Arc;
+use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
 
 /// The typical size of an entry, to estimate how many a cache bounded in bytes holds.
@@ -133,7 +134,54 @@ impl Engine {
             self.why_missed(recorder, key, now)
         };
         self.profile(function).missed(reason, loaded.map(|loaded| now.nanos_since(loaded)));
-        recorder.misses.push(|| Missed { key: key.to_owned(), at: now, reason });
+        let is_invalidated = matches!(reason, MissReason::Invalidated | MissReason::Overtaken);
+        let broken = is_invalidated.then(|| self.broken_dependency(key)).flatten();
+        recorder.broken.note(key.hash(), broken.clone());
+        if broken.is_some() {
+            self.profile(function).inner_invalidations.fetch_add(1, Ordering::Relaxed);
+        }
+        recorder.misses.push(|| Missed { key: key.to_owned(), at: now, reason, broken });
+    }
+
+    /// What has ended the last value of a key that was ended, if its loader had read it.
+    pub(crate) fn broken_dependency(&self, key: KeyRef<'_>) -> Option<Name> {
+        match self.memory.store().peek(key).filter(|entry| !self.validity.is_valid(entry)) {
+            Some(entry) => self.broken_of(&entry),
+            None => self.recorder()?.broken.get(key.hash()),
+        }
+    }
+
+    fn broken_of(&self, entry: &Entry) -> Option<Name> {
+        entry.dependencies()?.broken().filter(|_| self.validity.hold_since(&entry.cells, entry.stamp))
+    }
+
+    /// Records that the value of a load was not stored.
+    pub(crate) fn record_discard(&self, key: KeyRef<'_>, entry: &Entry) {
+        if let Some(recorder) = self.recorder() {
+            recorder.broken.note(key.hash(), self.broken_of(entry));
+        }
+    }
+
+    /// Records that a loader has read a key, in any cache.
+    pub(super) fn record_read(&self, function: Option<&Arc<Counters>>, key: &str) {
+        self.profile(function).note_read(key.split(':').next().unwrap_or_default());
+    }
+
+    /// Records that a value stays out of the second tier. Warns once for each function.
+    pub(super) fn record_kept_from_tier(
+        &self,
+        function: Option<&Arc<Counters>>,
+        entry: &Entry,
+        why: &'static str,
+    ) {
+        if self.profile(function).kept_from_tier.set(why).is_ok() {
+            tracing::warn!(
+                cache = self.config.name,
+                namespace = entry.cells.namespace_name(),
+                "a value stays out of the second tier, because {why}; if it may lag behind what it reads, make it \
+                 `independent`, or use `untracked`"
+            );
+        }
     }
 
     /// The reason of a miss. For an expired value also the start of its load.
@@ -174,6 +222,7 @@ impl Engine {
         let reason = reason.or_else(|| self.why_unusable(entry, now)).unwrap_or(MissReason::Evicted);
         let at = if reason == MissReason::Expired { entry.created } else { now };
         recorder.absences.note(key.hash(), Absence { reason, at });
+        recorder.broken.note(key.hash(), self.broken_of(entry));
         recorder.removed.push(|| Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() });
     }
 

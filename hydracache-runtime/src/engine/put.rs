@@ -6,6 +6,7 @@ use crate::error::{Error, ErrorKind, preview};
 use crate::event::Count;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::StoreKey;
+use crate::nested::Written;
 use crate::sync::Arc;
 
 /// Marks the moment before a source is read, so that [`fill`](crate::HydraCache::fill) can store the value later
@@ -29,6 +30,8 @@ impl FillToken {
 impl Engine {
     /// Stores a value now. Loads of the key that are still running will not overwrite it.
     pub(crate) fn put(&self, key: &StoreKey, entry: Arc<Entry>) {
+        let _writing = self.writing(Written::Value(key.as_str()));
+        self.note_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             shard.note_write(key.as_ref(), self.validity.next_seq());
             self.tally.direct.raise(Count::Put);
@@ -75,6 +78,7 @@ impl Engine {
     ///
     /// Writes are recorded per shard and not per key. So a write to another key of the shard can refuse a valid fill.
     pub(crate) fn fill(&self, key: &StoreKey, entry: Arc<Entry>) -> bool {
+        self.note_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             let superseded = self.is_superseded(key.as_ref(), &entry, displaced);
             let quiet = shard.last_write <= entry.stamp && !shard.is_busy(key.as_ref());

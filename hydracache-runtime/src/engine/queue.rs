@@ -7,7 +7,7 @@
 use std::future::{Future, poll_fn};
 
 use super::claim::Claim;
-use super::deadlock::polled;
+use super::scope::polled;
 use crate::sync::{Arc, Ordering};
 
 /// A caller that waits for a claim. Dropping it ends the waiting.

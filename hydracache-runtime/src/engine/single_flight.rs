@@ -49,8 +49,17 @@ pub(crate) enum LoadMode {
     WithoutWaiting,
     /// Always start a new load. Others may join it.
     ForceReload,
+    /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of the key.
+    FromSource,
     /// Always start a new load. Nobody joins it.
     Unshared,
+}
+
+impl LoadMode {
+    /// Whether only a value from the source will do.
+    pub(crate) fn reloads(self) -> bool {
+        matches!(self, Self::ForceReload | Self::FromSource)
+    }
 }
 
 /// The result of [`Engine::begin`].

@@ -103,6 +103,9 @@ impl Engine {
         }
         let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
         self.validity.prune();
+        if let Some(ledger) = self.ledger.get() {
+            ledger.prune();
+        }
         dropped.map_or_else(|panic| panic::resume_unwind(panic), |()| removed)
     }
 }
@@ -184,6 +187,7 @@ fn run() {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.end_doubts();
+    engine.judge_suspects();
     let (state, began) = (&engine.sweep, Instant::now());
     if state.is_due(|| engine.now()) && *state.paused_until.lock() <= began {
         engine.sweep();

@@ -8,6 +8,7 @@ use super::{Change, Engine, Initiator, ReadStamp, next_id};
 use crate::entry::Entry;
 use crate::event::{Count, MissReason};
 use crate::key::StoreKey;
+use crate::nested::Written;
 use crate::sync::Arc;
 
 /// An open write intent. End it with [`Engine::close_intent`], [`Engine::cancel_intent`] or [`Engine::give_up`].
@@ -39,6 +40,11 @@ impl Engine {
     /// Returns whether the entry was stored.
     pub(crate) fn close_intent(&self, intent: &Intent, outcome: Option<Arc<Entry>>) -> bool {
         let key = intent.key.as_ref();
+        let _writing =
+            self.writing(if outcome.is_some() { Written::Value } else { Written::Key }(key.as_str()));
+        if let Some(entry) = &outcome {
+            self.note_own_entry(key.as_str(), entry);
+        }
         let stored = self.locked(key, |shard, displaced| {
             let alone = shard.close_intent(key, intent.epoch);
             shard.note_write(key, self.validity.next_seq());

@@ -22,10 +22,10 @@ use crate::entry::codec::CacheCodec;
 use crate::entry::content::Content;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
 use crate::error::Error;
-use crate::fault_injection::{PlantedBug, planted};
+use crate::nested::Dependencies;
 use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering};
-use crate::tag::Cells;
-use crate::tier::LeaseEnd;
+use crate::tag::{Cells, TagCell};
+use crate::tier::{LeaseEnd, Near, SeenMarkers};
 use crate::time::clock::Tick;
 
 /// A cache entry, as a [`Store`](crate::Store) keeps it. Only its [weight](Self::weight) is public.
@@ -54,7 +54,8 @@ pub struct Entry<C: ?Sized = dyn Content> {
     lingers: AtomicU8,
     is_in_front_by_text: std::sync::atomic::AtomicBool,
     pub(crate) cells: Cells,
-    /// Boxed, because most entries do not need it.
+    /// This and the next are boxed, because most entries do not need them.
+    links: OnceBox<Links>,
     rare: OnceBox<Rare>,
     fresh_until: AtomicU64,
     /// The cache's count of invalidations when the tags of this entry were last checked; 0 if never.
@@ -65,6 +66,15 @@ pub struct Entry<C: ?Sized = dyn Content> {
 #[cfg(target_pointer_width = "64")]
 const _: () = assert!(std::mem::offset_of!(Entry<()>, rare) >= 64 + size_of::<u32>());
 
+/// What connects an entry with those of nested calls.
+#[derive(Debug, Default)]
+struct Links {
+    /// What its loader has read.
+    dependencies: Option<Arc<Dependencies>>,
+    /// The cell of its key, once a loader has read it.
+    key: OnceLock<Arc<TagCell>>,
+}
+
 /// State that only some entries need: those with a time to idle, those refreshed in the background, and copies of values in a
 /// second tier.
 #[derive(Debug, Default)]
@@ -74,7 +84,7 @@ struct Rare {
     /// The time to idle in nanoseconds; 0 for none.
     idle: u64,
     last_used: AtomicU64,
-    near: Option<Near>,
+    near: Option<Arc<Near>>,
     /// See [`Entry::unlimited_until`]. Zero: look at the other fields.
     unlimited_until: AtomicU64,
     /// Subscribers were notified that the entry has expired.
@@ -82,26 +92,6 @@ struct Rare {
     /// The byte form of the value, if it was encoded.
     bytes: OnceLock<Bytes>,
     loan: OnceLock<lingering::Loan>,
-}
-
-/// Until when an entry of a cache with a second tier may be used without asking the tier: other processes may have
-/// invalidated the value there.
-#[derive(Debug, Clone)]
-pub(crate) struct Near {
-    /// The end without a lease.
-    pub(crate) until: Tick,
-    /// Set at the start, or when the value was written to the tier.
-    pub(crate) lease: OnceLock<LeaseEnd>,
-}
-
-impl Near {
-    /// When the entry can no longer be used, unless its lease is renewed.
-    fn end(&self) -> Tick {
-        if planted(PlantedBug::EndlessLease) {
-            return Tick::NEVER;
-        }
-        self.lease.get().map_or(self.until, |lease| self.until.max(lease.now()))
-    }
 }
 
 /// What stored an entry.
@@ -136,7 +126,8 @@ pub(crate) struct EntryParts {
     pub(crate) idle: u64,
     pub(crate) version: u32,
     pub(crate) weight: u32,
-    pub(crate) near: Option<Near>,
+    pub(crate) near: Option<Arc<Near>>,
+    pub(crate) dependencies: Option<Arc<Dependencies>>,
 }
 
 /// An entry with its content. The rest is not known yet.
@@ -155,6 +146,7 @@ impl Unfinished {
             lingers: AtomicU8::new(lingering::NOT_MEASURED),
             is_in_front_by_text: false.into(),
             cells: Cells::default(),
+            links: OnceBox::new(),
             rare: OnceBox::new(),
             fresh_until: AtomicU64::new(0),
             verified: AtomicU64::new(0),
@@ -169,7 +161,12 @@ impl Unfinished {
     #[inline]
     pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
         let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
-        if parts.idle != 0 || parts.near.is_some() {
+        let has_other_leases = parts.dependencies.as_ref().is_some_and(|all| all.has_other_leases());
+        if parts.dependencies.is_some() {
+            let _ =
+                entry.links.set(Box::new(Links { dependencies: parts.dependencies, key: OnceLock::new() }));
+        }
+        if parts.idle != 0 || parts.near.is_some() || has_other_leases {
             let last_used = AtomicU64::new(now.max(parts.created).raw());
             let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
             let _ = entry.rare.set(Box::new(rare));
@@ -259,7 +256,7 @@ impl Entry {
     }
 
     #[inline]
-    fn fresh_until(&self) -> Tick {
+    pub(crate) fn fresh_until(&self) -> Tick {
         Tick::from_raw(self.fresh_until.load(Ordering::Acquire))
     }
 
@@ -303,11 +300,32 @@ impl Entry {
         self.rare.get().filter(|rare| rare.idle != 0)
     }
 
-    /// Allows the use of the entry during a lease of the second tier.
-    pub(crate) fn begin_lease(&self, lease: LeaseEnd) {
-        if let Some(near) = self.rare.get().and_then(|rare| rare.near.as_ref()) {
+    #[inline]
+    pub(crate) fn dependencies(&self) -> Option<&Arc<Dependencies>> {
+        self.links.get()?.dependencies.as_ref()
+    }
+
+    /// The cell of the key, for loaders that read the entry.
+    #[inline]
+    pub(crate) fn key_cell(&self, find: impl FnOnce() -> Arc<TagCell>) -> &Arc<TagCell> {
+        let known = &self.links.get_or_init(Box::default).key;
+        known.get().unwrap_or_else(|| {
+            // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
+            let cell = find();
+            known.get_or_init(|| cell)
+        })
+    }
+
+    #[inline]
+    pub(crate) fn near(&self) -> Option<&Arc<Near>> {
+        self.rare.get()?.near.as_ref()
+    }
+
+    /// Notes the markers of the entry in the second tier, and allows its use during their lease.
+    pub(crate) fn begin_lease(&self, lease: Option<LeaseEnd>, markers: SeenMarkers) {
+        if let Some(near) = self.near() {
             // An entry is written to the tier once.
-            let _ = near.lease.set(lease);
+            let _ = (lease.map(|lease| near.lease.set(lease)), near.markers.set(markers));
         }
     }
 
@@ -350,7 +368,11 @@ impl Entry {
         if rare.idle != 0 && now >= rare.idle_from() {
             return false;
         }
-        let end = rare.near.as_ref().map_or(Tick::NEVER, Near::end);
+        let inner = self.dependencies().map_or(&[][..], |all| all.copies());
+        let end = rare.near.iter().chain(inner).map(|near| near.end()).min().unwrap_or(Tick::NEVER);
+        if let Some(all) = self.dependencies().filter(|all| all.has_other_leases()) {
+            return now < end && all.hold_under_leases();
+        }
         if rare.idle == 0 {
             // The end of a lease only moves forward, so hits need not ask again before it.
             rare.unlimited_until.store(end.raw(), Ordering::Relaxed);

@@ -65,6 +65,9 @@ pub struct CacheOptions {
     pub(crate) tier_only: bool,
     /// The `ValueHook` of one call of an annotated function. Boxed twice, so that it takes one word.
     pub(crate) value_hook: Option<Arc<AssertUnwindSafe<Box<dyn Any + Send + Sync>>>>,
+    /// `None`: as the module says.
+    pub(crate) independent: Option<bool>,
+    pub(crate) inherit_ttl: bool,
 }
 
 impl CacheOptions {
@@ -156,6 +159,38 @@ impl CacheOptions {
     #[inline]
     pub fn tier_only(mut self) -> Self {
         self.tier_only = true;
+        self
+    }
+
+    /// Keeps the entry when cached values that its loader has read are invalidated. Only its own key, tags and time to
+    /// live end it. For a report that may lag behind busy data, and for pure recursion.
+    ///
+    /// ```
+    /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
+    /// let report = CacheOptions::new().ttl(Duration::from_secs(60)).independent();
+    /// ```
+    #[inline]
+    pub fn independent(self) -> Self {
+        self.independent_if(true)
+    }
+
+    #[doc(hidden)]
+    #[inline]
+    pub fn independent_if(mut self, independent: bool) -> Self {
+        self.independent = Some(independent);
+        self
+    }
+
+    /// Lets the entry expire with the first cached value that its loader has read, if that is before its own time to
+    /// live ends. Otherwise the two add up. An entry without any time to live does this by default.
+    ///
+    /// ```
+    /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
+    /// let page = CacheOptions::new().ttl(Duration::from_secs(60)).inherit_ttl();
+    /// ```
+    #[inline]
+    pub fn inherit_ttl(mut self) -> Self {
+        self.inherit_ttl = true;
         self
     }
 

@@ -99,6 +99,14 @@ impl dyn Content {
             .map_err(|error| Error::new(ErrorKind::Encode, format!("`{name}` cannot be encoded: {error}")))
     }
 
+    /// A value of the same type as something that can be serialized. `None` if the type has no byte form.
+    pub(crate) fn serializable<'a>(
+        &self,
+        value: &'a (dyn std::any::Any + Send + Sync),
+    ) -> Option<&'a dyn erased_serde::Serialize> {
+        self.value()?.1.serializable(value, "compared").ok()
+    }
+
     /// A hash of the encoded value, to compare two values. `None` if the value has no byte form.
     pub(crate) fn value_hash(&self, codec: &dyn CacheCodec) -> Option<u64> {
         let (value, info) = self.value()?;

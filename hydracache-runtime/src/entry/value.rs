@@ -148,7 +148,7 @@ impl<T> ValueFormat<T> {
 
     /// Whether values have a byte form.
     #[inline]
-    pub(super) fn may_be_encoded(&self) -> bool {
+    pub(crate) fn may_be_encoded(&self) -> bool {
         self.info.is_encodable()
     }
 

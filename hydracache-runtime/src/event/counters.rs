@@ -44,6 +44,7 @@ counts! {
     WaitTimeout wait_timeouts,
     Hedge hedges,
     OwnerLoad loaded_by_owner,
+    AuditLoad audit_loads,
     StaleDiscard stale_discards,
     ExpiredLoad expired_loads,
     Rejoin rejoins,

@@ -1,5 +1,6 @@
 //! [`Profile`]: why a function misses, and how long its callers wait for loads.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
@@ -18,6 +19,12 @@ pub(crate) struct Profile {
     /// For misses of expired values: the time from the last load to this call, in nanoseconds.
     unused: AtomicU64,
     last_failure: PlainMutex<Option<Arc<LoadFailure>>>,
+    /// The first segments of the keys that the loader has read.
+    reads: [OnceLock<Box<str>>; 32],
+    /// Misses because something was invalidated that the loader had read.
+    pub(crate) inner_invalidations: AtomicU64,
+    /// Why values stay out of the second tier. Recorded also if nobody observes the cache.
+    pub(crate) kept_from_tier: OnceLock<&'static str>,
 }
 
 /// A load that failed.
@@ -55,6 +62,15 @@ impl Profile {
     /// The total time that callers waited for loads, in nanoseconds.
     pub(crate) fn waited(&self) -> u64 {
         self.waited.load(Ordering::Relaxed)
+    }
+
+    /// Takes no lock for a segment that is known.
+    pub(crate) fn note_read(&self, segment: &str) {
+        _ = self.reads.iter().any(|known| **known.get_or_init(|| segment.into()) == *segment);
+    }
+
+    pub(crate) fn reads(&self) -> impl Iterator<Item = &str> {
+        self.reads.iter().map_while(|known| known.get().map(|segment| &**segment))
     }
 
     pub(crate) fn note_failure(&self, failure: LoadFailure) {

@@ -35,6 +35,8 @@ pub struct CacheStats {
     pub hedges: u64,
     /// Values that came from the owner of their key, another node of the cluster. Such calls are misses without a load.
     pub loaded_by_owner: u64,
+    /// Runs of a loader with which the [`Audit`](crate::Audit) has checked a hit. They are not counted as loads.
+    pub audit_loads: u64,
     /// Loaded values that were not stored, because they were invalidated during the load or a later read of the
     /// source was stored first.
     pub stale_discards: u64,

@@ -67,6 +67,11 @@ pub(crate) enum FlightResult {
 }
 
 impl FlightResult {
+    /// Whether the loader has returned it.
+    pub(crate) fn is_answer(&self) -> bool {
+        matches!(self, Self::Value(_) | Self::Failed(_) | Self::Absent)
+    }
+
     /// Why the key is absent after a load with this result, if nothing was stored. `has_entry`: there was something to store.
     pub(crate) fn absence(&self, has_entry: bool) -> Option<MissReason> {
         match self {

@@ -15,6 +15,7 @@ use crate::functions::source_location::source_location;
 /// single literal of the facts that differ from [`Facts::of`].
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "each is an option of the attribute")]
 pub struct Facts {
     pub name: &'static str,
     pub function: &'static str,
@@ -28,6 +29,8 @@ pub struct Facts {
     pub is_async: bool,
     pub memory_only: bool,
     pub has_weight: bool,
+    /// The key is an expression, which may panic for a call that `when` excludes.
+    pub has_guarded_key: bool,
     pub refresh: RefreshOptions,
     pub settings: &'static [(&'static str, &'static str)],
     pub package: &'static str,
@@ -57,6 +60,7 @@ impl Facts {
             is_async: true,
             memory_only: false,
             has_weight: false,
+            has_guarded_key: false,
             refresh: RefreshOptions::new(),
             settings: &[],
             package,
@@ -154,10 +158,15 @@ impl CallSite {
         self.facts.ttl.or_else(|| self.defaults().ttl.map(|(written, _)| written))
     }
 
+    pub(crate) fn has_guarded_key(&self) -> bool {
+        self.facts.has_guarded_key
+    }
+
     /// Adds the defaults of the module.
     #[inline]
     pub(crate) fn add_defaults(&self, options: &mut CacheOptions) {
         let defaults = self.defaults();
+        options.independent = options.independent.or(defaults.independent);
         if defaults.ttl.is_some() || !defaults.tags.is_empty() {
             *options = std::mem::take(options)
                 .or_ttl(defaults.ttl.map(|(_, ttl)| ttl))

@@ -30,6 +30,7 @@ pub(crate) struct FunctionState {
 #[derive(Debug, Default)]
 pub(in crate::functions) struct Configured {
     pub(in crate::functions) ttl: Option<Duration>,
+    pub(in crate::functions) independent: Option<bool>,
     pub(in crate::functions) policy: Option<Box<LoadPolicy>>,
 }
 

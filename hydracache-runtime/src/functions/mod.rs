@@ -17,8 +17,10 @@
 //! | `runtime/`, `install.rs` | caches and instances for annotated functions |
 //! | `namesakes.rs` | functions that have the same name |
 //! | `process_caches.rs` | caches that belong to the installed runtime without being passed to it |
+//! | `auditing.rs` | which audit a cache gets |
 //! | `for_peers.rs` | annotated functions that other nodes of a cluster call |
 
+pub(crate) mod auditing;
 pub(crate) mod cache_registry;
 pub(crate) mod call_site;
 pub(crate) mod config;

@@ -15,6 +15,7 @@ pub struct ModuleDefaults {
     pub ttl: Option<(&'static str, Duration)>,
     pub cache: Option<&'static str>,
     pub tags: &'static [&'static str],
+    pub independent: Option<bool>,
     pub file: &'static str,
     pub line: u32,
 }
@@ -36,12 +37,14 @@ pub(crate) struct Defaults {
     pub(crate) ttl: Option<(&'static str, Duration)>,
     pub(crate) cache: Option<&'static str>,
     pub(crate) tags: &'static [&'static str],
+    pub(crate) independent: Option<bool>,
 }
 
 pub(crate) fn of_module(module: &str) -> Defaults {
     let mut found = Defaults::default();
     for defaults in ALL.iter().filter(|defaults| contains(defaults.module, module)) {
         found.ttl = defaults.ttl.or(found.ttl);
+        found.independent = defaults.independent.or(found.independent);
         found.cache = defaults.cache.or(found.cache);
         found.tags = if defaults.tags.is_empty() { found.tags } else { defaults.tags };
     }

@@ -3,6 +3,7 @@
 
 use std::sync::LazyLock;
 
+use super::auditing;
 use super::config::HydraCacheConfig;
 use super::runtime::{INSTALLED, Runtime};
 use crate::cache::HydraCache;
@@ -37,6 +38,7 @@ impl LocalBuilder {
         if !cache.engine.config().is_standalone && !is_enabled() {
             cache.engine.switch_off();
         }
+        auditing::start(&cache.engine, None);
         Ok(cache)
     }
 }
@@ -52,8 +54,12 @@ impl Runtime {
         others.map(|engine| HydraCache { engine }).collect()
     }
 
-    /// Applies `enabled = false` to the caches that were built before this runtime was installed.
+    /// Applies `enabled = false` and `audit` to the caches that were built before this runtime was installed.
     pub(super) fn switch_other_caches(&self) {
+        if let Some(audit) = self.audit() {
+            auditing::OF_PROCESS.get_or_init(|| audit.clone());
+            self.other_caches().iter().for_each(|cache| cache.engine.start_audit(audit));
+        }
         if !self.is_enabled() {
             self.other_caches().iter().for_each(|cache| cache.engine.switch_off());
         }

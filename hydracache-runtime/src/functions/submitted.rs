@@ -10,7 +10,7 @@ use super::entity::EntityDescriptor;
 use super::invalidator::Invalidator;
 use super::{module_defaults, namesakes};
 use crate::cache::HydraCache;
-use crate::cache::key_ops::NamespaceName;
+use crate::cache::key_ops::Function;
 use crate::key::{KeyBuf, register_versions};
 
 /// The registration of one annotated function.
@@ -81,10 +81,52 @@ impl CallSite {
     }
 }
 
-impl NamespaceName for CallSite {
+impl Function for CallSite {
     fn namespace_name(&self) -> &str {
         self.escaped_namespace()
     }
+
+    fn name(&self) -> &str {
+        self.facts.name
+    }
+
+    fn is_audited(&self) -> bool {
+        !self.settings().contains(&("audit", "false"))
+    }
+
+    fn is_named_by_a_write(&self) -> bool {
+        invalidators().iter().any(|writer| writer.targets().iter().any(|target| means(writer, target, self)))
+    }
+
+    fn invalidating_attribute(&self) -> String {
+        let in_key = self.key_template().split('{').skip(1).filter_map(|part| part.split('}').next());
+        let words: Vec<_> =
+            in_key.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_')).collect();
+        let arguments: Vec<_> =
+            self.facts.arguments.iter().copied().filter(|name| words.contains(name)).collect();
+        format!("#[invalidates({}({}))]", self.function(), arguments.join(", "))
+    }
+
+    fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str> {
+        let writer = invalidators()
+            .into_iter()
+            .find(|writer| (writer.file(), writer.line()) == (place.file(), place.line()));
+        writer.map(Invalidator::function)
+    }
+}
+
+/// Whether a target such as `users::get_user(user.id)` or `all(list_users)` is this function.
+///
+/// The attribute names the function by its path, and the registry knows its identifier. If several functions have it, the one in
+/// the module of the write is meant.
+pub(crate) fn means(writer: &Invalidator, target: &str, site: &CallSite) -> bool {
+    let path = target.strip_prefix("all(").unwrap_or(target);
+    let path = path.split(['(', ')']).next().unwrap_or_default();
+    let is_named =
+        |site: &CallSite| path.rsplit("::").next().is_some_and(|name| name.trim() == site.function());
+    let is_near = |site: &CallSite| site.module() == writer.module();
+    let has_near = || functions().iter().any(|other| is_named(other) && is_near(other));
+    is_named(site) && (is_near(site) || !has_near())
 }
 
 fn address(site: &'static CallSite) -> usize {

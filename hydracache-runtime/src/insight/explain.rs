@@ -36,6 +36,9 @@ pub struct Explanation {
     tags: Vec<TagReport>,
     /// Who removed the entry, if it was not by a tag.
     removed_by: Option<AuthorReport>,
+    /// Set if the last value has ended with something that it was made of.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    because: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -189,6 +192,10 @@ impl Insight {
             cache: known.name.clone(),
             function: site.map(CallSite::name),
             ttl_ms: site.and_then(CallSite::ttl).and_then(read_duration).map(whole_millis),
+            because: engine.broken_dependency(engine.key(&stored_key)).map(|name| {
+                let what = if found.state == State::Missing { "removed" } else { "loaded again" };
+                format!("{what} because {}", self.because(&name))
+            }),
             state: found.state,
             reason: found.reason,
             last_lookup: miss.filter(|_| found.state != State::Fresh).map(|miss| Lookup {

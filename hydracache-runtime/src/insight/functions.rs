@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::authors::InvalidatedBy;
 use super::history::Window;
+use super::nested::Neighbours;
 use super::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
 use super::reloads::ReloadReport;
 use super::subject::Subject;
@@ -74,6 +75,8 @@ pub struct FunctionDetails {
     weight_bytes: u64,
     reloads: ReloadReport,
     invalidated_by: Vec<InvalidatedBy>,
+    #[serde(flatten)]
+    neighbours: Neighbours,
     /// Whether a refresh happens in the background. Otherwise the next call of each key waits for it.
     refreshes_in_background: bool,
 }
@@ -200,6 +203,7 @@ impl Insight {
                 .map(|cache| cache.reloads.report(&cache.cache.engine, namespace, gap))
                 .unwrap_or_default(),
             invalidated_by: subject.site().map(|site| self.invalidated_by(site)).unwrap_or_default(),
+            neighbours: self.neighbours(subject),
             refreshes_in_background: subject.site().is_some_and(refreshes_in_background),
             function,
         })

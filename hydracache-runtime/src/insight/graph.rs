@@ -127,9 +127,10 @@ impl Insight {
 
 /// How the attribute of a write names entries of a function.
 fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator<Item = Link> {
-    let targets = writer.targets().iter().filter(move |target| means(writer, target, site)).map(|target| {
-        Link { through: target, scope: if target.starts_with("all(") { "function" } else { "key" } }
-    });
+    let targets =
+        writer.targets().iter().filter(move |target| submitted::means(writer, target, site)).map(|target| {
+            Link { through: target, scope: if target.starts_with("all(") { "function" } else { "key" } }
+        });
     let carried: Vec<_> = site
         .tag_templates()
         .iter()
@@ -142,18 +143,4 @@ fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator
         !tag.is_unknown() && carried.iter().any(|carried| carried.meets(&tag))
     });
     targets.chain(tags.map(|tag| Link { through: tag, scope: "tag" }))
-}
-
-/// Whether a target such as `users::get_user(user.id)` or `all(list_users)` is this function.
-///
-/// The attribute names the function by its path, and the registry knows its identifier. If several functions have it, the one in
-/// the module of the write is meant.
-fn means(writer: &Invalidator, target: &str, site: &CallSite) -> bool {
-    let path = target.strip_prefix("all(").unwrap_or(target);
-    let path = path.split(['(', ')']).next().unwrap_or_default();
-    let is_named =
-        |site: &CallSite| path.rsplit("::").next().is_some_and(|name| name.trim() == site.function());
-    let is_near = |site: &CallSite| site.module() == writer.module();
-    let has_near = || submitted::functions().iter().any(|other| is_named(other) && is_near(other));
-    is_named(site) && (is_near(site) || !has_near())
 }

@@ -5,7 +5,9 @@ use serde::Serialize;
 use super::numbers::{float, spell};
 use super::warnings::{self, Facts, Warning};
 use super::{Insight, Watched};
+use crate::audit::AuditReport;
 use crate::cluster::Session;
+use crate::observe::Missed;
 use crate::tier::TierStatus;
 
 /// The state of all caches.
@@ -14,6 +16,8 @@ pub struct HealthReport {
     status: Status,
     checks: Vec<Check>,
     warnings: Vec<Warning>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    audit: Option<AuditReport>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -46,6 +50,7 @@ impl Insight {
             status: if all_well { Status::Serving } else { Status::Degraded },
             warnings: (0..self.subjects.len()).flat_map(|at| self.warnings_of(at)).collect(),
             checks,
+            audit: self.audit(),
         }
     }
 
@@ -61,11 +66,17 @@ impl Insight {
             .and_then(|(all, site)| all.by_namespace.get(site.escaped_namespace()));
         let invalidated_by = site.filter(|_| report.counts.calls > 0).map(|site| self.invalidated_by(site));
         let failure = subject.counters().and_then(|counters| counters.profile()?.last_failure());
+        let is_own = |miss: &Missed| {
+            miss.broken.is_some() && site.is_some_and(|site| miss.key.as_str().starts_with(site.prefix()))
+        };
+        let miss =
+            cache.and_then(|known| known.cache.engine.observe().misses.latest(is_own).into_iter().next());
         warnings::of_function(&Facts {
             subject,
             report: &report,
             share,
             invalidated_by: invalidated_by.as_deref().unwrap_or_default(),
+            because: miss.and_then(|miss| miss.broken).map(|name| self.because(&name)),
             failure: failure.as_deref(),
             watched_for: self.elapsed().as_secs_f64(),
         })

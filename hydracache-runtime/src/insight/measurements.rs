@@ -73,6 +73,7 @@ impl Insight {
         let mut all = self.of_functions();
         all.extend(self.of_caches());
         all.extend(self.of_tiers());
+        all.extend(self.of_audits());
         all.extend(self.of_cluster());
         all
     }

@@ -19,6 +19,7 @@
 //! | `watcher.rs` | the thread |
 
 mod actions;
+mod audit;
 mod authors;
 mod cache_measurements;
 mod caches;
@@ -33,6 +34,7 @@ mod health;
 mod history;
 mod keys;
 mod measurements;
+mod nested;
 mod numbers;
 mod reloads;
 mod subject;

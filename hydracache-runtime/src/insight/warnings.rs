@@ -3,6 +3,7 @@
 //! Each rule is a function from the numbers of one cached function to a warning. Backticks in the texts mark code.
 
 use std::collections::HashSet;
+use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 
@@ -27,6 +28,9 @@ const WARM: f64 = 60.0;
 
 /// A load that takes less time than this is cheaper than a look-up, in milliseconds.
 const CHEAP_MS: f64 = 0.000_5;
+
+const MAY_LAG: &str =
+    "If it may lag behind them, add `independent` and a `ttl`, or put single calls into `untracked(..)`";
 
 /// Something that is wrong with a function.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -58,14 +62,17 @@ pub(super) struct Facts<'a> {
     pub(super) share: Option<&'a Share>,
     pub(super) invalidated_by: &'a [InvalidatedBy],
     pub(super) failure: Option<&'a LoadFailure>,
+    /// The dependency that has caused a recent miss.
+    pub(super) because: Option<String>,
     /// The seconds since the start.
     pub(super) watched_for: f64,
 }
 
 /// The warnings of one function. If it wastes time for several reasons, the first rule that applies names the cause.
 pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
-    let waste = [never_expires_in_use, new_key_on_every_call, invalidated_often, cheap_load];
-    let others = [loads_fail, never_called];
+    let waste =
+        [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];
+    let others = [loads_fail, never_called, kept_from_tier];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
     others.iter().filter_map(|rule| rule(facts)).chain(wasteful).collect()
 }
@@ -172,6 +179,26 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
         _ => format!("{} invalidates `{}` each time", by.function, by.target),
     };
     Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
+}
+
+fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
+    let (totals, profile) = (facts.totals(), facts.subject.counters()?.profile()?);
+    let by_inner = profile.inner_invalidations.load(Ordering::Relaxed);
+    if totals.calls < FEWEST_CALLS
+        || totals.misses * 2 < totals.calls
+        || by_inner * 2 < profile.misses().iter().sum()
+    {
+        return None;
+    }
+    let latest = facts.because.as_ref().map(|because| format!(": lately {because}")).unwrap_or_default();
+    let text = format!("Hardly hits, because the cached values that it reads keep changing{latest}");
+    Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
+}
+
+fn kept_from_tier(facts: &Facts<'_>) -> Option<Warning> {
+    let why = facts.subject.counters()?.profile()?.kept_from_tier.get()?;
+    let text = format!("A value stays out of the second tier, because {why}");
+    Some(facts.warning(Severity::Warning, "kept_from_tier", text, MAY_LAG.to_owned()))
 }
 
 fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::leader::Leader;
+use crate::cluster::PeerValue;
 use crate::engine::{Claim, EntrySpec, FoundInTier, enter};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
 use crate::sync::Arc;
-use crate::tier::CopyUse;
 use crate::time::clock::Tick;
 
 /// The time to live of a value that has expired on its way from another node.
@@ -19,8 +19,7 @@ const SHORTEST_TTL: Duration = Duration::from_millis(1);
 pub(super) enum Found {
     Nowhere,
     InTier(Box<FoundInTier>),
-    /// At the owner of the key, which had read it from the source this long ago.
-    AtOwner(Duration),
+    AtOwner(Box<PeerValue>),
 }
 
 /// An entry that nobody else knows yet.
@@ -45,12 +44,14 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let claim: &Arc<Claim> = &self.claim;
         let (engine, now) = (&claim.engine, claim.engine.now());
         let mut spec =
-            EntrySpec { cells: claim.cells.clone(), settings: claim.settings, copy_use: CopyUse::default() };
+            EntrySpec { cells: claim.cells.clone(), settings: claim.settings, ..EntrySpec::default() };
         // The hook is user code, so deadlock detection covers it.
         let hook = self.params.value_hook.as_ref();
         let wanted =
             hook.map_or(Ok(true), |hook| enter(claim, || hook.call(&value)).apply(engine, &mut spec));
         let source = self.limit(&mut spec, found, now);
+        spec.dependencies = claim.dependencies();
+        let ttl = spec.settings.ttl;
         let tier_only = spec.settings.tier_only;
         let new = self.params.format.enter(value);
         let finish = || engine.entry(claim.key.as_str(), new, claim.read_stamp, spec);
@@ -60,7 +61,11 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             Err((entry, error)) => (entry, wanted.and(Err(error))),
         };
         let place = self.place(&entry, wanted, source, tier_only);
-        if place != Place::Nowhere && entry.end(0) <= now {
+        if place != Place::Nowhere
+            && ttl.is_some_and(|ttl| {
+                entry.end(0) <= now && (entry.dependencies().is_none() || ttl <= now.since(entry.created))
+            })
+        {
             claim.count(Count::ExpiredLoad);
             engine.warn_about_slow_load(&entry, now.since(claim.read_stamp.at));
         }
@@ -79,16 +84,19 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 let took = now.nanos_since(read_stamp.at);
                 engine.load_times(counters.as_ref()).add(took);
                 engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
-                spec.copy_use = self.tier_write.copy_use(spec.cells.tag_count() > cells.tag_count());
+                (spec.copy_use, spec.markers) =
+                    self.tier_write.of_copy(spec.cells.tag_count() > cells.tag_count());
                 Source::Loaded
             }
             Found::InTier(found) => {
+                self.claim.add_names(&found.inner, &spec.cells);
                 found.limit(spec);
                 Source::Tier
             }
-            Found::AtOwner(age) => {
-                let left =
-                    spec.settings.ttl.map_or(Duration::MAX, |ttl| ttl.saturating_sub(age).max(SHORTEST_TTL));
+            Found::AtOwner(sent) => {
+                let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
+                let left = own.into_iter().chain(self.claim.add_sent(sent.dependencies(), &spec.cells)).min();
+                let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
                 spec.settings.ttl =
                     Some(left.min(engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
                 Source::Owner
@@ -99,10 +107,10 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     #[inline]
     fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
-        let is_in_tier = source == Source::Tier || self.tier_write.stores();
+        let is_in_tier = || source == Source::Tier || self.tier_write.stores(entry);
         match wanted {
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Nowhere,
-            Ok(true) if tier_only && is_in_tier && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
+            Ok(true) if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
                 Place::Tier
             }
             Ok(true) => Place::Memory,

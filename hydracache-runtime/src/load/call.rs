@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
+use crate::audit::Auditor;
 use crate::engine::{Arrival, Blocked, Claim, Edge, FlightRequest, FlightStart, LoadMode, Patience, Waiter};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -14,6 +15,7 @@ use crate::entry::read::ReadError;
 use crate::event::{CacheEventKind, Count};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::flights::FlightResult;
+use crate::load::check::Check;
 use crate::load::leader::Leader;
 use crate::load::task_scope::TaskScope;
 use crate::load::{Failure, LoadParams, Loaded};
@@ -93,8 +95,10 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// `arrival` may be noted after the look-up: a later number only makes the check of joined values stricter.
     #[inline]
     pub(crate) fn new(own: Arc<Claim>, arrival: Arrival, mut params: LoadParams<T, E>) -> Self {
-        if !arrival.may_share {
-            params.mode = LoadMode::ForceReload;
+        own.note_miss();
+        let is_dry_run = params.audit.is_some() && own.engine.auditor().is_some_and(Auditor::is_dry_run);
+        if (!arrival.may_share || is_dry_run) && !params.mode.reloads() {
+            params.mode = LoadMode::FromSource;
         }
         let soft_timeout = own.policy.soft_timeout;
         let soft_deadline = (soft_timeout != 0).then(|| own.read_stamp.at.plus(soft_timeout));
@@ -132,6 +136,21 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
+    /// The check, if the call is a hit that the audit checks. Then the call has no further step.
+    #[inline]
+    pub(crate) fn take_check(&mut self) -> Option<Check<T>> {
+        let audited = self.params.audit.as_mut()?;
+        let hit = audited.hit.take()?;
+        Some(audited.check(&self.own, hit, Source::Hit))
+    }
+
+    /// See [`Recursions`](crate::nested::Recursions).
+    #[inline]
+    pub(super) fn kept_by_recursion(&mut self) -> Option<Result<Loaded<T>, Failure<E>>> {
+        let entry = self.own.kept_by_recursion().filter(|_| !self.params.mode.reloads())?;
+        self.on_found(entry)
+    }
+
     /// Claims the key if this is the first step and nobody else wants it. Then go on as after [`Step::Leads`].
     #[inline]
     pub(crate) fn claim_free_key(&mut self) -> bool {
@@ -164,8 +183,14 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             if let Some(joined) = &self.joined {
                 let claim = Arc::clone(&joined.claim);
                 match claim.flight().result_or_wait() {
+                    Ok(result) if result.is_answer() && !claim.suits(&self.own) => {
+                        self.after_outdated(&claim)
+                    }
                     Ok(result) => {
                         self.end_wait();
+                        if result.is_answer() && !matches!(result, FlightResult::Value(_)) {
+                            claim.note_no_value(|| None);
+                        }
                         if let FlightResult::Absent = result
                             && self.knows_absence(&claim)
                         {
@@ -217,6 +242,16 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         Some(Step::Wait(Box::new(Waiting { finished, timer })))
     }
 
+    /// Ends the wait for a load that was made of something invalidated.
+    fn after_outdated(&mut self, claim: &Claim) {
+        self.end_wait();
+        self.count(Count::Rejoin);
+        // If even a load that began after this call will not do, the next one may not either.
+        if claim.id() > self.own.id() {
+            self.params.mode = LoadMode::WithoutWaiting;
+        }
+    }
+
     /// Ends the wait for a flight and records how long it took.
     fn end_wait(&mut self) {
         if let Some(joined) = self.joined.take() {
@@ -259,7 +294,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// `refreshes` is the entry that callers get during a background refresh.
     #[inline]
     pub(crate) fn leader(&mut self, refreshes: Option<Arc<Entry>>) -> Leader<T, E> {
-        let reloads = self.rejected.is_some() || self.params.mode == LoadMode::ForceReload;
+        let reloads = self.rejected.is_some() || self.params.mode.reloads();
         Leader::new(Arc::clone(&self.own), self.params.take(), refreshes, reloads)
     }
 
@@ -312,6 +347,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                     && let Some(error) = (self.params.sharing.unshare)(shared)
                 {
                     self.count_call(Count::Hit, Some(&entry));
+                    self.own.engine.note_entry(self.own.key.as_str(), &entry);
                     return Some(Err(Failure::Loader(error)));
                 }
                 self.count_read_error(&error);
@@ -422,6 +458,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// The value of an entry. It must have been [read](Self::read) before.
     pub(super) fn loaded(&self, entry: &Arc<Entry>, source: Source) -> Loaded<T> {
+        self.own.engine.note_entry(self.own.key.as_str(), entry);
         Loaded::new(Arc::clone(entry), source, self.own.engine.now().since(entry.created))
     }
 
@@ -439,7 +476,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                     CacheEventKind::Hit
                 }
                 None => {
-                    let is_forced = self.params.mode == LoadMode::ForceReload;
+                    let is_forced = self.params.mode.reloads();
                     self.own.engine.record_miss(self.own.counters.as_ref(), key, is_forced);
                     CacheEventKind::Miss
                 }

@@ -8,7 +8,7 @@ use crate::engine::Edge;
 use crate::flights::Dismissal;
 use crate::key::StoreKey;
 use crate::load::leader::{Leader, Loading};
-use crate::load::{Call, Failure, Loaded, Step, claim};
+use crate::load::{Body, Call, Check, Failure, Loaded, Step, claim};
 use crate::sync::Handle;
 
 /// A call that has not ended in its first poll.
@@ -18,6 +18,8 @@ enum Rest<T, E, L, F> {
     Waits(Step<T, E>, L),
     /// Its own load waits. The call holds the edge, because it does not wait for a load that continues without it.
     Leads(Leader<T, E>, Loading<F>, Option<Edge>),
+    /// It is a hit that the audit checks, perhaps with a copy of the loader.
+    Checks(Check<T>, Option<L>, L),
 }
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
@@ -27,17 +29,18 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// A load that ends in its first poll stays on the stack. Everything that waits is boxed, so that the future of the
     /// caller stays small.
     #[inline]
-    pub(crate) fn drive<F: Future, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
+    pub(crate) fn drive<L: FnOnce() -> F, F: Future, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
         self,
-        loader: impl FnOnce() -> F,
+        (loader, copy): Body<L>,
         split: fn(&StoreKey, F::Output) -> Result<T, E>,
         run: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
     ) -> impl Future<Output = Result<Loaded<T>, Failure<E>>> {
         let (mut unpolled, mut start, mut waiting) = (Some(self), Some((loader, run)), None);
         poll_fn(move |context| {
             if let (Some(call), Some((loader, run))) = (&mut unpolled, start.take()) {
-                let rest = match claim(call) {
-                    Step::Leads => {
+                let rest = match call.take_check().ok_or_else(|| claim(call)) {
+                    Ok(check) => Rest::Checks(check, copy.map(|copy| copy(&loader)), loader),
+                    Err(Step::Leads) => {
                         let (mut leader, edge) = (call.leader(None), Edge::lead(&call.own));
                         let loading = if leader.may_look_elsewhere() {
                             leader.begin_loader(loader)
@@ -49,9 +52,9 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                         };
                         Rest::Leads(leader, loading, edge)
                     }
-                    step => Rest::Waits(step, loader),
+                    Err(step) => Rest::Waits(step, loader),
                 };
-                waiting = unpolled.take().map(|call| Box::pin(call.go_on(rest, run)));
+                waiting = unpolled.take().map(|call| Box::pin(call.go_on(rest, split, run)));
             }
             waiting
                 .as_mut()
@@ -61,13 +64,19 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         })
     }
 
-    async fn go_on<F, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
+    async fn go_on<L: FnOnce() -> F, F: Future, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
         mut self,
-        rest: Rest<T, E, impl FnOnce() -> F, F>,
+        rest: Rest<T, E, L, F>,
+        split: fn(&StoreKey, F::Output) -> Result<T, E>,
         run: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
     ) -> Result<Loaded<T>, Failure<E>> {
         let (_edge, load) = match rest {
             Rest::Leads(leader, loading, edge) => (edge, run(leader, loading)),
+            Rest::Checks(check, again, loader) => {
+                let key = &self.own.key;
+                let run = |loader: L| async move { split(key, Box::pin(loader()).await) };
+                return Box::pin(check.run(run(loader), again.map(run))).await.map_err(Failure::Loader);
+            }
             Rest::Waits(mut step, loader) => {
                 loop {
                     match step {

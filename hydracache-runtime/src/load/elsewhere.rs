@@ -1,7 +1,9 @@
 //! Values that another process has loaded: in the second tier, or at the owner of the key.
 
 use super::build::Found;
+use super::check::is_due;
 use super::leader::Leader;
+use super::params::Failure;
 use super::{Loaded, commit};
 use crate::cluster::{PeerCall, Session};
 use crate::engine::{LoadMode, TierAnswer, TierLookup};
@@ -38,6 +40,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         };
         match looked {
             TierAnswer::Load(write) => self.tier_write = write,
+            // What it was made of may still change.
+            TierAnswer::Found(found) if !found.inner.is_empty() && engine.doubts_anything() => {}
             TierAnswer::Found(found) => {
                 match decode(&found.payload, &self.params.format, engine.codec(), self.claim.settings.version)
                 {
@@ -66,12 +70,12 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             let value = loads.load(call).await.and_then(|sent| {
                 let (format, version) = (&self.params.format, self.claim.settings.version);
                 let value = decode_from_peer(sent.value(), sent.fingerprint(), format, version)?;
-                Ok((value, sent.age()))
+                Ok((value, Box::new(sent)))
             });
             match value {
-                Ok((value, age)) => {
+                Ok((value, sent)) => {
                     self.claim.count(Count::OwnerLoad);
-                    return Some(commit(self, value, Found::AtOwner(age)));
+                    return Some(commit(self, value, Found::AtOwner(sent)));
                 }
                 Err(error) => {
                     tracing::debug!(%error, "the owner of the key did not return its value, which is loaded here");
@@ -80,6 +84,23 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
         self.claim.begin_load();
         None
+    }
+
+    /// Lets the audit check a value that was found elsewhere, like a hit.
+    pub(super) async fn check_found(
+        &self,
+        found: Loaded<T>,
+        load: impl Future<Output = Result<T, E>>,
+    ) -> Result<Loaded<T>, Failure<E>> {
+        let engine = &self.claim.engine;
+        if let (Some(audited), Some(auditor), Some(entry)) =
+            (&self.params.audit, engine.auditor(), found.entry())
+            && is_due(engine, auditor, audited.function, self.claim.key.as_ref())
+        {
+            let check = audited.check(&self.claim, entry.clone(), found.origin().source);
+            return check.run(load, None).await.map_err(Failure::Loader);
+        }
+        Ok(found)
     }
 
     /// Whether the value may exist elsewhere: in the second tier, or at the owner of the key.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::{Engine, Missing};
+use crate::engine::{Engine, Missing, note_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -10,7 +10,7 @@ use crate::event::{CacheEventKind, Count, Counters};
 use crate::key::KeyRef;
 use crate::memory::Noted;
 use crate::sync::Arc;
-use crate::tag::TagCell;
+use crate::tag::{Cells, TagCell};
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
 #[derive(Debug, Clone, Copy)]
@@ -26,13 +26,27 @@ pub(crate) struct KeyOps<'a> {
 pub(crate) enum Namespace<'a> {
     None,
     Cell(&'a Arc<TagCell>),
-    Of(&'static dyn NamespaceName),
+    Of(&'static dyn Function),
 }
 
-/// An annotated function, which has a namespace.
-pub(crate) trait NamespaceName: fmt::Debug + Sync {
+/// An annotated function, as the layers below `functions` see it. It is shown with its place in the source code.
+pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     /// The escaped namespace, as in keys.
     fn namespace_name(&self) -> &str;
+
+    fn name(&self) -> &str;
+
+    /// Whether the audit may run its body.
+    fn is_audited(&self) -> bool;
+
+    /// Whether an `#[invalidates]` or `#[cache_put]` names it.
+    fn is_named_by_a_write(&self) -> bool;
+
+    /// The attribute that invalidates one of its entries.
+    fn invalidating_attribute(&self) -> String;
+
+    /// The name of the annotated write at a place.
+    fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str>;
 }
 
 impl<'a> KeyOps<'a> {
@@ -46,6 +60,10 @@ impl<'a> KeyOps<'a> {
         self.engine.count(self.counters, count);
     }
 
+    pub(super) fn function(&self) -> Option<&'static dyn Function> {
+        if let Namespace::Of(function) = self.namespace { Some(function) } else { None }
+    }
+
     /// Counts a hit and emits its event.
     #[inline]
     pub(crate) fn hit(&self, key: KeyRef<'_>, entry: &Entry) {
@@ -55,6 +73,7 @@ impl<'a> KeyOps<'a> {
     }
 
     pub(crate) fn miss(&self, key: KeyRef<'_>) {
+        self.engine.note_unreported();
         self.count(Count::Miss);
         self.engine.record_miss(self.counters, key, false);
         self.engine.report_read(CacheEventKind::Miss, key, None);
@@ -87,7 +106,26 @@ impl<'a> KeyOps<'a> {
     /// The entry of `key` if it is valid and fresh, except a cached error. Does not count as a use, if the store
     /// supports that.
     pub(crate) fn peek_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry))
+        let in_loader = self.engine.begin_read();
+        let entry = self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry));
+        if let Some(stamp) = in_loader {
+            self.note_read(stamp, key, entry.as_deref());
+            if entry.is_none() {
+                self.engine.note_unreported();
+            }
+        }
+        entry
+    }
+
+    /// Notes a read for the loader around it.
+    pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: Option<&Entry>) {
+        self.engine.note_key(stamp, key.as_str(), entry);
+        // For the reason given at `is_cleared`.
+        if let Some(entry) = entry.filter(|entry| !entry.cells.have_namespace())
+            && let Some(cell) = self.namespace_cell()
+        {
+            self.engine.note_cells(entry.stamp, key.as_str(), &Cells::new(Some(cell)));
+        }
     }
 
     /// Whether a read without a loader may see the entry. It must not see cached errors.
@@ -128,6 +166,7 @@ impl<'a> KeyOps<'a> {
         if source == Source::Hit {
             self.hit(key, entry);
         } else {
+            note_stale();
             self.count(Count::StaleServed);
             if decision == Decision::StaleAfterFailure {
                 self.count(Count::StaleOnError);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tracing::Span;
 
-use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, TierWrite, enter};
+use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, LoadMode, TierWrite, enter};
 use crate::entry::Entry;
 use crate::entry::content::of_error;
 use crate::error::SharedError;
@@ -19,6 +19,7 @@ use crate::key::StoreKey;
 use crate::load::detached::{Claims, DetachedLimit};
 use crate::load::open_claim::OpenClaim;
 use crate::load::{Failure, LoadParams, Loaded, finish, load};
+use crate::nested::Written;
 use crate::sync::Arc;
 use crate::time::clock::Tick;
 
@@ -95,7 +96,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         if self.may_look_elsewhere()
             && let Some(found) = Box::pin(self.look_elsewhere()).await
         {
-            return Ok(found);
+            let key = self.key();
+            return Box::pin(self.check_found(found, async move { split(&key, loading.future.await) })).await;
         }
         let was_polled = loading.polled_in.is_some();
         let span = loading.polled_in.take().unwrap_or_else(|| self.claim.span());
@@ -189,8 +191,17 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 
     /// Finishes the claim without a value and without an error: a bulk loader returned nothing for this key.
     pub(crate) fn finish_without_value(mut self) {
+        self.note_no_value();
+        let is_write = self.params.mode == LoadMode::ForceReload;
+        let claim = Arc::clone(&self.claim);
+        let _writing = is_write.then(|| claim.engine.writing(Written::Value(claim.key.as_str())));
         self.tier_write.discard();
         self.claim.finish(None, FlightResult::Absent);
+    }
+
+    fn note_no_value(&self) {
+        let (copy_use, markers) = self.tier_write.of_copy(false);
+        self.claim.note_no_value(|| self.claim.engine.near(self.claim.read_stamp.at, &copy_use, markers));
     }
 
     /// Records an error for operators, and copies it for the waiters.
@@ -204,6 +215,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 
     /// Finishes the claim with an error. `shared` is the copy for the waiters, if the error can be copied.
     pub(crate) fn fail(&mut self, shared: Option<SharedError>) {
+        self.note_no_value();
         self.claim.record_end();
         self.claim.count(Count::LoadFailure);
         self.claim.emit(CacheEventKind::LoadFailed, None);
@@ -218,6 +230,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let message = format!("loading `{key}` took longer than its limit of {limit:?}");
         let error = Error::new(ErrorKind::LoadTimeout, message);
         self.claim.record_failure(|| Some(error.to_string()));
+        self.note_no_value();
         self.claim.record_end();
         self.claim.count(Count::LoadTimeout);
         self.claim.emit(CacheEventKind::LoadFailed, None);
@@ -238,8 +251,14 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
         let weight = Some(settings.weight.unwrap_or(FAILURE_WEIGHT));
         let settings = EntrySettings { ttl: Some(ttl), weight, ..*settings };
-        let spec =
-            EntrySpec { cells: claim.cells.clone(), settings, copy_use: self.tier_write.copy_use(false) };
+        let (copy_use, markers) = self.tier_write.of_copy(false);
+        let spec = EntrySpec {
+            cells: claim.cells.clone(),
+            settings,
+            copy_use,
+            markers,
+            dependencies: claim.dependencies(),
+        };
         engine.entry(claim.key.as_str(), of_error(Arc::clone(error)), claim.read_stamp, spec).ok()
     }
 }

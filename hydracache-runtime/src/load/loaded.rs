@@ -38,14 +38,24 @@ impl<T: Clone + Send + Sync + 'static> Loaded<T> {
         Origin { source: self.source, age: self.age }
     }
 
-    /// Returns the value. Clones it if it is shared.
-    pub(crate) fn into_value(self) -> T {
-        match self.value {
+    pub(super) fn entry(&self) -> Option<&Arc<Entry>> {
+        if let Held::Shared(entry, _) = &self.value { Some(entry) } else { None }
+    }
+
+    #[inline]
+    pub(super) fn value(&self) -> &T {
+        match &self.value {
             Held::Own(value) => value,
             Held::Shared(entry, _) => {
                 let value = entry.stored.value().and_then(|(value, _)| value.downcast_ref::<T>());
-                value.expect("`Loaded<T>` is only built from a `T`").clone()
+                value.expect("`Loaded<T>` is only built from a `T`")
             }
         }
+    }
+
+    /// Returns the value. Clones it if it is shared.
+    #[inline]
+    pub(crate) fn into_value(self) -> T {
+        if let Held::Own(value) = self.value { value } else { self.value().clone() }
     }
 }

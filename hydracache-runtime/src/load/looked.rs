@@ -20,6 +20,8 @@ pub(crate) struct Looked {
     /// The version of the key before the store was asked.
     pub(crate) noted: Noted,
     pub(super) watched: Watched,
+    /// The call is inside a loader, which sees no front.
+    pub(super) is_nested: bool,
 }
 
 impl Looked {
@@ -42,7 +44,7 @@ impl Looked {
     ) -> Option<&Arc<Entry>> {
         let Some((entry, Decision::Hit)) = &self.found else { return None };
         let is_wanted = format.may_linger()
-            && space != KeySpace::NONE
+&& !self.is_nested && space != KeySpace::NONE
             && is_offer_due(key.hash())
             && !self.watched.wants(CacheEventKind::Hit)
             // The simulation of other cache sizes needs every access to its sample of keys.
@@ -64,5 +66,7 @@ pub(crate) enum Verdict<'e, T> {
     Error(SharedError, &'e Arc<Entry>),
     /// Load, because the caller does not accept this entry.
     Rejected(&'e Arc<Entry>),
+    /// The audit wants to check this hit, which is counted. Go on as for a load.
+    Check(&'e Arc<Entry>),
     Load,
 }

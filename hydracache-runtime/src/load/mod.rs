@@ -10,20 +10,25 @@
 //! | the value may be in a second tier, or at the owner of the key | `elsewhere.rs` |
 //! | the loader waits, fails or panics | `leader.rs`, `open_claim.rs`, `error_sharing.rs`, `stale_fallback.rs` |
 //! | the caller gives up | `detached.rs`, `task_scope.rs` |
+//! | the loader calls cached functions | `nested/mod.rs` |
+//! | the audit checks a hit | `check.rs`, `finding.rs`, `round.rs` |
 //! | settings depend on the value | `build.rs`, `value_hook.rs` |
 
 mod build;
 mod call;
+mod check;
 pub(crate) mod detached;
 mod drive;
 mod elsewhere;
 pub(crate) mod error_sharing;
+mod finding;
 mod key_ops;
 pub(crate) mod leader;
 mod loaded;
 mod looked;
 mod open_claim;
 mod params;
+mod round;
 mod stale_fallback;
 pub(crate) mod task_scope;
 pub(crate) mod value_hook;
@@ -35,23 +40,24 @@ use tracing::Span;
 use self::build::{Built, Found, Place};
 use self::key_ops::HitAction;
 use self::leader::Leader;
-use crate::engine::{Claim, Edge, Ending, enter};
+use crate::engine::{Claim, Edge, Ending, LoadMode, enter};
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
 use crate::entry::value::{MemoryValue, ValueFormat};
-use crate::event::Count;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::flights::FlightResult;
 use crate::key::KeyRef;
+use crate::nested::Written;
 use crate::sync::stack::with_room;
 use crate::sync::{Arc, block_on};
 
 pub(crate) use call::{Call, Step};
-pub(crate) use key_ops::{KeyOps, Namespace, NamespaceName};
+pub(crate) use check::{Audited, Check, may_be_due};
+pub(crate) use key_ops::{Function, KeyOps, Namespace};
 pub(crate) use loaded::Loaded;
 pub(crate) use looked::{Looked, Verdict};
-pub(crate) use params::{Failure, LoadParams};
+pub(crate) use params::{Body, Failure, LoadParams};
 
 /// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows others.
 #[inline]
@@ -61,12 +67,16 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     // Noted first: if the fronts were voided before, the reason is already visible.
     let noted = engine.memory.note_version(key);
     let watched = early.unwrap_or_else(|| engine.events().watched());
+    let in_loader = engine.begin_read();
     let found = match policy {
         None => engine.get_fresh(key).map(|entry| (entry, Decision::Hit)),
         Some(policy) => engine.get_usable(key, policy),
     };
     let found = found.filter(|(entry, _)| !ops.is_cleared(entry));
-    Looked { found, noted, watched }
+    if let Some(stamp) = in_loader {
+        ops.note_read(stamp, key, found.as_ref().map(|(entry, _)| &**entry));
+    }
+    Looked { found, noted, watched, is_nested: in_loader.is_some() }
 }
 
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is possible.
@@ -81,6 +91,12 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     background: impl FnOnce() -> bool,
 ) -> Verdict<'e, T> {
     let Some((entry, decision)) = &looked.found else { return Verdict::Load };
+    let auditor = ops.engine.auditor();
+    if auditor.is_some_and(|auditor| {
+        auditor.is_dry_run() && (*decision != Decision::Hit || entry.stored.is_failure())
+    }) {
+        return Verdict::Load;
+    }
     let value = match entry.stored.read(format, ops.engine.codec(), ops.version) {
         Ok(value) => value,
         Err(ReadError::Failure(error)) => return Verdict::Error(error, entry),
@@ -92,6 +108,9 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     }
     let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
         ops.hit(key, entry);
+        if auditor.is_some_and(|auditor| check::is_due(ops.engine, auditor, ops.function(), key)) {
+            return Verdict::Check(entry);
+        }
         return Verdict::Value { value, entry, source: Source::Hit, refreshes: false };
     };
     match ops.serve_expiring(key, entry, *decision, policy, background()) {
@@ -101,11 +120,16 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     }
 }
 
-/// Steps 3 to 6 on a thread that may block.
-pub(crate) fn run_blocking<T: MemoryValue, E>(
+/// Steps 3 to 6 on a thread that may block. `copy` lets the audit run the loader twice.
+pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
     call: &mut Call<T, E>,
-    loader: impl FnOnce() -> Result<T, E>,
+    (loader, copy): Body<L>,
+    split: fn(O) -> Result<T, E>,
 ) -> Result<Loaded<T>, Failure<E>> {
+    if let Some(check) = call.take_check() {
+        let (again, run) = (copy.map(|copy| copy(&loader)), |loader: L| async move { split(loader()) });
+        return block_on(Box::pin(check.run(run(loader), again.map(run)))).map_err(Failure::Loader);
+    }
     loop {
         match claim(call) {
             Step::Done(result) => return result,
@@ -114,7 +138,7 @@ pub(crate) fn run_blocking<T: MemoryValue, E>(
         }
     }
     let _edge = Edge::lead(&call.own);
-    let result = lead_blocking(&mut call.leader(None), loader);
+    let result = lead_blocking(&mut call.leader(None), || split(loader()));
     call.or_stale(result)
 }
 
@@ -126,7 +150,7 @@ pub(crate) fn lead_blocking<T: MemoryValue, E>(
     if leader.may_look_elsewhere()
         && let Some(found) = block_on(Box::pin(leader.look_elsewhere()))
     {
-        return Ok(found);
+        return block_on(Box::pin(leader.check_found(found, async { loader() })));
     }
     let span = leader.claim.span();
     let result = load(leader.claim(), &span, loader);
@@ -137,6 +161,9 @@ pub(crate) fn lead_blocking<T: MemoryValue, E>(
 /// flight of that load and waits (single-flight). Never blocks.
 #[inline]
 fn claim<T: MemoryValue, E>(call: &mut Call<T, E>) -> Step<T, E> {
+    if let Some(kept) = call.kept_by_recursion() {
+        return Step::Done(kept);
+    }
     if call.claim_free_key() { Step::Leads } else { call.next() }
 }
 
@@ -164,14 +191,16 @@ pub(crate) fn finish<T: MemoryValue, E>(
 fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) -> Loaded<T> {
     let Built { entry, source, place } = leader.build(value, found);
     let by = leader.claim.close();
+    let (engine, key) = (&leader.claim.engine, leader.claim.key.as_str());
+    let _writing =
+        (leader.params.mode == LoadMode::ForceReload).then(|| Box::new(engine.writing(Written::Value(key))));
     let mut ending = Ending::new(&leader.claim, FlightResult::Value(Arc::clone(&entry)));
     let stored = ending.store((place == Place::Memory).then_some(&entry), by);
     notify(&mut ending);
-    let engine = &leader.claim.engine;
+    engine.note_entry(key, &entry);
     match place {
-        Place::Memory if !stored && engine.validity.is_off() => {}
-        Place::Memory if !stored => leader.claim.count(Count::StaleDiscard),
-        Place::Memory | Place::Tier => leader.tier_write.store(engine, &entry),
+        Place::Memory if !stored => leader.claim.note_discard(&entry),
+        Place::Memory | Place::Tier => leader.tier_write.store(&leader.claim, &entry),
         Place::Nowhere => leader.tier_write.discard(),
     }
     Loaded::new(entry, source, Duration::ZERO)

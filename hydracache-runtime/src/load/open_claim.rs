@@ -48,6 +48,16 @@ impl OpenClaim {
         if self.refreshes.is_some() { StoredBy::Refresh } else { StoredBy::Load }
     }
 
+    /// For a value that an invalidation has overtaken.
+    #[cold]
+    pub(super) fn note_discard(&self, entry: &Arc<Entry>) {
+        if !self.engine.validity.is_off() {
+            self.count(Count::StaleDiscard);
+            self.keep_for_recursion(entry);
+            self.engine.record_discard(self.key.as_ref(), entry);
+        }
+    }
+
     /// Ends the claim without a value. `error` is the entry of a cached error.
     pub(super) fn finish(&mut self, error: Option<&Arc<Entry>>, result: FlightResult) {
         let by = self.close();

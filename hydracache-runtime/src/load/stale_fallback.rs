@@ -1,5 +1,6 @@
 //! Stale values that a call returns when its load fails (stale-on-error) or exceeds the soft timeout.
 
+use crate::engine::note_stale;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
 use crate::load::{Call, Failure, Loaded};
@@ -28,7 +29,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// been invalidated meanwhile.
     pub(super) fn stale_fallback(&self) -> Option<Loaded<T>> {
         let policy = &self.own.policy;
-        if policy.keep() == 0 {
+        if policy.keep() == 0 || self.own.engine.auditor().is_some_and(|auditor| auditor.is_dry_run()) {
             return None;
         }
         let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
@@ -43,6 +44,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             return Some(self.loaded(&entry, Source::Hit));
         }
         entry.note_failure(now, policy.retry_after);
+        note_stale();
         self.count(Count::StaleOnError);
         let key = self.own.key.as_str();
         self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key, Some(&entry));

@@ -4,7 +4,7 @@ use std::fmt;
 
 use smallvec::SmallVec;
 
-use crate::engine::{Engine, EntrySpec};
+use crate::engine::{Engine, EntrySpec, Inherits};
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl, TtlValue};
 use crate::error::Error;
 use crate::sync::Arc;
@@ -123,6 +123,9 @@ impl EntryOverrides {
         let tags = engine.validity.take_cells(&mut spec.cells, &self.tags);
         if let Some(ttl) = self.ttl {
             spec.settings.ttl = engine.resolve_ttl(ttl)?;
+            if spec.settings.inherits == Inherits::WithoutTtl {
+                spec.settings.inherits = Inherits::No;
+            }
         }
         spec.settings.weight = self.weight.or(spec.settings.weight);
         spec.settings.tier_only = self.tier_only.unwrap_or(spec.settings.tier_only);

@@ -6,9 +6,11 @@ use self::front::{Changing, KeyVersions, Room};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 use crate::store::{Displaced, Store};
-use crate::sync::Arc;
+use crate::sync::{Arc, Ordering};
 
-pub(crate) use front::{FoundInFront, Front, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due};
+pub(crate) use front::{
+    FoundInFront, Front, HiddenFront, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due,
+};
 
 /// A store with its fronts. Write only through this type and under the lock of the key, so that the fronts notice.
 #[derive(Debug)]
@@ -69,6 +71,12 @@ impl Memory {
     #[inline]
     pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
         self.versions.changing(key)
+    }
+
+    /// Sends one in this many hits to the store, where the audit sees it.
+    pub(crate) fn audit(&self, one_in: u32) {
+        self.rooms.iter().for_each(|room| room.audited.store(one_in, Ordering::Relaxed));
+        self.void_fronts();
     }
 
     /// Makes each later call ask the store, until it has found its entry there.

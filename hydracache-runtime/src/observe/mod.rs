@@ -13,6 +13,7 @@
 
 mod absences;
 mod accesses;
+mod broken;
 pub(crate) mod journal;
 mod recent;
 mod reloads;
@@ -22,6 +23,7 @@ use std::sync::OnceLock;
 use crate::entry::EntryFacts;
 use crate::event::MissReason;
 use crate::key::StoreKey;
+use crate::nested::Name;
 use crate::time::clock::Tick;
 
 pub(crate) use absences::{Absence, Absences};
@@ -42,6 +44,7 @@ pub(crate) struct Recorder {
     pub(crate) removed: Recent<Removed>,
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
+    pub(crate) broken: broken::Broken,
     accesses: OnceLock<AccessLog>,
 }
 
@@ -60,6 +63,8 @@ pub(crate) struct Missed {
     pub(crate) key: StoreKey,
     pub(crate) at: Tick,
     pub(crate) reason: MissReason,
+    /// What the last value was made of and was invalidated.
+    pub(crate) broken: Option<Name>,
 }
 
 impl Recorder {
@@ -70,6 +75,7 @@ impl Recorder {
             removed: Recent::new(REMOVED),
             misses: Recent::new(MISSES),
             reloads: Reloads::default(),
+            broken: broken::Broken::default(),
             accesses: OnceLock::new(),
         }
     }

@@ -37,6 +37,10 @@ impl TagCell {
         self.last_invalidated.load(Ordering::Acquire)
     }
 
+    pub(super) fn raise(&self, seq: u64) {
+        self.last_invalidated.fetch_max(seq, Ordering::Release);
+    }
+
     /// Records an invalidation. Call it under a lock that all invalidations of the cell take.
     ///
     /// All entries with the cell are invalid while `number` runs. Otherwise a load with the new number could read one
@@ -83,6 +87,14 @@ impl Cells {
         if !self.tag_names().any(|known| known == tag) {
             self.tags.push(cell());
         }
+    }
+
+    pub(crate) fn namespace(&self) -> Option<&Arc<TagCell>> {
+        self.namespace.as_ref()
+    }
+
+    pub(crate) fn tags(&self) -> &[Arc<TagCell>] {
+        &self.tags
     }
 
     /// Removes one tag.

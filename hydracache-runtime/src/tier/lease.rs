@@ -150,3 +150,10 @@ impl LeaseEnd {
         Tick::from_raw(self.0.load(Ordering::Acquire))
     }
 }
+
+impl PartialEq for LeaseEnd {
+    /// Whether both belong to the same lease.
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}

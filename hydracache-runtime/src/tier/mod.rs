@@ -17,6 +17,7 @@ mod breaker;
 mod lease;
 mod marker;
 mod names;
+mod near;
 mod record;
 #[cfg(feature = "tower")]
 mod service;
@@ -39,6 +40,7 @@ pub use status::TierStatus;
 pub(crate) use breaker::Breaker;
 pub(crate) use lease::{CopyUse, LeaseEnd};
 pub(crate) use names::Names;
+pub(crate) use near::{Near, SeenMarkers};
 pub(crate) use record::{Claim, Record, Token, Value};
 pub(crate) use status::Counts;
 

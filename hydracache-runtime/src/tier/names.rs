@@ -122,6 +122,11 @@ impl Names {
             .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
     }
 
+    /// The letter of a marker, and the text after it.
+    pub(crate) fn parts_of<'a>(&self, marker: &'a str) -> Option<(&'a str, &'a str)> {
+        marker.strip_prefix(&self.prefix)?.split_once(':')
+    }
+
     /// The tag of a marker, if it is that of a tag.
     pub(crate) fn tag_of<'a>(&self, marker: &'a str) -> Option<&'a str> {
         marker.strip_prefix(&self.prefix)?.strip_prefix("t:")

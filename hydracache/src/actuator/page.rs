@@ -47,6 +47,7 @@ const FILES: &[File] = files![
     "views/explain.js",
     "views/function.js",
     "views/memory.js",
+    "views/audit.js",
     "views/overview.js",
     "fonts/inter.woff2",
     "fonts/mono.woff2",

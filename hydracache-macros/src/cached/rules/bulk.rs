@@ -26,7 +26,7 @@ const OF_SINGLE_LOADS: [&str; 12] = [
 ];
 
 /// Options for entries. With `entries`, only the function that owns the entries can have them.
-const OF_ENTRIES: [&str; 13] = [
+const OF_ENTRIES: [&str; 17] = [
     "key",
     "skip",
     "receiver",
@@ -40,6 +40,10 @@ const OF_ENTRIES: [&str; 13] = [
     "cache",
     "memory_only",
     "tier_only",
+    "independent",
+    "inherit_ttl",
+    "audit",
+    "audit_by",
 ];
 
 pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {

@@ -23,6 +23,7 @@ pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     }
     check_result(args, signature, errors);
     check_tier_only(args, errors);
+    check_without_effect(args, errors);
     loader::check(args, signature, errors);
     bulk::check(args, signature, errors);
     refresh::check(args, signature, errors);
@@ -120,5 +121,17 @@ fn check_method(args: &Args, signature: &Signature, errors: &mut Errors) {
             handle,
             "`handle` on a method needs `#[hydracache::cached_impl]` on the `impl` block: add that, or remove `handle`",
         );
+    }
+}
+
+fn check_without_effect(args: &Args, errors: &mut Errors) {
+    let pairs = [
+        ("inherit_ttl", "independent", args.independent == Some(true)),
+        ("audit_by", "audit = false", args.audit == Some(false)),
+    ];
+    for (option, other, has_other) in pairs {
+        if let Some(span) = args.span_of(option).filter(|_| has_other) {
+            errors.at(span, format!("`{option}` has no effect with `{other}`: remove one of the two"));
+        }
     }
 }

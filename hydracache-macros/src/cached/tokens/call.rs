@@ -61,16 +61,25 @@ impl Expansion<'_> {
         } else {
             (quote_spanned!(span=> #runtime::Lookup), TokenStream::new())
         };
+        let again = self.can_run_again().then(|| quote_spanned!(span=> .again()));
         // A hit returns inside the `match`, so that the future of an async function does not store the look-up during the load.
         let (load, at_owner) = (self.load(), self.at_owner());
         quote_spanned! {span=>
             let __load = match #look_up {
                 #result::Hit(__found) => return __found,
                 #refresh
-                #result::Miss(__load) => __load #at_owner,
+                #result::Miss(__load) => __load #at_owner #again,
             };
             #load
         }
+    }
+
+    /// Whether all arguments are surely `Clone`, so that the audit can tell if the body is repeatable.
+    fn can_run_again(&self) -> bool {
+        let is_shared =
+            |receiver: &syn::Receiver| matches!(receiver.kind, syn::ReceiverKind::Reference(_, _, None));
+        self.signature.item.sig.receiver().is_none_or(is_shared)
+            && self.signature.arguments.iter().all(|argument| is_clone(&argument.ty))
     }
 
     /// Whether the look-up must handle refresh-ahead, stale values or cached errors.
@@ -127,5 +136,16 @@ impl Expansion<'_> {
     /// Statements that bind the argument patterns which `cache = expression` uses.
     pub(crate) fn before_cache(&self) -> TokenStream {
         self.borrowed_patterns(&self.cache_uses)
+    }
+}
+
+fn is_clone(ty: &syn::Type) -> bool {
+    const KNOWN: &str = "bool char u8 u16 u32 u64 u128 usize i8 i16 i32 i64 i128 isize f32 f64 String";
+    match ty {
+        syn::Type::Reference(reference) => reference.mutability.is_none(),
+        syn::Type::Path(path) => {
+            path.qself.is_none() && KNOWN.split(' ').any(|name| path.path.is_ident(name))
+        }
+        _ => false,
     }
 }

@@ -26,13 +26,33 @@ impl Expansion<'_> {
         let span = self.output_span();
         let (runtime, site, sharing) = (runtime_at(span), self.site(), self.sharing());
         let (hook, checks) = (&self.settings.value_hook, self.checks());
+        let compared = self.comparison().map(|compare| quote_spanned!(span=> .compared(#compare)));
         let types = described.map(|described| quote_spanned!(span=> ::<#described>));
         let hook =
             (!hook.is_empty()).then(|| quote_spanned!(span=> .with_value(|__value, __overrides| { #hook })));
         quote_spanned! {span=> {
             #checks
-            #runtime::Description #types::new(#site, #format, #sharing) #hook
+            #runtime::Description #types::new(#site, #format, #sharing) #hook #compared
         }}
+    }
+
+    /// How the audit compares values, unless it is by their byte form.
+    fn comparison(&self) -> Option<TokenStream> {
+        if let Some(closure) = &self.args.audit_by {
+            let span = crate::diagnostics::generated(syn::spanned::Spanned::span(closure));
+            let runtime = runtime_at(span);
+            return Some(
+                quote_spanned!(span=> #runtime::Some(|__cached, __now| #runtime::compare_by(__cached, __now, #closure))),
+            );
+        }
+        let (span, value) = (self.output_span(), self.value_type());
+        let runtime = runtime_at(span);
+        self.args.memory_only.then(|| {
+            quote_spanned! {span=> {
+                use #runtime::probes::*;
+                (&#runtime::PhantomData::<#value>).comparison()
+            }}
+        })
     }
 
     /// The entries of the function, described by a closure.
@@ -72,7 +92,8 @@ impl Expansion<'_> {
         let (span, handle) = (self.output_span(), self.handle_name());
         let (described, value, runtime) = (self.described(), self.value_type(), runtime_at(span));
         let format = Ident::new(if self.args.memory_only { "memory_only" } else { "encodable" }, span);
-        let named = Some(&described).filter(|_| !self.settings.value_hook.is_empty());
+        let named =
+            Some(&described).filter(|_| !self.settings.value_hook.is_empty() || self.args.audit_by.is_some());
         let description = self.description(&quote_spanned!(span=> #runtime::ValueFormat::#format()), named);
         Some(quote_spanned! {span=>
             impl #runtime::CachedFn for #handle {

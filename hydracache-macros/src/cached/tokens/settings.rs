@@ -95,6 +95,12 @@ impl Reading<'_> {
         if let Some(TierOnly::All) = args.tier_only {
             options.extend(quote!(.tier_only()));
         }
+        if let Some(independent) = args.independent {
+            options.extend(quote!(.independent_if(#independent)));
+        }
+        if args.span_of("inherit_ttl").is_some() {
+            options.extend(quote!(.inherit_ttl()));
+        }
         match args.none {
             None => {}
             Some(OnNone::Cache) => options.extend(quote!(.keep_none())),

@@ -98,6 +98,11 @@ impl Expansion<'_> {
         if args.memory_only {
             fact("memory_only", quote!(true));
         }
+        let is_computed =
+            args.key.as_ref().is_some_and(|key| !matches!(key, syn::Expr::Lit(_))) || args.receiver.is_some();
+        if is_computed && (args.when.is_some() || args.enabled.is_some()) {
+            fact("has_guarded_key", quote!(true));
+        }
         if args.weight.is_some() {
             fact("has_weight", quote!(true));
         }

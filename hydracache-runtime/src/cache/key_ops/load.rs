@@ -3,13 +3,14 @@
 use super::KeyOps;
 use super::read_through::{BackgroundRefresh, ReadThrough};
 use crate::engine::{Claim, LoadMode, Missing};
+use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::ValueFormat;
 use crate::error::{CacheResult, Error};
 use crate::load::error_sharing::Sharing;
 use crate::load::value_hook::ValueHook;
-use crate::load::{Call, LoadParams, Verdict, decide, look_up};
+use crate::load::{Audited, Call, LoadParams, Verdict, decide, look_up};
 use crate::sync::{Arc, Handle};
 use crate::tag::Tag;
 
@@ -32,7 +33,9 @@ impl KeyOps<'_> {
         let looked = look_up(self, key, Some(&policy));
         let accepts = |value: &T| request.accepts.is_none_or(|accepts| accepts(value));
         let background = || !request.in_place && Handle::try_current().is_ok();
-        let call = || self.call(self.missing(key, looked.absent_since()), format, request, &policy);
+        let checking =
+            |hit| self.call(self.missing(key, looked.absent_since()), format, request, &policy, hit);
+        let call = || checking(None);
         Ok(match decide(self, key, &looked, &format, Some(&policy), accepts, background) {
             Verdict::Value { value, refreshes: false, .. } => {
                 self.offer(key, &looked, &format);
@@ -50,6 +53,7 @@ impl KeyOps<'_> {
                 return Err(error);
             }
             Verdict::Rejected(entry) => ReadThrough::Miss(call()?.rejecting(Arc::clone(entry))),
+            Verdict::Check(entry) => ReadThrough::Miss(checking(Some(Arc::clone(entry)))?),
             Verdict::Load => ReadThrough::Miss(call()?),
         })
     }
@@ -60,6 +64,7 @@ impl KeyOps<'_> {
         format: ValueFormat<T>,
         request: &LoadRequest<'_, T>,
         policy: &LoadPolicy,
+        hit: Option<Arc<Entry>>,
     ) -> CacheResult<Call<T, Error>> {
         let (arrival, key) = (self.engine.arrive(), missing.key.as_str());
         let mut spec = self.spec(key, request.options)?;
@@ -73,6 +78,7 @@ impl KeyOps<'_> {
             sharing: Sharing::OWN,
             mode: if request.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
             at_owner: None,
+            audit: self.engine.auditor().map(|_| Box::new(Audited { function: None, compare: None, hit })),
         };
         Ok(Call::new(claim, arrival, params))
     }

@@ -16,6 +16,6 @@ mod read_through;
 pub(crate) mod view;
 mod write;
 
-pub(crate) use crate::load::{KeyOps, Namespace, NamespaceName};
+pub(crate) use crate::load::{Function, KeyOps, Namespace};
 pub(crate) use load::LoadRequest;
 pub(crate) use read_through::ReadThrough;

@@ -14,7 +14,7 @@ use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Count;
 use crate::key::KeyRef;
-use crate::load::{Looked, look_up};
+use crate::load::{Looked, look_up, may_be_due};
 use crate::memory::ThisThread;
 use crate::sync::Arc;
 
@@ -150,7 +150,7 @@ impl KeyOps<'_> {
         if let Some((_, value)) = self.in_front_if(&ThisThread::take(), text, format, Some(policy), accepts) {
             return Some(value.clone());
         }
-        let key = self.engine.checked_key(text).ok()?;
+        let key = self.engine.checked_key(text).ok().filter(|_| !may_be_due(self.engine))?;
         let looked = look_up(self, key, Some(policy));
         let Some((entry, Decision::Hit)) = &looked.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;

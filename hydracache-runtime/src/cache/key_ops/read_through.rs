@@ -59,7 +59,7 @@ impl<T: Clone + Send + Sync + 'static> ReadThrough<T> {
                 refresh.begin(loader);
                 Err(loaded)
             }
-            Self::Miss(call) => Ok(call.drive(loader, with_key::<T, Fut>, |leader, loading| {
+            Self::Miss(call) => Ok(call.drive((loader, None), with_key::<T, Fut>, |leader, loading| {
                 let claims = leader.claims();
                 Adoptable::new(leader.run(loading, with_key::<T, Fut>), claims)
             })),
@@ -77,7 +77,7 @@ impl<T: Clone + Send + Sync + 'static> ReadThrough<T> {
     {
         value_of(match self {
             Self::Hit(loaded) | Self::HitAndRefresh(loaded, _) => Err(loaded),
-            Self::Miss(call) => Ok(call.drive(loader, with_key::<T, Fut>, |leader, loading| {
+            Self::Miss(call) => Ok(call.drive((loader, None), with_key::<T, Fut>, |leader, loading| {
                 Box::pin(leader.run(loading, with_key::<T, Fut>))
             })),
         })

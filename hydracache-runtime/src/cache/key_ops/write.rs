@@ -161,6 +161,8 @@ impl KeyOps<'_> {
         let (key, read_stamp) = self.engine.check_token(token)?;
         let options = CacheOptions::new().tags(found.tags.iter().map(String::as_str));
         let mut spec = self.spec(key.as_str(), &options)?;
+        spec.dependencies =
+            self.engine.dependencies_by_name(&found.inner, key.as_str(), &spec.cells, read_stamp.stamp);
         found.limit(&mut spec);
         // An entry that the memory does not accept stays in the tier.
         if let Ok(entry) = self.entry(key.as_str(), new, read_stamp, spec) {

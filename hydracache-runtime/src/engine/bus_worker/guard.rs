@@ -30,12 +30,12 @@ pub(super) fn sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
 
 /// Sleeps by the system clock. Used where the clock of the cache may stand still: it may be a test clock, or the
 /// cache may have been dropped.
-pub(in crate::engine) fn system_sleep(duration: Duration) -> Sleep {
+pub(crate) fn system_sleep(duration: Duration) -> Sleep {
     sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
 }
 
 /// The output of `first`, or `None` if `limit` ends earlier.
-pub(in crate::engine) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
+pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
     let mut first = pin!(first);
     poll_fn(|context| match first.as_mut().poll(context) {
         Poll::Ready(output) => Poll::Ready(Some(output)),

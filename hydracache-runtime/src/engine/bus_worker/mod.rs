@@ -32,7 +32,7 @@ use crate::invalidation::{
 };
 use crate::sync::Arc;
 
-pub(super) use guard::{first_of, system_sleep};
+pub(crate) use guard::{first_of, system_sleep};
 use publisher::Publisher;
 use subscriber::Subscriber;
 

@@ -10,8 +10,9 @@ use crate::engine::bus_worker::{first_of, system_sleep};
 use crate::engine::{Engine, EntrySettings, EntrySpec};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::is_private;
+use crate::nested::Name;
 use crate::sync::{Arc, Ordering};
-use crate::tier::{Claim, CopyUse, Counts, Marker, Record, TierRead, Token, Value};
+use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead, Token, Value};
 
 /// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
 const CLAIM_TTL: Duration = Duration::from_secs(10);
@@ -58,6 +59,9 @@ pub(crate) struct FoundInTier {
     pub(crate) remaining: Duration,
     pub(crate) copy_use: CopyUse,
     pub(crate) tags: Vec<String>,
+    /// What the record depends on, besides what the caller has declared.
+    pub(crate) inner: Vec<Name>,
+    markers: SeenMarkers,
 }
 
 impl FoundInTier {
@@ -66,7 +70,7 @@ impl FoundInTier {
         let ttl = spec.settings.ttl.map_or(self.remaining, |ttl| ttl.min(self.remaining));
         // Values of the tier were given their jitter when they were loaded.
         spec.settings = EntrySettings { ttl: Some(ttl), jitter: 0, ..spec.settings };
-        spec.copy_use = self.copy_use;
+        (spec.copy_use, spec.markers) = (self.copy_use, Some(self.markers));
     }
 }
 
@@ -123,7 +127,7 @@ impl SecondTier {
                 Some(Some(Record::Claim(claim))) if !lookup.reloads && claim == Claim::new(&read.markers) => {
                     if !lookup.waits || waited >= LONGEST_WAIT {
                         Counts::raise(&self.counts.misses);
-                        return Some(TierAnswer::Load(TierWrite::unclaimed(CopyUse::under(read.lease))));
+                        return Some(TierAnswer::Load(TierWrite::unclaimed(&markers, &read)));
                     }
                     if waited.is_zero() {
                         Counts::raise(&self.counts.waits);
@@ -136,14 +140,12 @@ impl SecondTier {
                 Some(None) => Counts::raise(&self.counts.unreadable),
                 _ => {}
             }
-            let lease = read.lease.clone();
+            let unclaimed = TierWrite::unclaimed(&markers, &read);
             let write = self.begin_load(name.as_ref(), &markers, read, replaces, lookup).await?;
             attempts += 1;
             if write.is_some() || attempts == CLAIM_ATTEMPTS {
                 Counts::raise(&self.counts.misses);
-                return Some(TierAnswer::Load(
-                    write.unwrap_or_else(|| TierWrite::unclaimed(CopyUse::under(lease))),
-                ));
+                return Some(TierAnswer::Load(write.unwrap_or(unclaimed)));
             }
         }
     }
@@ -164,10 +166,10 @@ impl SecondTier {
         if names.len() > markers.len() || read.markers.contains(&None) {
             read = self.call(self.config.tier.create(&names, MARKER_TTL)).await.ok()?;
         }
-        let Some(name) = name else { return Some(Some(TierWrite::unclaimed(CopyUse::under(read.lease)))) };
+        let Some(name) = name else { return Some(Some(TierWrite::unclaimed(markers, &read))) };
         let Some(before) = read.markers.iter().copied().collect::<Option<Vec<Marker>>>() else {
             // A marker was evicted at this moment. The value can be loaded, but not stored.
-            return Some(Some(TierWrite::unclaimed(CopyUse::NotYet)));
+            return Some(Some(TierWrite::without_copy()));
         };
         let (before, epochs) = before.split_at(markers.len());
         let claim = Claim::new(&read.markers[..markers.len()]).write();
@@ -231,7 +233,12 @@ impl SecondTier {
         }
         let tags =
             markers.iter().filter_map(|(name, _)| self.names.tag_of(name)).map(str::to_owned).collect();
-        Some(FoundInTier { payload, remaining, copy_use, tags })
+        let inner = markers
+            .iter()
+            .filter(|(name, _)| !declared.contains(name))
+            .filter_map(|(name, _)| self.name_of(name))
+            .collect();
+        Some(FoundInTier { payload, remaining, copy_use, tags, inner, markers: SeenMarkers::new(&markers) })
     }
 
     /// The valid value of a key, for a caller that will not load it.

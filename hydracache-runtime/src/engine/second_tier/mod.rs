@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `look.rs` | finds a valid value in the tier, or claims the load of the key |
 //! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
+//! | `inner.rs` | the markers of the values that a value was made of |
 //! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
 //!
 //! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see `tier/lease.rs`.
@@ -16,6 +17,7 @@
 //! After an invalidation in this process, the tier is not read until it has accepted the invalidation. Otherwise the next read
 //! would bring the old value back. See [`SecondTier::is_up_to_date`].
 
+mod inner;
 mod invalidations;
 mod look;
 mod store;
@@ -30,10 +32,9 @@ use tokio::runtime::Handle;
 
 use super::Engine;
 use super::bus_worker::{first_of, system_sleep};
-use crate::entry::Near;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
-use crate::tier::{Breaker, CopyUse, Counts, Names, Tier, TierStatus};
+use crate::tier::{Breaker, CopyUse, Counts, Names, Near, SeenMarkers, Tier, TierStatus};
 use crate::time::clock::{SystemClock, Tick, nanos};
 
 pub(crate) use look::{FoundInTier, TierAnswer, TierLookup};
@@ -111,14 +112,21 @@ impl Engine {
 
     /// Until when an entry may be used without asking the second tier. `read_at` is when its source was read. `None` without a
     /// second tier.
-    pub(super) fn near(&self, read_at: Tick, copy_use: &CopyUse) -> Option<Near> {
+    #[inline]
+    pub(crate) fn near(
+        &self,
+        read_at: Tick,
+        copy_use: &CopyUse,
+        markers: Option<SeenMarkers>,
+    ) -> Option<Arc<Near>> {
         let tier = self.second_tier.get()?;
         let one_lease = read_at.plus(nanos(tier.config.near_lease));
-        Some(match copy_use {
-            CopyUse::Once => Near { until: one_lease, lease: OnceLock::new() },
-            CopyUse::Leased(lease) => Near { until: one_lease, lease: lease.end().into() },
-            CopyUse::NotYet => Near { until: read_at, lease: OnceLock::new() },
-        })
+        let (until, lease) = match copy_use {
+            CopyUse::Once => (one_lease, OnceLock::new()),
+            CopyUse::Leased(lease) => (one_lease, lease.end().into()),
+            CopyUse::NotYet => (read_at, OnceLock::new()),
+        };
+        Some(Arc::new(Near { until, lease, markers: markers.map(OnceLock::from).unwrap_or_default() }))
     }
 
     pub(crate) fn tier_status(&self) -> Option<TierStatus> {

@@ -1,5 +1,6 @@
 //! Writes: a loaded value, stored if nothing happened to its key since the load began.
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::Weak;
 use std::time::Duration;
@@ -8,6 +9,7 @@ use bytes::Bytes;
 
 use super::{LONGEST_TTL, MARKER_TTL, SecondTier};
 use crate::engine::Engine;
+use crate::engine::claim::Claim;
 use crate::entry::Entry;
 use crate::entry::codec::{CacheCodec, Envelope};
 use crate::error::CacheResult;
@@ -15,7 +17,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::{Resolver, Ticket, ticket};
 use crate::key::{KeyRef, StoreKey, is_private};
 use crate::sync::Arc;
-use crate::tier::{CopyUse, Counts, Marker, Names, Token, Value};
+use crate::tier::{CopyUse, Counts, Marker, Names, SeenMarkers, TierRead, Token, Value};
 use crate::time::clock::Tick;
 
 /// The right to store the value of one load in the tier. Dropping it gives the claim back, so that other processes load.
@@ -27,6 +29,8 @@ pub(crate) struct TierWrite {
     target: Option<Box<Target>>,
     /// How the copy in memory may be used if the value adds no tags.
     copy_use: CopyUse,
+    /// The markers before the load.
+    seen: Option<SeenMarkers>,
 }
 
 /// Where the value of a load is stored.
@@ -45,38 +49,53 @@ pub(super) struct Target {
 
 impl TierWrite {
     pub(super) fn new(target: Target, copy_use: CopyUse) -> Self {
-        Self { target: Some(Box::new(target)), copy_use }
+        Self { seen: Some(SeenMarkers::new(&target.markers)), target: Some(Box::new(target)), copy_use }
     }
 
     /// For a load whose value is not stored, for example because another process loads it as well.
-    pub(super) fn unclaimed(copy_use: CopyUse) -> Self {
-        Self { target: None, copy_use }
-    }
-
-    /// How the copy in memory may be used. `adds_tags`: the value has tags that were not known before the load. The tier does not
-    /// report their changes until [`store`](Self::store) has read their markers.
-    #[inline]
-    pub(crate) fn copy_use(&self, adds_tags: bool) -> CopyUse {
-        match &self.copy_use {
-            CopyUse::Leased(_) if adds_tags => CopyUse::NotYet,
-            copy_use => copy_use.clone(),
+    pub(super) fn unclaimed(names: &[String], read: &TierRead) -> Self {
+        Self {
+            target: None,
+            copy_use: CopyUse::under(read.lease.clone()),
+            seen: Some(SeenMarkers::of_read(names, &read.markers)),
         }
     }
 
-    /// Whether [`store`](Self::store) stores anything.
-    pub(crate) fn stores(&self) -> bool {
-        self.target.is_some()
+    /// For a load whose value is not even used from memory.
+    pub(super) fn without_copy() -> Self {
+        Self { target: None, copy_use: CopyUse::NotYet, seen: None }
+    }
+
+    /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not known before the load. The tier does not
+    /// report their changes until [`store`](Self::store) has read their markers.
+    #[inline]
+    pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
+        match &self.copy_use {
+            CopyUse::Leased(_) if adds_tags => (CopyUse::NotYet, None),
+            copy_use => (copy_use.clone(), self.seen.clone().filter(|_| !adds_tags)),
+        }
+    }
+
+    /// Whether [`store`](Self::store) stores the entry.
+    pub(crate) fn stores(&self, entry: &Entry) -> bool {
+        self.target.as_ref().is_some_and(|target| target.tier.inner_names(entry).is_ok())
     }
 
     /// Stores the value of an entry in the background.
     #[inline]
-    pub(crate) fn store(&mut self, engine: &Engine, entry: &Arc<Entry>) {
+    pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
-            self.store_at(target, engine, Arc::clone(entry));
+            self.store_at(target, claim, Arc::clone(entry));
         }
     }
 
-    fn store_at(&mut self, target: Box<Target>, engine: &Engine, entry: Arc<Entry>) {
+    fn store_at(&mut self, target: Box<Target>, claim: &Claim, entry: Arc<Entry>) {
+        let engine = &claim.engine;
+        let inner = target
+            .tier
+            .inner_names(&entry)
+            .inspect_err(|why| engine.record_kept_from_tier(claim.counters.as_ref(), &entry, why))
+            .ok();
         let ttl = remaining(&entry, engine.now());
         if ttl.is_zero() {
             return target.remove();
@@ -91,7 +110,7 @@ impl TierWrite {
                     return target.remove();
                 }
             };
-            match target.store(&entry, copy_use, payload, ttl).await {
+            match target.store(&entry, inner, copy_use, payload, ttl).await {
                 Ok(true) => Counts::raise(&target.tier.counts.stores),
                 // The claim, if there still is one, ends by itself.
                 Ok(false) | Err(_) => Counts::raise(&target.tier.counts.refused_stores),
@@ -116,9 +135,11 @@ impl Drop for TierWrite {
 }
 
 impl Target {
+    /// `inner` names the markers of what the value was made of. Without them, only the lease of the entry begins.
     async fn store(
         &self,
         entry: &Entry,
+        inner: Option<BTreeSet<String>>,
         copy_use: CopyUse,
         payload: Bytes,
         ttl: Duration,
@@ -147,13 +168,25 @@ impl Target {
                 return Ok(false);
             }
             // From now on the tier reports changes of all markers.
-            if let CopyUse::Leased(lease) = copy_use.and(now.lease.as_ref()) {
-                entry.begin_lease(lease.end());
+            let lease = if let CopyUse::Leased(lease) = copy_use.and(now.lease.as_ref()) {
+                Some(lease.end())
+            } else {
+                None
+            };
+            markers.extend(
+                wanted.into_iter().zip(added_markers).filter_map(|(name, marker)| Some((name, (*marker)?))),
+            );
+            entry.begin_lease(lease, SeenMarkers::new(&markers));
+            if added_markers.contains(&None) {
+                return Ok(false);
             }
-            for (name, marker) in wanted.into_iter().zip(added_markers) {
-                let Some(marker) = marker else { return Ok(false) };
-                markers.push((name, *marker));
-            }
+        }
+        let is_complete = match (inner, entry.dependencies()) {
+            (Some(names), Some(all)) => tier.add_inner(&mut markers, names, all).await.is_some(),
+            (inner, _) => inner.is_some(),
+        };
+        if !is_complete {
+            return self.give_back().await.map(|_| false);
         }
         let record = Value { markers, payload }.write(tier.config.compress_from);
         let expected = self.replaces.as_bytes();
@@ -240,9 +273,10 @@ impl SecondTier {
             done.published();
             return Ok(());
         }
-        if let Some(lease) = created.lease {
-            entry.begin_lease(lease.end());
-        }
+        entry.begin_lease(
+            created.lease.map(|lease| lease.end()),
+            SeenMarkers::of_read(&names, &created.markers),
+        );
         done.published();
         let Some(markers) = created.markers.into_iter().collect::<Option<Vec<_>>>() else { return Ok(()) };
         if is_private(key.as_str()) {

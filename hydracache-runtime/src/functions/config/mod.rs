@@ -14,6 +14,8 @@ mod value;
 use std::fmt;
 
 use super::suggestion::did_you_mean;
+use crate::audit::Audit;
+use crate::error::Error;
 use value::Value;
 
 /// Settings that replace those in the code, for caches and annotated functions.
@@ -85,8 +87,9 @@ impl HydraCacheConfig {
         for setting in self.settings.iter().filter(|setting| setting.path.len() == 1) {
             match setting.path[0].as_str() {
                 "enabled" => enabled = setting.is_on(problems),
+                "audit" => {}
                 name => {
-                    let known = ["enabled", "caches", "functions"];
+                    let known = ["enabled", "audit", "caches", "functions"];
                     problems.push(format!(
                         "{setting}: there is no setting `{name}`{}",
                         did_you_mean(name, known.into_iter())
@@ -95,6 +98,12 @@ impl HydraCacheConfig {
             }
         }
         enabled
+    }
+
+    /// The setting `audit`. Problems are added to the list.
+    pub(super) fn audit(&self, problems: &mut Vec<String>) -> Option<Audit> {
+        let setting = self.settings.iter().rfind(|setting| setting.path == ["audit"])?;
+        setting.read(|value| value.to_string().parse().map_err(|error: Error| error.to_string()), problems)
     }
 
     /// The problems of the sources, and of settings in unknown sections.

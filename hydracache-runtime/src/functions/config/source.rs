@@ -45,7 +45,8 @@ impl HydraCacheConfig {
             }
             let path: Vec<String> = rest.to_ascii_lowercase().split("__").map(str::to_owned).collect();
             let known = ["enabled", "caches", "functions", "config"];
-            if known.contains(&path[0].as_str()) {
+            // Names that only resemble `HYDRACACHE_AUDIT` may be in use by programs that are older than it.
+            if known.contains(&path[0].as_str()) || path == ["audit"] {
                 config.settings.push(Setting { path, value: Value::Text(value), variable: Some(name) });
                 continue;
             }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::{Inner, Runtime};
 use crate::cache::HydraCache;
 use crate::error::{Error, ErrorKind};
+use crate::functions::auditing;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::config::HydraCacheConfig;
 use crate::functions::config::of_caches::{self, RuntimeCache};
@@ -127,6 +128,10 @@ impl RuntimeBuilder {
                 problems.push(format!("two caches are named `{name}`; rename one of them"));
             }
         }
+        let audit = config.audit(&mut problems);
+        std::iter::once(&default)
+            .chain(named.values())
+            .for_each(|cache| auditing::start(&cache.engine, audit.as_ref()));
         let mut provided = HashMap::new();
         for Provided { id, name, instance } in self.provided {
             if provided.insert(id, instance).is_some() {
@@ -161,7 +166,7 @@ impl RuntimeBuilder {
             tracing::warn!("the configuration switches all caching off");
             std::iter::once(&default).chain(named.values()).for_each(|cache| cache.engine.switch_off());
         }
-        (Runtime(Arc::new(Inner { default, named, provided, functions, is_enabled })), problems)
+        (Runtime(Arc::new(Inner { default, named, provided, functions, is_enabled, audit })), problems)
     }
 }
 

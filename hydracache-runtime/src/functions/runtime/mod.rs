@@ -10,6 +10,7 @@ use std::future::Future;
 use std::panic::Location;
 use std::sync::{Arc, OnceLock};
 
+use crate::audit::Audit;
 use crate::cache::HydraCache;
 use crate::engine::Engine;
 use crate::entry::load_policy::LoadPolicy;
@@ -55,6 +56,7 @@ struct Inner {
     provided: HashMap<TypeId, Box<dyn Any + Send + Sync>>,
     functions: Box<[FunctionState]>,
     is_enabled: bool,
+    audit: Option<Audit>,
 }
 
 /// What the state of a function adds to its attribute.
@@ -83,6 +85,7 @@ impl FunctionState {
     /// Applies the configuration to the options of a call.
     #[inline]
     pub(crate) fn configure(&self, options: &mut CacheOptions) {
+        options.independent = self.configured.independent.or(options.independent);
         if let Some(ttl) = self.configured.ttl {
             options.ttl = Ttl::Limited(ttl);
         }
@@ -151,6 +154,10 @@ impl Runtime {
     /// Whether the configuration leaves caching on.
     pub(super) fn is_enabled(&self) -> bool {
         self.0.is_enabled
+    }
+
+    pub(super) fn audit(&self) -> Option<&Audit> {
+        self.0.audit.as_ref()
     }
 
     pub(super) fn is_installed(&self) -> bool {

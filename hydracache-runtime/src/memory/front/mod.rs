@@ -21,7 +21,7 @@
 //!
 //! # What does not use it
 //!
-//! Calls while somebody watches the hits of the cache, entries with a time to idle, `cache = expression`, `fetch`, `peek`
+//! Calls inside loaders, calls while somebody watches the hits of the cache, entries with a time to idle, `cache = expression`, `fetch`, `peek`
 //! and `refresh`. Caches with a lease of a cluster, because the lease must be checked for each read before anything is looked
 //! up: their functions are [`KeySpace::NONE`].
 //!
@@ -47,7 +47,7 @@ pub(super) use key_versions::{Changing, KeyVersions};
 pub(crate) use pace::is_offer_due;
 pub(super) use room::Room;
 use slot::Slot;
-pub(crate) use table::{Front, ThisThread, clear_fronts};
+pub(crate) use table::{Front, HiddenFront, ThisThread, clear_fronts};
 
 /// A valid entry in the front of a thread.
 #[derive(Debug)]
@@ -123,10 +123,11 @@ impl Memory {
         key: KeyParts<'_>,
         validity: &Validity,
     ) -> Option<FoundInFront<'f>> {
-        let slot = front.find(&self.rooms[quota as usize], space, key)?;
+        let room = &self.rooms[quota as usize];
+        let slot = front.find(room, space, key)?;
         if let Some(entry) = slot.entry(|cell| self.versions.load(cell))
             && validity.is_valid(entry)
-            && front.may_use(slot)
+            && front.may_use(slot, room)
         {
             return Some(FoundInFront { entry, slot });
         }

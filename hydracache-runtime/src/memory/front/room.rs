@@ -12,6 +12,8 @@
 //! - Values without a byte form are kept only if they need no `drop`. So a connection or a file is never kept open.
 //! - After a sweep has removed entries, each thread clears its front.
 
+use std::sync::atomic::AtomicU32;
+
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::store::Store;
@@ -42,6 +44,8 @@ pub(crate) struct Room {
     slots: usize,
     /// Moves the slots of this cache away from those of other caches.
     base: usize,
+    /// One in this many hits is checked by the audit; 0 without one.
+    pub(crate) audited: Arc<AtomicU32>,
     /// The number of threads that can still get a place.
     places: Arc<AtomicU64>,
 }
@@ -79,7 +83,7 @@ impl Room {
         let id = next_id();
         // Knuth's multiplicative hash spreads consecutive numbers evenly.
         let base = usize::try_from(id.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 48).unwrap_or(0);
-        Self { id, in_bytes, slots, base, places: Arc::new(AtomicU64::new(places)) }
+        Self { id, in_bytes, slots, base, audited: Arc::default(), places: Arc::new(AtomicU64::new(places)) }
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -105,7 +109,17 @@ impl Room {
 
     /// Whether a front may keep the entry.
     pub(super) fn admits(&self, entry: &Entry) -> bool {
-        !entry.has_time_to_idle() && (!self.in_bytes || entry.weight() <= MAX_ENTRY_BYTES)
+        // A front asks the audit only after a round of hits.
+        !(1..64).contains(&self.audited.load(Ordering::Relaxed))
+            && !entry.has_time_to_idle()
+            && (!self.in_bytes || entry.weight() <= MAX_ENTRY_BYTES)
+    }
+
+    /// Counts a round of hits. Returns whether the audit wants the next one.
+    #[inline]
+    pub(super) fn is_audit_due(&self, hits: u8) -> bool {
+        let one_in = self.audited.load(Ordering::Relaxed);
+        one_in != 0 && crate::audit::pace::count(hits, one_in)
     }
 
     /// A place for this thread, if there is one left.

@@ -8,7 +8,7 @@ use crate::key::KeyHead;
 use crate::sync::Arc;
 
 /// After this many hits, a call asks the store, so that the eviction policy knows that the entry is popular.
-const HITS: u8 = 32;
+pub(super) const HITS: u8 = 32;
 
 /// The bits of `cell` that name a version. The others count the rounds of [`HITS`] hits that are not reported to the entry yet.
 pub(super) const CELL_BITS: u32 = 10;

@@ -9,7 +9,7 @@ use arrayvec::ArrayVec;
 
 use super::pace::note_offer;
 use super::room::{MAX_SLOTS, Place, Room};
-use super::slot::Slot;
+use super::slot::{HITS, Slot};
 use super::{KeySpace, Noted};
 use crate::entry::Entry;
 use crate::key::{CompactKey, KeyParts, KeyRest};
@@ -69,6 +69,30 @@ impl Drop for ThisThread {
             // Its place is empty: while the front exists, nobody creates another one.
             let _ = FRONT.try_with(|place| place.set(ManuallyDrop::new(Some(front))));
         }
+    }
+}
+
+/// While it exists, the thread finds no front and creates none.
+#[derive(Debug)]
+pub(crate) struct HiddenFront {
+    _front: ThisThread,
+    existed: bool,
+}
+
+impl HiddenFront {
+    #[inline]
+    pub(crate) fn new() -> Self {
+        Self {
+            _front: ThisThread::take(),
+            existed: EXISTS.try_with(|exists| exists.replace(true)).unwrap_or(true),
+        }
+    }
+}
+
+impl Drop for HiddenFront {
+    #[inline]
+    fn drop(&mut self) {
+        let _ = EXISTS.try_with(|exists| exists.set(self.existed));
     }
 }
 
@@ -192,16 +216,17 @@ impl Front {
 
     /// Whether a hit may use the slot. From time to time it must not, so that the eviction policy learns of the hits.
     #[inline(always)]
-    pub(super) fn may_use(&self, slot: &Slot) -> bool {
-        slot.has_hits_left() || self.renew(slot)
+    pub(super) fn may_use(&self, slot: &Slot, room: &Room) -> bool {
+        slot.has_hits_left() || self.renew(slot, room)
     }
 
     /// Allows further hits if no source was read since a call last asked the store: then nothing was evicted either.
     #[cold]
     #[inline(never)]
-    fn renew(&self, slot: &Slot) -> bool {
+    fn renew(&self, slot: &Slot, room: &Room) -> bool {
         let sources_read = sources_read();
-        let is_quiet = self.sources_read.replace(sources_read) == sources_read
+        let is_quiet = !room.is_audit_due(HITS)
+            && self.sources_read.replace(sources_read) == sources_read
             && self.cleared == CLEARINGS.load(Ordering::Relaxed);
         if is_quiet {
             slot.next_round();

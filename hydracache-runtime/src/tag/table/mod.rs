@@ -68,6 +68,26 @@ impl TagTable {
         true
     }
 
+    /// As [`invalidate`](Self::invalidate), for a change that has already happened.
+    pub(crate) fn raise(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
+        let hash = self.hasher.hash_one(text);
+        let mut shard = self.shard(hash).lock();
+        let seq = number();
+        shard.find(hash, text).map(|cell| cell.raise(seq)).ok_or_else(|| shard.remember(hash, seq)).is_ok()
+    }
+
+    /// Raises the cells whose text is covered, and all that are created later. O(cells).
+    pub(crate) fn raise_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
+        for mut shard in self.shards.iter().map(Mutex::lock) {
+            shard.floor = number();
+            shard
+                .cells
+                .iter()
+                .filter(|(_, cell)| covers(cell.text()))
+                .for_each(|(_, cell)| cell.raise(shard.floor));
+        }
+    }
+
     /// Drops a reference to a cell, and removes the cell if only the table has another one.
     #[inline]
     pub(crate) fn give_back(&self, cell: Arc<TagCell>) {

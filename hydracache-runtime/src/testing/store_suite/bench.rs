@@ -30,6 +30,7 @@ pub fn entry(weight: u32, guard: Arc<dyn Any + Send + Sync>) -> Arc<Entry> {
         version: 0,
         weight,
         near: None,
+        dependencies: None,
     };
     ValueFormat::<Arc<dyn Any + Send + Sync>>::memory_only().enter(guard).finish(parts, Tick::ALWAYS)
 }

@@ -1,6 +1,6 @@
 //! One key: is it there, and if not, why. The life of the entry is told in the order in which it happened.
 
-import { area, button, code, empty, facts, functionLink, keyLink, place, REASONS, table } from '../components.js';
+import { area, button, code, empty, facts, functionLink, keyLink, place, prose, REASONS, table } from '../components.js';
 import { h } from '../dom.js';
 import { ago, bytes, duration, plural, spell, time } from '../format.js';
 
@@ -61,6 +61,7 @@ function story(answer, root) {
         h('span', { class: `state ${state}`, 'aria-hidden': 'true' }),
         h('span', null, headline(answer)),
       ),
+      answer.because && h('p', { class: 'because' }, prose(`It was ${answer.because}.`)),
       h(
         'ol',
         { class: 'story' },

@@ -1,7 +1,7 @@
 //! One function: why it misses, whether its TTL is right, how long its loads take, who invalidates it, what can be done.
 
 import { bar, flow, split } from '../charts.js';
-import { area, button, code, empty, facts, link, place, prose, reasonsOf, REASONS, table } from '../components.js';
+import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, table } from '../components.js';
 import { h } from '../dom.js';
 import { bytes, count, duration, percent, period, plural, rate, spell } from '../format.js';
 
@@ -16,12 +16,27 @@ export const functionView = {
       h(
         'div',
         { class: 'columns' },
-        h('div', null, misses(fn), isAnnotated(fn) && [ttl(fn), invalidators(fn)]),
+        h('div', null, misses(fn), isAnnotated(fn) && [ttl(fn), invalidators(fn)], neighbours(fn)),
         h('div', { class: 'side' }, loads(fn), definition(fn), actions(fn, root)),
       ),
     ];
   },
 };
+
+function neighbours({ reads, reads_keys: keys, read_by: readers }) {
+  const links = (names) => names.map((name) => functionLink(name));
+  const rows = [
+    ['Reads', [...links(reads), ...keys.map(code)]],
+    ['Is read by', links(readers)],
+  ].filter(([, all]) => all.length);
+  return (
+    rows.length > 0 &&
+    area(
+      { question: 'What is it made of?', answer: 'An invalidation of a value also ends those that have read it.' },
+      facts(rows.map(([term, all]) => [term, all.map((one, at) => [at > 0 && ', ', one])])),
+    )
+  );
+}
 
 function heading(fn, health, ui) {
   const ratio = fn.calls ? fn.hits / fn.calls : null;

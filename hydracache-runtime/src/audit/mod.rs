@@ -1,0 +1,23 @@
+//! The audit: a share of the hits runs the loader all the same, and compares.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `settings.rs` | [`Audit`]: tests, a dry run, or a sample |
+//! | `pace.rs` | which hits are checked |
+//! | `tree.rs`, `difference.rs` | where two values differ |
+//! | `auditor.rs`, `report.rs` | what one cache has found |
+//!
+//! `load/check.rs` runs the loader, and `load/finding.rs` explains an outdated value.
+
+mod auditor;
+mod difference;
+pub(crate) mod pace;
+mod report;
+mod settings;
+mod tree;
+
+pub(crate) use auditor::{Auditor, Suspect};
+pub use difference::{Compare, Comparison, compare_by};
+pub use report::{AuditFinding, AuditReport, AuditedFunction};
+pub use settings::Audit;
+pub(crate) use settings::Mode;

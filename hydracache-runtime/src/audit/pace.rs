@@ -1,0 +1,22 @@
+//! Which hits a sample checks. Each thread counts its own, and its front reports them in rounds.
+
+use std::cell::Cell;
+use std::hash::{BuildHasher, RandomState};
+
+thread_local! {
+    /// The hits since the last check.
+    static HITS: Cell<i64> = const { Cell::new(0) };
+}
+
+/// Counts hits. Returns whether the next one is due.
+#[inline]
+pub(crate) fn count(hits: u8, one_in: u32) -> bool {
+    HITS.set(HITS.get() + i64::from(hits));
+    HITS.get() >= i64::from(one_in)
+}
+
+/// Begins the next period. Its length is random, or a program that repeats its calls would have the same ones checked.
+pub(super) fn restart(one_in: u32) {
+    let random = RandomState::new().hash_one(0) % u64::from(one_in);
+    HITS.set(random.cast_signed() - i64::from(one_in / 2));
+}

@@ -1,0 +1,49 @@
+//! What generated code tells the audit: how to compare values, and whether the body can run twice.
+
+use std::marker::PhantomData;
+
+use crate::audit::{Compare, Comparison};
+
+/// Whether the closure `L` with the arguments of a call can be copied.
+pub trait Runs<L> {
+    /// How to copy it.
+    const COPY: Option<fn(&L) -> L>;
+}
+
+/// The attribute does not know that all arguments are `Clone`.
+#[derive(Debug)]
+pub struct Once;
+
+/// It does.
+#[derive(Debug)]
+pub struct Again;
+
+impl<L> Runs<L> for Once {
+    const COPY: Option<fn(&L) -> L> = None;
+}
+
+impl<L: Clone> Runs<L> for Again {
+    const COPY: Option<fn(&L) -> L> = Some(L::clone);
+}
+
+/// Selected if values without a byte form are `PartialEq`.
+pub trait CanCompare<V> {
+    /// Their comparison.
+    fn comparison(&self) -> Option<Compare<V>>;
+}
+
+impl<V: PartialEq> CanCompare<V> for PhantomData<V> {
+    fn comparison(&self) -> Option<Compare<V>> {
+        Some(|one, other| if one == other { Comparison::Same } else { Comparison::Differs(Vec::new()) })
+    }
+}
+
+/// Selected for all other values.
+pub trait CannotCompare<V> {
+    /// None.
+    fn comparison(&self) -> Option<Compare<V>> {
+        None
+    }
+}
+
+impl<V> CannotCompare<V> for &PhantomData<V> {}

@@ -1,0 +1,111 @@
+//! Rule 2: what a call inside a loader notes. Outside a loader, all of this does nothing.
+
+use std::sync::atomic::{Ordering, fence};
+
+use crate::engine::Engine;
+use crate::engine::scope::{is_tracked, polled, reads_so_far, with_reads};
+use crate::entry::Entry;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::key::without_version;
+use crate::nested::{Dependencies, Kind};
+use crate::tag::Cells;
+use crate::tier::{CopyUse, SeenMarkers};
+
+#[inline]
+pub(super) fn note(work: impl FnOnce(&mut Dependencies)) {
+    with_reads(|reads| reads.note(work));
+}
+
+/// Notes that the call returns a stale value.
+pub(crate) fn note_stale() {
+    note(Dependencies::add_stale);
+}
+
+impl Engine {
+    /// The stamp of a read inside a loader. Take it before looking.
+    #[inline]
+    pub(crate) fn begin_read(&self) -> Option<u64> {
+        is_tracked().then(|| {
+            self.ledger();
+            // Either a writer finds the ledger, or this read finds its change.
+            fence(Ordering::SeqCst);
+            self.validity.seq()
+        })
+    }
+
+    /// Notes a key, and the entry that it had.
+    pub(crate) fn note_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
+        let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
+        let ledger = self.ledger();
+        let cell = || ledger.cell(Kind::Key, &without_version(key));
+        note(|all| {
+            let here = all.of_cache(ledger);
+            here.add_flush(stamp);
+            let Some(entry) = entry else { return here.add(Kind::Key, &cell(), stamp) };
+            here.add(Kind::Key, entry.key_cell(cell), stamp);
+            self.add_entry(all, entry);
+        });
+        if self.recorder().is_some()
+            && let Some(outer) = polled()
+        {
+            outer.engine.record_read(outer.counters.as_ref(), key);
+        }
+    }
+
+    /// Notes all keys of a function, for a call whose key is not known.
+    pub(crate) fn note_any_key(&self, stamp: u64, namespace: &str) {
+        let (ledger, name) = (self.ledger(), without_version(namespace));
+        note(|all| {
+            all.of_cache(ledger).add_flush(stamp);
+            all.of_cache(ledger).add(Kind::KeyFamily, &ledger.cell(Kind::KeyFamily, &name), stamp);
+        });
+    }
+
+    /// Notes the entry of a key that was noted before.
+    #[inline]
+    pub(crate) fn note_entry(&self, key: &str, entry: &Entry) {
+        note(|all| {
+            self.add_entry(all, entry);
+            all.is_incomplete |= self.is_in_doubt(key, &entry.cells);
+        });
+    }
+
+    /// Notes an entry that the loader stores itself, if it has read the key: it has probably found nothing.
+    pub(in crate::engine) fn note_own_entry(&self, key: &str, entry: &Entry) {
+        if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get())
+            && reads.has_key(ledger, &without_version(key))
+        {
+            self.note_entry(key, entry);
+        }
+    }
+
+    /// Notes the tags and the namespace of a key that was noted before.
+    pub(crate) fn note_cells(&self, stamp: u64, key: &str, cells: &Cells) {
+        note(|all| {
+            all.of_cache(self.ledger()).add_cells(cells, stamp);
+            all.is_incomplete |= self.is_in_doubt(key, cells);
+        });
+    }
+
+    /// Notes a read that did not ask the second tier, which therefore will not report its changes.
+    pub(crate) fn note_unreported(&self) {
+        note(|all| {
+            if let Some(near) = self.near(self.now(), &CopyUse::Once, Some(SeenMarkers::default())) {
+                all.of_cache(self.ledger()).add_copy(&near);
+            }
+        });
+    }
+
+    fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
+        let ledger = self.ledger();
+        let here = all.of_cache(ledger);
+        here.add_cells(&entry.cells, entry.stamp);
+        if let Some(near) = entry.near() {
+            here.add_copy(near);
+        }
+        all.add_end(ledger, entry.fresh_until());
+        if let Some(inner) = entry.dependencies() {
+            all.add_all(inner);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Rule 8: dependencies by name, for values from the second tier and from the owner of a key.
+//!
+//! The cells remember changes while nothing depends on them. So a name that is learned late counts from the read stamp
+//! of its load, as a tag does that depends on the value.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::Engine;
+use crate::engine::claim::Claim;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::key::{in_all_versions, without_version};
+use crate::nested::{Dependencies, Kind, Name, Reads};
+use crate::sync::Arc;
+use crate::tag::Cells;
+use crate::time::clock::Tick;
+
+/// What the owner of a key sends with a value, in postcard. The default allows no copy.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Sent {
+    names: Option<Vec<Name>>,
+    /// The rest of its time to live.
+    left: Option<Duration>,
+}
+
+impl Engine {
+    /// Describes the one call that was noted in `reads`, for another node.
+    pub(crate) fn dependencies_for_peer(&self, reads: &Reads) -> Bytes {
+        let all = reads.seal();
+        let left = Some(all.end(true)).filter(|end| *end != Tick::NEVER).map(|end| end.since(self.now()));
+        postcard::to_stdvec(&Sent { names: all.names(), left })
+            .expect("a vector accepts any number of bytes")
+            .into()
+    }
+
+    /// The dependencies of a value that was found without a load.
+    pub(crate) fn dependencies_by_name(
+        &self,
+        names: &[Name],
+        key: &str,
+        cells: &Cells,
+        stamp: u64,
+    ) -> Option<Arc<Dependencies>> {
+        let mut reads = None;
+        for name in of_others(names, key, cells) {
+            self.add_name(reads.get_or_insert_with(|| Reads::new(self.ledger(), 0)), name, stamp);
+        }
+        reads.map(|reads| reads.seal())
+    }
+
+    fn add_name(&self, reads: &Reads, Name { kind, text }: &Name, stamp: u64) {
+        let ledger = self.ledger();
+        let add = |cell| _ = reads.note(|all| all.of_cache(ledger).add(*kind, &cell, stamp));
+        match kind {
+            Kind::Tag => add(self.validity.tag_cell(text)),
+            Kind::Namespace => {
+                let all = in_all_versions(&without_version(text)).chain([text.clone()]).collect::<Vec<_>>();
+                for namespace in &all {
+                    add(self.validity.namespace_cell(namespace));
+                }
+            }
+            _ => add(ledger.cell(*kind, text)),
+        }
+    }
+}
+
+impl Claim {
+    /// Notes what the loader in another process has read. `cells` are those of the entry.
+    pub(crate) fn add_names(&self, names: &[Name], cells: &Cells) {
+        if !self.settings.independent && !planted(PlantedBug::CopyWithoutDependencies) {
+            for name in of_others(names, self.key.as_str(), cells) {
+                self.engine.add_name(self.reads(), name, self.read_stamp.stamp);
+            }
+        }
+    }
+
+    /// As [`add_names`](Self::add_names), with what the owner has sent. Returns how long its value lives, if that
+    /// depends on others. Earlier releases send nothing.
+    pub(crate) fn add_sent(&self, sent: &[u8], cells: &Cells) -> Option<Duration> {
+        let Sent { names, left } =
+            (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;
+        match names {
+            Some(names) => self.add_names(&names, cells),
+            None => _ = self.reads().note(|all| all.is_incomplete = true),
+        }
+        left.filter(|_| self.has_read())
+    }
+}
+
+/// The names whose changes do not reach the entry of `key` anyway.
+fn of_others<'a>(names: &'a [Name], key: &str, cells: &Cells) -> impl Iterator<Item = &'a Name> {
+    names.iter().filter(|Name { kind, text }| match kind {
+        Kind::Flush => false,
+        Kind::Namespace => text != cells.namespace_name(),
+        Kind::Tag => cells.tag_names().all(|own| own != text),
+        Kind::Key => *text != without_version(key),
+        _ => true,
+    })
+}

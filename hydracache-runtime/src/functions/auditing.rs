@@ -1,0 +1,52 @@
+//! Which audit a cache gets if its builder sets none: that of its test, of the runtime, or of the environment.
+
+use std::cell::RefCell;
+use std::sync::{LazyLock, OnceLock};
+
+use super::config::HydraCacheConfig;
+use crate::audit::Audit;
+use crate::engine::Engine;
+
+thread_local! {
+    static OF_TEST: RefCell<Option<Audit>> = const { RefCell::new(None) };
+}
+
+/// Set by `install`, if its configuration has one.
+pub(super) static OF_PROCESS: OnceLock<Audit> = OnceLock::new();
+
+static OF_ENVIRONMENT: LazyLock<Option<Audit>> = LazyLock::new(|| {
+    let mut problems = Vec::new();
+    let audit = HydraCacheConfig::from_environment().audit(&mut problems);
+    // Most tests have no subscriber for logs, and would pass without being audited.
+    for problem in &problems {
+        eprintln!("hydracache: the audit is off: {problem}");
+    }
+    audit
+});
+
+pub(super) fn start(engine: &Engine, configured: Option<&Audit>) {
+    let of_test = OF_TEST.try_with(|audit| audit.borrow().clone()).ok().flatten();
+    let of_process =
+        || OF_PROCESS.get().or(OF_ENVIRONMENT.as_ref()).filter(|_| !engine.config().is_standalone);
+    if let Some(audit) = configured.or(of_test.as_ref()).or_else(of_process) {
+        engine.start_audit(audit);
+    }
+}
+
+/// Runs a test. The caches that it builds on this thread get `audit`.
+pub(crate) fn in_test<R>(audit: Option<Audit>, test: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Audit>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            OF_TEST.set(self.0.take());
+        }
+    }
+    let audit =
+        audit.or_else(|| Some(Audit { failure: std::sync::Arc::default(), ..OF_ENVIRONMENT.clone()? }));
+    let _restore = Restore(OF_TEST.replace(audit.clone()));
+    let result = test();
+    if let Some(message) = audit.as_ref().and_then(|audit| audit.failure.get()) {
+        panic!("{message}");
+    }
+    result
+}

@@ -1,0 +1,63 @@
+//! What the audits of all caches have found: as a report, and as measurements.
+
+use super::Insight;
+use super::measurements::{Family, Kind, Sample, family, number};
+use super::numbers::float;
+use crate::audit::{AuditReport, AuditedFunction};
+
+impl Insight {
+    /// The audits of all caches together. `None` if no cache has one.
+    pub(super) fn audit(&self) -> Option<AuditReport> {
+        let mut all =
+            self.caches.iter().filter_map(|known| known.cache.audit_report()).reduce(|one, other| {
+                AuditReport {
+                    dry_run: one.dry_run && other.dry_run,
+                    checked: one.checked + other.checked,
+                    outdated: one.outdated + other.outdated,
+                    functions: [one.functions, other.functions].concat(),
+                }
+            })?;
+        for finding in all.functions.iter_mut().filter_map(|function| function.latest.as_mut()) {
+            finding.key = self.keys.shown(&finding.key).to_owned();
+        }
+        Some(all)
+    }
+
+    pub(super) fn of_audits(&self) -> Vec<Family> {
+        let mut checked = family(
+            "hydracache_audit_checked_total",
+            Kind::Counter,
+            "Answers that were compared with the source.",
+        );
+        let mut outdated =
+            family("hydracache_audit_outdated_total", Kind::Counter, "Checked answers that were outdated.");
+        let mut ages = family(
+            "hydracache_audit_outdated_age_seconds",
+            Kind::Histogram,
+            "How old the outdated answers were.",
+        );
+        for known in &self.caches {
+            let Some(report) = known.cache.audit_report() else { continue };
+            // Other names are parts of keys, which no label contains.
+            let (named, others): (Vec<_>, Vec<_>) =
+                report.functions.iter().partition(|one| self.position(&one.name).is_some());
+            for (name, group) in
+                named.into_iter().map(|one| (one.name.clone(), vec![one])).chain([(String::new(), others)])
+            {
+                let labels = vec![("cache", known.name.clone()), ("function", name)];
+                checked.samples.push(number(labels.clone(), group.iter().map(|one| one.checked).sum()));
+                outdated.samples.push(number(labels.clone(), group.iter().map(|one| one.outdated).sum()));
+                let limits = AuditedFunction::AGES.map(float).into_iter().chain([f64::INFINITY]).enumerate();
+                let buckets = limits
+                    .map(|(at, limit)| (limit, group.iter().flat_map(|one| &one.ages[..=at]).sum()))
+                    .collect();
+                ages.samples.push(Sample {
+                    labels,
+                    value: group.iter().fold(0.0, |sum, one| sum + one.total_age_s),
+                    buckets,
+                });
+            }
+        }
+        [checked, outdated, ages].into_iter().filter(|family| !family.samples.is_empty()).collect()
+    }
+}

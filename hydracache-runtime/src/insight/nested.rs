@@ -1,0 +1,62 @@
+//! Nested calls: which functions read which, and what has ended a value.
+
+use serde::Serialize;
+
+use super::Insight;
+use super::subject::Subject;
+use crate::functions::call_site::CallSite;
+use crate::key::in_all_versions;
+use crate::nested::{Kind, Name};
+
+/// The cached calls that a function was seen to make, and the functions that were seen to call it.
+#[derive(Debug, Serialize)]
+pub(super) struct Neighbours {
+    /// Names of functions.
+    reads: Vec<&'static str>,
+    /// The first segments of other keys.
+    reads_keys: Vec<String>,
+    read_by: Vec<String>,
+}
+
+impl Insight {
+    pub(super) fn neighbours(&self, subject: &Subject) -> Neighbours {
+        let own = subject.site().map(CallSite::escaped_namespace);
+        let readers = self.subjects.iter().filter(|other| reads(other).any(|read| Some(read) == own));
+        Neighbours {
+            reads: reads(subject).filter_map(|read| self.keys.function(read)).map(CallSite::name).collect(),
+            reads_keys: reads(subject)
+                .filter(|read| self.keys.function(read).is_none())
+                .map(str::to_owned)
+                .collect(),
+            read_by: readers.map(|reader| reader.name().to_owned()).collect(),
+        }
+    }
+
+    /// Says that a dependency was invalidated. Backticks mark code.
+    pub(super) fn because(&self, Name { kind, text }: &Name) -> String {
+        let (first, rest) = text.split_once(':').unwrap_or((text, ""));
+        let site = in_all_versions(first).find_map(|namespace| self.keys.function(&namespace));
+        let name = site.map_or(first, |site| site.function());
+        let what = match (kind, site) {
+            (Kind::Key | Kind::RewrittenKey, Some(site)) => format!("`{name}({})`", arguments(site, rest)),
+            (Kind::Key | Kind::RewrittenKey, None) => format!("the key `{text}`"),
+            (Kind::Tag, _) => format!("the tag `{text}`"),
+            (Kind::Namespace, _) => format!("all of `{name}`"),
+            (Kind::KeyFamily, _) => format!("some key of `{name}`"),
+            (Kind::TagFamily, _) => format!("some tag `{text}:…`"),
+            (Kind::Flush, _) => "a whole cache that it reads".to_owned(),
+            (Kind::Anything, _) => "something in a cache that it reads".to_owned(),
+        };
+        format!("{what} was invalidated")
+    }
+}
+
+fn reads(subject: &Subject) -> impl Iterator<Item = &str> {
+    subject.counters().and_then(|counters| counters.profile()).into_iter().flat_map(|profile| profile.reads())
+}
+
+/// The segments of a key that its template does not fix.
+fn arguments(site: &CallSite, key: &str) -> String {
+    let mut template = site.key_template().split(':');
+    key.split(':').filter(|segment| template.next() != Some(segment)).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,159 @@
+//! One check of the [audit](crate::audit): runs the loader for an answer that the cache has, and compares.
+//!
+//! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under suspicion.
+
+use std::any::Any;
+use std::future::{Future, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::task::Poll;
+use std::time::Duration;
+
+use super::finding::{Answer, name_of};
+use super::key_ops::Function;
+use super::loaded::Loaded;
+use super::round::Round;
+use crate::audit::{Auditor, Compare, Comparison, Mode};
+use crate::engine::{Claim, Engine, first_of, system_sleep};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
+use crate::entry::value::MemoryValue;
+use crate::event::Count;
+use crate::key::KeyRef;
+use crate::sync::Arc;
+
+/// How long a sample waits for the source at least. Its caller could have the answer already.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// What a call knows for the audit. Exists only if its cache has one.
+#[derive(Debug)]
+pub(crate) struct Audited<T> {
+    pub(crate) function: Option<&'static dyn Function>,
+    pub(crate) compare: Option<Compare<T>>,
+    /// The entry of a hit that is checked.
+    pub(crate) hit: Option<Arc<Entry>>,
+}
+
+/// Whether the next hit of a cache may be checked, for paths that cannot load.
+#[inline]
+pub(crate) fn may_be_due(engine: &Engine) -> bool {
+    engine.auditor().is_some_and(|auditor| auditor.is_due() || Round::current().is_some())
+}
+
+/// Whether to check this answer.
+pub(super) fn is_due(
+    engine: &Engine,
+    auditor: &Auditor,
+    function: Option<&dyn Function>,
+    key: KeyRef<'_>,
+) -> bool {
+    // In a dry run, each call runs its loader anyway.
+    auditor.is_dry_run()
+        || (Round::current().map_or_else(|| auditor.is_due(), |round| round.is_new(key.hash()))
+            && auditor.admits(name_of(function, key.as_str()), engine.now())
+            && function.is_none_or(Function::is_audited))
+}
+
+pub(crate) struct Check<T> {
+    answer: Answer,
+    compare: Option<Compare<T>>,
+    cached: Loaded<T>,
+}
+
+impl<T> Audited<T> {
+    pub(super) fn check(&self, claim: &Arc<Claim>, entry: Arc<Entry>, source: Source) -> Check<T>
+    where
+        T: MemoryValue,
+    {
+        let cached = Loaded::new(Arc::clone(&entry), source, claim.engine.now().since(entry.created));
+        Check { answer: Answer::new(claim, entry, source, self.function), compare: self.compare, cached }
+    }
+}
+
+impl<T: MemoryValue> Check<T> {
+    /// Returns the cached value, or in a dry run the result of `load`. `again` runs the loader once more.
+    pub(super) async fn run<E, F: Future<Output = Result<T, E>>>(
+        self,
+        load: F,
+        again: Option<F>,
+    ) -> Result<Loaded<T>, E> {
+        if !self.is_wanted() {
+            return Ok(self.cached);
+        }
+        // An error says nothing about the cached value.
+        let Some(now) = self.load(load).await? else { return Ok(self.cached) };
+        let (comparison, mut is_repeatable) = (self.compare_with(Some(&now)), None);
+        // A dry run must not add to the load of the source.
+        if let (Some(Comparison::Differs(_)), Some(again)) =
+            (&comparison, again.filter(|_| !self.is_dry_run()))
+        {
+            let third = self.load(again).await?;
+            is_repeatable =
+                third.map(|third| !matches!(self.compare(&now, &third), Some(Comparison::Differs(_))));
+        }
+        self.answer.judge(comparison, is_repeatable).await;
+        Ok(if self.is_dry_run() { Loaded::uncached(now) } else { self.cached })
+    }
+
+    /// As [`run`](Self::run), for the hits of a bulk call.
+    pub(crate) async fn run_all<K: Clone + Eq + std::hash::Hash, E, M: IntoIterator<Item = (K, T)>>(
+        mut checks: Vec<(K, Self)>,
+        load: impl Future<Output = Result<M, E>>,
+    ) -> Result<Vec<(K, T)>, E> {
+        let round = Arc::clone(&checks[0].1.answer.round);
+        for (_, check) in &mut checks {
+            check.answer.round = Arc::clone(&round);
+        }
+        let first = &checks[0].1;
+        let load = async {
+            load.await.map(|values| values.into_iter().collect::<std::collections::HashMap<_, _>>())
+        };
+        let mut values = if first.is_wanted() { first.load(load).await? } else { None };
+        let mut found = Vec::new();
+        for (key, check) in checks {
+            let now = values.as_mut().map(|values| values.remove(&key));
+            check.answer.judge(now.as_ref().and_then(|now| check.compare_with(now.as_ref())), None).await;
+            let value = if check.is_dry_run() { now.flatten() } else { Some(check.cached.into_value()) };
+            found.extend(value.map(|value| (key, value)));
+        }
+        Ok(found)
+    }
+
+    fn is_dry_run(&self) -> bool {
+        self.answer.auditor().is_dry_run()
+    }
+
+    fn is_wanted(&self) -> bool {
+        self.is_dry_run()
+            || self.compare.is_some()
+            || self.answer.entry.stored.serializable(self.cached.value()).is_some()
+    }
+
+    /// `None` if the loader fails, except in a dry run. A sample also survives a loader that hangs or panics.
+    async fn load<V, E>(&self, load: impl Future<Output = Result<V, E>>) -> Result<Option<V>, E> {
+        let (Answer { claim, round, .. }, mut load) = (&self.answer, Box::pin(load));
+        let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
+        claim.count(Count::AuditLoad);
+        let load = poll_fn(|context| {
+            let mut poll = || round.enter(|| load.as_mut().poll(context)).map(Some);
+            if is_sample { catch_unwind(AssertUnwindSafe(poll)).unwrap_or(Poll::Ready(None)) } else { poll() }
+        });
+        let usual =
+            Duration::from_nanos(claim.engine.load_times(claim.counters.as_ref()).usual().unwrap_or(0));
+        let result = if is_sample {
+            first_of(load, system_sleep(PATIENCE.max(2 * usual))).await.flatten()
+        } else {
+            load.await
+        };
+        result.filter(|result| result.is_ok() || self.is_dry_run()).transpose()
+    }
+
+    fn compare_with(&self, now: Option<&T>) -> Option<Comparison> {
+        now.map_or_else(|| Some(Comparison::gone()), |now| self.compare(self.cached.value(), now))
+    }
+
+    fn compare(&self, one: &T, other: &T) -> Option<Comparison> {
+        let form = |value| self.answer.entry.stored.serializable(value as &(dyn Any + Send + Sync));
+        self.compare
+            .map_or_else(|| Comparison::of(form(one)?, form(other)?), |compare| Some(compare(one, other)))
+    }
+}

@@ -1,0 +1,204 @@
+//! What the audit does with an answer that differs from the source, and how it explains it.
+
+use std::time::{Duration, Instant};
+
+use super::key_ops::Function;
+use super::round::Round;
+use crate::audit::{AuditFinding, Auditor, Comparison, Mode, Suspect};
+use crate::engine::{Claim, system_sleep};
+use crate::entry::cached::Source;
+use crate::entry::{Entry, StoredBy};
+use crate::nested::family;
+use crate::observe::journal::{self, Author, Happened, Scope};
+use crate::sync::Arc;
+
+/// How often a test looks whether the invalidation has arrived.
+const PAUSE: Duration = Duration::from_millis(2);
+
+/// The most writes that a message lists.
+const MAX_WRITES: usize = 8;
+
+/// The name under which the answers for a key are counted.
+pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &'a str {
+    function.map_or_else(
+        || Some(family(key)).filter(|first| !first.is_empty()).unwrap_or("direct calls"),
+        Function::name,
+    )
+}
+
+/// An answer that is checked.
+pub(super) struct Answer {
+    pub(super) claim: Arc<Claim>,
+    pub(super) entry: Arc<Entry>,
+    pub(super) round: Arc<Round>,
+    source: Source,
+    function: Option<&'static dyn Function>,
+    /// Those of the round before the loader ran.
+    differences: u32,
+}
+
+impl Answer {
+    pub(super) fn new(
+        claim: &Arc<Claim>,
+        entry: Arc<Entry>,
+        source: Source,
+        function: Option<&'static dyn Function>,
+    ) -> Self {
+        let round = Round::current().unwrap_or_default();
+        Self { claim: Arc::clone(claim), entry, differences: round.differences(), round, source, function }
+    }
+
+    pub(super) fn auditor(&self) -> &Auditor {
+        self.claim.engine.auditor().expect("only a cache with an audit checks answers")
+    }
+
+    /// Counts the answer. `is_repeatable`: whether a further run has given the same value, if there was one.
+    ///
+    /// # Panics
+    ///
+    /// In a test, if the answer is outdated.
+    pub(super) async fn judge(&self, comparison: Option<Comparison>, is_repeatable: Option<bool>) {
+        let Some(comparison) = comparison.filter(|_| self.function.is_none_or(Function::is_audited)) else {
+            return;
+        };
+        let (auditor, engine, name) =
+            (self.auditor(), &self.claim.engine, name_of(self.function, self.claim.key.as_str()));
+        auditor.note_checked(name);
+        let parts = match comparison {
+            Comparison::Same => return,
+            Comparison::Differs(parts) if is_repeatable != Some(false) => parts,
+            _ => return self.note_not_repeatable(name),
+        };
+        // Only in a dry run does an inner call return something else than its cached value.
+        let is_innermost = !auditor.is_dry_run() || self.round.differences() == self.differences;
+        self.round.note_difference();
+        let suspect = Suspect {
+            function: name.to_owned(),
+            key: self.claim.key.clone(),
+            entry: Arc::clone(&self.entry),
+            is_from_elsewhere: self.source != Source::Hit,
+            noticed: engine.now(),
+            difference: parts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n    "),
+            finding: is_innermost
+                .then(|| self.finding(parts.iter().map(|part| without_keys(&part.path)).collect())),
+        };
+        if auditor.settings.mode == Mode::Test {
+            if !self.is_accepted(&suspect) {
+                return self.fail_after_grace(&suspect).await;
+            }
+            eprintln!("hydracache: accepted within its time to live: {}", self.message(&suspect));
+        }
+        auditor.suspect(suspect, is_repeatable.is_some());
+    }
+
+    fn note_not_repeatable(&self, name: &str) {
+        self.auditor().note_not_repeatable(name, 1);
+        if self.auditor().settings.mode == Mode::Test {
+            eprintln!(
+                "hydracache: `{name}` is not repeatable; say what to compare, as in `audit_by = |user| user.version`"
+            );
+        }
+    }
+
+    fn is_accepted(&self, suspect: &Suspect) -> bool {
+        let is_protected =
+            || self.entry.cells.tag_count() > 0 || self.function.is_some_and(Function::is_named_by_a_write);
+        match self.auditor().settings.max_age {
+            Some(limit) => suspect.noticed.since(self.entry.created) <= limit,
+            None if self.entry.fresh_until() == crate::time::clock::Tick::NEVER => false,
+            None => self.claim.settings.independent || !is_protected(),
+        }
+    }
+
+    /// The call waits itself, because most tests are over sooner.
+    async fn fail_after_grace(&self, suspect: &Suspect) {
+        let (auditor, began) = (self.auditor(), Instant::now());
+        while self.claim.engine.is_served(suspect) {
+            if began.elapsed() >= auditor.grace {
+                auditor.note_outdated(suspect, 1);
+                let message = self.message(suspect);
+                auditor.settings.failure.get_or_init(|| message.clone());
+                panic!("{message}");
+            }
+            system_sleep(PAUSE).await;
+        }
+    }
+
+    fn message(&self, suspect: &Suspect) -> String {
+        let who = self
+            .function
+            .map_or_else(|| format!("the cache `{}`", self.claim.engine.config().name), ToString::to_string);
+        let how = match (self.source, self.entry.facts().stored_by) {
+            (Source::Tier, _) => "read from the second tier",
+            (Source::Owner, _) => "sent by the owner of its key",
+            (_, StoredBy::Put) => "put into the cache",
+            (_, StoredBy::Load | StoredBy::Refresh) => "loaded",
+        };
+        let writes: Vec<_> = self.writes().take(MAX_WRITES).map(|(_, write)| write).collect();
+        let writes =
+            if writes.is_empty() { "none that the cache knows of".to_owned() } else { writes.join("\n    ") };
+        format!(
+            "{who} returned an outdated value\n  key: {}\n  {how} {:.1?} ago\n  what differs:\n    {}\n  \
+             writes since then:\n    {writes}\n  cure: {}",
+            suspect.key.as_str(),
+            suspect.noticed.since(self.entry.created),
+            if suspect.difference.is_empty() { "the two values are not equal" } else { &suspect.difference },
+            self.cure(),
+        )
+    }
+
+    fn finding(&self, parts: Vec<String>) -> AuditFinding {
+        let key = self.claim.key.as_str();
+        let has_same_id = |target: &str| target.rsplit(':').next() == key.rsplit(':').next();
+        let likely = self.writes().find(|(target, _)| has_same_id(target)).map(|(_, write)| write);
+        let likely_write = likely.unwrap_or_else(|| "a write that the cache knows nothing of".to_owned());
+        AuditFinding { key: key.to_owned(), parts, likely_write, cure: self.cure() }
+    }
+
+    /// What was invalidated since the load, each with a sentence. The latest comes first.
+    fn writes(&self) -> impl Iterator<Item = (String, String)> {
+        let since = journal::after(0).into_iter().rev();
+        since
+            .filter(|event| event.cache == self.claim.engine.id() && event.tick >= self.entry.created)
+            .filter_map(|event| {
+                let Happened::Invalidated { scope, target, by, .. } = &event.what else { return None };
+                let who = match by {
+                    Author::Code(place) => {
+                        let name = self.function.and_then(|function| function.write_at(place));
+                        format!(
+                            "{} ({}:{})",
+                            name.map_or_else(|| "a call".to_owned(), |name| format!("`{name}`")),
+                            place.file(),
+                            place.line()
+                        )
+                    }
+                    Author::Person(name) | Author::Node(name) => format!("`{name}`"),
+                    Author::Bus => "the bus".to_owned(),
+                };
+                let what = match scope {
+                    Scope::Key => "the key",
+                    Scope::Tag => "the tag",
+                    Scope::Namespace | Scope::Prefix | Scope::Everything => "all of",
+                };
+                Some((target.to_string(), format!("{who} invalidated {what} `{target}`")))
+            })
+    }
+
+    fn cure(&self) -> String {
+        let by_key = match self.function {
+            Some(function) => format!("add `{}` to the write", function.invalidating_attribute()),
+            None => format!("call `invalidate_key({:?})` after the write", self.claim.key.as_str()),
+        };
+        let tags: Vec<_> = self.entry.cells.tag_names().map(|tag| format!("`{tag}`")).collect();
+        if tags.is_empty() {
+            by_key
+        } else {
+            format!("{by_key}, or let it invalidate the tag {}", tags.join(" or "))
+        }
+    }
+}
+
+/// A path up to its first list or map. The keys of a map are a part of the value, which no report contains.
+fn without_keys(path: &str) -> String {
+    path.split_once('[').map_or_else(|| path.to_owned(), |(begin, _)| format!("{begin}[..]"))
+}

@@ -1,0 +1,152 @@
+//! [`Dependencies`]: all that an entry was made of.
+
+use smallvec::SmallVec;
+
+use super::ledger::{Ledger, Name};
+use super::of_cache::{Dependency, OfCache};
+use crate::fault_injection::{PlantedBug, planted};
+use crate::sync::Arc;
+use crate::tier::Near;
+use crate::time::clock::Tick;
+
+/// How long a value is fresh that was made of a stale one, in nanoseconds.
+const AFTER_STALE: u64 = 1_000_000_000;
+
+/// The most caches that an entry depends on.
+const MAX_CACHES: usize = 64;
+
+/// Estimated memory of a cell besides its text, with its place in a table and a reference to it, in bytes.
+const CELL_BYTES: usize = 112;
+
+#[derive(Debug)]
+pub(crate) struct Dependencies {
+    /// The first is the cache of the entry. All times are of its clock.
+    pub(super) caches: SmallVec<[OfCache; 1]>,
+    /// When the first value expires that was read.
+    first_end: Tick,
+    /// Set if a stale value was read.
+    stale_end: Tick,
+    /// Something that was read may change unnoticed, so the entry is never valid.
+    pub(crate) is_incomplete: bool,
+    /// A value was read that is older than the load. See [`Recursions`](super::Recursions).
+    pub(crate) has_reused: bool,
+}
+
+impl Dependencies {
+    pub(super) fn new(home: &Arc<Ledger>) -> Self {
+        let caches = SmallVec::from_buf([OfCache::new(home)]);
+        Self {
+            caches,
+            first_end: Tick::NEVER,
+            stale_end: Tick::NEVER,
+            is_incomplete: false,
+            has_reused: false,
+        }
+    }
+
+    pub(super) fn home(&self) -> &OfCache {
+        &self.caches[0]
+    }
+
+    /// The other caches that were read.
+    pub(crate) fn others(&self) -> impl Iterator<Item = &Ledger> {
+        self.caches[1..].iter().map(|other| &*other.ledger)
+    }
+
+    #[inline]
+    pub(crate) fn of_cache(&mut self, ledger: &Arc<Ledger>) -> &mut OfCache {
+        let at =
+            self.caches.iter().position(|known| Arc::ptr_eq(&known.ledger, ledger)).unwrap_or_else(|| {
+                self.is_incomplete |= self.caches.len() == MAX_CACHES;
+                self.caches.truncate(MAX_CACHES - 1);
+                self.caches.push(OfCache::new(ledger));
+                self.caches.len() - 1
+            });
+        &mut self.caches[at]
+    }
+
+    /// Adds the dependencies of a value that was read.
+    pub(crate) fn add_all(&mut self, inner: &Self) {
+        for theirs in &inner.caches {
+            let own = self.of_cache(&theirs.ledger);
+            theirs.cells.iter().for_each(|one| own.add(one.kind, &one.cell, one.stamp));
+            theirs.copies.iter().for_each(|near| own.add_copy(near));
+        }
+        self.stale_end = self.stale_end.min(self.at_home(&inner.home().ledger, inner.stale_end));
+        self.is_incomplete |= inner.is_incomplete;
+        self.has_reused |= inner.has_reused;
+    }
+
+    /// Notes when a value of that cache expires.
+    #[inline]
+    pub(crate) fn add_end(&mut self, ledger: &Arc<Ledger>, end: Tick) {
+        self.first_end = self.first_end.min(self.at_home(ledger, end));
+    }
+
+    /// Notes that a stale value was read. Its successor will not invalidate the entry.
+    pub(crate) fn add_stale(&mut self) {
+        self.stale_end = self.stale_end.min(self.home().ledger.now().plus(AFTER_STALE));
+    }
+
+    #[inline]
+    fn at_home(&self, ledger: &Arc<Ledger>, time: Tick) -> Tick {
+        let home = &self.home().ledger;
+        if time == Tick::NEVER || Arc::ptr_eq(home, ledger) {
+            time
+        } else {
+            home.now().plus(time.nanos_since(ledger.now()))
+        }
+    }
+
+    /// When the entry expires at the latest.
+    pub(crate) fn end(&self, inherits_ttl: bool) -> Tick {
+        if inherits_ttl && self.stale_end == Tick::NEVER { self.first_end } else { self.stale_end }
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Dependency> {
+        self.caches.iter().flat_map(|cache| &cache.cells)
+    }
+
+    /// Whether nothing was invalidated that the entry was made of.
+    pub(crate) fn hold(&self) -> bool {
+        !self.is_incomplete && self.all().all(Dependency::holds)
+    }
+
+    /// What was invalidated.
+    pub(crate) fn broken(&self) -> Option<Name> {
+        self.all().find(|one| !one.holds()).map(Dependency::name)
+    }
+
+    /// The names, for another process. `None` if they do not say everything.
+    pub(crate) fn names(&self) -> Option<Vec<Name>> {
+        (self.caches.len() == 1 && !self.is_incomplete).then(|| self.all().map(Dependency::name).collect())
+    }
+
+    /// The copies from the second tier of the entry's own cache that were read.
+    pub(crate) fn copies(&self) -> &[Arc<Near>] {
+        &self.home().copies
+    }
+
+    /// Whether the entry needs leases of other caches.
+    pub(crate) fn has_other_leases(&self) -> bool {
+        !planted(PlantedBug::OutlastsInnerLease)
+            && self.caches[1..].iter().any(|other| other.ledger.lease.is_some() || !other.copies.is_empty())
+    }
+
+    /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves only that
+    /// the invalidations before it have arrived.
+    pub(crate) fn hold_under_leases(&self) -> bool {
+        let may_answer = |OfCache { ledger, copies, .. }: &OfCache| {
+            ledger.lease.as_ref().is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
+                && copies.iter().map(|near| near.end()).min().is_none_or(|end| ledger.now() < end)
+        };
+        self.caches[1..].iter().all(may_answer) && self.hold()
+    }
+
+    /// The memory that they keep alive if nothing else does, in bytes.
+    pub(crate) fn bytes(&self) -> u64 {
+        let cells: usize = self.all().map(|one| CELL_BYTES + one.cell.text().len()).sum();
+        let copies: usize = self.caches.iter().flat_map(|cache| &cache.copies).map(|near| near.bytes()).sum();
+        (size_of::<Self>() + cells + copies) as u64
+    }
+}

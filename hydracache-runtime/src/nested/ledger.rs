@@ -1,0 +1,190 @@
+//! [`Ledger`]: the cells of a cache that only nested calls need.
+
+use std::collections::HashSet;
+use std::sync::Weak;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::ClusterLease;
+use crate::key::{covers, without_version};
+use crate::sync::{Arc, Ordering, PlainMutex};
+use crate::tag::{TagCell, TagTable};
+use crate::time::clock::{Clock, Tick};
+
+/// What a cell stands for. Nodes send the position of a variant, so add new ones at the end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Kind {
+    Flush,
+    Namespace,
+    Tag,
+    /// A key, without the version of its function.
+    Key,
+    /// A key that the loader has read and then stored itself. Other loaders that do the same do not raise its cell.
+    RewrittenKey,
+    KeyFamily,
+    TagFamily,
+    /// Every change of the cache.
+    Anything,
+}
+
+/// What a dependency is on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Name {
+    pub(crate) kind: Kind,
+    pub(crate) text: String,
+}
+
+/// A change of a cache.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Written<'a> {
+    /// A key was removed or expired.
+    Key(&'a str),
+    /// A key got a value that is not from an ordinary load.
+    Value(&'a str),
+    /// The same, by a loader that had read the key.
+    Rewritten(&'a str),
+    Prefix(&'a str),
+    Tag(&'a str),
+    Namespace,
+    Flush,
+}
+
+/// A cache whose entries depend on another one.
+pub(crate) trait Dependent: Send + Sync {
+    /// A dependency may be broken.
+    fn check_again(&self);
+}
+
+/// The first segment of a key or tag. All that have only one segment are one family.
+pub(crate) fn family(text: &str) -> &str {
+    text.split_once(':').map_or("", |(first, _)| first)
+}
+
+/// The names of the flush and of [`Kind::Anything`] among the families, which contain no `:`.
+const FLUSH: &str = ":flush";
+const ANYTHING: &str = ":anything";
+
+/// The most keys of which a ledger remembers that their loader invalidates what it reads.
+const MAX_HABITS: usize = 16_384;
+
+#[derive(Debug)]
+pub(crate) struct Ledger {
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) lease: Option<Weak<dyn ClusterLease>>,
+    /// Each nested call needs it, so it is not looked up.
+    pub(super) flush: Arc<TagCell>,
+    keys: TagTable,
+    rewritten_keys: TagTable,
+    key_families: TagTable,
+    tag_families: TagTable,
+    dependents: PlainMutex<Vec<Weak<dyn Dependent>>>,
+    /// The id of the cache that was last added to them. It spares loads the lock.
+    last_dependent: AtomicU64,
+    /// The hashes of keys whose last load has invalidated what it had read.
+    habits: PlainMutex<HashSet<u64>>,
+    has_habits: AtomicBool,
+}
+
+impl Ledger {
+    pub(crate) fn new(clock: Arc<dyn Clock>, lease: Option<&Arc<dyn ClusterLease>>) -> Self {
+        let key_families = TagTable::new();
+        Self {
+            clock,
+            lease: lease.map(Arc::downgrade),
+            flush: key_families.take(FLUSH),
+            keys: TagTable::new(),
+            rewritten_keys: TagTable::new(),
+            key_families,
+            tag_families: TagTable::new(),
+            dependents: PlainMutex::default(),
+            last_dependent: AtomicU64::new(u64::MAX),
+            habits: PlainMutex::default(),
+            has_habits: AtomicBool::new(false),
+        }
+    }
+
+    pub(super) fn now(&self) -> Tick {
+        Tick::of(&*self.clock)
+    }
+
+    /// The cell of a name. Tags and namespaces have theirs elsewhere, so they get that of all changes.
+    pub(crate) fn cell(&self, kind: Kind, text: &str) -> Arc<TagCell> {
+        match kind {
+            Kind::Flush => Arc::clone(&self.flush),
+            Kind::Key => self.keys.take(text),
+            Kind::RewrittenKey => self.rewritten_keys.take(text),
+            Kind::KeyFamily => self.key_families.take(text),
+            Kind::TagFamily => self.tag_families.take(text),
+            Kind::Anything | Kind::Tag | Kind::Namespace => self.key_families.take(ANYTHING),
+        }
+    }
+
+    /// Raises the cells of a change that has happened. Returns whether something may depend on it.
+    ///
+    /// Each cell gets a new `number`, the most exact one first. So whoever replaces a cell by a wider one sees the
+    /// change in one of the two.
+    pub(crate) fn record(&self, written: Written<'_>, number: impl Fn() -> u64 + Copy) -> bool {
+        let mut matters = true;
+        match written {
+            Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
+                let key = without_version(key);
+                matters = self.keys.raise(&key, number);
+                if !matches!(written, Written::Rewritten(_)) {
+                    matters |= self.rewritten_keys.raise(&key, number);
+                }
+                matters |= self.key_families.raise(family(&key), number);
+            }
+            Written::Prefix(prefix) => {
+                let prefix = without_version(prefix);
+                self.keys.raise_all(|key| covers(&prefix, key), number);
+                self.rewritten_keys.raise_all(|key| covers(&prefix, key), number);
+                self.key_families.raise(family(&prefix), number);
+                self.key_families.raise(&prefix, number);
+            }
+            Written::Tag(tag) => _ = self.tag_families.raise(family(tag), number),
+            Written::Namespace => {}
+            Written::Flush => _ = self.key_families.raise(FLUSH, number),
+        }
+        self.key_families.raise(ANYTHING, number) || matters
+    }
+
+    /// Adds a cache that must learn of changes. Call it before its entry is checked for the first time.
+    pub(crate) fn add_dependent(&self, id: u64, cache: impl FnOnce() -> Weak<dyn Dependent>) {
+        if self.last_dependent.load(Ordering::Acquire) != id {
+            let (cache, mut dependents) = (cache(), self.dependents.lock());
+            dependents.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&cache));
+            dependents.push(cache);
+            self.last_dependent.store(id, Ordering::Release);
+        }
+    }
+
+    pub(crate) fn tell_dependents(&self) {
+        // Not under the lock: this may be the last reference to a cache, whose values are then dropped.
+        let dependents = self.dependents.lock().clone();
+        dependents.iter().filter_map(Weak::upgrade).for_each(|cache| cache.check_again());
+    }
+
+    /// Whether the last load of the key with this hash has invalidated what it had read.
+    pub(super) fn is_habit(&self, key: u64) -> bool {
+        self.habits.lock().contains(&key)
+    }
+
+    pub(super) fn note_habit(&self, key: u64, has_invalidated: bool) {
+        if has_invalidated || self.has_habits.load(Ordering::Relaxed) {
+            let mut habits = self.habits.lock();
+            if habits.len() == MAX_HABITS {
+                habits.clear();
+            }
+            _ = if has_invalidated { habits.insert(key) } else { habits.remove(&key) };
+            self.has_habits.store(!habits.is_empty(), Ordering::Relaxed);
+        }
+    }
+
+    /// Removes the cells on which nothing depends.
+    pub(crate) fn prune(&self) {
+        [&self.keys, &self.rewritten_keys, &self.key_families, &self.tag_families]
+            .into_iter()
+            .for_each(TagTable::prune);
+    }
+}
