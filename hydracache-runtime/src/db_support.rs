@@ -10,6 +10,7 @@ pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
 pub use crate::key::KeyBuf;
+pub use crate::load::Bypass;
 pub use crate::load::value_hook::{EntryOverrides, ValueHook};
 pub use crate::validity::ReadStamp;
 
@@ -207,6 +208,8 @@ where
 ///
 /// For reads inside a transaction, call this before the transaction begins: its snapshot may be as old as its start.
 pub fn read_stamp(cache: &HydraCache) -> ReadStamp {
+    // Inside a loader, the writes of keys must be recorded from now on.
+    cache.engine.begin_read();
     cache.engine.read_stamp()
 }
 
@@ -285,4 +288,19 @@ pub fn is_same_cache(one: &HydraCache, other: &HydraCache) -> bool {
 /// The error of a load that ran without the cache.
 pub fn load_error(key: &str, source: Box<dyn StdError + Send + Sync>) -> Error {
     Error::load(key, source)
+}
+
+/// Lets the loader around a read that does not use the cache depend on it. `since` is the begin of its transaction.
+/// `None` outside a loader.
+pub fn bypass<V: MemoryValue>(
+    view: &TypedCache<V>,
+    key: &str,
+    since: Option<ReadStamp>,
+    request: &Request<'_, V>,
+) -> Option<Box<Bypass>> {
+    let bypass =
+        view.with_key(key, |ops, text| Bypass::begin(&ops, Some(text), since.map(|since| since.stamp)))?;
+    bypass.note_tags(&request.options.tags);
+    bypass.note_tags(&request.tags.map(|tags| tags()).unwrap_or_default());
+    Some(bypass)
 }

@@ -72,7 +72,9 @@ impl Visit<'_> for Variables {
                     }
                 }
                 Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) if !call.path.is_ident("vec") => {
-                    captured(&text.value()).into_iter().for_each(|name| self.read(name));
+                    for name in captured(&text.value()).into_iter() {
+                        self.read(name);
+                    }
                 }
                 other => self.visit_expr(other),
             }

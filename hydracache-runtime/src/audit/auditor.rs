@@ -106,7 +106,7 @@ impl Auditor {
         let has_room = suspects.len() < MAX_SUSPECTS;
         match suspects.get_mut(&id) {
             Some((known, answers)) if is_repeatable || known.difference == suspect.difference => {
-                *answers += 1
+                *answers += 1;
             }
             Some((known, answers)) => {
                 self.note_not_repeatable(&suspect.function, std::mem::take(answers) + 1);

@@ -291,7 +291,7 @@ where
         }
         match entry.values.call(entry.at, entry.options, sharing, mode) {
             Ok(call) => pending.push((key.clone(), call)),
-            Err(bypass) => uncached.push((key.clone(), bypass.zip(Some(entry.values)))),
+            Err(bypass) => uncached.push((key.clone(), bypass)),
         }
     }
     if let Some((keys, checks)) = take_checks(&mut pending) {
@@ -315,8 +315,8 @@ where
         let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
         found.extend(form.split(R::split(loader(keys).await)?));
         for (key, bypass) in uncached {
-            if let (Some((bypass, values)), Some(value)) = (bypass, found.get(&key)) {
-                bypass.finish(&values, value);
+            if let (Some((bypass, hook)), Some(value)) = (bypass, found.get(&key)) {
+                bypass.note_value(&hook, value);
             }
         }
     }

@@ -9,7 +9,6 @@ use std::time::Duration;
 use futures_util::future::{Either, FutureExt as _};
 
 use super::audit::{Again, Once, Runs};
-use super::bypass::Bypass;
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
 use super::locate::{Miss, Missed, log_bypass};
@@ -23,10 +22,12 @@ use crate::error::{Error, LoadError};
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::key::StoreKey;
+use crate::load::Bypass;
 use crate::load::detached::Adoptable;
 use crate::load::error_sharing::Sharing;
 use crate::load::leader::{Leader, Loading};
-use crate::load::{Audited, Call, Failure, KeyOps, LoadParams, Loaded, run_blocking};
+use crate::load::value_hook::ValueHook;
+use crate::load::{Audited, Call, Failure, KeyOps, LoadParams, Loaded, Namespace, run_blocking};
 use crate::sync::stack::with_room;
 use crate::tag::{Cells, Tag};
 
@@ -58,16 +59,12 @@ impl<F, R> std::fmt::Debug for Load<F, R> {
 }
 
 impl<V: Clone + Send + Sync + 'static> Values<V> {
-    /// The result of a call that has bypassed the cache.
-    fn uncached<E>(
-        &self,
-        bypass: Option<Box<Bypass>>,
-        result: Result<V, E>,
-    ) -> Result<Loaded<V>, Failure<E>> {
-        if let (Some(bypass), Ok(value)) = (bypass, &result) {
-            bypass.finish(self, value);
-        }
-        result.map(Loaded::uncached).map_err(Failure::Loader)
+    #[cold]
+    fn bypassed(&self, bypass: Option<Box<Bypass>>, mut options: CacheOptions) -> Bypassed<V> {
+        let bypass = bypass?;
+        self.site.add_defaults(&mut options);
+        bypass.note_tags(&options.tags);
+        Some((bypass, self.value_hook(&options).filter(|_| self.site.has_tags_of_value())?))
     }
 
     /// The load of a key that was missed. `Err` if the call bypasses the cache.
@@ -78,7 +75,7 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
         mut options: CacheOptions,
         sharing: Sharing<E>,
         mode: LoadMode,
-    ) -> Result<Call<V, E>, Option<Box<Bypass>>> {
+    ) -> Result<Call<V, E>, Bypassed<V>> {
         let Missed {
             engine,
             counters,
@@ -91,7 +88,7 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
             checked,
         } = match miss {
             Ok(missed) => missed,
-            Err(bypass) => return Err(bypass.map(|bypass| bypass.with_options(self.site, options))),
+            Err(bypass) => return Err(self.bypassed(bypass, options)),
         };
         let missing = Missing { engine, counters: Some(counters), key, absent_since };
         if let Some(tag) = spellings {
@@ -104,8 +101,9 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
             Ok(settings) => settings,
             Err(error) => {
                 bypass_invalid(self.site, &missing, mode, &error);
-                let bypass = Bypass::begin(&missing.engine, self.site, Some(missing.key.as_str()), None);
-                return Err(bypass.map(|bypass| bypass.with_options(self.site, options)));
+                let ops = KeyOps { namespace: Namespace::Of(self.site), ..KeyOps::raw(&missing.engine) };
+                let bypass = Bypass::begin(&ops, Some(missing.key.as_str()), None);
+                return Err(self.bypassed(bypass, options));
             }
         };
         if let Some(call) = &mut at_owner {
@@ -126,6 +124,20 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
         };
         Ok(Call::new(claim, arrival, params))
     }
+}
+
+/// A bypassed call inside a loader whose value adds tags.
+type Bypassed<V> = Option<(Box<Bypass>, ValueHook<V>)>;
+
+/// The result of a call that has bypassed the cache.
+fn uncached<V: Clone + Send + Sync + 'static, E>(
+    bypassed: Bypassed<V>,
+    result: Result<V, E>,
+) -> Result<Loaded<V>, Failure<E>> {
+    if let (Some((bypass, hook)), Ok(value)) = (bypassed, &result) {
+        bypass.note_value(&hook, value);
+    }
+    result.map(Loaded::uncached).map_err(Failure::Loader)
 }
 
 /// A call whose options are invalid runs without the cache.
@@ -237,7 +249,7 @@ impl<F: CachedFn, R> Load<F, R> {
         let (request, Description { values, sharing }) = (self.request, self.function.describe());
         let result = match &mut values.call(self.miss, options, sharing, mode(request)) {
             Ok(call) => run_blocking(call, (loader, R::COPY), F::Returned::split),
-            Err(bypass) => values.uncached(bypass.take(), F::Returned::split(with_room(loader))),
+            Err(bypass) => uncached(bypass.take(), F::Returned::split(with_room(loader))),
         };
         finish::<F>(request, sharing, result)
     }
@@ -259,9 +271,8 @@ impl<F: CachedFn, R> Load<F, R> {
         let loading = match values.call(self.miss, options, sharing, mode(request)) {
             Ok(call) => Either::Left(call.drive((loader, R::COPY), split::<F::Returned>, run)),
             Err(bypass) => {
-                let mut uncached =
-                    Box::pin(async move { values.uncached(bypass, F::Returned::split(loader().await)) });
-                Either::Right(poll_fn(move |context| with_room(|| uncached.as_mut().poll(context))))
+                let mut body = Box::pin(async move { uncached(bypass, F::Returned::split(loader().await)) });
+                Either::Right(poll_fn(move |context| with_room(|| body.as_mut().poll(context))))
             }
         };
         loading.map(move |result| finish::<F>(request, sharing, result))

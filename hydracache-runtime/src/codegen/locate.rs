@@ -1,6 +1,5 @@
 //! Finds the cache and the key of a call.
 
-use super::bypass::Bypass;
 use super::named_loader::ArgumentsToSend;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
@@ -13,6 +12,7 @@ use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef, StoreKey};
+use crate::load::Bypass;
 use crate::load::task_scope::TaskScope;
 use crate::memory::{KeySpace, Noted};
 use crate::sync::Arc;
@@ -158,12 +158,9 @@ pub(super) fn missed(
 #[cold]
 pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
     function.ops().count(Count::Bypassed);
-    Bypass::begin(
-        function.engine,
-        function.site,
-        key.map(KeyBuf::as_str),
-        key.and_then(KeyBuf::tag_of_spellings).as_deref(),
-    )
+    let bypass = Bypass::begin(&function.ops(), key.map(KeyBuf::as_str), None)?;
+    bypass.note_tags(key.and_then(KeyBuf::tag_of_spellings).map(|tag| tag.as_ref().into()).as_slice());
+    Some(bypass)
 }
 
 pub(super) fn log_bypass(site: &'static CallSite, error: &Error) {

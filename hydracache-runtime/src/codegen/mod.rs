@@ -33,7 +33,6 @@ mod at_commit;
 mod audit;
 pub(crate) mod bounds;
 mod bulk;
-mod bypass;
 mod captures;
 mod deprecated;
 mod entry_ref;

@@ -157,6 +157,7 @@ pub(crate) struct Engine {
     second_tier: OnceLock<Arc<SecondTier>>,
     /// Exists if the cache has nested calls, or gets values from other processes.
     ledger: OnceLock<Arc<Ledger>>,
+    writes: nested::Writes,
     /// Set by the builder or by the configuration. Contains `None` if the audit is off.
     auditor: OnceLock<Option<Box<Auditor>>>,
     /// Exists if the cache is observed.
@@ -298,6 +299,7 @@ impl Engine {
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
             ledger: OnceLock::new(),
+            writes: nested::Writes::default(),
             auditor: OnceLock::new(),
             recorder: OnceLock::new(),
         });

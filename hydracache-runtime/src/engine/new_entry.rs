@@ -158,7 +158,7 @@ impl Engine {
             None => new.content().encoded_len(self.codec()).map_err(|error| error.about(key))? as u64,
         };
         let weight = Self::with_overhead(value, key, &spec.cells, spec.dependencies.as_ref());
-        let limit = self.max_entry_weight();
+        let limit = self.max_entry_weight(spec.dependencies.as_ref().map_or(0, |all| all.bytes()));
         u32::try_from(weight).ok().filter(|_| weight <= limit).ok_or_else(|| {
             let message = format!(
                 "the entry `{}` needs {weight} bytes, but the cache `{}` accepts at most {limit} bytes per \
@@ -183,9 +183,10 @@ impl Engine {
         )
     }
 
-    fn max_entry_weight(&self) -> u64 {
+    /// `max_entry_bytes` is about the value, so the bytes of dependencies come on top.
+    fn max_entry_weight(&self, dependencies: u64) -> u64 {
         let store = self.memory.store().max_entry_weight();
-        self.config.max_entry_bytes.map_or(store, |limit| store.min(limit))
+        self.config.max_entry_bytes.map_or(store, |limit| store.min(limit.saturating_add(dependencies)))
     }
 }
 

@@ -55,7 +55,7 @@ impl Engine {
                 namespace,
                 ?took,
                 "a load took longer than the time to live of its value, so the value is never returned from the cache; \
-                 use a longer time to live; further loads like this are counted as `expired_loads`, but not logged"
+                 use a longer time to live, or state one if the value inherits it; further loads like this are counted as `expired_loads`, but not logged"
             );
         }
     }

@@ -53,6 +53,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     /// See [`lingering`].
     lingers: AtomicU8,
     is_in_front_by_text: std::sync::atomic::AtomicBool,
+    is_expired_by_hand: std::sync::atomic::AtomicBool,
     pub(crate) cells: Cells,
     /// This and the next are boxed, because most entries do not need them.
     links: OnceBox<Links>,
@@ -145,6 +146,7 @@ impl Unfinished {
             stored_by: AtomicU8::new(StoredBy::Put as u8),
             lingers: AtomicU8::new(lingering::NOT_MEASURED),
             is_in_front_by_text: false.into(),
+            is_expired_by_hand: false.into(),
             cells: Cells::default(),
             links: OnceBox::new(),
             rare: OnceBox::new(),
@@ -389,7 +391,12 @@ impl Entry {
 
     /// Expires the entry for all readers. The windows for stale values start now.
     pub(crate) fn end_freshness(&self, now: Tick) {
+        self.is_expired_by_hand.store(true, Ordering::Relaxed);
         self.fresh_until.fetch_min(now.raw(), Ordering::AcqRel);
+    }
+
+    pub(crate) fn is_expired_by_hand(&self) -> bool {
+        self.is_expired_by_hand.load(Ordering::Relaxed)
     }
 
     /// Records that subscribers were notified of the expiry. Returns `false` if they already were.

@@ -31,6 +31,7 @@ pub struct Facts {
     pub has_weight: bool,
     /// The key is an expression, which may panic for a call that `when` excludes.
     pub has_guarded_key: bool,
+    pub has_tags_of_value: bool,
     pub refresh: RefreshOptions,
     pub settings: &'static [(&'static str, &'static str)],
     pub package: &'static str,
@@ -61,6 +62,7 @@ impl Facts {
             memory_only: false,
             has_weight: false,
             has_guarded_key: false,
+            has_tags_of_value: false,
             refresh: RefreshOptions::new(),
             settings: &[],
             package,
@@ -160,6 +162,10 @@ impl CallSite {
 
     pub(crate) fn has_guarded_key(&self) -> bool {
         self.facts.has_guarded_key
+    }
+
+    pub(crate) fn has_tags_of_value(&self) -> bool {
+        self.facts.has_tags_of_value
     }
 
     /// Adds the defaults of the module.

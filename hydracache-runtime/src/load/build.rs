@@ -51,7 +51,6 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             hook.map_or(Ok(true), |hook| enter(claim, || hook.call(&value)).apply(engine, &mut spec));
         let source = self.limit(&mut spec, found, now);
         spec.dependencies = claim.dependencies();
-        let ttl = spec.settings.ttl;
         let tier_only = spec.settings.tier_only;
         let new = self.params.format.enter(value);
         let finish = || engine.entry(claim.key.as_str(), new, claim.read_stamp, spec);
@@ -61,11 +60,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             Err((entry, error)) => (entry, wanted.and(Err(error))),
         };
         let place = self.place(&entry, wanted, source, tier_only);
-        if place != Place::Nowhere
-            && ttl.is_some_and(|ttl| {
-                entry.end(0) <= now && (entry.dependencies().is_none() || ttl <= now.since(entry.created))
-            })
-        {
+        if place != Place::Nowhere && entry.fresh_until() <= now {
             claim.count(Count::ExpiredLoad);
             engine.warn_about_slow_load(&entry, now.since(claim.read_stamp.at));
         }

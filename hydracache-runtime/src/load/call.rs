@@ -184,7 +184,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                 let claim = Arc::clone(&joined.claim);
                 match claim.flight().result_or_wait() {
                     Ok(result) if result.is_answer() && !claim.suits(&self.own) => {
-                        self.after_outdated(&claim)
+                        self.after_outdated(&claim);
                     }
                     Ok(result) => {
                         self.end_wait();

@@ -166,7 +166,7 @@ impl<'a> KeyOps<'a> {
         if source == Source::Hit {
             self.hit(key, entry);
         } else {
-            note_stale();
+            note_stale(entry);
             self.count(Count::StaleServed);
             if decision == Decision::StaleAfterFailure {
                 self.count(Count::StaleOnError);

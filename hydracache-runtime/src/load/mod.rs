@@ -15,6 +15,7 @@
 //! | settings depend on the value | `build.rs`, `value_hook.rs` |
 
 mod build;
+mod bypass;
 mod call;
 mod check;
 pub(crate) mod detached;
@@ -52,6 +53,7 @@ use crate::nested::Written;
 use crate::sync::stack::with_room;
 use crate::sync::{Arc, block_on};
 
+pub use bypass::Bypass;
 pub(crate) use call::{Call, Step};
 pub(crate) use check::{Audited, Check, may_be_due};
 pub(crate) use key_ops::{Function, KeyOps, Namespace};
@@ -201,7 +203,7 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) 
     match place {
         Place::Memory if !stored => leader.claim.note_discard(&entry),
         Place::Memory | Place::Tier => leader.tier_write.store(&leader.claim, &entry),
-        Place::Nowhere => leader.tier_write.discard(),
+        Place::Nowhere => leader.tier_write.refuse(engine, &entry),
     }
     Loaded::new(entry, source, Duration::ZERO)
 }

@@ -44,7 +44,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             return Some(self.loaded(&entry, Source::Hit));
         }
         entry.note_failure(now, policy.retry_after);
-        note_stale();
+        note_stale(&entry);
         self.count(Count::StaleOnError);
         let key = self.own.key.as_str();
         self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key, Some(&entry));

@@ -24,7 +24,9 @@ pub(crate) struct Dependencies {
     pub(super) caches: SmallVec<[OfCache; 1]>,
     /// When the first value expires that was read.
     first_end: Tick,
-    /// Set if a stale value was read.
+    /// Set if a stale value was read. An inherited end is not before it.
+    least_end: Option<Tick>,
+    /// Set if that value was expired by hand, which must not be undone by a stated time to live.
     stale_end: Tick,
     /// Something that was read may change unnoticed, so the entry is never valid.
     pub(crate) is_incomplete: bool,
@@ -38,6 +40,7 @@ impl Dependencies {
         Self {
             caches,
             first_end: Tick::NEVER,
+            least_end: None,
             stale_end: Tick::NEVER,
             is_incomplete: false,
             has_reused: false,
@@ -84,8 +87,12 @@ impl Dependencies {
     }
 
     /// Notes that a stale value was read. Its successor will not invalidate the entry.
-    pub(crate) fn add_stale(&mut self) {
-        self.stale_end = self.stale_end.min(self.home().ledger.now().plus(AFTER_STALE));
+    pub(crate) fn add_stale(&mut self, is_expired_by_hand: bool) {
+        let end = self.home().ledger.now().plus(AFTER_STALE);
+        self.least_end = Some(end);
+        if is_expired_by_hand {
+            self.stale_end = self.stale_end.min(end);
+        }
     }
 
     #[inline]
@@ -100,7 +107,11 @@ impl Dependencies {
 
     /// When the entry expires at the latest.
     pub(crate) fn end(&self, inherits_ttl: bool) -> Tick {
-        if inherits_ttl && self.stale_end == Tick::NEVER { self.first_end } else { self.stale_end }
+        if inherits_ttl {
+            self.least_end.unwrap_or(self.first_end).min(self.stale_end)
+        } else {
+            self.stale_end
+        }
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {

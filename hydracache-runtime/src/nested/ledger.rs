@@ -84,6 +84,7 @@ pub(crate) struct Ledger {
     /// The hashes of keys whose last load has invalidated what it had read.
     habits: PlainMutex<HashSet<u64>>,
     has_habits: AtomicBool,
+    is_closed: AtomicBool,
 }
 
 impl Ledger {
@@ -101,6 +102,7 @@ impl Ledger {
             last_dependent: AtomicU64::new(u64::MAX),
             habits: PlainMutex::default(),
             has_habits: AtomicBool::new(false),
+            is_closed: AtomicBool::new(false),
         }
     }
 
@@ -179,6 +181,16 @@ impl Ledger {
             _ = if has_invalidated { habits.insert(key) } else { habits.remove(&key) };
             self.has_habits.store(!habits.is_empty(), Ordering::Relaxed);
         }
+    }
+
+    /// Releases the cells of keys, because the cache is gone.
+    pub(crate) fn close(&self) {
+        self.is_closed.store(true, Ordering::Release);
+        self.keys.clear();
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.is_closed.load(Ordering::Acquire)
     }
 
     /// Removes the cells on which nothing depends.

@@ -35,6 +35,9 @@ impl Reads {
     pub(crate) fn seal(&self) -> Arc<Dependencies> {
         let mut state = self.0.lock();
         if let Some(mut all) = state.open.take() {
+            // A local cache that the loader has built and dropped will not change any more.
+            all.caches
+                .retain(|cache| !cache.ledger.is_closed() || !cache.cells.iter().all(Dependency::holds));
             for cache in &mut all.caches {
                 cache.compact();
                 cache.cells.shrink_to_fit();
@@ -46,13 +49,13 @@ impl Reads {
     }
 
     pub(crate) fn has_key(&self, ledger: &Ledger, key: &str) -> bool {
-        self.note(|all| named(all, ledger, Kind::Key, key).next().is_some()) == Some(true)
+        self.note(|all| of_key(all, ledger, key).next().is_some()) == Some(true)
     }
 
     /// Call it before the loader stores a key that it has read. It knows that value, so the write breaks nothing.
     pub(crate) fn rewrite(&self, ledger: &Ledger, key: &str) {
         self.note(|all| {
-            for one in named(all, ledger, Kind::Key, key) {
+            for one in of_key(all, ledger, key) {
                 let rewritten = Dependency::from_now(ledger, Kind::RewrittenKey, key);
                 if one.holds() {
                     *one = rewritten;
@@ -61,33 +64,34 @@ impl Reads {
         });
     }
 
-    /// Call it before the loader invalidates a key or tag. Returns whether to [`renew`](Self::renew) it afterwards.
-    ///
-    /// The first time, its value is not stored: the next load will read the new one. But a loader that invalidates what
-    /// it reads each time would never be stored.
-    pub(crate) fn is_own_habit(&self, ledger: &Ledger, kind: Kind, text: &str) -> bool {
-        let State { open: Some(all), key, has_invalidated, .. } = &mut *self.0.lock() else { return false };
-        let held = named(all, ledger, kind, text).map(|one| one.holds()).min();
-        *has_invalidated |= held.is_some();
-        held == Some(true) && all.home().ledger.is_habit(*key)
+    /// Whether nothing that was read of this cache is invalidated.
+    pub(crate) fn hold_in(&self, ledger: &Ledger) -> bool {
+        self.note(|all| of_cache(all, ledger).all(|one| one.holds())) == Some(true)
     }
 
-    /// Lets only the changes after `stamp` count.
-    pub(crate) fn renew(&self, ledger: &Ledger, kind: Kind, text: &str, stamp: u64) {
-        self.note(|all| named(all, ledger, kind, text).for_each(|one| one.stamp = stamp));
+    /// Call it after a write of the loader, if everything held before, and the cache had no other write up to `stamp`.
+    ///
+    /// The first time that this breaks a dependency, the value is not stored: the next load will read the new one. But
+    /// a loader that does so each time would never be stored.
+    pub(crate) fn spare_habit(&self, ledger: &Ledger, stamp: u64) {
+        let State { open: Some(all), key, has_invalidated, .. } = &mut *self.0.lock() else { return };
+        *has_invalidated |= !of_cache(all, ledger).all(|one| one.holds());
+        if *has_invalidated && all.home().ledger.is_habit(*key) {
+            of_cache(all, ledger).for_each(|one| one.stamp = stamp);
+        }
     }
 }
 
-fn named<'a>(
+fn of_cache<'a>(all: &'a mut Dependencies, ledger: &Ledger) -> impl Iterator<Item = &'a mut Dependency> {
+    let cache = all.caches.iter_mut().find(|cache| std::ptr::eq(&raw const *cache.ledger, ledger));
+    cache.into_iter().flat_map(|cache| &mut cache.cells)
+}
+
+fn of_key<'a>(
     all: &'a mut Dependencies,
     ledger: &Ledger,
-    kind: Kind,
-    text: &str,
+    key: &str,
 ) -> impl Iterator<Item = &'a mut Dependency> {
-    let cache = all.caches.iter_mut().find(|cache| std::ptr::eq(&raw const *cache.ledger, ledger));
-    let is_kind = move |other| other == kind || (kind, other) == (Kind::Key, Kind::RewrittenKey);
-    cache
-        .into_iter()
-        .flat_map(|cache| &mut cache.cells)
-        .filter(move |one| is_kind(one.kind) && one.cell.text() == text)
+    of_cache(all, ledger)
+        .filter(move |one| matches!(one.kind, Kind::Key | Kind::RewrittenKey) && one.cell.text() == key)
 }

@@ -68,7 +68,7 @@ impl Near {
             match merged.iter_mut().find(|known| known.lease == lease) {
                 Some(known) => known.until = known.until.min(copy.until),
                 None => {
-                    merged.push(Self { until: copy.until, lease, markers: SeenMarkers::default().into() })
+                    merged.push(Self { until: copy.until, lease, markers: SeenMarkers::default().into() });
                 }
             }
         }

@@ -160,3 +160,18 @@ async fn a_bulk_load_that_still_queues_ends_with_its_last_caller(eviction: Evict
     settle().await;
     assert_eq!((source.runs(), source.dropped()), (1, 1));
 }
+
+#[tokio::test]
+async fn impatient_callers_do_not_multiply_the_loads_of_a_cold_start() {
+    let (cache, clock) = crate::support::timed(Eviction::Clock);
+    for (pause, loads) in [(0, 1), (100, 1), (800, 1), (100, 2)] {
+        clock.advance(std::time::Duration::from_millis(pause));
+        let call = cache.get_or_insert_with(
+            "slow",
+            hydracache_runtime::CacheOptions::new(),
+            std::future::pending::<u8>,
+        );
+        assert!(futures_util::FutureExt::now_or_never(call).is_none());
+        assert_eq!(cache.stats().loads, loads);
+    }
+}

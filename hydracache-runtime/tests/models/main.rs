@@ -38,6 +38,7 @@ mod fills;
 mod flights;
 mod fronts;
 mod intents;
+mod nested;
 mod refreshes;
 mod sweeps;
 mod timeouts;

@@ -3,7 +3,7 @@
 //!
 //! The bugs apply to the whole process, so the tests run one at a time.
 
-#![cfg(feature = "planted-bugs")]
+#![cfg(all(feature = "planted-bugs", feature = "test-util"))]
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]
 
 #[path = "../support/mod.rs"]
@@ -12,8 +12,8 @@ mod support;
 mod drops;
 mod fronts;
 mod leases;
+mod nested;
 mod schedules;
-#[cfg(feature = "test-util")]
 mod second_tier;
 mod stress;
 
@@ -63,14 +63,6 @@ fn every_bug_has_a_test() {
             PlantedBug::LookupBeforeLease | PlantedBug::JoinWithoutLease | PlantedBug::ArrivalBeforeLease => {
                 leases::COVERED.contains(&bug)
             }
-            // They need a tier for tests.
-            #[cfg(not(feature = "test-util"))]
-            PlantedBug::EndlessLease
-            | PlantedBug::TierReadBeforeInvalidation
-            | PlantedBug::NoMarkerCheck
-            | PlantedBug::MarkersAfterLoad
-            | PlantedBug::NoEpochCheck => true,
-            #[cfg(feature = "test-util")]
             PlantedBug::EndlessLease
             | PlantedBug::TierReadBeforeInvalidation
             | PlantedBug::NoMarkerCheck
@@ -79,12 +71,17 @@ fn every_bug_has_a_test() {
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             PlantedBug::MarkedBeforeCell
             | PlantedBug::SilentRival
+            | PlantedBug::RecordedBeforeChange
+            | PlantedBug::StampAfterLook
+            | PlantedBug::OtherCachesNotTold
+            | PlantedBug::WaiterIgnoresDependencies
             | PlantedBug::FlightBeforeEnd
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeCell
             | PlantedBug::VersionRaisedOnlyBefore
             | PlantedBug::VersionRaisedOnlyAfter
             | PlantedBug::WatchedBeforeNoted => true,
+            _ => nested::COVERED.contains(&bug),
         };
         assert!(covered, "{bug:?}");
     }

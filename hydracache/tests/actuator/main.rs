@@ -9,6 +9,7 @@ mod events;
 mod explain;
 mod limits;
 mod metrics;
+mod nested_and_audit;
 mod reasons;
 mod routes;
 mod samples;

@@ -103,6 +103,9 @@ impl Expansion<'_> {
         if is_computed && (args.when.is_some() || args.enabled.is_some()) {
             fact("has_guarded_key", quote!(true));
         }
+        if let Some(crate::parsing::shared_options::Tags::OfValue(_)) = args.tags {
+            fact("has_tags_of_value", quote!(true));
+        }
         if args.weight.is_some() {
             fact("has_weight", quote!(true));
         }

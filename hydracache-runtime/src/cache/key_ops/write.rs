@@ -165,8 +165,9 @@ impl KeyOps<'_> {
             self.engine.dependencies_by_name(&found.inner, key.as_str(), &spec.cells, read_stamp.stamp);
         found.limit(&mut spec);
         // An entry that the memory does not accept stays in the tier.
-        if let Ok(entry) = self.entry(key.as_str(), new, read_stamp, spec) {
-            self.engine.fill(key, entry);
+        match self.engine.entry(key.as_str(), new, read_stamp, spec) {
+            Ok(entry) => _ = self.engine.fill(key, entry),
+            Err((entry, _)) => self.engine.note_entry(key.as_str(), &entry),
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ use crate::sync::Arc;
 pub(crate) use reading::note_stale;
 pub(crate) use tracking::noted_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
+pub(super) use writing::Writes;
 
 impl Engine {
     /// From the first call on, each change of the cache is recorded.
@@ -33,5 +34,14 @@ impl Dependent for Engine {
     fn check_again(&self) {
         self.validity.check_again();
         self.sweep.note_dead();
+    }
+}
+
+impl Drop for Engine {
+    /// Entries of other caches may keep the ledger.
+    fn drop(&mut self) {
+        if let Some(ledger) = self.ledger.get().filter(|_| !std::thread::panicking() && !self.has_bus()) {
+            ledger.close();
+        }
     }
 }

@@ -17,8 +17,8 @@ pub(super) fn note(work: impl FnOnce(&mut Dependencies)) {
 }
 
 /// Notes that the call returns a stale value.
-pub(crate) fn note_stale() {
-    note(Dependencies::add_stale);
+pub(crate) fn note_stale(entry: &Entry) {
+    note(|all| all.add_stale(entry.is_expired_by_hand()));
 }
 
 impl Engine {

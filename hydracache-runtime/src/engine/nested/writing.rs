@@ -1,28 +1,38 @@
 //! Rule 1: a change of a cache reaches the entries that were made of it.
 
-use std::borrow::Cow;
-use std::sync::atomic::{Ordering, fence};
+use std::sync::atomic::{AtomicU64, Ordering, fence};
 
 use crate::engine::Engine;
 use crate::engine::scope::{polled, reads_so_far};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
-use crate::nested::{Dependent as _, Kind, Reads, Written};
+use crate::nested::{Dependent as _, Reads, Written};
 use crate::sync::Arc;
+
+/// Counts the changes of a cache, so that a loader can tell its own from those of others.
+#[derive(Debug, Default)]
+#[repr(align(128))]
+pub(in crate::engine) struct Writes {
+    begun: AtomicU64,
+    ended: AtomicU64,
+}
 
 /// A change in progress. It is recorded when this is dropped, so also if a removed value panics.
 #[must_use = "keep it until the cache is changed"]
 pub(crate) struct Writing<'a> {
     engine: &'a Engine,
     written: Written<'a>,
-    /// A dependency of the loader around this call that the change does not break.
-    spared: Option<(Arc<Reads>, Kind, Cow<'a, str>)>,
+    /// The number of writes that began before.
+    number: u64,
+    /// What the loader around this call has read, if all of it held and no other write was in progress.
+    spared: Option<Arc<Reads>>,
 }
 
 impl Engine {
     /// Call it before the cache is changed, and drop the result after that, without a lock.
     pub(crate) fn writing<'a>(&'a self, written: Written<'a>) -> Writing<'a> {
-        let mut writing = Writing { engine: self, written, spared: None };
+        let number = self.writes.begun.fetch_add(1, Ordering::SeqCst);
+        let mut writing = Writing { engine: self, number, written, spared: None };
         if let Some(reads) = reads_so_far() {
             writing.by_a_loader(reads);
         }
@@ -41,16 +51,14 @@ impl Writing<'_> {
         {
             recursions.forget();
         }
-        let (kind, text) = match self.written {
-            Written::Key(key) => (Kind::Key, without_version(key)),
-            Written::Tag(tag) => (Kind::Tag, tag.into()),
-            Written::Value(key) if reads.has_key(ledger, &without_version(key)) => {
-                self.written = Written::Rewritten(key);
-                return reads.rewrite(ledger, &without_version(key));
-            }
-            _ => return,
-        };
-        self.spared = reads.is_own_habit(ledger, kind, &text).then_some((reads, kind, text));
+        if let Written::Value(key) = self.written
+            && reads.has_key(ledger, &without_version(key))
+        {
+            self.written = Written::Rewritten(key);
+            reads.rewrite(ledger, &without_version(key));
+        }
+        let is_alone = self.engine.writes.ended.load(Ordering::SeqCst) == self.number;
+        self.spared = Some(reads).filter(|reads| is_alone && reads.hold_in(ledger));
     }
 
     fn record(&self) {
@@ -63,8 +71,11 @@ impl Writing<'_> {
                 ledger.tell_dependents();
             }
         }
-        if let Some((reads, kind, text)) = &self.spared {
-            reads.renew(ledger, *kind, text, validity.seq());
+        if let Some(reads) = &self.spared {
+            let stamp = validity.seq();
+            if self.engine.writes.begun.load(Ordering::SeqCst) == self.number + 1 {
+                reads.spare_habit(ledger, stamp);
+            }
         }
     }
 }
@@ -74,5 +85,6 @@ impl Drop for Writing<'_> {
         if !planted(PlantedBug::RecordedBeforeChange) {
             self.record();
         }
+        self.engine.writes.ended.fetch_add(1, Ordering::SeqCst);
     }
 }

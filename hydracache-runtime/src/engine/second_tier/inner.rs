@@ -24,7 +24,7 @@ impl SecondTier {
         for Name { kind, text } in &names {
             match kind {
                 Kind::Key | Kind::RewrittenKey => {
-                    markers.extend(self.names.of_entry(text, std::iter::empty()))
+                    markers.extend(self.names.of_entry(text, std::iter::empty()));
                 }
                 Kind::Tag => _ = (tags.insert(text), markers.insert(self.names.tag(text))),
                 // Each key has their markers.

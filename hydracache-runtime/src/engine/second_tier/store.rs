@@ -10,6 +10,7 @@ use bytes::Bytes;
 use super::{LONGEST_TTL, MARKER_TTL, SecondTier};
 use crate::engine::Engine;
 use crate::engine::claim::Claim;
+use crate::engine::scope::is_tracked;
 use crate::entry::Entry;
 use crate::entry::codec::{CacheCodec, Envelope};
 use crate::error::CacheResult;
@@ -85,17 +86,29 @@ impl TierWrite {
     #[inline]
     pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
-            self.store_at(target, claim, Arc::clone(entry));
+            let stays_out =
+                |why: &&'static str| claim.engine.record_kept_from_tier(claim.counters.as_ref(), entry, why);
+            let inner = target.tier.inner_names(entry).inspect_err(stays_out).ok();
+            self.store_at(target, &claim.engine, Arc::clone(entry), inner);
         }
     }
 
-    fn store_at(&mut self, target: Box<Target>, claim: &Claim, entry: Arc<Entry>) {
-        let engine = &claim.engine;
-        let inner = target
-            .tier
-            .inner_names(&entry)
-            .inspect_err(|why| engine.record_kept_from_tier(claim.counters.as_ref(), &entry, why))
-            .ok();
+    /// As [`discard`](Self::discard). A loader that has read the refused entry still needs its lease.
+    pub(crate) fn refuse(&mut self, engine: &Engine, entry: &Arc<Entry>) {
+        let is_needed = is_tracked() && entry.near().is_some_and(|near| near.markers.get().is_none());
+        match self.target.take_if(|_| is_needed) {
+            Some(target) => self.store_at(target, engine, Arc::clone(entry), None),
+            None => self.discard(),
+        }
+    }
+
+    fn store_at(
+        &mut self,
+        target: Box<Target>,
+        engine: &Engine,
+        entry: Arc<Entry>,
+        inner: Option<BTreeSet<String>>,
+    ) {
         let ttl = remaining(&entry, engine.now());
         if ttl.is_zero() {
             return target.remove();

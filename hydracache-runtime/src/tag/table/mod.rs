@@ -108,6 +108,11 @@ impl TagTable {
         self.shards.iter().for_each(|shard| shard.lock().remove_unused());
     }
 
+    /// Forgets all cells. Nothing may be invalidated afterwards.
+    pub(crate) fn clear(&self) {
+        self.shards.iter().for_each(|shard| *shard.lock() = Shard::default());
+    }
+
     /// The number of cells.
     pub(crate) fn len(&self) -> usize {
         self.shards.iter().map(|shard| shard.lock().cells.len()).sum()

@@ -1,0 +1,85 @@
+//! What the routes say about nested calls and the audit.
+
+use std::time::Duration;
+
+use hydracache::testing::InMemoryTier;
+use hydracache::{Audit, CacheOptions, HydraCache, LocalBuilder, Runtime, cached};
+use serde_json::json;
+
+use super::client::{Client, Shelf, Shop, price};
+
+#[cached(name = "shop.total", key = "total:{count}")]
+async fn total(shop: &Shop, count: u64) -> bool {
+    for id in 7..7 + count {
+        let _ = price(shop, id).await;
+    }
+    true
+}
+
+fn shelf_of(cache: LocalBuilder) -> Shelf {
+    Shelf { runtime: Runtime::builder().cache(cache.name("main")).build().unwrap(), ..Shelf::new(1) }
+}
+
+async fn warning(client: &Client, kind: &str) -> String {
+    let health = client.get("/health").await;
+    health["warnings"].as_array().unwrap().iter().find(|warning| warning["kind"] == kind).unwrap().to_string()
+}
+
+#[tokio::test]
+async fn they_name_what_has_ended_a_value_and_who_reads_whom() {
+    let (shelf, shop) = (Shelf::new(100), Shop::default());
+    let test = async |client: Client| {
+        for round in 0..30 {
+            price::invalidate(7).fire();
+            if round % 2 == 1 {
+                shelf.runtime.default_cache().sweep();
+            }
+            total(&shop, 1).await;
+        }
+        let explained = client.get("/caches/main/explain?key=total:1").await;
+        assert_eq!(explained["because"], "loaded again because `price(7)` was invalidated");
+        assert_eq!(client.get("/functions/shop.total").await["reads"], json!(["shop.price"]));
+        assert_eq!(client.get("/functions/shop.price").await["read_by"], json!(["shop.total"]));
+        let warning = warning(&client, "ended_by_inner_values").await;
+        assert!(warning.contains("`price(7)`") && warning.contains("`independent`"), "{warning}");
+    };
+    shelf.with(test).await;
+}
+
+#[tokio::test]
+async fn a_value_that_stays_out_of_the_tier_gets_a_warning() {
+    let test = async |client: Client| {
+        total(&Shop::default(), 70).await;
+        assert!(warning(&client, "kept_from_tier").await.contains("64 tags"));
+    };
+    shelf_of(HydraCache::local().tier(InMemoryTier::new()).tier_timeout(Duration::from_secs(60)))
+        .with(test)
+        .await;
+}
+
+#[tokio::test]
+async fn outdated_answers_are_reported_without_their_values() {
+    let shelf = shelf_of(HydraCache::local().audit(Audit::one_in(1).grace(Duration::ZERO)));
+    let test = async |client: Client| {
+        for secret in ["secret one", "secret one", "secret two"] {
+            let load = || async move { secret.to_owned() };
+            shelf
+                .runtime
+                .default_cache()
+                .get_or_insert_with("user:1", CacheOptions::new(), load)
+                .await
+                .unwrap();
+        }
+        let audit = client.get("/health").await["audit"].take();
+        assert_eq!([&audit["checked"], &audit["outdated"]], [2, 1]);
+        assert!(audit["functions"][0]["latest"]["key"] == "user:1" && !audit.to_string().contains("secret"));
+        let request =
+            axum::http::Request::get("/actuator/hydracache/metrics").body(axum::body::Body::empty());
+        let (_, metrics) = client.send(request.unwrap()).await;
+        assert!(
+            metrics.contains("hydracache_audit_outdated_age_seconds_bucket{cache=\"main\",le=\"600\"} 1"),
+            "{metrics}"
+        );
+    };
+    shelf.with(test).await;
+}

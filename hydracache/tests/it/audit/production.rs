@@ -1,0 +1,89 @@
+//! The dry run, and samples.
+
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use hydracache::testing::ManualClock;
+use hydracache::{Audit, CacheOptions, HydraCache, Runtime};
+
+use super::{Source, outer, report, row, until_deleted, with_effects};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+pub(super) fn audited(audit: Audit) -> (Runtime, ManualClock) {
+    let (clock, all) = (ManualClock::new(), Runtime::isolated());
+    let builder = Runtime::builder().cache(HydraCache::local().clock(clock.clone()).audit(audit));
+    (
+        all.cache_names()
+            .fold(builder, |builder, name| builder.named(name, HydraCache::local()))
+            .build()
+            .unwrap(),
+        clock,
+    )
+}
+
+#[test]
+fn a_dry_run_returns_no_cached_value_and_says_what_would_have_been() {
+    let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
+    runtime.sync_scope(|| {
+        let read = || (outer(&source, 1), with_effects(&source), until_deleted(&source, &[1]).len());
+        assert_eq!([read(), read()], [(0, 0, 1); 2]);
+        clock.advance(30 * SECOND);
+        source.write();
+        assert_eq!([read(), read()], [(1, 1, 0); 2]);
+        assert_eq!((source.reads.load(SeqCst), report().checked, report().outdated), (12, 9, 0));
+        clock.advance(SECOND);
+        let of =
+            |name| report().functions.into_iter().find(|function| function.name.ends_with(name)).unwrap();
+        assert_eq!((report().outdated, of("row").ages), (6, [0, 0, 2, 0, 0, 0, 0]));
+        assert_eq!(of("row").latest.unwrap().parts, ["value.version"]);
+        assert!(of("outer").latest.is_none(), "only the innermost one is named");
+    });
+}
+
+#[test]
+fn an_invalidation_within_the_grace_period_clears_the_suspicion() {
+    let ((runtime, clock), source) = (audited(Audit::one_in(1).grace(5 * SECOND)), Source::default());
+    runtime.sync_scope(|| {
+        for _ in 0..2 {
+            assert_eq!([1, 2].map(|id| row(&source, id).version), [0, 0]);
+            source.write();
+        }
+        clock.advance(4 * SECOND);
+        row::invalidate(1).fire();
+        clock.advance(SECOND);
+        assert_eq!((report().checked, report().outdated), (2, 1));
+    });
+}
+
+#[test]
+fn a_sample_checks_its_share_and_a_few_a_second() {
+    let ((runtime, clock), source) = (audited("0.1%".parse().unwrap()), Source::default());
+    runtime.sync_scope(|| {
+        (0..30_000).for_each(|_| _ = row(&source, 1));
+        assert_eq!(report().checked, 5);
+        for _ in 0..100 {
+            clock.advance(SECOND);
+            (0..1_000).for_each(|_| _ = row(&source, 1));
+        }
+        assert!((80..130).contains(&report().checked), "{:?}", report());
+    });
+}
+
+#[tokio::test]
+async fn a_source_that_fails_hangs_or_panics_does_not_reach_the_caller_of_a_sample() {
+    let cache = HydraCache::local().audit(Audit::one_in(1)).build();
+    for run in 0..4 {
+        let load = async move {
+            match run {
+                0 => Ok(7),
+                1 => Err("down"),
+                2 => std::future::pending().await,
+                _ => panic!("the source panics"),
+            }
+        };
+        assert_eq!(cache.get_or_load("key", CacheOptions::new(), || load).await.unwrap(), 7);
+    }
+    assert_eq!((cache.stats().audit_loads, cache.audit_report().unwrap().checked), (3, 0));
+    assert!(HydraCache::local().audit(Audit::off()).build().audit_report().is_none());
+}
