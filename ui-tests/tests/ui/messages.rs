@@ -67,7 +67,7 @@ fn split_number(line: &str, width: usize) -> Option<(&str, &str)> {
 
 /// `hydracache/src/lib.rs:3:14` becomes `$WORKSPACE/hydracache/src/lib.rs`. Places in the program itself stay.
 fn normalize_place(place: &str) -> (Owner, String) {
-    if place.starts_with("tests/") {
+    if place.starts_with("tests/") || place.starts_with(env!("CARGO_TARGET_TMPDIR")) {
         return (Owner::Program, place.to_owned());
     }
     let file = place.split(':').next().unwrap_or(place);

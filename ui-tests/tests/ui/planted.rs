@@ -36,6 +36,14 @@ fn a_refused_program_that_compiles_is_reported() -> io::Result<()> {
 }
 
 #[test]
+fn a_case_that_compiles_beside_refused_ones_is_reported() -> io::Result<()> {
+    let source = "mod a { use nothing; }\nmod b {}\nmod c { use nothing; }\nfn main() {}";
+    let failure = is_refused(&Compiler::new()?, &write("one_case_compiles", source, "")?, true).unwrap_err();
+    assert_eq!(failure.to_string(), "`mod b` has no error, but should");
+    Ok(())
+}
+
+#[test]
 fn an_accepted_program_that_fails_is_reported() -> io::Result<()> {
     let compiler = Compiler::new()?;
     for (name, source, reason) in [

@@ -62,6 +62,9 @@ pub(crate) fn is_refused(compiler: &Compiler, program: &Path, update: bool) -> i
         return Err(io::Error::other("compiles, but should not"));
     }
     let errors = messages::normalize(&String::from_utf8_lossy(&output.stderr));
+    if let Some(case) = case_without_error(program, &fs::read_to_string(program)?, &errors) {
+        return Err(io::Error::other(format!("`mod {case}` has no error, but should")));
+    }
     let file = program.with_extension("stderr");
     let expected = if file.exists() { fs::read_to_string(&file)? } else { String::new() };
     if errors.lines().eq(expected.lines()) {
@@ -72,4 +75,25 @@ pub(crate) fn is_refused(compiler: &Compiler, program: &Path, update: bool) -> i
     }
     let difference = diff::lines(&expected, &errors);
     Err(io::Error::other(format!("has other errors; UPDATE_EXPECTED=1 accepts them\n{difference}")))
+}
+
+/// In a program that begins with `mod`, each module is a case. The errors of one must not hide that another
+/// one compiles.
+fn case_without_error<'a>(program: &Path, source: &'a str, errors: &str) -> Option<&'a str> {
+    if !source.starts_with("mod ") {
+        return None;
+    }
+    let place = format!("{}:", program.file_name()?.display());
+    let line_of = |error: &str| error.split_once(&place)?.1.split_once(':')?.0.parse().ok();
+    let errors = errors.split("\n\n").filter(|message| message.starts_with("error"));
+    let lines_with_errors: Vec<usize> = errors.filter_map(line_of).collect();
+    let mut case = None;
+    for (line, number) in source.lines().zip(1..) {
+        let name = line.strip_prefix("mod ").and_then(|rest| rest.split(' ').next());
+        if name.is_some() && case.is_some() {
+            break;
+        }
+        case = name.or(case).filter(|_| !lines_with_errors.contains(&number));
+    }
+    case
 }

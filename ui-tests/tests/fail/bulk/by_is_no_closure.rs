@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(bulk = ids, by = id)]
-async fn f(ids: &[u64]) -> Vec<u64> {
-    ids.to_vec()
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached]
-async fn f(id: UserId) -> u64 {
-    1
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(load_timeout = "5s")]
-async fn f(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(ttl = "5m", stale_on_error = "1h", retry_after = "-1s")]
-async fn f(id: u64) -> Result<u64, String> {
-    Ok(id)
-}
-
-fn main() {}

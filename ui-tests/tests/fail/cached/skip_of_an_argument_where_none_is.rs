@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(skip(db))]
-fn f() -> u64 {
-    5
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(ttl = "5m", stale_on_error = "1h", soft_timeout = "100ms", adopt = false)]
-async fn f(id: u64) -> Result<u64, String> {
-    Ok(id)
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(key = "user:{id}")]
-fn f() -> u64 {
-    5
-}
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(version = 4294967296)]
-fn f(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

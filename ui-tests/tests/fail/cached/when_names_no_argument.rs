@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(when = ib > 0)]
-fn f(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

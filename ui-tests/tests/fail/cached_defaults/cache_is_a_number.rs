@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { cache = 7 }
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { cache = REPORTS }
-
-fn main() {}

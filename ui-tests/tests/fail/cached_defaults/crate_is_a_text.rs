@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { ttl = "1h", crate = "hydracache" }
-
-fn main() {}

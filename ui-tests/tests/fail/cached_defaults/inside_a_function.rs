@@ -1,5 +1,0 @@
-fn reports() {
-    hydracache::cached_defaults!(ttl = "soon");
-}
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { "1h" }
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { name = "reports" }
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { ttl = "1h", ttl = "2h" }
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { ttl = "for long", cahce = "reports", cache = 7 }
-
-fn main() {}

@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { ttl = |value| value.ttl }
-
-fn main() {}

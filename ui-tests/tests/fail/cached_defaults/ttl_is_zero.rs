@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { ttl = "0s" }
-
-fn main() {}

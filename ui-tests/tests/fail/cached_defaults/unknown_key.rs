@@ -1,3 +1,0 @@
-hydracache::cached_defaults! { weight = 3 }
-
-fn main() {}

@@ -1,8 +1,0 @@
-use hydracache::cached_impl;
-
-#[cached_impl]
-fn find(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

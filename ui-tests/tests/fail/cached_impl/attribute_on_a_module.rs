@@ -1,8 +1,0 @@
-use hydracache::cached_impl;
-
-#[cached_impl]
-mod repo {
-    pub struct Repo;
-}
-
-fn main() {}

@@ -1,6 +1,0 @@
-use hydracache::invalidates;
-
-#[invalidates(tags = ["users"])]
-struct User;
-
-fn main() {}

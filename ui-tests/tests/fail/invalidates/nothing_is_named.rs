@@ -1,8 +1,0 @@
-use hydracache::invalidates;
-
-#[invalidates()]
-fn save(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

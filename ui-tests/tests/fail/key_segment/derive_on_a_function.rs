@@ -1,8 +1,0 @@
-use hydracache::KeySegment;
-
-#[derive(KeySegment)]
-fn id() -> u64 {
-    1
-}
-
-fn main() {}

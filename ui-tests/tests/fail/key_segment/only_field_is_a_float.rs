@@ -1,6 +1,0 @@
-use hydracache::KeySegment;
-
-#[derive(KeySegment)]
-struct Price(f64);
-
-fn main() {}

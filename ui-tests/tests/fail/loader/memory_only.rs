@@ -1,8 +1,0 @@
-use hydracache::cached;
-
-#[cached(name = "f", loader, memory_only)]
-async fn f(id: u64) -> u64 {
-    id
-}
-
-fn main() {}

@@ -1,5 +1,0 @@
-use hydracache_db::query_cache_policy;
-
-fn main() {
-    let _ = query_cache_policy!(key = "a", preset = "read_mostly");
-}
