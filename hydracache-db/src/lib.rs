@@ -31,7 +31,7 @@
 //! ```
 //! # #[cfg(feature = "sqlx-sqlite")]
 //! # mod example {
-//! use hydracache_db::sqlx::{DbCache, HydraCache, HydraCacheEntity, SqlxQueryExt, sqlx};
+//! use hydracache_db::sqlx::{DbCache, HydraCache, HydraCacheEntity, sqlx};
 //! use serde::{Deserialize, Serialize};
 //!
 //! #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
@@ -166,6 +166,7 @@ mod fault_injection;
 mod notifier;
 pub mod outbox;
 #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
+#[cfg_attr(not(feature = "sqlx"), allow(dead_code, reason = "SeaORM without a database has no pool"))]
 mod pool_address;
 pub mod postgres;
 mod query;

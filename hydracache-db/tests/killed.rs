@@ -9,7 +9,6 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use hydracache_db::outbox::{self, OutboxDatabase, OutboxFollower, OutboxRelay};
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{CacheEntity, DbCache};
 use hydracache_runtime::HydraCache;
 use sqlx::{AssertSqlSafe, Pool};

@@ -7,7 +7,6 @@ mod servers;
 use std::str::FromStr;
 
 use hydracache_db::sqlite::SqliteFeed;
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{CacheEntity, DbCache, DbErrorKind};
 use hydracache_runtime::HydraCache;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions};

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 
 use hydracache_db::DbCache;
-use hydracache_db::sqlx::{DbErrorKind, SqlxQueryExt, sqlx};
+use hydracache_db::sqlx::{DbErrorKind, sqlx};
 use hydracache_runtime::HydraCache;
 use sqlx::sqlite::{SqlitePool, SqlitePoolOptions, SqliteRow};
 use sqlx::{Connection, Row};

@@ -11,7 +11,7 @@ use diesel::connection::{InstrumentationEvent, SimpleConnection, set_default_ins
 use diesel::prelude::*;
 use diesel::r2d2::{ConnectionManager, Pool};
 use hydracache::{HydraCache, HydraCacheEntity};
-use hydracache_db::diesel::{DieselCache, DieselQueryExt};
+use hydracache_db::diesel::DieselCache;
 use schema::airports;
 use serde::{Deserialize, Serialize};
 

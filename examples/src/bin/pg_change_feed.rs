@@ -11,7 +11,7 @@ use std::error::Error;
 use std::time::Duration;
 
 use hydracache::HydraCache;
-use hydracache_db::sqlx::{DbCache, HydraCacheEntity, SqlxQueryExt, sqlx};
+use hydracache_db::sqlx::{DbCache, HydraCacheEntity, sqlx};
 use hydracache_db::{outbox, postgres};
 use serde::{Deserialize, Serialize};
 use sqlx::postgres::{PgConnectOptions, PgPool, PgPoolOptions};

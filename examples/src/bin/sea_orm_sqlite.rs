@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use hydracache::HydraCache;
-use hydracache_db::sea_orm::{SeaOrmCache, SeaOrmQueryExt, SeaOrmSelect, sea_orm};
+use hydracache_db::sea_orm::{SeaOrmCache, SeaOrmSelect, sea_orm};
 use sea_orm::entity::prelude::*;
 use sea_orm::{ConnectOptions, Database, QueryOrder};
 use serde::{Deserialize, Serialize};

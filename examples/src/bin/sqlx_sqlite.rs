@@ -7,7 +7,7 @@
 use std::error::Error;
 
 use hydracache::{HydraCache, cached, invalidates};
-use hydracache_db::sqlx::{DbCache, DbTransaction, HydraCacheEntity, SqlxQueryExt, sqlx};
+use hydracache_db::sqlx::{DbCache, DbTransaction, HydraCacheEntity, sqlx};
 use serde::{Deserialize, Serialize};
 use sqlx::sqlite::{SqlitePool, SqlitePoolOptions, SqliteRow};
 use sqlx::{FromRow, Row, Sqlite, Transaction};

@@ -2,7 +2,6 @@
 
 use std::time::Instant;
 
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{CacheEntity, DbCache, HydraCache};
 use serde::{Deserialize, Serialize};
 use sqlx::sqlite::{SqlitePool, SqlitePoolOptions, SqliteRow};

@@ -9,7 +9,7 @@
 //! The closure must own its data, so it takes a connection from a pool itself:
 //!
 //! ```
-//! use hydracache_db::diesel::{DieselCache, DieselQueryExt, diesel};
+//! use hydracache_db::diesel::{DieselCache, diesel};
 //! use hydracache_runtime::HydraCache;
 //!
 //! # async fn example() -> hydracache_db::diesel::Result<()> {
@@ -48,19 +48,20 @@
 //!   cached queries on a pool.
 
 #[cfg(feature = "diesel-async")]
-mod async_query_ext;
+mod async_db_query;
 #[cfg(feature = "diesel-async")]
 mod async_source;
 #[cfg(feature = "diesel-async")]
 mod async_transaction;
 mod backend;
+mod db_query;
 #[cfg(all(
     feature = "diesel-async-deadpool",
     any(feature = "diesel-async-postgres", feature = "diesel-async-mysql")
 ))]
 mod deadpool;
+mod deprecated;
 mod errors;
-mod query_ext;
 mod status;
 mod transaction;
 
@@ -69,13 +70,15 @@ pub use ::diesel;
 pub use ::diesel_async;
 
 #[cfg(feature = "diesel-async")]
-pub use self::async_query_ext::DieselAsyncQueryExt;
-#[cfg(feature = "diesel-async")]
 pub use self::async_source::DieselAsyncSource;
 #[cfg(feature = "diesel-async")]
 pub use self::async_transaction::TransactionBody;
 pub use self::backend::DieselBackend;
-pub use self::query_ext::DieselQueryExt;
+#[cfg(feature = "diesel-async")]
+#[allow(deprecated, reason = "for programs of earlier releases")]
+pub use self::deprecated::DieselAsyncQueryExt;
+#[allow(deprecated, reason = "for programs of earlier releases")]
+pub use self::deprecated::DieselQueryExt;
 pub use crate::{
     CacheEntity, DbCache, DbError, DbErrorKind, DbQuery, HydraCacheEntity, Invalidations,
     PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, Result,

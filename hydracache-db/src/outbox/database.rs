@@ -1,9 +1,9 @@
 //! How sqlx runs the outbox statements on each database.
 
-use ::sqlx::{AssertSqlSafe, Database, Pool};
+use ::sqlx::{Database, Pool};
 
 use super::Dialect;
-use super::statement::{PageColumns, Statement, Value};
+use super::statement::{PageColumns, Statement};
 use crate::boxed::BoxFuture;
 
 /// A database of sqlx with an outbox: SQLite, PostgreSQL, MySQL or MariaDB.
@@ -57,13 +57,14 @@ pub trait OutboxDatabase: Database {
 }
 
 /// A query of sqlx with the values of a [`Statement`].
+#[cfg(any(feature = "sqlx-sqlite", feature = "sqlx-postgres", feature = "sqlx-mysql"))]
 macro_rules! query {
     ($function:ident, $statement:expr) => {{
         let Statement { sql, values, is_prepared } = $statement;
-        let query = ::sqlx::$function(AssertSqlSafe(sql)).persistent(is_prepared);
+        let query = ::sqlx::$function(::sqlx::AssertSqlSafe(sql)).persistent(is_prepared);
         values.into_iter().fold(query, |query, value| match value {
-            Value::Number(number) => query.bind(number),
-            Value::Text(text) => query.bind(text),
+            super::statement::Value::Number(number) => query.bind(number),
+            super::statement::Value::Text(text) => query.bind(text),
         })
     }};
 }

@@ -20,7 +20,7 @@ use crate::query::{QueryCachePolicy, QueryOptions, query_options_methods};
 /// row or all rows are requested. So different queries never share an entry, and the same query has one
 /// entry, wherever the program runs it. The key has the form `users:select:` and a SHA-256 digest. Each read
 /// builds the SQL text to find the key, even on a hit. On a hot path, use a
-/// [`PreparedQuery`](crate::PreparedQuery) with [`sea_one`](super::SeaOrmQueryExt::sea_one) instead.
+/// [`PreparedQuery`](crate::PreparedQuery) with [`sea_one`](crate::DbQuery::sea_one) instead.
 ///
 /// # Tags
 ///

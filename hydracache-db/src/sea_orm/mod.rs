@@ -11,7 +11,7 @@
 //!
 //! - [`SeaOrmSelect`] adds `.cached(&cache)` to `Select<E>`, and to the results of `find_also_related` and
 //!   `find_both_related`. [`CachedSelect`] describes the key and the tags.
-//! - [`SeaOrmQueryExt`] adds `sea_one`, `sea_optional` and `sea_all`, which load with any async code.
+//! - [`DbQuery::sea_one`], `sea_optional` and `sea_all` load with any async code.
 //! - [`DbCache::begin`] on a `DatabaseConnection` starts a transaction that invalidates after its commit.
 //!   [`invalidates_row`](crate::DbTransaction::invalidates_row) adds a row to its invalidations.
 //!
@@ -63,10 +63,11 @@
 //! ```
 
 mod cached_select;
+mod db_query;
+mod deprecated;
 mod errors;
 mod pool;
 mod primary_key;
-mod query_ext;
 mod query_key;
 mod read;
 mod select;
@@ -76,8 +77,9 @@ mod transaction;
 pub use ::sea_orm;
 
 pub use self::cached_select::CachedSelect;
+#[allow(deprecated, reason = "for programs of earlier releases")]
+pub use self::deprecated::SeaOrmQueryExt;
 pub use self::pool::queue_for_query;
-pub use self::query_ext::SeaOrmQueryExt;
 pub use self::select::SeaOrmSelect;
 pub use self::source::SeaOrmSource;
 pub use crate::{

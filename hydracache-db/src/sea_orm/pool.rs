@@ -1,4 +1,8 @@
 //! Queries that wait for a connection of the pool behind a `DatabaseConnection`.
+#![cfg_attr(
+    not(any(feature = "sea-orm-sqlite", feature = "sea-orm-postgres", feature = "sea-orm-mysql")),
+    allow(unused_imports, reason = "without a database there is no pool")
+)]
 
 use ::sea_orm::{DatabaseConnection, DatabaseConnectionType};
 use hydracache_runtime::db_support::queue;
@@ -7,13 +11,13 @@ use crate::pool_address::address_of;
 
 /// Awaits a query in a loader. If all callers of the load give up while the pool is exhausted, the load ends.
 ///
-/// It is for closures of [`SeaOrmQueryExt`](super::SeaOrmQueryExt); a [`CachedSelect`](super::CachedSelect) does
+/// It is for closures of [`sea_one`](crate::DbQuery::sea_one); a [`CachedSelect`](super::CachedSelect) does
 /// it itself. See [`queue_for_connection`](crate::queue_for_connection) for the reasons. SeaORM does not say
 /// whether a query already has a connection, so the state of the pool decides.
 ///
 /// ```
 /// # use hydracache_db::sea_orm::sea_orm;
-/// use hydracache_db::sea_orm::{DbCache, Result, SeaOrmQueryExt, queue_for_query};
+/// use hydracache_db::sea_orm::{DbCache, Result, queue_for_query};
 /// use sea_orm::{ConnectionTrait, DatabaseConnection, DbErr};
 ///
 /// async fn count(cache: &DbCache, db: DatabaseConnection) -> Result<i64> {

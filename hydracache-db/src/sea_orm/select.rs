@@ -18,7 +18,7 @@ use crate::query::QueryCachePolicy;
 ///
 /// To read another type of rows, call `into_model` after [`cached`](Self::cached): see
 /// [`CachedSelect::into_model`]. Reads that are not a single statement, such as `find_with_related` or a
-/// `Paginator`, need [`sea_all`](super::SeaOrmQueryExt::sea_all).
+/// `Paginator`, need [`sea_all`](crate::DbQuery::sea_all).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a query of SeaORM that can be cached",
     label = "not a `Select`, `SelectTwo` or `SelectTwoRequired`",

@@ -1,6 +1,11 @@
 //! Names of earlier releases.
 
-use super::source::{ConnectionSource, PoolSource, PooledConnectionSource, TransactionSource};
+use ::sqlx::Database;
+
+use super::query::SqlxQuery;
+use super::source::{ConnectionSource, PoolSource, PooledConnectionSource, SqlxSource, TransactionSource};
+use crate::error::Result;
+use crate::query::former_trait;
 
 /// A unit struct is both a type and a value.
 macro_rules! renamed {
@@ -22,3 +27,17 @@ renamed! {
     OfConnection => ConnectionSource, "use `ConnectionSource`";
     OfTransaction => TransactionSource, "use `TransactionSource`";
 }
+
+former_trait!(SqlxQueryExt {
+    fn sqlx_one['c, DB, S, Q, Kind](on: S, query: Q) -> [impl Future<Output = Result<T>> + Send]
+    use['c, Self, T, DB, S, Q, Kind]
+    where [DB: Database, S: SqlxSource<'c, DB, Kind>, Q: SqlxQuery<DB, T>];
+
+    fn sqlx_optional['c, DB, S, Q, Kind](on: S, query: Q) -> [impl Future<Output = Result<Option<T>>> + Send]
+    use['c, Self, T, DB, S, Q, Kind]
+    where [DB: Database, S: SqlxSource<'c, DB, Kind>, Q: SqlxQuery<DB, T>];
+
+    fn sqlx_all['c, DB, S, Q, Kind](on: S, query: Q) -> [impl Future<Output = Result<Vec<T>>> + Send]
+    use['c, Self, T, DB, S, Q, Kind]
+    where [DB: Database, S: SqlxSource<'c, DB, Kind>, Q: SqlxQuery<DB, T>];
+});

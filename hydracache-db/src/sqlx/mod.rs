@@ -7,7 +7,7 @@
 //! rows that are never committed.
 //!
 //! ```
-//! use hydracache_db::sqlx::{DbCache, SqlxQueryExt, sqlx};
+//! use hydracache_db::sqlx::{DbCache, sqlx};
 //! use hydracache_runtime::HydraCache;
 //!
 //! # async fn example(pool: sqlx::Pool<sqlx::Sqlite>) -> hydracache_db::sqlx::Result<()> {
@@ -26,22 +26,21 @@
 //! # }
 //! ```
 
+mod db_query;
 mod deprecated;
 mod errors;
 mod query;
-mod query_ext;
 mod source;
 mod transaction;
 
 pub use ::sqlx;
 
 #[allow(deprecated, reason = "for programs of earlier releases")]
-pub use self::deprecated::{OfConnection, OfPool, OfPooled, OfTransaction};
+pub use self::deprecated::{OfConnection, OfPool, OfPooled, OfTransaction, SqlxQueryExt};
 // The former name. Rust cannot deprecate another name of a trait.
 #[doc(hidden)]
 pub use self::query::SqlxQuery as SqlxRead;
 pub use self::query::SqlxQuery;
-pub use self::query_ext::SqlxQueryExt;
 pub use self::source::{ConnectionSource, PoolSource, PooledConnectionSource, SqlxSource, TransactionSource};
 pub use crate::{
     CacheEntity, DbCache, DbError, DbErrorKind, DbQuery, DbTransaction, HydraCache, HydraCacheEntity,

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use hydracache_db::outbox::{self, OutboxFollower};
 use hydracache_db::sea_orm::sea_orm::{ConnectionTrait, Database};
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{DbCache, DbTransaction, DriverTransaction};
 use hydracache_runtime::HydraCache;
 use sqlx::{PgConnection, PgPool};

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use diesel_async::{AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselAsyncQueryExt, diesel, diesel_async};
+use hydracache_db::diesel::{DbError, DbErrorKind, diesel, diesel_async};
 use hydracache_db::outbox::Dialect;
 
 #[path = "diesel_suite/asynchronous.rs"]

@@ -4,7 +4,7 @@
 use diesel::PgConnection;
 use diesel::prelude::*;
 use diesel::sql_types::Integer;
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselQueryExt, diesel};
+use hydracache_db::diesel::{DbError, DbErrorKind, diesel};
 use hydracache_db::outbox::Dialect;
 
 #[path = "diesel_suite/blocking.rs"]

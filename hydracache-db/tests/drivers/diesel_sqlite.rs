@@ -6,7 +6,7 @@ use std::sync::Arc;
 use diesel::SqliteConnection;
 use diesel::prelude::*;
 use diesel::result::{DatabaseErrorKind, Error};
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, DieselQueryExt, diesel};
+use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel};
 use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 use tempfile::TempDir;

@@ -1,5 +1,6 @@
 //! Programs for earlier releases still work, with new import paths and `Clone` on cached types.
 #![cfg(all(feature = "sqlx-postgres", feature = "sqlx-sqlite"))]
+#![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
 use crate::servers;
 
@@ -51,6 +52,19 @@ async fn queries_of_sqlx_are_cached() {
     let table = "create table users (id bigint primary key, name text not null); insert into users values (42, 'Ada')";
     sqlx::raw_sql(table).execute(&pool).await.unwrap();
     example(pool).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_extension_trait_still_works_as_a_bound() {
+    async fn seven(query: impl hydracache_sqlx::SqlxQueryExt<(i64,)>, pool: sqlx::SqlitePool) -> (i64,) {
+        query.sqlx_one(pool, sqlx::query_as("select 7")).await.unwrap()
+    }
+
+    let (queries, pool) = (queries(), sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap());
+    for _ in 0..2 {
+        assert_eq!(seven(queries.entity("number", 7), pool.clone()).await, (7,));
+    }
+    assert_eq!(loads(&queries), 1);
 }
 
 #[tokio::test]

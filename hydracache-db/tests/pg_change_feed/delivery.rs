@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::{Duration, Instant};
 
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{DbCache, DbErrorKind, outbox, postgres};
 use hydracache_runtime::HydraCache;
 use sqlx::PgPool;

@@ -13,7 +13,6 @@ mod servers;
 mod triggers;
 
 use hydracache_db::outbox::{self, FollowerHandle};
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{CacheEntity, DbCache, postgres};
 use hydracache_runtime::HydraCache;
 use sqlx::{AssertSqlSafe, PgPool, Row};

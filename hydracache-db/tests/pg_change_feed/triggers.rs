@@ -1,6 +1,5 @@
 //! What the triggers report.
 
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{CacheEntity, postgres};
 
 use hydracache_db::DbCache;

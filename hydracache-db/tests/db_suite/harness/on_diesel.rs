@@ -7,7 +7,7 @@ use diesel::connection::SimpleConnection;
 use diesel::r2d2::{ConnectionManager, CustomizeConnection, Pool, PooledConnection, R2D2Connection};
 use diesel::sql_types::BigInt;
 use diesel::{OptionalExtension, PgConnection, RunQueryDsl, SqliteConnection};
-use hydracache_db::diesel::{DieselQueryExt, diesel};
+use hydracache_db::diesel::diesel;
 use hydracache_db::{DbCache, DbQuery, Result};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;

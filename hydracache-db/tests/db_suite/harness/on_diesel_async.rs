@@ -8,7 +8,7 @@ use diesel::sql_types::BigInt;
 use diesel_async::pooled_connection::AsyncDieselConnectionManager;
 use diesel_async::pooled_connection::deadpool::{Object, Pool};
 use diesel_async::{AsyncMysqlConnection, AsyncPgConnection, RunQueryDsl, SimpleAsyncConnection};
-use hydracache_db::diesel::{DieselAsyncQueryExt, diesel, diesel_async};
+use hydracache_db::diesel::{diesel, diesel_async};
 use hydracache_db::{DbCache, DbQuery, Result};
 use tokio::sync::Notify;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use hydracache_db::sea_orm::{SeaOrmQueryExt, SeaOrmSelect, queue_for_query, sea_orm};
+use hydracache_db::sea_orm::{SeaOrmSelect, queue_for_query, sea_orm};
 use hydracache_db::{DbCache, DbQuery, DbTransaction, Result};
 use sea_orm::{
     ConnectOptions, ConnectionTrait, Database, DatabaseConnection, DatabaseTransaction, DbErr, EntityTrait,

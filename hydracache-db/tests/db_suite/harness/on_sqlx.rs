@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use hydracache_db::sqlx::SqlxQueryExt;
 use hydracache_db::{DbCache, DbQuery, DbTransaction, Result};
 use sqlx::pool::{PoolConnection, PoolOptions};
 use sqlx::{AssertSqlSafe, Connection, Database, FromRow, MySql, Pool, Postgres, Sqlite, Transaction};

@@ -9,7 +9,7 @@ use diesel::result::Error;
 use diesel_async::{
     AnsiTransactionManager, AsyncConnection, RunQueryDsl, SimpleAsyncConnection, TransactionManager,
 };
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselAsyncQueryExt, DieselCache, diesel, diesel_async};
+use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel, diesel_async};
 use hydracache_runtime::HydraCache;
 
 use super::{Conn, DIALECT, new_database};

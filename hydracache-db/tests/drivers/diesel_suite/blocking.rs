@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use diesel::prelude::*;
 use diesel::result::{DatabaseErrorKind, Error};
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, DieselQueryExt, diesel};
+use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel};
 use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use hydracache_db::sea_orm::{DbErrorKind, SeaOrmQueryExt, sea_orm};
+use hydracache_db::sea_orm::{DbErrorKind, sea_orm};
 use sea_orm::{DatabaseConnection, DbErr, EntityTrait, QueryOrder};
 
 use tokio::sync::Notify;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hydracache_db::QueryCachePolicy;
-use hydracache_db::sea_orm::{DbErrorKind, SeaOrmQueryExt, SeaOrmSelect, sea_orm};
+use hydracache_db::sea_orm::{DbErrorKind, SeaOrmSelect, sea_orm};
 use sea_orm::{
     ColumnTrait, DbErr, DerivePartialModel, EntityTrait, FromQueryResult, QueryFilter, QueryOrder,
     QuerySelect,

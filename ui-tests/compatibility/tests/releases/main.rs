@@ -1,6 +1,6 @@
 //! Programs and data of earlier releases. These files are frozen: if one fails, the library is wrong. Add, but do not change.
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
-#![allow(deprecated, reason = "the programs were written before")]
+#![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
 mod program_of_f0551b1;
 mod program_of_f41efbd;

@@ -23,57 +23,15 @@ use crate::query::{CacheRead, DbMany, DbQuery, TransactionState, existing};
 /// - Inside a transaction, the read bypasses the cache, unless
 ///   [`cached_in_transaction`](DbQuery::cached_in_transaction) is set. Start transactions with the methods of
 ///   sqlx: it does not notice one that was started with the SQL text `begin`.
-pub trait SqlxQueryExt<T: CacheValue>: Sized {
+impl<T: CacheValue> DbQuery<T> {
     /// Returns the cached row, or the first row of the query.
     ///
     /// # Errors
     ///
     /// [`NotFound`](crate::DbErrorKind::NotFound) if there is no row, which is not cached. Otherwise the
     /// error of sqlx is the source.
-    fn sqlx_one<'c, DB, S, Q, Kind>(
-        self,
-        on: S,
-        query: Q,
-    ) -> impl Future<Output = Result<T>> + Send + use<'c, Self, T, DB, S, Q, Kind>
-    where
-        DB: Database,
-        S: SqlxSource<'c, DB, Kind>,
-        Q: SqlxQuery<DB, T>;
-
-    /// Returns the cached row, or the first row of the query, or `None`. That there is no row is cached too.
-    ///
-    /// # Errors
-    ///
-    /// The error of sqlx is the source.
-    fn sqlx_optional<'c, DB, S, Q, Kind>(
-        self,
-        on: S,
-        query: Q,
-    ) -> impl Future<Output = Result<Option<T>>> + Send + use<'c, Self, T, DB, S, Q, Kind>
-    where
-        DB: Database,
-        S: SqlxSource<'c, DB, Kind>,
-        Q: SqlxQuery<DB, T>;
-
-    /// Returns the cached rows, or all rows of the query. An empty list is cached too.
-    ///
-    /// # Errors
-    ///
-    /// The error of sqlx is the source.
-    fn sqlx_all<'c, DB, S, Q, Kind>(
-        self,
-        on: S,
-        query: Q,
-    ) -> impl Future<Output = Result<Vec<T>>> + Send + use<'c, Self, T, DB, S, Q, Kind>
-    where
-        DB: Database,
-        S: SqlxSource<'c, DB, Kind>,
-        Q: SqlxQuery<DB, T>;
-}
-
-impl<T: CacheValue> SqlxQueryExt<T> for DbQuery<T> {
     #[track_caller]
-    fn sqlx_one<'c, DB, S, Q, Kind>(
+    pub fn sqlx_one<'c, DB, S, Q, Kind>(
         self,
         on: S,
         query: Q,
@@ -93,8 +51,13 @@ impl<T: CacheValue> SqlxQueryExt<T> for DbQuery<T> {
         }
     }
 
+    /// Returns the cached row, or the first row of the query, or `None`. That there is no row is cached too.
+    ///
+    /// # Errors
+    ///
+    /// The error of sqlx is the source.
     #[track_caller]
-    fn sqlx_optional<'c, DB, S, Q, Kind>(
+    pub fn sqlx_optional<'c, DB, S, Q, Kind>(
         self,
         on: S,
         query: Q,
@@ -108,8 +71,13 @@ impl<T: CacheValue> SqlxQueryExt<T> for DbQuery<T> {
         async move { run(on, self.optional_row("sqlx_optional")?, query, at, Q::Owned::row).await }
     }
 
+    /// Returns the cached rows, or all rows of the query. An empty list is cached too.
+    ///
+    /// # Errors
+    ///
+    /// The error of sqlx is the source.
     #[track_caller]
-    fn sqlx_all<'c, DB, S, Q, Kind>(
+    pub fn sqlx_all<'c, DB, S, Q, Kind>(
         self,
         on: S,
         query: Q,

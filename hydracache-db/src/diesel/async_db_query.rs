@@ -25,7 +25,7 @@ use crate::query::{DbQuery, existing};
 /// # #[cfg(feature = "diesel-async-postgres")]
 /// # mod example {
 /// use hydracache_db::diesel::diesel_async::AsyncPgConnection;
-/// use hydracache_db::diesel::{DieselAsyncQueryExt, DieselCache, Result, diesel};
+/// use hydracache_db::diesel::{DieselCache, Result, diesel};
 /// use diesel::prelude::*;
 ///
 /// diesel::table! {
@@ -41,44 +41,14 @@ use crate::query::{DbQuery, existing};
 /// }
 /// # }
 /// ```
-pub trait DieselAsyncQueryExt<T: CacheValue>: Sized {
+impl<T: CacheValue> DbQuery<T> {
     /// Returns the cached row, or the first row of the query.
     ///
     /// # Errors
     ///
     /// [`NotFound`](crate::DbErrorKind::NotFound) if there is no row, which is not cached. Otherwise the
     /// error of Diesel is the source.
-    fn diesel_load_one<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<T>>
-    where
-        'q: 'a,
-        S: DieselAsyncSource<'q> + 'a,
-        Q: LoadQuery<'q, S::Connection, T> + Send + 'q;
-
-    /// Returns the cached row, or the first row of the query, or `None`. That there is no row is cached too.
-    ///
-    /// # Errors
-    ///
-    /// The error of Diesel is the source.
-    fn diesel_load_optional<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Option<T>>>
-    where
-        'q: 'a,
-        S: DieselAsyncSource<'q> + 'a,
-        Q: LoadQuery<'q, S::Connection, T> + Send + 'q;
-
-    /// Returns the cached rows, or all rows of the query. An empty list is cached too.
-    ///
-    /// # Errors
-    ///
-    /// The error of Diesel is the source.
-    fn diesel_load_all<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Vec<T>>>
-    where
-        'q: 'a,
-        S: DieselAsyncSource<'q> + 'a,
-        Q: LoadQuery<'q, S::Connection, T> + Send + 'q;
-}
-
-impl<T: CacheValue> DieselAsyncQueryExt<T> for DbQuery<T> {
-    fn diesel_load_one<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<T>>
+    pub fn diesel_load_one<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<T>>
     where
         'q: 'a,
         S: DieselAsyncSource<'q> + 'a,
@@ -90,7 +60,12 @@ impl<T: CacheValue> DieselAsyncQueryExt<T> for DbQuery<T> {
         })
     }
 
-    fn diesel_load_optional<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Option<T>>>
+    /// Returns the cached row, or the first row of the query, or `None`. That there is no row is cached too.
+    ///
+    /// # Errors
+    ///
+    /// The error of Diesel is the source.
+    pub fn diesel_load_optional<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Option<T>>>
     where
         'q: 'a,
         S: DieselAsyncSource<'q> + 'a,
@@ -102,7 +77,12 @@ impl<T: CacheValue> DieselAsyncQueryExt<T> for DbQuery<T> {
         })
     }
 
-    fn diesel_load_all<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Vec<T>>>
+    /// Returns the cached rows, or all rows of the query. An empty list is cached too.
+    ///
+    /// # Errors
+    ///
+    /// The error of Diesel is the source.
+    pub fn diesel_load_all<'a, 'q, S, Q>(self, on: S, query: Q) -> BoxFuture<'a, Result<Vec<T>>>
     where
         'q: 'a,
         S: DieselAsyncSource<'q> + 'a,

@@ -14,7 +14,7 @@ use crate::query::DbQuery;
 /// [`queue_for_query`](super::queue_for_query), so that abandoned loads do not keep a busy pool busy.
 ///
 /// ```
-/// use hydracache_db::sea_orm::{SeaOrmCache, SeaOrmQueryExt, sea_orm};
+/// use hydracache_db::sea_orm::{SeaOrmCache, sea_orm};
 /// use hydracache_runtime::HydraCache;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
@@ -29,7 +29,7 @@ use crate::query::DbQuery;
 /// # Ok(())
 /// # }
 /// ```
-pub trait SeaOrmQueryExt<T: CacheValue>: Sized {
+impl<T: CacheValue> DbQuery<T> {
     /// Returns the cached row, or the row that `load` returns.
     ///
     /// # Errors
@@ -37,66 +37,40 @@ pub trait SeaOrmQueryExt<T: CacheValue>: Sized {
     /// The error of `load` is the source. [`NotFound`](crate::DbErrorKind::NotFound) for
     /// `DbErr::RecordNotFound`, which is not cached. [`NoKey`](crate::DbErrorKind::NoKey) if the query has no
     /// key.
-    fn sea_one<E, F, Fut>(self, load: F) -> impl Future<Output = Result<T>> + Send + use<Self, T, E, F, Fut>
+    pub fn sea_one<E, F, Fut>(self, load: F) -> impl Future<Output = Result<T>> + Send
     where
         E: Into<BoxError>,
         F: FnOnce() -> Fut + Send,
-        Fut: Future<Output = std::result::Result<T, E>> + Send + 'static;
+        Fut: Future<Output = std::result::Result<T, E>> + Send + 'static,
+    {
+        self.load_row("sea_one", |_| load())
+    }
 
     /// Like [`sea_one`](Self::sea_one), for a row that may not exist. That it does not exist is cached too.
     ///
     /// # Errors
     ///
     /// The same as [`sea_one`](Self::sea_one), except `NotFound`.
-    fn sea_optional<E, F, Fut>(
-        self,
-        load: F,
-    ) -> impl Future<Output = Result<Option<T>>> + Send + use<Self, T, E, F, Fut>
+    pub fn sea_optional<E, F, Fut>(self, load: F) -> impl Future<Output = Result<Option<T>>> + Send
     where
         E: Into<BoxError>,
         F: FnOnce() -> Fut + Send,
-        Fut: Future<Output = std::result::Result<Option<T>, E>> + Send + 'static;
+        Fut: Future<Output = std::result::Result<Option<T>, E>> + Send + 'static,
+    {
+        self.load_optional_row("sea_optional", |_| load())
+    }
 
     /// Like [`sea_one`](Self::sea_one), for a list of rows. Empty lists are cached too.
     ///
     /// # Errors
     ///
     /// The same as [`sea_one`](Self::sea_one), except `NotFound`.
-    fn sea_all<E, F, Fut>(
-        self,
-        load: F,
-    ) -> impl Future<Output = Result<Vec<T>>> + Send + use<Self, T, E, F, Fut>
-    where
-        E: Into<BoxError>,
-        F: FnOnce() -> Fut + Send,
-        Fut: Future<Output = std::result::Result<Vec<T>, E>> + Send + 'static;
-}
-
-impl<T: CacheValue> SeaOrmQueryExt<T> for DbQuery<T> {
-    async fn sea_one<E, F, Fut>(self, load: F) -> Result<T>
-    where
-        E: Into<BoxError>,
-        F: FnOnce() -> Fut + Send,
-        Fut: Future<Output = std::result::Result<T, E>> + Send + 'static,
-    {
-        self.load_row("sea_one", |_| load()).await
-    }
-
-    async fn sea_optional<E, F, Fut>(self, load: F) -> Result<Option<T>>
-    where
-        E: Into<BoxError>,
-        F: FnOnce() -> Fut + Send,
-        Fut: Future<Output = std::result::Result<Option<T>, E>> + Send + 'static,
-    {
-        self.load_optional_row("sea_optional", |_| load()).await
-    }
-
-    async fn sea_all<E, F, Fut>(self, load: F) -> Result<Vec<T>>
+    pub fn sea_all<E, F, Fut>(self, load: F) -> impl Future<Output = Result<Vec<T>>> + Send
     where
         E: Into<BoxError>,
         F: FnOnce() -> Fut + Send,
         Fut: Future<Output = std::result::Result<Vec<T>, E>> + Send + 'static,
     {
-        self.load_list("sea_all", |_| load()).await
+        self.load_list("sea_all", |_| load())
     }
 }

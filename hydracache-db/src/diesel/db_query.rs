@@ -23,7 +23,7 @@ use crate::query::DbQuery;
 /// # Panics
 ///
 /// If the closure panics, the panic continues in the caller whose read has run it.
-pub trait DieselQueryExt<T: CacheValue>: Sized {
+impl<T: CacheValue> DbQuery<T> {
     /// Returns the cached row, or the row that the closure returns.
     ///
     /// # Errors
@@ -31,10 +31,13 @@ pub trait DieselQueryExt<T: CacheValue>: Sized {
     /// - The error of the closure is the source. [`NotFound`](DbErrorKind::NotFound) for that of Diesel,
     ///   which is not cached.
     /// - [`NoRuntime`](DbErrorKind::NoRuntime) on a miss outside a tokio runtime.
-    fn diesel_one<E, F>(self, load: F) -> impl Future<Output = Result<T>> + Send + use<Self, T, E, F>
+    pub fn diesel_one<E, F>(self, load: F) -> impl Future<Output = Result<T>> + Send
     where
         E: Into<BoxError> + 'static,
-        F: FnOnce() -> std::result::Result<T, E> + Send + 'static;
+        F: FnOnce() -> std::result::Result<T, E> + Send + 'static,
+    {
+        self.load_row("diesel_one", |context| run_blocking(context.clone(), load))
+    }
 
     /// Like [`diesel_one`](Self::diesel_one), for a row that may not exist. That it does not exist is cached
     /// too. Use `optional()` of Diesel in the closure.
@@ -44,7 +47,7 @@ pub trait DieselQueryExt<T: CacheValue>: Sized {
     /// The same as [`diesel_one`](Self::diesel_one).
     ///
     /// ```
-    /// use hydracache_db::diesel::{DieselCache, DieselQueryExt, diesel};
+    /// use hydracache_db::diesel::{DieselCache, diesel};
     /// use diesel::OptionalExtension;
     ///
     /// # async fn example(queries: DieselCache) -> hydracache_db::diesel::Result<()> {
@@ -56,48 +59,25 @@ pub trait DieselQueryExt<T: CacheValue>: Sized {
     /// # Ok(())
     /// # }
     /// ```
-    fn diesel_optional<E, F>(
-        self,
-        load: F,
-    ) -> impl Future<Output = Result<Option<T>>> + Send + use<Self, T, E, F>
+    pub fn diesel_optional<E, F>(self, load: F) -> impl Future<Output = Result<Option<T>>> + Send
     where
         E: Into<BoxError> + 'static,
-        F: FnOnce() -> std::result::Result<Option<T>, E> + Send + 'static;
+        F: FnOnce() -> std::result::Result<Option<T>, E> + Send + 'static,
+    {
+        self.load_optional_row("diesel_optional", |context| run_blocking(context.clone(), load))
+    }
 
     /// Like [`diesel_one`](Self::diesel_one), for a list of rows. Empty lists are cached too.
     ///
     /// # Errors
     ///
     /// The same as [`diesel_one`](Self::diesel_one).
-    fn diesel_all<E, F>(self, load: F) -> impl Future<Output = Result<Vec<T>>> + Send + use<Self, T, E, F>
-    where
-        E: Into<BoxError> + 'static,
-        F: FnOnce() -> std::result::Result<Vec<T>, E> + Send + 'static;
-}
-
-impl<T: CacheValue> DieselQueryExt<T> for DbQuery<T> {
-    async fn diesel_one<E, F>(self, load: F) -> Result<T>
-    where
-        E: Into<BoxError> + 'static,
-        F: FnOnce() -> std::result::Result<T, E> + Send + 'static,
-    {
-        self.load_row("diesel_one", |context| run_blocking(context.clone(), load)).await
-    }
-
-    async fn diesel_optional<E, F>(self, load: F) -> Result<Option<T>>
-    where
-        E: Into<BoxError> + 'static,
-        F: FnOnce() -> std::result::Result<Option<T>, E> + Send + 'static,
-    {
-        self.load_optional_row("diesel_optional", |context| run_blocking(context.clone(), load)).await
-    }
-
-    async fn diesel_all<E, F>(self, load: F) -> Result<Vec<T>>
+    pub fn diesel_all<E, F>(self, load: F) -> impl Future<Output = Result<Vec<T>>> + Send
     where
         E: Into<BoxError> + 'static,
         F: FnOnce() -> std::result::Result<Vec<T>, E> + Send + 'static,
     {
-        self.load_list("diesel_all", |context| run_blocking(context.clone(), load)).await
+        self.load_list("diesel_all", |context| run_blocking(context.clone(), load))
     }
 }
 
