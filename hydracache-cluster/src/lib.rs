@@ -31,11 +31,8 @@
 //!
 //! The feature `planted-bugs` adds switches that break the rules, for the tests of this project only.
 
-mod admission_bridge;
 #[cfg(any(feature = "nats", feature = "redis"))]
 mod background;
-#[cfg(feature = "http")]
-pub mod chitchat;
 pub mod core;
 mod deprecated;
 mod error;
@@ -49,8 +46,6 @@ mod network;
 #[cfg(feature = "http")]
 #[doc = include_str!("operation.md")]
 pub mod operation {}
-#[cfg(feature = "http")]
-pub mod http;
 #[cfg(feature = "nats")]
 mod nats_bus;
 #[cfg(any(feature = "nats", feature = "redis"))]
@@ -63,9 +58,13 @@ mod redis_server;
 #[cfg(feature = "redis")]
 mod redis_tier;
 pub mod registry;
+mod self_managed;
 pub mod storage;
+#[cfg(any(feature = "nats", feature = "redis"))]
+mod time_limit;
+#[cfg(feature = "http")]
+mod transport;
 
-pub use admission_bridge::ClusterAdmissionBridge;
 #[cfg(feature = "nats")]
 pub use async_nats;
 #[allow(deprecated, reason = "for programs of earlier releases")]
@@ -83,3 +82,6 @@ pub use redis_bus::RedisBus;
 pub use redis_server::RedisServer;
 #[cfg(feature = "redis")]
 pub use redis_tier::RedisTier;
+pub use self_managed::admission_bridge::ClusterAdmissionBridge;
+#[cfg(feature = "http")]
+pub use self_managed::{chitchat, http};

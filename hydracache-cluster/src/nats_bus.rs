@@ -16,11 +16,12 @@ use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceiver,
     CacheResult, Error,
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::background::Background;
 use crate::numbered_stream::{Place, Reader, Seen, Source, subscribe};
+use crate::time_limit::within;
 
 /// The default name of the stream and its subject.
 const DEFAULT_STREAM: &str = "hydracache-invalidations";
@@ -137,11 +138,10 @@ impl CacheInvalidationBus for NatsBus {
         let frame = CacheInvalidationFrame::new(&self.shared.stream, message).encode()?;
         let shared = Arc::clone(&self.shared);
         let published =
-            self.background.spawn(async move { timeout(PUBLISH_TIMEOUT, shared.publish(frame)).await });
+            self.background.spawn(async move { within(PUBLISH_TIMEOUT, shared.publish(frame)).await });
         let problem = match published.await {
-            Ok(Ok(Ok(()))) => return Ok(()),
-            Ok(Ok(Err(problem))) => problem,
-            Ok(Err(_)) => format!("the server did not answer within {PUBLISH_TIMEOUT:?}"),
+            Ok(Ok(())) => return Ok(()),
+            Ok(Err(problem)) => problem,
             Err(error) => error.to_string(),
         };
         Err(Error::Backend(format!("the invalidation was not published on NATS: {problem}")))
@@ -209,7 +209,7 @@ impl Source for Shared {
     }
 
     async fn read(&self, reader: &mut Reader) -> Result<Infallible, String> {
-        let stream = within_limit(self.open()).await?;
+        let stream = within(REQUEST_TIMEOUT, self.open()).await?;
         let (opened, state) = (identity(stream.cached_info()), &stream.cached_info().state);
         reader.found(opened, state.last_sequence).await;
         if state.messages == 0 {
@@ -218,8 +218,8 @@ impl Source for Shared {
         }
         let deliver_policy = DeliverPolicy::ByStartSequence { start_sequence: reader.last() + 1 };
         let consumer = pull::OrderedConfig { deliver_policy, ..pull::OrderedConfig::default() };
-        let consumer = within_limit(stream.create_consumer(consumer)).await?;
-        let mut messages = within_limit(consumer.messages()).await?;
+        let consumer = within(REQUEST_TIMEOUT, stream.create_consumer(consumer)).await?;
+        let mut messages = within(REQUEST_TIMEOUT, consumer.messages()).await?;
         let last = AtomicU64::new(reader.last());
         let (mut watch, ended) =
             (std::pin::pin!(watch(&stream, &last)), "the server has ended the subscription");
@@ -246,15 +246,10 @@ async fn watch(stream: &Stream, last: &AtomicU64) -> Result<Infallible, String> 
         if before < newest && last.load(Ordering::Relaxed) == before {
             return Err("the consumer delivers no messages".to_owned());
         }
-        let now = within_limit(stream.get_info()).await?;
+        let now = within(REQUEST_TIMEOUT, stream.get_info()).await?;
         newest = now.state.last_sequence;
         if identity(&now) != identity(stream.cached_info()) || newest < before {
             return Err("the stream was replaced".to_owned());
         }
     }
-}
-
-async fn within_limit<T, E: fmt::Display>(call: impl Future<Output = Result<T, E>>) -> Result<T, String> {
-    let late = |_| format!("the server did not answer within {REQUEST_TIMEOUT:?}");
-    timeout(REQUEST_TIMEOUT, call).await.map_err(late)?.map_err(|error| error.to_string())
 }

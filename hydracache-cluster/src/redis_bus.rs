@@ -12,11 +12,12 @@ use hydracache_runtime::{
 };
 use redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Value};
 use tokio::sync::{Mutex, Notify};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use crate::background::Background;
 use crate::numbered_stream::{Place, Reader, Seen, Source, subscribe};
 use crate::redis_server::{Link, RedisServer, accepted, is_refused};
+use crate::time_limit::within;
 
 /// The default name of the stream.
 const DEFAULT_STREAM: &str = "hydracache:invalidations";
@@ -169,14 +170,13 @@ impl Shared {
 
     async fn publish(&self, frame: &[u8]) -> CacheResult<()> {
         let mut connection = self.connection.lock().await;
-        let published = timeout(PUBLISH_TIMEOUT, self.add(&mut connection, frame)).await;
+        let published = within(PUBLISH_TIMEOUT, self.add(&mut connection, frame)).await;
         let problem = match published {
-            Ok(Ok(place)) => {
+            Ok(place) => {
                 self.seen.note(place);
                 return Ok(());
             }
-            Ok(Err(error)) => error,
-            Err(_) => format!("the server did not answer within {PUBLISH_TIMEOUT:?}"),
+            Err(problem) => problem,
         };
         *connection = None;
         Err(Error::Backend(format!("the invalidation was not published on Redis: {problem}")))
@@ -228,9 +228,9 @@ impl Shared {
     /// Checks that the server is still the primary, and that it has the stream of before.
     async fn check_stream(&self, link: &Link, reader: &mut Reader) -> Result<(), String> {
         let before = link.identity().data;
-        within_limit(link.identify()).await?;
+        within(READ_TIMEOUT, link.identify()).await?;
         reader.renamed(before, link.identity().data);
-        let (newest, data) = within_limit(link.ask(self.newest_up_to("+"))).await?;
+        let (newest, data) = within(READ_TIMEOUT, link.ask(self.newest_up_to("+"))).await?;
         reader.found(data, parsed::<Entries>(newest)?.first().map_or(0, |(id, _)| number(id))).await;
         Ok(())
     }
@@ -245,9 +245,11 @@ impl Shared {
             .arg("STREAMS")
             .arg(&self.stream)
             .arg(&last);
-        let found: Option<Vec<(String, Entries)>> = parsed(within_limit(link.ask(read)).await?.0)?;
+        let found: Option<Vec<(String, Entries)>> = parsed(within(READ_TIMEOUT, link.ask(read)).await?.0)?;
         // A stream that was deleted and has begun again has the same numbers.
-        for (_, (_, frame)) in parsed::<Entries>(within_limit(link.ask(self.newest_up_to(&last))).await?.0)? {
+        for (_, (_, frame)) in
+            parsed::<Entries>(within(READ_TIMEOUT, link.ask(self.newest_up_to(&last))).await?.0)?
+        {
             reader.compare_last(&frame).await;
         }
         for (id, (_, frame)) in found.iter().flatten().flat_map(|(_, entries)| entries) {
@@ -286,10 +288,4 @@ impl Source for Shared {
 
 fn parsed<T: FromRedisValue>(answer: Value) -> Result<T, String> {
     redis::from_redis_value(accepted(answer)?).map_err(|error| error.to_string())
-}
-
-/// Ends a call that the server does not answer.
-async fn within_limit<T>(call: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let late = |_| format!("the server did not answer within {READ_TIMEOUT:?}");
-    timeout(READ_TIMEOUT, call).await.map_err(late)?
 }

@@ -5,16 +5,16 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use axum::http::header::{AUTHORIZATION, CONNECTION};
-use axum::http::{HeaderName, HeaderValue, Method, Request, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::Full;
 use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use tokio::time::timeout;
 
 use super::tls::{Configs, no_client};
+use crate::transport::http::post;
 
 /// The path for messages of the protocol. Each path contains the version of the wire format.
 pub(super) const MESSAGES: &str = "/hydracache/v1/messages";
@@ -25,9 +25,6 @@ pub(super) const LOAD: &str = "/hydracache/v1/load";
 
 /// The name of the cluster, so that nodes of different clusters notice a wrong address.
 pub(super) const CLUSTER: HeaderName = HeaderName::from_static("x-hydracache-cluster");
-
-/// The largest body of a request or an answer, in bytes.
-pub(super) const MAX_BODY: usize = 16 * 1024 * 1024;
 
 /// How long a connection may take to open.
 const CONNECT: Duration = Duration::from_secs(1);
@@ -111,52 +108,37 @@ impl HttpClient {
         body: Bytes,
         limit: Duration,
     ) -> Result<Bytes, Failure> {
-        self.send(Request::new(Full::new(body)), to, path, limit).await
+        self.send(to, path, HeaderMap::new(), body, limit).await
     }
 
     /// Whether a node of this cluster answers at an address. Ends the connection, so that the next request to a service may
     /// reach another node.
     pub(super) async fn knock(&self, to: SocketAddr) -> bool {
-        let mut request = Request::new(Full::default());
-        request.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        let headers = HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static("close"))]);
         // Each release refuses an empty body like this, after it has checked the token and the name of the cluster.
         matches!(
-            self.send(request, to, GOSSIP, 2 * CONNECT).await,
+            self.send(to, GOSSIP, headers, Bytes::new(), 2 * CONNECT).await,
             Err(Failure::Refused(StatusCode::BAD_REQUEST, _))
         )
     }
 
     async fn send(
         &self,
-        mut request: Request<Full<Bytes>>,
         to: SocketAddr,
         path: &str,
+        mut headers: HeaderMap,
+        body: Bytes,
         limit: Duration,
     ) -> Result<Bytes, Failure> {
-        *request.method_mut() = Method::POST;
-        *request.uri_mut() =
-            format!("{}://{to}{path}", self.scheme).parse().expect("an address and a path are a URL");
-        let headers = request.headers_mut();
+        let url = format!("{}://{to}{path}", self.scheme).parse().expect("an address and a path are a URL");
         headers.insert(CLUSTER, self.identity.cluster.clone());
         if let Some(authorization) = &self.identity.authorization {
             headers.insert(AUTHORIZATION, authorization.clone());
         }
-        let answer = async {
-            let answer = self.client.request(request).await.map_err(|error| {
-                let cause = std::error::Error::source(&error).map(|cause| format!(": {cause}"));
-                Failure::Unreachable(format!("{to} cannot be reached{}", cause.unwrap_or_default()))
-            })?;
-            let status = answer.status();
-            let body = Limited::new(answer.into_body(), MAX_BODY).collect().await;
-            let body =
-                body.map_err(|error| Failure::Unreachable(format!("{to} stopped to answer: {error}")))?;
-            let body = body.to_bytes();
-            if status.is_success() {
-                return Ok(body);
-            }
-            Err(Failure::Refused(status, String::from_utf8_lossy(&body).into_owned()))
-        };
-        let too_slow = || Failure::Unreachable(format!("{to} did not answer within {limit:?}"));
-        timeout(limit, answer).await.unwrap_or_else(|_| Err(too_slow()))
+        match post(&self.client, url, headers, body, limit).await {
+            Ok((status, body)) if status.is_success() => Ok(body),
+            Ok((status, body)) => Err(Failure::Refused(status, String::from_utf8_lossy(&body).into_owned())),
+            Err(problem) => Err(Failure::Unreachable(format!("{to} {problem}"))),
+        }
     }
 }

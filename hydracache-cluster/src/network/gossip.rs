@@ -20,9 +20,9 @@ use tokio::sync::{Mutex, Semaphore, mpsc, watch};
 use super::client::{GOSSIP, HttpClient};
 use super::directory::{Announcement, Directory, Found, is_reachable};
 use super::seeds::Seeds;
-use crate::chitchat::settings;
 use crate::error::{Error, ErrorKind};
 use crate::raft::MemberId;
+use crate::transport::gossip::settings;
 
 /// How long a node may take to accept gossip.
 const LIMIT: Duration = Duration::from_secs(2);

@@ -14,15 +14,14 @@ use axum::http::header::AUTHORIZATION;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
-use serde::de::DeserializeOwned;
-use subtle::ConstantTimeEq;
 use tokio::sync::mpsc;
 
-use super::client::{CLUSTER, GOSSIP, Identity, LOAD, MAX_BODY, MESSAGES};
+use super::client::{CLUSTER, GOSSIP, Identity, LOAD, MESSAGES};
 use super::gossip::Letter;
 use super::inputs::{Input, Inputs};
 use super::peer_loads::Answering;
 use super::shared::Shared;
+use crate::transport::http::{MAX_BODY, Refusal, check_token, read_body};
 
 /// What the routes need.
 #[derive(Debug)]
@@ -34,7 +33,7 @@ pub(super) struct Node {
     pub(super) answering: Arc<Answering>,
 }
 
-type Answer = Result<Bytes, (StatusCode, String)>;
+type Answer = Result<Bytes, Refusal>;
 
 pub(super) fn routes(node: Node) -> Router {
     let node = Arc::new(node);
@@ -51,13 +50,11 @@ pub(super) fn routes(node: Node) -> Router {
 /// Refuses requests without the token, and those of other clusters.
 async fn admit(State(node): State<Arc<Node>>, request: Request, next: Next) -> Response {
     let headers = request.headers();
-    if let Some(expected) = &node.identity.authorization {
-        let given = headers.get(AUTHORIZATION).map_or(&b""[..], |given| given.as_bytes());
-        // Takes the same time for every wrong token of this length.
-        if !bool::from(given.ct_eq(expected.as_bytes())) {
-            tracing::warn!("a request without the token of the cluster was refused");
-            return (StatusCode::UNAUTHORIZED, "the token is missing or wrong").into_response();
-        }
+    if let Some(expected) = &node.identity.authorization
+        && let Err(refusal) = check_token(headers.get(AUTHORIZATION), expected.as_bytes())
+    {
+        tracing::warn!("a request without the token of the cluster was refused");
+        return refusal.into_response();
     }
     if headers.get(&CLUSTER) != Some(&node.identity.cluster) {
         let cluster = node.shared.membership.cluster();
@@ -68,23 +65,15 @@ async fn admit(State(node): State<Arc<Node>>, request: Request, next: Next) -> R
     next.run(request).await
 }
 
-fn read<T: DeserializeOwned>(body: &Bytes) -> Result<T, (StatusCode, String)> {
-    postcard::from_bytes(body).map_err(|error| bad_request(&error))
-}
-
-fn bad_request(error: &dyn fmt::Display) -> (StatusCode, String) {
-    (StatusCode::BAD_REQUEST, format!("the body cannot be read: {error}"))
-}
-
 async fn messages(State(node): State<Arc<Node>>, body: Bytes) -> Answer {
-    let batch = read(&body)?;
+    let batch = read_body(&body)?;
     let unavailable = |error: &dyn fmt::Display| (StatusCode::SERVICE_UNAVAILABLE, error.to_string());
     node.inputs.send(Input::Messages(batch)).map_err(|error| unavailable(&error))?;
     Ok(Bytes::new())
 }
 
 async fn gossip(State(node): State<Arc<Node>>, body: Bytes) -> Answer {
-    let letter = read(&body)?;
+    let letter = read_body(&body)?;
     // Lost gossip does no harm.
     let _ = node.gossip.try_send(letter);
     Ok(Bytes::new())

@@ -10,11 +10,9 @@
 //! | `replica.rs` | one member: elections, proposals, messages |
 //! | `member_change.rs` | adding and removing members |
 //! | `ready.rs` | the order of writes, messages and applied entries |
-//! | `metadata_runtime.rs` | a log with a single member, for a cluster within one process |
 
 mod member_change;
 mod message;
-mod metadata_runtime;
 mod ready;
 mod replica;
 mod saved_log;
@@ -24,10 +22,12 @@ mod tests;
 
 pub use member_change::MemberChange;
 pub use message::RaftMessage;
-pub use metadata_runtime::{
-    InMemoryRaftMetadataStore, RaftMetadataRuntime, RaftMetadataRuntimeConfig, RaftMetadataSnapshot,
-    RaftMetadataStore,
-};
 pub use replica::LogLimits;
 pub(crate) use replica::{Output, Replica};
 pub use saved_log::{Checkpoint, EntryKind, HardState, LogEntry, LogWrite, MemberId, Members, SavedLog};
+
+#[doc(inline)]
+pub use crate::self_managed::metadata_runtime::{
+    InMemoryRaftMetadataStore, RaftMetadataRuntime, RaftMetadataRuntimeConfig, RaftMetadataSnapshot,
+    RaftMetadataStore,
+};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use hydracache_runtime::{CacheResult, Error};
 use redis::{AsyncConnectionConfig, Pipeline, PushInfo, PushKind};
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::commands::{Commands, is_moving};
 use super::rounds::{self, End, Request, Work};
@@ -16,6 +16,7 @@ use super::session::Session;
 use super::tracking::Tracking;
 use crate::background::Background;
 use crate::redis_server::{RedisServer, accepted};
+use crate::time_limit::within;
 
 /// How long the server may leave a probe unanswered. Then a new connection is opened.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -119,7 +120,7 @@ impl Keeper {
     async fn connect(&self) -> Result<(Arc<Session>, Queue), String> {
         let tracking = Arc::new(Tracking::new(self.commands.clone()));
         let link = self.server.open(&self.commands.probe(), |lost| config(&tracking, lost)).await?;
-        let tracks = in_time(tracking.start(&link)).await?;
+        let tracks = within(PROBE_TIMEOUT, tracking.start(&link)).await?;
         if self.has_noloop {
             link.send(Pipeline::new().cmd("CLIENT").arg(&["TRACKING", "ON", "OPTIN", "NOLOOP"])).await?;
         }
@@ -172,16 +173,20 @@ impl Keeper {
         loop {
             let renewal = session.lease.renewal();
             let sample = if self.has_noloop { Vec::new() } else { session.tracking.reports().sample() };
-            if in_time(async { Ok(session.in_round(Work::Check, &sample).await) }).await?.is_some() {
+            let check = async { Ok::<_, String>(session.in_round(Work::Check, &sample).await) };
+            if within(PROBE_TIMEOUT, check).await?.is_some() {
                 renewal.confirm();
             }
-            in_time(session.link.identify()).await?;
+            within(PROBE_TIMEOUT, session.link.identify()).await?;
             let ttl = *session.marker_ttl.borrow();
             if prolonged_at.elapsed() >= PROLONG_EVERY.min(ttl / 16) {
                 // When a marker ends, all its values end together. A refusal, as by a full server, costs only that.
                 let popular = session.tracking.reports().rank();
-                in_time(session.link.send(Pipeline::new().add_command(self.commands.prolong(&popular, ttl))))
-                    .await?;
+                within(
+                    PROBE_TIMEOUT,
+                    session.link.send(Pipeline::new().add_command(self.commands.prolong(&popular, ttl))),
+                )
+                .await?;
                 prolonged_at = Instant::now();
             }
             self.pause().await;
@@ -191,12 +196,14 @@ impl Keeper {
     /// Checks a connection without tracking, after a pause. Returns whether its slot moves.
     async fn probe(&self, session: &Session) -> Result<bool, String> {
         self.pause().await;
-        in_time(session.link.identify()).await?;
+        within(PROBE_TIMEOUT, session.link.identify()).await?;
         let mut answers =
-            in_time(session.link.send(Pipeline::new().add_command(self.commands.probe()))).await?;
+            within(PROBE_TIMEOUT, session.link.send(Pipeline::new().add_command(self.commands.probe())))
+                .await?;
         if answers.iter().any(is_moving) {
             // The other node must answer too.
-            return accepted(in_time(session.link.ask(self.commands.probe())).await?.0).map(|_| true);
+            return accepted(within(PROBE_TIMEOUT, session.link.ask(self.commands.probe())).await?.0)
+                .map(|_| true);
         }
         answers.pop().map(accepted).transpose().map(|_| false)
     }
@@ -218,9 +225,4 @@ fn config(tracking: &Arc<Tracking>, lost: &Arc<Notify>) -> AsyncConnectionConfig
     };
     // The cache ends calls that take too long.
     AsyncConnectionConfig::new().set_response_timeout(None).set_push_sender(on_push)
-}
-
-async fn in_time<T>(call: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let late = |_| format!("the server did not answer within {PROBE_TIMEOUT:?}");
-    timeout(PROBE_TIMEOUT, call).await.map_err(late)?
 }

@@ -60,12 +60,12 @@ pub(super) const CRATES: &[Layers] = &[
     Layers {
         folder: "hydracache-cluster",
         rows: &[
-            &["deprecated", "network", "operation"],
-            &["admission_bridge", "chitchat", "http"],
+            &["deprecated", "operation", "self_managed"],
+            &["network"],
             &["core", "nats_bus", "redis_bus", "redis_tier", "storage"],
             &["numbered_stream", "raft", "redis_server"],
             &["registry"],
-            &["background", "error", "fault_injection"],
+            &["background", "error", "fault_injection", "time_limit", "transport"],
         ],
     },
     Layers {

@@ -93,6 +93,9 @@ impl<'ast> Visit<'ast> for Reader<'_> {
     }
 
     fn visit_item_use(&mut self, item: &'ast syn::ItemUse) {
+        if is_only_a_public_path(item) {
+            return;
+        }
         let mut names = Vec::new();
         imports::in_use(&[], &item.tree, &mut names);
         for (name, written) in names {
@@ -137,4 +140,11 @@ fn defined_name(item: &syn::Item) -> Option<String> {
         _ => return None,
     };
     Some(imports::name(ident))
+}
+
+/// `#[doc(inline)] pub use crate::..` keeps the public path of an item that has moved. It is no dependency.
+fn is_only_a_public_path(item: &syn::ItemUse) -> bool {
+    matches!(item.vis, syn::Visibility::Public(_))
+        && matches!(&item.tree, syn::UseTree::Path(path) if path.ident == "crate")
+        && item.attrs.contains(&syn::parse_quote!(#[doc(inline)]))
 }

@@ -43,6 +43,12 @@ fn a_violation_names_the_rule_the_place_the_import_and_the_fix() {
 }
 
 #[test]
+fn the_public_path_of_a_moved_item_is_no_import() {
+    assert!(upward_from("#[doc(inline)] pub use crate::high::Engine;").is_empty());
+    assert_eq!(upward_from("pub use crate::high::Engine;").len(), 1);
+}
+
+#[test]
 fn an_upward_import_is_found_in_every_form() {
     for (code, import) in [
         ("use crate::{high::Engine as Other};", "crate::high::Engine"),

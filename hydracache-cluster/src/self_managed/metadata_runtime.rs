@@ -9,9 +9,8 @@ use hydracache_runtime::{
     ClusterMembership, ClusterNode, ClusterNodes, InMemoryInvalidationBus, Marker,
 };
 
-use super::saved_log::{LogWrite, MemberId, Members, SavedLog};
-use super::{LogLimits, Output, Replica};
 use crate::error::Error;
+use crate::raft::{LogLimits, LogWrite, MemberId, Members, Output, Replica, SavedLog};
 use crate::registry::{JoinId, NodeChange, NodeStart, ProcessId};
 
 /// A single voter elects itself after fewer ticks than this.

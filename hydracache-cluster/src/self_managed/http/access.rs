@@ -3,7 +3,8 @@
 use std::fmt;
 
 use axum::http::{HeaderMap, HeaderName, StatusCode};
-use subtle::ConstantTimeEq;
+
+use crate::transport::http::{Refusal, check_token};
 
 /// The version of the wire format. It changes when a request or an answer does.
 const VERSION: &str = "1";
@@ -25,13 +26,6 @@ impl HttpTransportAuth {
     /// A secret in a header of your own, for example one that a proxy checks.
     pub fn header(name: HeaderName, value: impl Into<String>) -> Self {
         Self(Some((name, value.into())))
-    }
-
-    fn admits(&self, headers: &HeaderMap) -> bool {
-        let Some((name, expected)) = &self.0 else { return true };
-        let given = headers.get(name).map_or(&b""[..], |given| given.as_bytes());
-        // Takes the same time for every wrong secret of this length.
-        given.ct_eq(expected.as_bytes()).into()
     }
 }
 
@@ -78,9 +72,9 @@ impl Access {
     }
 
     /// Refuses strangers and other versions.
-    pub(super) fn check(&self, headers: &HeaderMap) -> Result<(), (StatusCode, String)> {
-        if !self.auth.admits(headers) {
-            return Err((StatusCode::UNAUTHORIZED, "the token is missing or wrong".to_owned()));
+    pub(super) fn check(&self, headers: &HeaderMap) -> Result<(), Refusal> {
+        if let Some((name, secret)) = &self.auth.0 {
+            check_token(headers.get(name), secret.as_bytes())?;
         }
         if !self.wire.admits(headers) {
             let reason = format!("this member speaks version {VERSION}; update both sides to one release");

@@ -4,15 +4,15 @@ use std::fmt;
 use std::time::Duration;
 
 use axum::body::Bytes;
-use axum::http::{Method, Request, StatusCode, Uri};
-use http_body_util::{BodyExt, Full, Limited};
+use axum::http::{StatusCode, Uri};
+use http_body_util::Full;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use tokio::time::timeout;
 
 use super::access::Access;
-use super::wire::{MAX_BODY, Question};
+use super::wire::Question;
+use crate::transport::http::post;
 
 /// How long a member may take to answer, including a load.
 const LIMIT: Duration = Duration::from_secs(10);
@@ -51,11 +51,6 @@ impl PeerClient {
     /// Returns the value, or `None` if the member has none.
     pub(super) async fn ask(&self, base_url: &str, question: &Question) -> Result<Option<Bytes>, Failure> {
         let url = format!("{}{}", base_url.trim_end_matches('/'), question.path());
-        let answer = timeout(LIMIT, self.send(&url, question)).await;
-        answer.unwrap_or_else(|_| Err(Failure::Transport(format!("{url} did not answer within {LIMIT:?}"))))
-    }
-
-    async fn send(&self, url: &str, question: &Question) -> Result<Option<Bytes>, Failure> {
         let failed = |reason: &dyn fmt::Display| Failure::Transport(format!("{url}: {reason}"));
         let to: Uri = url.parse().map_err(|error| failed(&error))?;
         if to.scheme_str() != Some("http") {
@@ -63,15 +58,9 @@ impl PeerClient {
                 &"only URLs with `http://` are supported; `HydraCluster` encrypts connections",
             ));
         }
-        let mut request = Request::new(Full::new(question.encode()));
-        *request.method_mut() = Method::POST;
-        *request.uri_mut() = to;
-        *request.headers_mut() = self.access.headers().map_err(|error| failed(&error))?;
-        let answer = self.client.request(request).await.map_err(|error| failed(&error))?;
-        let status = answer.status();
-        let body =
-            Limited::new(answer.into_body(), MAX_BODY).collect().await.map_err(|error| failed(&error))?;
-        let body = body.to_bytes();
+        let headers = self.access.headers().map_err(|error| failed(&error))?;
+        let answer = post(&self.client, to, headers, question.encode(), LIMIT).await;
+        let (status, body) = answer.map_err(|problem| Failure::Transport(format!("{url} {problem}")))?;
         match status {
             StatusCode::OK => Ok(Some(body)),
             StatusCode::NO_CONTENT => Ok(None),

@@ -15,9 +15,8 @@ use tokio::sync::OnceCell;
 use super::access::{Access, HttpTransportAuth, HttpWireCompatibility};
 use super::owner_load::{OwnerLoadDescriptor, OwnerLoadRegistry};
 use super::store::PeerFetchStore;
-use super::wire::{FETCH, LOAD, MAX_BODY, Question};
-
-type Refusal = (StatusCode, String);
+use super::wire::{FETCH, LOAD, Question};
+use crate::transport::http::{MAX_BODY, Refusal, read_body};
 
 /// A load that several requests share.
 type Load = OnceCell<CacheResult<Option<Bytes>>>;
@@ -96,7 +95,7 @@ impl AxumPeerFetchService {
 
     fn admit(&self, headers: &HeaderMap, body: &[u8]) -> Result<Question, Refusal> {
         self.access.check(headers)?;
-        let question = Question::decode(body).map_err(|reason| (StatusCode::BAD_REQUEST, reason))?;
+        let question: Question = read_body(body)?;
         let Self { member, generation, .. } = self;
         if question.member != *member {
             let reason = format!("this is the member `{member}`, not `{}`", question.member);

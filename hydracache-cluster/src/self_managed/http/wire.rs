@@ -12,9 +12,6 @@ pub(super) const FETCH: &str = "/cluster/peer-fetch";
 /// The path for values that the member may load.
 pub(super) const LOAD: &str = "/cluster/owner-load";
 
-/// The largest body of a request or an answer, in bytes.
-pub(super) const MAX_BODY: usize = 16 * 1024 * 1024;
-
 /// Asks a member for a value.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Question {
@@ -34,9 +31,5 @@ impl Question {
 
     pub(super) fn encode(&self) -> Bytes {
         postcard::to_stdvec(self).expect("a vector accepts any number of bytes").into()
-    }
-
-    pub(super) fn decode(body: &[u8]) -> Result<Self, String> {
-        postcard::from_bytes(body).map_err(|error| format!("the body cannot be read: {error}"))
     }
 }

@@ -1,0 +1,4 @@
+//! What `network` and `self_managed` have in common when they talk to other processes.
+
+pub(crate) mod gossip;
+pub(crate) mod http;
