@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use crate::suite::quick;
 use crate::{
-    build_time, compatibility, dependencies, features, layers, licences, public_api, servers, soak, suite,
-    upgrade,
+    build_time, comments, compatibility, dependencies, features, layers, licences, public_api, servers, soak,
+    suite, upgrade,
 };
 
 /// The exit code for an unknown task or flag. A task that fails has another one.
@@ -45,6 +45,7 @@ pub(crate) enum Parsed {
     Run(&'static Task, Flags),
 }
 
+const FIX: &str = "--fix";
 const QUICK: &str = "--quick";
 const RECORD: &str = "--record";
 const SAMPLES: &str = "--samples";
@@ -61,10 +62,10 @@ const TASKS: &[Task] = &[
     Task {
         name: "test",
         summary: "Runs the checks and all tests of the workspace",
-        details: "Runs check-dependencies, check-layers, check-licences and check-public-api. Then \
-                  starts PostgreSQL, MariaDB and a browser and runs all tests (with cargo-nextest if it is \
-                  installed), the models and the documentation tests. Stops at the first step that \
-                  fails. After a success the last line is `N passed, 0 failed`.\n\n\
+        details: "Runs check-comments, check-dependencies, check-layers, check-licences and \
+                  check-public-api. Then starts PostgreSQL, MariaDB and a browser and runs all tests \
+                  (with cargo-nextest if it is installed), the models and the documentation tests. Stops \
+                  at the first step that fails. After a success the last line is `N passed, 0 failed`.\n\n\
                   Missing servers are installed with apt-get, if the user is root or may use `sudo` \
                   without a password. To use running servers instead, set HYDRACACHE_TEST_POSTGRES, \
                   HYDRACACHE_TEST_MARIADB and HYDRACACHE_TEST_WEBDRIVER to their URLs.",
@@ -176,6 +177,14 @@ const TASKS: &[Task] = &[
         details: KEEPER,
         flags: &[],
         run: |_| servers::keep_chromedriver(),
+    },
+    Task {
+        name: "check-comments",
+        summary: "Checks that comments are no wider than the code",
+        details: "No line of a comment may exceed `max_width` of rustfmt.toml. Tables, headings, code \
+                  blocks, lines with a single link or URL, and the programs of ui-tests are exempt.",
+        flags: &[Flag { name: FIX, details: || "wraps the paragraphs that have a long line".to_owned() }],
+        run: |flags| comments::check(flags.has(FIX)),
     },
     Task {
         name: "check-dependencies",

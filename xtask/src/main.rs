@@ -2,6 +2,7 @@
 
 mod build_time;
 mod cli;
+mod comments;
 mod compatibility;
 mod dependencies;
 mod features;

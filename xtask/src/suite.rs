@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::{dependencies, layers, licences, public_api, workspace};
+use crate::{comments, dependencies, layers, licences, public_api, workspace};
 
 /// One step of the test command.
 struct Step {
@@ -20,6 +20,7 @@ struct Step {
 
 /// The checks of the source code, which take seconds.
 const CHECKS: &[Step] = &[
+    Step { name: "check-comments", run: |_| comments::check(false).map(|()| 0) },
     Step { name: "check-dependencies", run: |_| dependencies::check().map(|()| 0) },
     Step { name: "check-layers", run: |_| layers::check().map(|()| 0) },
     Step { name: "check-licences", run: |_| licences::check().map(|()| 0) },
