@@ -17,6 +17,13 @@ pub(crate) fn root() -> PathBuf {
 pub(crate) fn cargo(arguments: &[&str]) -> Command {
     let mut command = Command::new(cargo_program());
     command.current_dir(root()).args(arguments);
+    // `cargo run` describes xtask in these variables. The build script of `ring` watches them, so all that
+    // depends on it would be compiled again whenever a task and plain cargo take turns.
+    for (name, _) in std::env::vars_os() {
+        if ["CARGO_MANIFEST_", "CARGO_PKG_"].iter().any(|start| name.to_string_lossy().starts_with(start)) {
+            command.env_remove(name);
+        }
+    }
     command
 }
 

@@ -9,7 +9,8 @@ use crate::{release, workspace};
 /// The folder of the program, in the workspace.
 pub(super) const FOLDER: &str = "ui-tests/compatibility";
 
-const NAME: &str = "hydracache-compatibility";
+const PACKAGE: &str = "hydracache-compatibility";
+const EXECUTABLE: &str = "compatibility-node";
 
 pub(super) struct Program {
     pub(super) path: PathBuf,
@@ -49,7 +50,7 @@ impl Program {
 
     fn build(root: &Path, label: &str, shares_values: bool) -> anyhow::Result<Self> {
         let target = workspace::metadata()?.target_directory.into_std_path_buf();
-        let mut command = workspace::cargo(&["build", "--quiet", "--package", NAME]);
+        let mut command = workspace::cargo(&["build", "--quiet", "--package", PACKAGE]);
         command.current_dir(root).arg("--target-dir").arg(&target);
         // Only the simulator needs these optimised.
         command.args(
@@ -62,7 +63,7 @@ impl Program {
         workspace::run(command)?;
         // The next build replaces the file.
         let path = target.join("releases").join(label);
-        fs::copy(target.join("debug").join(NAME), &path)?;
+        fs::copy(target.join("debug").join(EXECUTABLE), &path)?;
         Ok(Self { path, shares_values })
     }
 
