@@ -48,6 +48,7 @@ const FOUND_AFTER: Duration = Duration::from_secs(3);
 
 /// The settings of a [`HydraCluster`].
 #[must_use = "call `start` to create the node"]
+#[allow(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct HydraClusterBuilder {
     cluster: String,
     node_id: String,
@@ -57,6 +58,7 @@ pub struct HydraClusterBuilder {
     founders: usize,
     voters: usize,
     may_vote: bool,
+    is_client: bool,
     token: Option<String>,
     tls: Option<ClusterTls>,
     trusts_network: bool,
@@ -98,6 +100,7 @@ impl HydraCluster {
             founders: 1,
             voters: 3,
             may_vote: true,
+            is_client: false,
             token: None,
             tls: None,
             trusts_network: false,
@@ -187,6 +190,23 @@ impl HydraClusterBuilder {
     pub fn without_vote(mut self) -> Self {
         self.may_vote = false;
         self
+    }
+
+    /// Makes this node a client: it keeps no log, and gets invalidations in batches from a member (default: it
+    /// is a member). They are just as final, and cost the leader far less; see
+    /// [`operation`](crate::operation#large-clusters).
+    ///
+    /// A client needs [`seeds`](Self::seeds), and the members must reach its port. Whether it owns keys is a
+    /// separate choice: [`member_cache`](HydraCluster::member_cache) or
+    /// [`client_cache`](HydraCluster::client_cache).
+    ///
+    /// ```
+    /// # use hydracache_cluster::HydraCluster;
+    /// let settings = HydraCluster::builder("orders").node_id("web-17").seed("orders-nodes:7400").client();
+    /// ```
+    pub fn client(mut self) -> Self {
+        self.is_client = true;
+        self.without_vote()
     }
 
     /// Encrypts all connections, and admits only nodes with a certificate of the same authority.
@@ -294,10 +314,16 @@ impl HydraClusterBuilder {
             Log::Own(store) => store,
         };
         let (member, runtime) = (store.member(), Handle::current());
-        let said = Announcement { may_vote: self.may_vote, ..Announcement::default() };
+        let process = ProcessId(random());
+        let own = if self.is_client { Peer::Client(process) } else { Peer::Member(member) };
+        let said = Announcement {
+            client: self.is_client.then_some(process),
+            may_vote: self.may_vote,
+            ..Announcement::default()
+        };
         let shared = Arc::new(Shared {
             node_id: self.node_id.clone(),
-            process: ProcessId(random()),
+            process,
             gate: ReadGate::default(),
             stale: StaleAnswers::new(self.serve_stale),
             membership: ClusterMembership::new(self.cluster.clone()),
@@ -323,7 +349,7 @@ impl HydraClusterBuilder {
         let protocol = Protocol {
             shared: Arc::clone(&shared),
             store,
-            links: Links::new(Peer::Member(member), client.clone(), runtime.clone(), directory.subscribe()),
+            links: Links::new(own, client.clone(), runtime.clone(), directory.subscribe()),
             directory: directory.subscribe(),
             admission: Admission::new(self.voters),
             founders: self.founders,
@@ -370,6 +396,13 @@ impl HydraClusterBuilder {
         let mut problems = Vec::new();
         if self.node_id.is_empty() {
             problems.push("it has no `node_id`; set one that no other node of the cluster has".to_owned());
+        }
+        if self.is_client && self.seeds.is_empty() {
+            problems.push("a `client` cannot found a cluster; set `seeds` to find the members".to_owned());
+        }
+        if self.is_client && (self.founds_alone || !matches!(self.log, Log::InMemory)) {
+            let cure = "remove `log_file`, `log_store` and `raft_single_node`";
+            problems.push(format!("a `client` keeps no log; {cure}"));
         }
         if !matches!(self.voters, 1 | 3 | 5) {
             problems.push(format!("`voters` is {}, but must be 1, 3 or 5", self.voters));

@@ -216,6 +216,11 @@ impl HydraCluster {
         let reason = match (self.failure(), status.leader, directory.cluster()) {
             (Some(failure), ..) => failure,
             (None, Some(_), _) => "its leader does not answer".to_owned(),
+            (None, None, Some(_)) if self.shared.said.borrow().client.is_some() => {
+                "no member gives this client a lease; the members need a leader, a release with `client`, \
+                 and access to the port of this node"
+                    .to_owned()
+            }
             (None, None, Some(_)) => "it has no leader; more than half of its voters must run".to_owned(),
             (None, None, None) => format!(
                 "this node has found neither a cluster nor enough founders ({} nodes, {} seeds); check `seeds`, `founders` and the token \

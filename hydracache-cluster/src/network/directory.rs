@@ -3,7 +3,11 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
+use crate::core::{Peer, ProcessId};
 use crate::raft::MemberId;
+
+/// The member id of clients. Raft gives it to nobody.
+pub(super) const NO_MEMBER: MemberId = 0;
 
 /// Whether an address can belong to another node. Addresses in gossip are not trusted: some would make this node send requests to
 /// services of its own computer, such as the metadata of a cloud.
@@ -39,6 +43,8 @@ pub(super) struct Found {
 pub(super) struct Announcement {
     /// The id of the cluster in its log. `None` if its log is empty.
     pub(super) cluster: Option<u128>,
+    /// Its process, if it is a client.
+    pub(super) client: Option<ProcessId>,
     /// It may become a voter.
     pub(super) may_vote: bool,
     /// It is about to stop, and wants to be removed.
@@ -54,8 +60,12 @@ impl Directory {
         self.nodes.iter().find(|node| node.member == member)
     }
 
-    pub(super) fn address_of(&self, member: MemberId) -> Option<SocketAddr> {
-        self.node(member).map(|node| node.address)
+    pub(super) fn address_of(&self, peer: Peer) -> Option<SocketAddr> {
+        let node = match peer {
+            Peer::Member(member) => self.node(member),
+            Peer::Client(process) => self.nodes.iter().find(|node| node.said.client == Some(process)),
+        };
+        node.map(|node| node.address)
     }
 
     pub(super) fn node_id_of(&self, member: MemberId) -> Option<&str> {
@@ -66,10 +76,11 @@ impl Directory {
         2 * voters.iter().filter(|voter| self.node(**voter).is_some()).count() > voters.len()
     }
 
-    /// The nodes that belong to a cluster or want to, and do not leave.
+    /// The nodes that are members of a cluster or want to be, and do not leave.
     pub(super) fn staying(&self, cluster: u128) -> impl Iterator<Item = &Found> {
         self.nodes
             .iter()
+            .filter(|node| node.said.client.is_none())
             .filter(move |node| !node.said.leaves && node.said.cluster.is_none_or(|known| known == cluster))
     }
 

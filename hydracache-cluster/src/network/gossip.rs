@@ -18,8 +18,9 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, Semaphore, mpsc, watch};
 
 use super::client::{GOSSIP, HttpClient};
-use super::directory::{Announcement, Directory, Found, is_reachable};
+use super::directory::{Announcement, Directory, Found, NO_MEMBER, is_reachable};
 use super::seeds::Seeds;
+use crate::core::ProcessId;
 use crate::error::{Error, ErrorKind};
 use crate::raft::MemberId;
 use crate::transport::gossip::settings;
@@ -31,6 +32,7 @@ const LIMIT: Duration = Duration::from_secs(2);
 const REQUESTS: usize = 32;
 
 const MEMBER: &str = "member";
+const CLIENT: &str = "client";
 const CLUSTER: &str = "cluster";
 const MAY_VOTE: &str = "may_vote";
 const LEAVES: &str = "leaves";
@@ -70,7 +72,11 @@ pub(super) async fn start(
     let seeds = Seeds::watch(names.clone(), client.clone(), directory.subscribe());
     let config = settings(cluster, node_id, address, names);
     let mut values = said.borrow_and_update().values();
-    values.push((MEMBER, member.to_string()));
+    // Earlier releases ignore a node without a member id. So they do not make a client a member.
+    values.push(match said.borrow().client {
+        Some(process) => (CLIENT, process.0.to_string()),
+        None => (MEMBER, member.to_string()),
+    });
     let values = values.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
     let transport = OverHttp { client, address, inbox: Mutex::new(Some(inbox)) };
     let chitchat = spawn_chitchat(config, values, &transport)
@@ -156,6 +162,7 @@ impl Announcement {
         let settled = state.get(SETTLED).filter(|settled| !settled.is_empty());
         Self {
             cluster: state.get(CLUSTER).and_then(|cluster| u128::from_str_radix(cluster, 16).ok()),
+            client: state.get(CLIENT).and_then(|process| process.parse().ok()).map(ProcessId),
             may_vote: is(MAY_VOTE),
             leaves: is(LEAVES),
             // Earlier releases say only this, and only after a change of the members.
@@ -166,21 +173,19 @@ impl Announcement {
     }
 }
 
-/// The latest start of each live node. Ignores nodes that do not say which member they are.
+/// The latest start of each live node. Ignores nodes that do not say which member or client they are.
 fn read_nodes(live: &BTreeMap<ChitchatId, NodeState>) -> Vec<Found> {
     let mut latest: BTreeMap<&str, (u64, Found)> = BTreeMap::new();
     for (id, state) in live {
-        let Some(member) = state.get(MEMBER).and_then(|member| member.parse().ok()) else { continue };
+        let said = Announcement::read(state);
+        let member = state.get(MEMBER).and_then(|member| member.parse().ok());
+        let Some(member) = member.or(said.client.map(|_| NO_MEMBER)) else { continue };
         if !is_reachable(id.gossip_advertise_addr) {
             tracing::warn!(node = &*id.node_id, "a node with an impossible address was ignored");
             continue;
         }
-        let found = Found {
-            node_id: id.node_id.to_string(),
-            address: id.gossip_advertise_addr,
-            member,
-            said: Announcement::read(state),
-        };
+        let found =
+            Found { node_id: id.node_id.to_string(), address: id.gossip_advertise_addr, member, said };
         let known = latest.get(&*id.node_id).map_or(0, |(start, _)| *start);
         if id.generation_id >= known {
             latest.insert(&id.node_id, (id.generation_id, found));

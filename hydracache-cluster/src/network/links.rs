@@ -1,4 +1,4 @@
-//! Messages of the protocol to other members. They may get lost: the protocol repeats what matters.
+//! Messages of the protocol to other nodes. They may get lost: the protocol repeats what matters.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -14,15 +14,14 @@ use tokio::time::sleep;
 use super::client::{HttpClient, MESSAGES};
 use super::directory::Directory;
 use crate::core::Peer;
-use crate::raft::MemberId;
 
-/// Messages that wait for one member. Further ones are dropped.
+/// Messages that wait for one node. Further ones are dropped.
 const WAITING: usize = 1_024;
 
 /// A request contains messages up to about this size in bytes.
 const REQUEST_BYTES: usize = 1024 * 1024;
 
-/// How long a member may take to accept messages.
+/// How long a node may take to accept messages.
 const LIMIT: Duration = Duration::from_secs(1);
 
 /// The pause after a failed request.
@@ -36,14 +35,14 @@ pub(super) struct Batch {
     pub(super) messages: Vec<Bytes>,
 }
 
-/// One queue for each member, and a task that sends its messages in their order.
+/// One queue for each node, and a task that sends its messages in their order.
 #[derive(Debug)]
 pub(super) struct Links {
     from: Peer,
     client: HttpClient,
     runtime: Handle,
     directory: watch::Receiver<Arc<Directory>>,
-    queues: HashMap<MemberId, mpsc::Sender<Bytes>>,
+    queues: HashMap<Peer, mpsc::Sender<Bytes>>,
 }
 
 impl Links {
@@ -56,7 +55,7 @@ impl Links {
         Self { from, client, runtime, directory, queues: HashMap::new() }
     }
 
-    pub(super) fn send(&mut self, to: MemberId, message: Bytes) {
+    pub(super) fn send(&mut self, to: Peer, message: Bytes) {
         let queue = self.queues.entry(to).or_insert_with(|| {
             let (queue, waiting) = mpsc::channel(WAITING);
             let link = Link {
@@ -73,18 +72,18 @@ impl Links {
         let _ = queue.try_send(message);
     }
 
-    /// Ends the links to all other members.
-    pub(super) fn keep_only(&mut self, is_kept: impl Fn(MemberId) -> bool) {
-        self.queues.retain(|member, _| is_kept(*member));
+    /// Ends the links to all other nodes.
+    pub(super) fn keep_only(&mut self, is_kept: impl Fn(Peer) -> bool) {
+        self.queues.retain(|peer, _| is_kept(*peer));
     }
 }
 
 struct Link {
-    to: MemberId,
+    to: Peer,
     from: Peer,
     client: HttpClient,
     directory: watch::Receiver<Arc<Directory>>,
-    /// A member that seems dead leaves the directory, but may still be there.
+    /// A node that seems dead leaves the directory, but may still be there.
     last_address: Option<SocketAddr>,
 }
 
@@ -105,7 +104,7 @@ impl Link {
             let batch = postcard::to_stdvec(&Batch { from: self.from, messages });
             let body = Bytes::from(batch.expect("a vector accepts any number of bytes"));
             if let Err(failure) = self.client.post(address, MESSAGES, body, LIMIT).await {
-                tracing::debug!(%failure, member = self.to, "messages to a member of the cluster were lost");
+                tracing::debug!(%failure, to = ?self.to, "messages to a node of the cluster were lost");
                 sleep(PAUSE).await;
             }
         }

@@ -1,13 +1,14 @@
 //! Nodes in several processes that talk over HTTP: [`HydraCluster`].
 //!
-//! Each node is a member of the raft group. Up to three of them vote, the others follow the log. Everything goes through one port: the
-//! protocol, discovery, and loads at the owners of keys.
+//! A node is a member of the raft group, or a client of a member. Up to three members vote, the others follow
+//! the log. Everything goes through one port: the protocol, discovery, and loads at the owners of keys.
 //!
 //! | file | contains |
 //! |---|---|
 //! | `builder.rs` | the settings of a node, and its start |
 //! | `cluster.rs` | a running node, as caches use it |
 //! | `protocol.rs`, `inputs.rs`, `shared.rs` | the thread that follows the log and gives the cache its lease |
+//! | `role.rs` | what differs between members and clients |
 //! | `backlog.rs` | what waits while the caches execute invalidations |
 //! | `log_bus.rs` | the log as the invalidation bus of the caches |
 //! | `gossip.rs`, `seeds.rs`, `directory.rs` | discovery with chitchat, and what it has found |
@@ -32,6 +33,7 @@ mod peer_loads;
 mod protocol;
 #[cfg(test)]
 mod released_requests;
+mod role;
 mod routes;
 mod seeds;
 mod server;

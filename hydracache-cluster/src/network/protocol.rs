@@ -1,4 +1,4 @@
-//! The thread of the protocol: it calls the [`Member`] and executes its commands in their order.
+//! The thread of the protocol: it calls the core of its [`Role`] and executes its commands in their order.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -11,10 +11,11 @@ use tokio::sync::{oneshot, watch};
 use super::admission::Admission;
 use super::backlog::Backlog;
 use super::clock;
-use super::directory::Directory;
+use super::directory::{Directory, NO_MEMBER};
 use super::inputs::Input;
 use super::links::{Batch, Links};
 use super::random;
+use super::role::{Following, Role, in_any_role};
 use super::shared::Shared;
 use super::status::NodeStatus;
 use crate::core::{Command, Invalidations, LEASE, Member, MemberConfig, Message, Peer, TICK};
@@ -65,12 +66,19 @@ impl Protocol {
     fn find_and_run(mut self, inputs: &Receiver<Input>) -> Result<(), Error> {
         let mut early = Vec::new();
         let Some((saved, cluster)) = self.find_cluster(inputs, &mut early)? else { return Ok(()) };
-        let config = MemberConfig::new(self.store.member(), self.shared.process);
-        let member = Member::start(config, saved, clock::now())?;
-        let now = clock::now();
+        let (process, now) = (self.shared.process, clock::now());
+        let role = if self.is_client() {
+            Role::Client(Box::new(Following::start(process, cluster, &self.directory.borrow(), now)))
+        } else {
+            Role::Member(Box::new(Member::start(
+                MemberConfig::new(self.store.member(), process),
+                saved,
+                now,
+            )?))
+        };
         let running = Running {
             protocol: self,
-            member,
+            role,
             cluster,
             tickets: HashMap::new(),
             next_ticket: 0,
@@ -80,6 +88,10 @@ impl Protocol {
             heard: HashSet::new(),
         };
         running.run(inputs, early)
+    }
+
+    fn is_client(&self) -> bool {
+        self.shared.said.borrow().client.is_some()
     }
 
     /// The log of this member and the id of its cluster. A new member waits until a leader calls it, or founds one. `None` if
@@ -99,6 +111,11 @@ impl Protocol {
             let (directory, now) = (Arc::clone(&self.directory.borrow()), clock::now());
             match (input, directory.cluster()) {
                 (Ok(Input::Stop) | Err(RecvTimeoutError::Disconnected), _) => return Ok(None),
+                // Nobody calls a client.
+                (input, Some(cluster)) if self.is_client() => {
+                    early.extend(input);
+                    return Ok(Some((saved, cluster)));
+                }
                 // Not before: the nodes that it has found may all be stopping, and then it must found a cluster.
                 (Ok(messages @ Input::Messages(_)), Some(cluster)) => {
                     early.push(messages);
@@ -125,10 +142,10 @@ impl Protocol {
     }
 }
 
-/// A member that knows its cluster.
+/// A node that knows its cluster.
 struct Running {
     protocol: Protocol,
-    member: Member,
+    role: Role,
     cluster: u128,
     /// The callers that wait until their invalidations are final.
     tickets: HashMap<u64, oneshot::Sender<CacheResult<()>>>,
@@ -166,11 +183,12 @@ impl Running {
             if now >= next_tick {
                 // Late ticks are not made up for.
                 next_tick = now + TICK;
-                self.member.tick(now);
+                in_any_role!(&mut self.role, tick(now));
                 // First, because `announce` can add a command of its own.
                 self.execute()?;
                 self.announce(now);
                 self.admit(now);
+                self.update_links(now);
                 self.heard.clear();
             }
         }
@@ -178,11 +196,12 @@ impl Running {
 
     /// Releases the lease, so that nobody waits for this process.
     fn stop(mut self) -> Result<(), Error> {
-        if let Some(heir) = self.member.members().voters.iter().find(|voter| **voter != self.member.id()) {
-            let heir = *heir;
-            self.member.transfer_leadership(clock::now(), heir);
+        if let Role::Member(member) = &mut self.role
+            && let Some(&heir) = member.members().voters.iter().find(|voter| **voter != member.id())
+        {
+            member.transfer_leadership(clock::now(), heir);
         }
-        self.member.release(clock::now());
+        in_any_role!(&mut self.role, release(clock::now()));
         self.execute()
     }
 
@@ -191,30 +210,31 @@ impl Running {
             Input::Messages(Batch { from, messages }) => {
                 for message in messages {
                     match Message::decode(self.cluster, &message) {
-                        Ok(message) => self.member.receive(clock::now(), from, message),
+                        Ok(message) => {
+                            if self.role.receive(clock::now(), from, message) {
+                                self.led_at = clock::now();
+                            }
+                        }
                         Err(error) => tracing::debug!(%error, ?from, "a message of the cluster was refused"),
                     }
                 }
                 self.heard.insert(from);
-                if self.member.leader().map(Peer::Member) == Some(from) {
-                    self.led_at = clock::now();
-                }
             }
             Input::Invalidate { invalidation, done } => {
                 self.next_ticket += 1;
                 self.tickets.insert(self.next_ticket, done);
-                self.member.invalidate(clock::now(), self.next_ticket, invalidation);
+                in_any_role!(&mut self.role, invalidate(clock::now(), self.next_ticket, invalidation));
             }
-            Input::Join(candidate) => self.member.join(clock::now(), candidate),
-            Input::Ready(loaders) => self.member.set_ready(clock::now(), loaders),
-            Input::Leave => self.member.leave(clock::now()),
-            Input::Release => self.member.release(clock::now()),
+            Input::Join(candidate) => in_any_role!(&mut self.role, join(clock::now(), candidate)),
+            Input::Ready(loaders) => in_any_role!(&mut self.role, set_ready(clock::now(), loaders)),
+            Input::Leave => in_any_role!(&mut self.role, leave(clock::now())),
+            Input::Release => in_any_role!(&mut self.role, release(clock::now())),
             Input::Applied | Input::Stop => {}
         }
     }
 
     fn execute(&mut self) -> Result<(), Error> {
-        for command in self.member.take_commands() {
+        for command in self.role.take_commands(clock::now()) {
             if let Some(command) = self.protocol.backlog.add(command) {
                 self.execute_one(command)?;
             }
@@ -230,15 +250,17 @@ impl Running {
         let shared = &self.protocol.shared;
         match command {
             Command::Save(write) => self.protocol.store.write(&write)?,
-            Command::Send { to: Peer::Member(member), message } => {
-                self.protocol.links.send(member, message.encode(self.cluster).into());
+            Command::Send { to, message } => {
+                self.protocol.links.send(to, message.encode(self.cluster).into());
             }
-            // All nodes are members here, and the backlog applies.
-            Command::Send { to: Peer::Client(_), .. } | Command::Apply { .. } => {}
+            // The backlog applies.
+            Command::Apply { .. } => {}
             Command::SetLease { .. } if self.rival.is_some() => {}
             Command::SetLease { until } => shared.gate.set_lease(until),
             Command::SetMembers(members) => {
-                self.protocol.links.keep_only(|member| members.contains(member));
+                self.protocol
+                    .links
+                    .keep_only(|peer| !matches!(peer, Peer::Member(member) if !members.contains(member)));
             }
             Command::SetRegistry(registry) => {
                 shared.membership.replace(registry.nodes().clone());
@@ -270,7 +292,7 @@ impl Running {
 
     /// Tells all nodes the members, so that a removed one knows that it may stop.
     fn say_settled(&self) {
-        let members = self.member.members();
+        let members = self.role.members();
         let all: Vec<MemberId> = members.voters.iter().chain(&members.learners).copied().collect();
         self.protocol.shared.said.send_modify(|said| said.settled = Some(all));
     }
@@ -278,10 +300,13 @@ impl Running {
     /// Tells the others where this node belongs, and looks for a second cluster.
     fn announce(&mut self, now: Duration) {
         let (shared, directory) = (&self.protocol.shared, Arc::clone(&self.protocol.directory.borrow()));
-        let (leads, in_log) =
-            (self.member.leads(), Some(self.member.registry().cluster()).filter(|cluster| *cluster != 0));
+        let leads = self.role.leads();
+        let in_log =
+            self.role.member().map(|member| member.registry().cluster()).filter(|cluster| *cluster != 0);
+        // A position means nothing in another cluster.
+        let followed = matches!(&self.role, Role::Client(following) if following.client.position() > 0);
         // The cluster that it has found may have been given up before it had a log.
-        self.cluster = in_log.or_else(|| directory.cluster()).unwrap_or(self.cluster);
+        self.cluster = in_log.or_else(|| directory.cluster().filter(|_| !followed)).unwrap_or(self.cluster);
         if leads {
             self.led_at = now;
         }
@@ -304,7 +329,7 @@ impl Running {
             // Before the next lease: the invalidations of the other cluster are unknown.
             self.protocol.backlog.drop_leases();
             self.protocol.backlog.add(Command::Apply {
-                position: self.member.position(),
+                position: in_any_role!(&self.role, position()),
                 invalidations: Invalidations::Everything,
             });
         }
@@ -313,17 +338,18 @@ impl Running {
 
     /// Makes the next change of the members, if this member leads and the last change is settled.
     fn admit(&mut self, now: Duration) {
+        let Role::Member(member) = &mut self.role else { return };
         let directory = Arc::clone(&self.protocol.directory.borrow());
-        let (own, members) = (self.member.id(), self.member.members().clone());
+        let (own, members) = (member.id(), member.members().clone());
         let admission = &mut self.protocol.admission;
         admission.observe(&members, &directory, now);
-        if self.member.leads()
-            && !self.member.change_pending()
+        if member.leads()
+            && !member.change_pending()
             && let Some(change) = admission.next_change(own, self.cluster, &members, &directory, now)
             // Gossip notices a death only after seconds, and a dead second voter would stop the cluster.
             && !matches!(change, MemberChange::Voter(member) if !self.heard.contains(&Peer::Member(member)))
         {
-            match self.member.change_members(now, change) {
+            match member.change_members(now, change) {
                 Ok(()) => tracing::info!(?change, "the members of the cluster change"),
                 Err(error) if error.kind() == ErrorKind::ChangePending => {}
                 Err(error) => {
@@ -331,6 +357,17 @@ impl Running {
                 }
             }
         }
+    }
+
+    /// A client chooses its member, and a member forgets the clients that are gone.
+    fn update_links(&mut self, now: Duration) {
+        let directory = Arc::clone(&self.protocol.directory.borrow());
+        if let Role::Client(following) = &mut self.role {
+            following.choose_member(self.cluster, &directory, now);
+        }
+        self.protocol
+            .links
+            .keep_only(|peer| matches!(peer, Peer::Member(_)) || directory.address_of(peer).is_some());
     }
 
     /// Whether the others can do without this member, which has left. The entry with the removal may never reach it, so the leader
@@ -342,7 +379,7 @@ impl Running {
             .filter(|node| node.said.cluster == Some(self.cluster))
             .filter_map(|node| node.said.settled.as_ref());
         self.protocol.shared.said.borrow().leaves
-            && settled.any(|members| !members.contains(&self.member.id()))
+            && self.role.member().is_none_or(|member| settled.any(|members| !members.contains(&member.id())))
     }
 
     fn is_ready(&self, directory: &Directory, now: Duration) -> bool {
@@ -350,7 +387,7 @@ impl Running {
         let is_sound = || {
             now >= self.started_at + READY_AFTER
                 && shared.gate.has_lease(now)
-                && admission.is_complete(self.cluster, self.member.members(), directory)
+                && admission.is_complete(self.cluster, self.role.members(), directory)
         };
         let was_ready = shared.status.borrow().is_ready;
         !shared.said.borrow().leaves && (was_ready || is_sound())
@@ -359,23 +396,23 @@ impl Running {
     fn is_stranded(&self, directory: &Directory, now: Duration) -> bool {
         now >= self.led_at + STRANDED_AFTER
             && directory.has_seeds
-            && !directory.has_majority_of(&self.member.members().voters)
+            && !directory.has_majority_of(&self.role.members().voters)
     }
 
     fn report(&self) {
-        let member = &self.member;
+        let role = &self.role;
         let directory = Arc::clone(&self.protocol.directory.borrow());
         let now = clock::now();
-        let leader = member.leader().filter(|_| member.leads() || now < self.led_at + LEADER_SILENT);
+        let leader = role.leader().filter(|_| role.leads() || now < self.led_at + LEADER_SILENT);
         let status = NodeStatus {
             // Counted elsewhere.
             answers_without_lease: 0,
-            member: member.id(),
+            member: role.member().map_or(NO_MEMBER, Member::id),
             leader,
             leader_node: leader.and_then(|leader| directory.node_id_of(leader)).map(str::to_owned),
             position: self.protocol.backlog.position,
-            voters: member.members().voters.clone(),
-            learners: member.members().learners.clone(),
+            voters: role.members().voters.clone(),
+            learners: role.members().learners.clone(),
             is_running: true,
             is_ready: self.is_ready(&directory, now),
             is_stranded: self.is_stranded(&directory, now),

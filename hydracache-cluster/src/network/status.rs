@@ -9,7 +9,7 @@ use crate::raft::MemberId;
 #[non_exhaustive]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts for operators")]
 pub struct NodeStatus {
-    /// The id of this node in the raft group. It belongs to the log on its disk.
+    /// The id of this node in the raft group. It belongs to the log on its disk. A client has 0.
     pub member: MemberId,
     /// The leader of the raft group, if this node has heard of it in the last three seconds. Without one, no invalidation becomes final.
     pub leader: Option<MemberId>,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hydracache_cluster::HydraClusterBuilder;
 use hydracache_runtime::ClusterControlPlane as _;
 use tokio::time::timeout;
 
@@ -26,8 +27,8 @@ async fn a_slow_leader_confirms_nothing_but_goes_on_leading() {
 }
 
 /// Whether a slow follower may still answer when an invalidation has returned.
-async fn answers_after_the_confirmation(leader: &Node) -> bool {
-    let slow = Node::start(settings("b", &[leader])).await;
+async fn answers_after_the_confirmation(leader: &Node, slow: HydraClusterBuilder) -> bool {
+    let slow = Node::start(slow).await;
     leader.cache.invalidate_tag("earlier").await.unwrap();
     slow.until_it_answers().await;
     let _stuck = slow.cluster.invalidation_bus().subscribe();
@@ -37,7 +38,10 @@ async fn answers_after_the_confirmation(leader: &Node) -> bool {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_invalidation_waits_until_a_slow_follower_has_no_lease() {
-    assert!(!answers_after_the_confirmation(&Node::start(settings("a", &[])).await).await);
+    let leader = Node::start(settings("a", &[])).await;
+    for slow in [settings("b", &[&leader]), settings("x", &[&leader]).client()] {
+        assert!(!answers_after_the_confirmation(&leader, slow).await);
+    }
 }
 
 #[cfg(feature = "planted-bugs")]
@@ -45,5 +49,5 @@ async fn an_invalidation_waits_until_a_slow_follower_has_no_lease() {
 async fn a_follower_that_reports_early_is_detected() {
     let leader = Node::start(settings("a", &[])).await;
     let _bug = hydracache_cluster::plant(hydracache_cluster::PlantedBug::ReportBeforeInvalidation);
-    assert!(answers_after_the_confirmation(&leader).await);
+    assert!(answers_after_the_confirmation(&leader, settings("b", &[&leader])).await);
 }

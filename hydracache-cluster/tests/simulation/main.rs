@@ -5,6 +5,7 @@
 //! | `schedules` | random simulations: many short lives of a cluster, full of faults |
 //! | `scenarios` | a story for each rule, which fails as soon as the rule is switched off |
 //! | `availability` | how long writes take when a process is dead |
+//! | `scaling` | the traffic of the leader in large clusters |
 //! | `chaos` | the faults and the changes of members in random simulations |
 //! | `world` | nodes, clocks, network, disks, caches, and the checker |
 //!
@@ -18,5 +19,6 @@ mod world;
 mod availability;
 mod chaos;
 mod random;
+mod scaling;
 mod scenarios;
 mod schedules;
