@@ -270,6 +270,10 @@ impl ClusterControlPlane for HydraCluster {
         Ok(Some(node))
     }
 
+    fn own_generation(&self) -> Option<ClusterGeneration> {
+        self.shared.registry.borrow().node_of(self.shared.process).map(ClusterNode::generation)
+    }
+
     fn membership(&self) -> &ClusterMembership {
         &self.shared.membership
     }

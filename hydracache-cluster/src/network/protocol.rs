@@ -262,10 +262,11 @@ impl Running {
                     .links
                     .keep_only(|peer| !matches!(peer, Peer::Member(member) if !members.contains(member)));
             }
-            Command::SetRegistry(registry) => {
+            // Under one lock, so that who has seen one of the two finds the other just as new.
+            Command::SetRegistry(registry) => shared.registry.send_modify(|known| {
                 shared.membership.replace(registry.nodes().clone());
-                shared.registry.send_replace(registry);
-            }
+                *known = registry;
+            }),
             Command::MembersSettled { .. } => self.say_settled(),
             Command::Confirm { ticket, .. } if self.rival.is_some() => {
                 self.answer(

@@ -51,3 +51,17 @@ async fn a_follower_that_reports_early_is_detected() {
     let _bug = hydracache_cluster::plant(hydracache_cluster::PlantedBug::ReportBeforeInvalidation);
     assert!(answers_after_the_confirmation(&leader, settings("b", &[&leader])).await);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_was_evicted_invalidates_again_when_it_is_back() {
+    let leader = Node::start(settings("a", &[])).await;
+    let slow = Node::start(settings("b", &[&leader])).await;
+    let seen_by = |node: &Node| node.cluster.membership().nodes().get("b").map(|node| node.generation());
+    let first = seen_by(&slow);
+    let stuck = slow.cluster.invalidation_bus().subscribe();
+    leader.cache.invalidate_tag("orders").await.unwrap();
+    leader.until("the eviction", |_| seen_by(&leader).is_none()).await;
+    drop(stuck);
+    slow.until("its next generation", |_| seen_by(&slow) > first).await;
+    slow.cache.invalidate_tag("orders").await.unwrap();
+}

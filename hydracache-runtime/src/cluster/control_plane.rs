@@ -83,6 +83,13 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
         None
     }
 
+    /// The generation that this process has now, if it joins again by itself after it was evicted.
+    ///
+    /// The default implementation returns `None`: the generation from [`join`](Self::join) stays.
+    fn own_generation(&self) -> Option<ClusterGeneration> {
+        None
+    }
+
     /// Same as [`join`](Self::join).
     async fn join_member(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
         self.join(candidate).await

@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use super::candidate::ClusterCandidate;
+use super::candidate::{ClusterCandidate, ClusterGeneration};
 use super::control_plane::ClusterControlPlane;
 use super::diagnostics::{
     ClusterDiagnostics, ClusterDiscoveryDiagnostics, ClusterLifecycle, ClusterLogStatus,
@@ -78,15 +78,20 @@ impl Session {
             Some(discovery) => discovery.withdraw(node.node_id(), node.generation()).await,
             None => Ok(()),
         };
-        let left = self.control_plane.leave(node.node_id(), node.generation()).await?;
+        let left = self.control_plane.leave(node.node_id(), self.generation(node)).await?;
         withdrawn.map(|()| left)
+    }
+
+    /// Read it after the membership, or the process could take itself for its successor.
+    fn generation(&self, joined: &ClusterNode) -> ClusterGeneration {
+        self.control_plane.own_generation().unwrap_or(joined.generation())
     }
 
     /// Returns an error if a newer generation has joined instead of this node.
     pub(super) fn check_current(&self) -> CacheResult<()> {
         match self.node.get() {
             None => Ok(()),
-            Some(node) => self.membership().nodes().check_current(node.node_id(), node.generation()),
+            Some(node) => self.membership().nodes().check_current(node.node_id(), self.generation(node)),
         }
     }
 
@@ -94,14 +99,14 @@ impl Session {
         let (node, nodes) = (self.node.get()?, self.membership().nodes());
         let lifecycle = match nodes.get(node.node_id()) {
             None => ClusterLifecycle::Stopped,
-            Some(known) if known.generation() == node.generation() => ClusterLifecycle::Running,
+            Some(known) if known.generation() == self.generation(node) => ClusterLifecycle::Running,
             Some(_) => ClusterLifecycle::Replaced,
         };
         Some(ClusterDiagnostics {
             cluster: self.membership().cluster().to_owned(),
             role: node.role(),
             node_id: node.node_id().to_owned(),
-            generation: node.generation(),
+            generation: self.generation(node),
             epoch: nodes.epoch(),
             bootstrap: self.bootstrap.clone(),
             member_count: nodes.members().count(),
