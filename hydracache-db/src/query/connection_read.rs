@@ -1,9 +1,9 @@
 //! Reads on a connection of the caller, which may be in a transaction.
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{fill_since, load_error};
+use hydracache_runtime::db_support::{bypass, fill_since, is_same_cache, load_error};
 
-use super::read::{CacheRead, Fill};
+use super::read::{CacheRead, Fill, Fills};
 use crate::boxed::BoxError;
 use crate::error::Result;
 
@@ -21,7 +21,7 @@ pub(crate) enum TransactionState<'c> {
         not(any(feature = "sqlx", feature = "sea-orm")),
         allow(dead_code, reason = "transactions of Diesel are not tracked")
     )]
-    Tracked(&'c mut Vec<Fill>),
+    Tracked(&'c mut Fills),
 }
 
 #[cfg(any(feature = "sqlx", feature = "diesel-async"))]
@@ -61,6 +61,12 @@ impl<V: CacheValue> CacheRead<V> {
         {
             return Ok(value);
         }
+        let fills = match transaction {
+            TransactionState::Tracked(fills) if is_same_cache(&fills.cache, self.view.cache()) => Some(fills),
+            _ => None,
+        };
+        let since = fills.as_ref().map(|fills| fills.since);
+        let nested = bypass(&self.view, &self.key, since, &self.request(true));
         let value = match load().await {
             Ok(value) => value,
             Err(error) => {
@@ -68,10 +74,13 @@ impl<V: CacheValue> CacheRead<V> {
                 return self.finish(Err(error));
             }
         };
+        if let (Some(nested), Some(hook)) = (nested, &self.value_hook) {
+            nested.note_value(hook, &value);
+        }
         if self.cached_in_transaction
-            && let TransactionState::Tracked(fills) = transaction
+            && let Some(fills) = fills
         {
-            fills.push(self.fill_after_commit(value.clone()));
+            fills.list.push(self.fill_after_commit(value.clone()));
         }
         Ok(value)
     }

@@ -77,3 +77,11 @@ pub(super) fn finish<V>(loaded: CacheResult<V>, accepts: fn(&V) -> bool, context
 /// transaction is never older than that. So the cache rejects the value if something it depends on was
 /// invalidated in the meantime.
 pub(crate) type Fill = Box<dyn FnOnce(ReadStamp) + Send>;
+
+/// The values that a transaction has read, to be cached after its commit.
+pub(crate) struct Fills {
+    pub(crate) cache: hydracache_runtime::HydraCache,
+    /// The begin of the transaction. It means nothing to another cache.
+    pub(crate) since: ReadStamp,
+    pub(crate) list: Vec<Fill>,
+}

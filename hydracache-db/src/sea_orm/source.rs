@@ -4,7 +4,7 @@ use std::fmt;
 
 use ::sea_orm::{ConnectionTrait, DatabaseConnection, DatabaseTransaction, DbBackend};
 
-use crate::query::Fill;
+use crate::query::Fills;
 use crate::transaction::DbTransaction;
 
 /// Something on which a cached query can run: a `DatabaseConnection`, which is a pool, a reference to a
@@ -30,7 +30,7 @@ pub enum RunOn<'c> {
     /// On a connection that the load takes from the pool.
     Pool(DatabaseConnection),
     /// In a transaction. A [`DbTransaction`] also has a list of values to cache after its commit.
-    Transaction(&'c DatabaseTransaction, Option<&'c mut Vec<Fill>>),
+    Transaction(&'c DatabaseTransaction, Option<&'c mut Fills>),
 }
 
 impl fmt::Debug for RunOn<'_> {

@@ -5,7 +5,7 @@ use std::fmt;
 use ::sqlx::pool::PoolConnection;
 use ::sqlx::{Connection, Database, Pool, Transaction};
 
-use crate::query::Fill;
+use crate::query::Fills;
 use crate::transaction::{DbTransaction, DriverTransaction};
 
 /// Something on which a cached query can run: a pool, a reference to a pool, or a mutable reference to a
@@ -47,7 +47,7 @@ pub enum RunOn<'c, DB: Database> {
     /// On a connection of the caller, which may be in a transaction.
     Connection(&'c mut DB::Connection),
     /// In a [`DbTransaction`], with its list of values to cache after the commit.
-    Transaction(&'c mut DB::Connection, &'c mut Vec<Fill>),
+    Transaction(&'c mut DB::Connection, &'c mut Fills),
 }
 
 impl<DB: Database> fmt::Debug for RunOn<'_, DB> {

@@ -14,7 +14,7 @@ use hydracache_runtime::{AtCommit, CommitList, HydraCache, WriteReceipt};
 use crate::cache::DbCache;
 use crate::error::Result;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::query::Fill;
+use crate::query::Fills;
 
 use commit::PendingCommit;
 pub(crate) use commit::wait_for_other_processes;
@@ -34,8 +34,7 @@ use invalidations::invalidates_methods;
 pub struct DbTransaction<X> {
     invalidations: Invalidations,
     transaction: X,
-    read_stamp: ReadStamp,
-    fills: Vec<Fill>,
+    fills: Fills,
     detached_commit: Option<DetachedCommit<X>>,
 }
 
@@ -49,12 +48,11 @@ impl DbCache {
     /// connection is already in a transaction.
     pub async fn begin<B: BeginTransaction>(&self, on: B) -> Result<DbTransaction<B::Transaction>> {
         // Taken before the transaction can have a snapshot: what it reads is cached as of this moment.
-        let read_stamp = read_stamp(self.cache());
+        let since = read_stamp(self.cache());
         Ok(DbTransaction {
             transaction: on.begin_transaction().await?,
             invalidations: Invalidations::new(self),
-            read_stamp,
-            fills: Vec::new(),
+            fills: Fills { cache: self.cache().clone(), since, list: Vec::new() },
             detached_commit: B::DETACHED_COMMIT,
         })
     }
@@ -92,7 +90,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
     ///   [outbox follower](crate::outbox) repairs this: from then on it also applies the rows of its own
     ///   process.
     pub async fn commit(self) -> Result<()> {
-        let Self { invalidations, mut transaction, read_stamp, fills, detached_commit } = self;
+        let Self { invalidations, mut transaction, fills, detached_commit } = self;
         let batch = invalidations.outbox_batch();
         if !batch.is_empty() {
             transaction.write_outbox(batch).await?;
@@ -100,9 +98,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
         let cache = invalidations.db().cache().clone();
         let after = AfterCommit {
             pending: invalidations.into_pending_commit(),
-            read_stamp,
             fills,
-            cache: cache.clone(),
         };
         let invalidated = match detached_commit {
             Some(commit) => adoptable(&cache, after.run(commit(transaction))).await,
@@ -132,7 +128,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
 
     /// The connection, and the list for values to cache after the commit.
     #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
-    pub(crate) fn connection_and_fills(&mut self) -> (&mut X::Connection, &mut Vec<Fill>) {
+    pub(crate) fn connection_and_fills(&mut self) -> (&mut X::Connection, &mut Fills) {
         (self.transaction.connection_mut(), &mut self.fills)
     }
 }
@@ -140,18 +136,16 @@ impl<X: DriverTransaction> DbTransaction<X> {
 /// What happens when a commit has ended.
 struct AfterCommit {
     pending: PendingCommit,
-    read_stamp: ReadStamp,
-    fills: Vec<Fill>,
-    cache: HydraCache,
+    fills: Fills,
 }
 
 impl AfterCommit {
     async fn run(self, commit: impl Future<Output = Result<()>>) -> Result<WriteReceipt> {
         let invalidated = self.pending.finish(commit.await)?;
         let late = planted(PlantedBug::FillAsOfTheCommit);
-        let read_stamp = if late { read_stamp(&self.cache) } else { self.read_stamp };
+        let read_stamp = if late { read_stamp(&self.fills.cache) } else { self.fills.since };
         // After the invalidations, so that the cache rejects rows that the transaction itself has changed.
-        for fill in self.fills {
+        for fill in self.fills.list {
             fill(read_stamp);
         }
         Ok(invalidated)

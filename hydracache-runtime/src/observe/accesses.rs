@@ -47,7 +47,7 @@ pub(crate) struct AccessLog {
 
 impl Default for AccessLog {
     fn default() -> Self {
-        let threads = thread::available_parallelism().map_or(1, usize::from);
+        let threads = crate::sync::cores();
         let rings: Box<[Ring]> = (0..=2 * threads).map(|_| Ring::default()).collect();
         Self { read: PlainMutex::new(vec![0; rings.len()]), rings }
     }
