@@ -6,10 +6,11 @@ use crate::contestant::{Contestant, ContestantSpec, Expected};
 use crate::workload::{Failure, Ids, MISS_CAPACITY, Record, capacity_for, key, load};
 
 pub(crate) const HIT: &str = "foyer (memory, S3-FIFO) `get`";
+pub(crate) const MISS: &str = "foyer (memory, S3-FIFO) `get_or_fetch`";
 
 pub(crate) const HITS: &[ContestantSpec] = &[ContestantSpec { name: HIT, make: hit }];
 pub(crate) const MISSES: &[ContestantSpec] =
-    &[ContestantSpec { name: "foyer (memory, S3-FIFO) `get_or_fetch`", make: miss }];
+    &[ContestantSpec { name: MISS, make: miss }];
 
 type Entries = Cache<String, Record>;
 

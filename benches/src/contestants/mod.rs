@@ -3,6 +3,7 @@
 //! Calls without an attribute write the key to the stack, and use it as `&str` where the cache allows it.
 
 mod cached;
+pub(crate) mod checked;
 mod foyer;
 mod mini_moka;
 mod moka;
@@ -86,6 +87,7 @@ pub(crate) fn peers() -> Vec<&'static str> {
     peers.concat().iter().map(|spec| spec.name).collect()
 }
 
+pub(crate) use self::foyer::MISS as FOYER_MISS;
 pub(crate) use self::moka::MISS as MOKA_MISS;
 pub(crate) use self::public::ATTRIBUTE as PUBLIC_ATTRIBUTE;
 pub(crate) use self::quick_cache::{HIT as QUICK_CACHE_HIT, MISS as QUICK_CACHE_MISS};
@@ -98,7 +100,7 @@ mod tests {
 
     #[test]
     fn every_contestant_hits_stored_entries() {
-        for spec in hits() {
+        for spec in hits().iter().chain(checked::ALL) {
             // `run` panics if a call loads, and `get` calls panic if the entry is missing.
             spec.make(500).run(1_000);
         }

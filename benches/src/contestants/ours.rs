@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use hydracache::{CacheOptions, HydraCache, Runtime, cached};
+use hydracache::{Audit, CacheOptions, HydraCache, Runtime, cached};
 
 use crate::contestant::{Contestant, ContestantSpec, Expected, block_on};
 use crate::workload::{
@@ -16,6 +16,7 @@ pub(crate) const BY_TEXT: &str = "`#[cached]` async, two tags, 64-byte text as a
 pub(crate) const SYNC: &str = "`#[cached]` sync, two tags";
 pub(crate) const GET: &str = "HydraCache `get`";
 pub(crate) const GET_OR_LOAD: &str = "HydraCache `get_or_load`, two tags";
+pub(crate) const GET_OR_LOAD_WITH: &str = "HydraCache `get_or_load_with`, two tags";
 
 pub(crate) const HITS: &[ContestantSpec] = &[
     ContestantSpec { name: ASYNC, make: |name, entries| hit(name, entries, user) },
@@ -23,6 +24,7 @@ pub(crate) const HITS: &[ContestantSpec] = &[
     ContestantSpec { name: BY_TEXT, make: hit_by_text },
     ContestantSpec { name: SYNC, make: hit_blocking },
     ContestantSpec { name: GET, make: get },
+    ContestantSpec { name: GET_OR_LOAD_WITH, make: get_or_load_with },
     ContestantSpec { name: GET_OR_LOAD, make: |name, entries| get_or_load(name, entries, Expected::Hit) },
 ];
 
@@ -72,14 +74,21 @@ pub(crate) fn install() {
         let runtime = Runtime::builder()
             .cache(build("hits", capacity_for(4 * LARGE_SET)))
             .named("misses", build("misses", MISS_CAPACITY))
+            .named("audited", HydraCache::local().audit(Audit::one_in(1_000)).build())
             .named("alone", build("alone", capacity_for(SMALL_SET)))
             .named("watched", build("watched", capacity_for(SMALL_SET)));
         runtime.install().expect("every cache that a function names is there");
     });
 }
 
+/// A runtime of its own with this default cache. It has the named caches too, because all functions need theirs.
+pub(crate) fn runtime_with(cache: HydraCache) -> hydracache::RuntimeBuilder {
+    let names = ["misses", "audited", "alone", "watched"].into_iter();
+    names.fold(Runtime::builder().cache(cache), |runtime, name| runtime.named(name, HydraCache::local().build()))
+}
+
 #[cached(crate = ::hydracache, name = "users.get", key = "user:{id}", tags = ["users", "user:{id}"])]
-async fn user(id: u64) -> Result<Record, Failure> {
+pub(super) async fn user(id: u64) -> Result<Record, Failure> {
     Ok(load(id))
 }
 
@@ -138,7 +147,7 @@ pub(crate) fn user_key(id: u64) -> String {
     user::key(id).as_str().to_owned()
 }
 
-fn hit(
+pub(super) fn hit(
     name: &'static str,
     entries: u64,
     call: impl AsyncFn(u64) -> Result<Record, Failure> + Send + Sync + 'static,
@@ -185,7 +194,7 @@ fn hit_blocking(name: &'static str, entries: u64) -> Contestant {
     Contestant::blocking(name, Ids::Stored(entries), Expected::Hit, user_blocking)
 }
 
-fn miss(
+pub(super) fn miss(
     name: &'static str,
     call: impl AsyncFn(u64) -> Result<Record, Failure> + Send + Sync + 'static,
 ) -> Contestant {
@@ -221,5 +230,13 @@ fn get_or_load(name: &'static str, entries: u64, expected: Expected) -> Contesta
     Contestant::awaited(name, ids, expected, async move |id| {
         let loader = move || async move { Ok::<_, Failure>(load(id)) };
         cache.get_or_load::<Record, _, _, _>(key(id), tagged(id), loader).await.expect("it can be read")
+    })
+}
+
+fn get_or_load_with(name: &'static str, entries: u64) -> Contestant {
+    let cache = filled(entries);
+    Contestant::awaited(name, Ids::Stored(entries), Expected::Hit, async move |id| {
+        let loader = move || async move { Ok::<_, Failure>(load(id)) };
+        cache.get_or_load_with(key(id), || tagged(id), loader).await.expect("it can be read")
     })
 }

@@ -17,6 +17,7 @@ use hyper_util::rt::TokioExecutor;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, median, nanos, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -53,10 +54,7 @@ impl Node {
         let settings = HydraCluster::builder("bench").node_id(node_id).listen("127.0.0.1:0").seeds(seeds);
         let cluster = settings.start().await.expect(SETTINGS);
         let cache = cluster.member_cache().start().await.expect(SETTINGS);
-        // The functions of other rows name these caches.
-        let other = || HydraCache::local().build();
-        let runtime = Runtime::builder().cache(cache.clone()).named("misses", other());
-        let runtime = runtime.named("alone", other()).named("watched", other()).build().expect(SETTINGS);
+        let runtime = runtime_with(cache.clone()).build().expect(SETTINGS);
         runtime.serve_peers();
         Self { cluster, cache, runtime }
     }
@@ -115,6 +113,7 @@ async fn measure_cluster(effort: Effort) -> Section {
     section.line(vec!["an echo over HTTP".into(), micros(echo), String::new()]);
     section.at_most("an invalidation is final after 2 ms", 2.0, final_after / 1e6, "ms");
     section.at_most("a load at the owner: 1.5 × an echo", 1.5, at_owner / echo, "×");
+    section.note(format!("Invalidations per second, from all nodes at once: {}.", crate::number::short(per_second)));
     section.at_least("invalidations per second", 10_000.0, per_second, "");
     section.holds(
         format!("{} callers on three nodes: exactly one load in each run", whole(CALLERS)),

@@ -1,19 +1,15 @@
-//! Hit ratios on real traces at several capacities: `#[cached]` with both stores, the stores alone, and other caches.
+//! Hit ratios on real traces at several capacities: HydraCache with each of its stores, and other caches.
 
-use foyer_memory::{Cache as Foyer, CacheBuilder, S3FifoConfig};
-use hydracache::{Eviction, HydraCache, Runtime, cached};
-use mini_moka::sync::ConcurrentCacheExt as _;
+use foyer_memory::{Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig};
+use hydracache::{CacheOptions, Eviction, HydraCache, cached};
 
 use crate::contestant::block_on;
-use crate::contestants::store::Store;
+use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, median, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
 use crate::trace::{OLTP, P3, Source, Trace};
 use crate::workload::key;
-
-/// Largest difference of two ratios that count as equal, in percentage points.
-const EQUAL: f64 = 0.3;
 
 /// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in six runs of P3 with
 /// 262,144 entries, mini-moka had 62.5 to 63.9 percent.
@@ -22,68 +18,54 @@ const RUNS_OF_TINY_LFU: usize = 3;
 /// Replays a trace through a cache of this capacity and returns the number of hits.
 type Replay = fn(&Trace, usize) -> u64;
 
-const OURS_S3: &str = "`#[cached]`, S3-FIFO";
-const OURS_LFU: &str = "`#[cached]`, TinyLFU";
-const STORE_S3: &str = "its store alone (quick_cache)";
-const STORE_LFU: &str = "its store alone (mini-moka, synchronised after each write)";
-
-/// The caches, and how often each replays a trace.
-const CONTESTANTS: [(&str, Replay, usize); 8] = [
-    (OURS_S3, |trace, capacity| ours(trace, capacity, Eviction::S3Fifo), 1),
-    (STORE_S3, store, 1),
-    (OURS_LFU, |trace, capacity| ours(trace, capacity, Eviction::TinyLfu), RUNS_OF_TINY_LFU),
-    (STORE_LFU, |trace, capacity| mini_moka(trace, capacity, true), RUNS_OF_TINY_LFU),
-    ("mini-moka, not synchronised", |trace, capacity| mini_moka(trace, capacity, false), 1),
-    ("quick_cache, its default settings", quick, 1),
-    ("moka (future)", moka, 1),
-    ("foyer (memory, S3-FIFO)", foyer, 1),
+/// The caches, and how often each replays a trace. The first is HydraCache with its defaults.
+const OURS: [(&str, Replay, usize); 4] = [
+    ("**`#[cached]`**", |trace, capacity| annotated(trace, capacity, Eviction::Clock), 1),
+    ("HydraCache `get` and `put`", by_hand, 1),
+    ("`#[cached]`, `Eviction::S3Fifo`", |trace, capacity| annotated(trace, capacity, Eviction::S3Fifo), 1),
+    ("`#[cached]`, `Eviction::TinyLfu`", |trace, capacity| annotated(trace, capacity, Eviction::TinyLfu), RUNS_OF_TINY_LFU),
 ];
+
+const PEERS: [(&str, Replay, usize); 7] = [
+    ("foyer, S3-FIFO", |trace, capacity| foyer(trace, capacity, S3FifoConfig::default()), 1),
+    ("foyer, LFU", |trace, capacity| foyer(trace, capacity, LfuConfig::default()), 1),
+    ("foyer, LRU", |trace, capacity| foyer(trace, capacity, LruConfig::default()), 1),
+    ("foyer, SIEVE", |trace, capacity| foyer(trace, capacity, SieveConfig), 1),
+    ("quick_cache", quick, 1),
+    ("moka (future)", moka, 1),
+    ("mini-moka", mini_moka, RUNS_OF_TINY_LFU),
+];
+
+const TRACES: [(Source, [usize; 4]); 2] =
+    [(OLTP, [1_000, 2_000, 5_000, 10_000]), (P3, [16_384, 65_536, 131_072, 262_144])];
 
 pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new("Hit ratio on real traces");
     section.note(
-        "Percentage of requests that were hits. The traces are described in `examples/data/README.md`. The first two rows with \
-         TinyLFU are medians of three runs, because its ratio depends on the random hash seed.",
+        "Percentage of requests that were hits, by trace and capacity in entries. The rows with TinyLFU and mini-moka are \
+         medians of three runs, because they depend on a random seed.",
     );
-    let traces: [(Source, [usize; 4]); 2] =
-        [(OLTP, [1_000, 2_000, 5_000, 10_000]), (P3, [16_384, 65_536, 131_072, 262_144])];
-    let traces = if effort.quick { &traces[..1] } else { &traces[..] };
-    let mut apart = [0.0_f64; 2];
-    for (source, capacities) in traces {
+    let (mut header, mut traces) = (vec![String::new(), "mean".to_owned()], Vec::new());
+    for (source, capacities) in TRACES.iter().take(if effort.quick { 1 } else { 2 }) {
         let trace = source.read().expect("the trace is part of the program");
         let (requests, pages) = (whole(trace.requests.len() as u64), whole(u64::from(trace.pages)));
-        section.note(format!(
-            "{}: {requests} requests for {pages} pages. Columns: capacity in entries.",
-            source.name
-        ));
-        let mut header = vec![String::new()];
-        header.extend(capacities.iter().map(|&capacity| whole(capacity as u64)));
-        section.table(&header.iter().map(String::as_str).collect::<Vec<_>>());
-        let mut ratios = Vec::new();
-        for (name, play, runs) in CONTESTANTS {
-            let ratio =
-                |&capacity: &usize| median((0..runs).map(|_| percent(&trace, capacity, play)).collect());
-            let of_all: Vec<f64> = capacities.iter().map(ratio).collect();
-            section.line(
-                [name.to_owned()]
-                    .into_iter()
-                    .chain(of_all.iter().map(|ratio| format!("{ratio:.2}")))
-                    .collect(),
-            );
-            ratios.push((name, of_all));
-        }
-        let of =
-            |name: &str| &ratios.iter().find(|one| one.0 == name).expect("all contestants were measured").1;
-        for (at, (own, alone)) in [(OURS_S3, STORE_S3), (OURS_LFU, STORE_LFU)].into_iter().enumerate() {
-            let mean = of(own).iter().zip(of(alone)).map(|(own, alone)| own - alone).sum::<f64>()
-                / as_f64(capacities.len() as u64);
-            apart[at] = apart[at].max(mean.abs());
-        }
+        section.note(format!("{}: {requests} requests for {pages} pages.", source.name));
+        header.extend(capacities.map(|capacity| format!("{} {}", source.name, whole(capacity as u64))));
+        traces.push((trace, *capacities));
     }
-    for (own, apart) in [OURS_S3, OURS_LFU].into_iter().zip(apart) {
-        let what = format!("{own}: on average within 0.3 points of its store alone, on both traces");
-        section.at_most(what, EQUAL, apart, "points");
-    }
+    section.table(&header.iter().map(String::as_str).collect::<Vec<_>>());
+    let mut add_line = |(name, play, runs): (&str, Replay, usize)| {
+        let ratio = |trace, capacity| median((0..runs).map(|_| percent(trace, capacity, play)).collect());
+        let ratios: Vec<f64> =
+            traces.iter().flat_map(|(trace, capacities)| capacities.map(|capacity| ratio(trace, capacity))).collect();
+        let mean = ratios.iter().sum::<f64>() / as_f64(ratios.len() as u64);
+        let figures = [mean].into_iter().chain(ratios).map(|ratio| format!("{ratio:.2}"));
+        section.line([name.to_owned()].into_iter().chain(figures).collect());
+        mean
+    };
+    let [own, ..] = OURS.map(&mut add_line);
+    let best = PEERS.map(&mut add_line).into_iter().fold(0.0, f64::max);
+    section.at_least("the mean is ahead of every other cache", best, own, "%");
     section
 }
 
@@ -97,15 +79,9 @@ async fn read(page: u32) -> u32 {
     page
 }
 
-fn ours(trace: &Trace, capacity: usize, eviction: Eviction) -> u64 {
+fn annotated(trace: &Trace, capacity: usize, eviction: Eviction) -> u64 {
     let cache = HydraCache::local().max_capacity(capacity as u64).eviction(eviction).build();
-    let runtime = Runtime::builder().cache(cache.clone());
-    // Other functions of this program need them.
-    let runtime = ["misses", "alone", "watched"]
-        .into_iter()
-        .fold(runtime, |runtime, name| runtime.named(name, cache.clone()))
-        .build()
-        .expect("all functions have a cache");
+    let runtime = runtime_with(cache.clone()).build().expect("all functions have a cache");
     block_on(runtime.scope(async {
         for &page in &trace.requests {
             read(page).await;
@@ -114,14 +90,17 @@ fn ours(trace: &Trace, capacity: usize, eviction: Eviction) -> u64 {
     cache.stats().hits
 }
 
-fn store(trace: &Trace, capacity: usize) -> u64 {
-    let store = Store::new(capacity);
-    count_hits(trace, |text, page| {
-        store.get(text).is_some() || {
-            store.insert(text, page);
-            false
+fn by_hand(trace: &Trace, capacity: usize) -> u64 {
+    let cache = HydraCache::local().max_capacity(capacity as u64).build();
+    block_on(async {
+        for &page in &trace.requests {
+            let text = key(u64::from(page));
+            if cache.get::<u32>(text).await.expect("it can be read").is_none() {
+                cache.put(text, page, CacheOptions::new()).fire();
+            }
         }
-    })
+    });
+    cache.stats().hits
 }
 
 fn quick(trace: &Trace, capacity: usize) -> u64 {
@@ -134,7 +113,7 @@ fn quick(trace: &Trace, capacity: usize) -> u64 {
     })
 }
 
-fn mini_moka(trace: &Trace, capacity: usize, synchronised: bool) -> u64 {
+fn mini_moka(trace: &Trace, capacity: usize) -> u64 {
     let cache: mini_moka::sync::Cache<String, u32> =
         mini_moka::sync::Cache::builder().max_capacity(capacity as u64).weigher(|_, _| 1).build();
     count_hits(trace, |text, page| {
@@ -142,16 +121,13 @@ fn mini_moka(trace: &Trace, capacity: usize, synchronised: bool) -> u64 {
         let found = cache.get(&text).is_some();
         if !found {
             cache.insert(text, page);
-            if synchronised {
-                cache.sync();
-            }
         }
         found
     })
 }
 
-fn foyer(trace: &Trace, capacity: usize) -> u64 {
-    let builder = CacheBuilder::new(capacity).with_eviction_config(S3FifoConfig::default());
+fn foyer(trace: &Trace, capacity: usize, policy: impl Into<EvictionConfig>) -> u64 {
+    let builder = CacheBuilder::new(capacity).with_eviction_config(policy);
     let cache: Foyer<String, u32> = builder.build();
     count_hits(trace, |text, page| {
         cache.get(text).is_some() || {
@@ -190,7 +166,7 @@ mod tests {
     fn a_cache_that_holds_all_pages_misses_each_page_once() {
         let requests: Vec<u32> = (0..3_000).map(|request| request * 7 % 100).collect();
         let trace = Trace { requests, pages: 100 };
-        for (name, play, _) in CONTESTANTS {
+        for (name, play, _) in OURS.into_iter().chain(PEERS) {
             assert_eq!(play(&trace, 1_000), 2_900, "{name}");
         }
     }

@@ -6,8 +6,9 @@ use std::env;
 use std::io;
 use std::process::{Command, Stdio};
 
+use super::shared_writes;
 use crate::contestant::ContestantSpec;
-use crate::contestants::{self, ours, parts, store};
+use crate::contestants::{self, checked, ours, parts, store};
 use crate::number::{as_f64, short};
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -49,7 +50,25 @@ pub(crate) fn measure(effort: Effort) -> Section {
         reference = reference.or(counted.as_ref().ok().copied());
         section.line(line(spec.name, &counted, reference));
     }
+    add_checked(&mut section, operations);
     section
+}
+
+/// What nested calls and the audit cost.
+fn add_checked(section: &mut Section, operations: u64) {
+    let plain = per_operation(ours::ASYNC, operations).ok();
+    section.table(&["", "instructions", "× a plain hit"]);
+    for spec in checked::ALL {
+        // The audit takes few samples, so it needs a long run.
+        let operations = if spec.name == checked::AUDITED { 100 * operations } else { operations };
+        let counted = per_operation(spec.name, operations);
+        if spec.name == checked::PAGE {
+            let each = counted.map(|count| count / as_f64(checked::PARTS));
+            section.line(line(&format!("{}, for each hit", spec.name), &each, plain));
+        } else {
+            section.line(line(spec.name, &counted, plain));
+        }
+    }
 }
 
 fn is_ours(spec: &ContestantSpec) -> bool {
@@ -64,7 +83,7 @@ fn line(name: &str, counted: &Result<f64, String>, reference: Option<f64>) -> Ve
     }
 }
 
-fn has_valgrind() -> bool {
+pub(super) fn has_valgrind() -> bool {
     let version =
         Command::new("valgrind").arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     version.is_ok_and(|status| status.success())
@@ -103,10 +122,15 @@ fn collected(report: &str) -> Option<u64> {
 /// Runs one contestant in the child process: a warm-up, then the given number of operations.
 pub(crate) fn run_counted(name: &str, operations: u64) -> Result<(), String> {
     let all = [contestants::hits(), contestants::misses(), contestants::values::ALL.to_vec()].concat();
-    let spec = all.iter().find(|spec| spec.name == name);
+    let traced = name.strip_prefix(shared_writes::TRACED);
+    let spec = all.iter().chain(checked::ALL).find(|spec| spec.name == traced.unwrap_or(name));
     let contestant = spec.ok_or_else(|| format!("there is no contestant `{name}`"))?.make(SMALL_SET);
     contestant.run(SMALL_SET);
-    contestant.run(operations);
+    if traced.is_some() {
+        shared_writes::run_on_two_threads(&contestant, operations);
+    } else {
+        contestant.run(operations);
+    }
     Ok(())
 }
 

@@ -23,9 +23,9 @@ const MINI_MOKA: &str = "mini-moka";
 type Fill = fn(u64) -> (Box<dyn Send>, u64);
 
 const FILLS: [(&str, Fill); 9] = [
-    (SHARED, |entries| ours(entries, Eviction::S3Fifo, |_| CacheOptions::new().tag("all"))),
+    (SHARED, |entries| ours(entries, Eviction::Clock, |_| CacheOptions::new().tag("all"))),
     ("HydraCache, one unique tag per entry", |entries| {
-        ours(entries, Eviction::S3Fifo, |id| CacheOptions::new().tag(format!("user:{id}")))
+        ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))
     }),
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))

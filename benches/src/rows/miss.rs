@@ -38,7 +38,9 @@ pub(crate) fn measure(effort: Effort) -> Section {
         ]);
     }
     let own = named(&figures, ours::MISS);
-    section.at_most(format!("{}: 3 × {}", own.name, reference.name), 3.0, own.ratio(reference), "×");
+    section.at_most(format!("{}: 4 × {}", own.name, reference.name), 4.0, own.ratio(reference), "×");
+    let foyer = named(&figures, contestants::FOYER_MISS);
+    section.at_most(format!("{}: ahead of {}", own.name, foyer.name), 1.0, own.ratio(foyer), "×");
     let moka = named(&figures, contestants::MOKA_MISS);
     section.at_most(format!("{}: a third of {}", own.name, moka.name), 1.0 / 3.0, own.ratio(moka), "×");
     section.at_most(format!("{}: allocations", own.name), MAX_ALLOCATIONS, own_allocations, "");

@@ -12,6 +12,7 @@ mod hit_ratio;
 pub(crate) mod instructions;
 mod memory;
 mod miss;
+mod shared_writes;
 mod tags;
 mod tier;
 mod values;
@@ -26,12 +27,13 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 16] = [
+pub(crate) const ROWS: [Row; 17] = [
     Row { name: "hit", about: "a hit on one thread", measure: hit::measure },
     Row { name: "few", about: "a hit among few entries", measure: hit::measure_few_entries },
     Row { name: "far", about: "a hit among many entries", measure: hit::measure_many_entries },
     Row { name: "cores", about: "hits on all cores", measure: cores::measure },
     Row { name: "hot", about: "hits of one key on all cores", measure: cores::measure_hot_key },
+    Row { name: "shared", about: "writes that threads share", measure: shared_writes::measure },
     Row { name: "values", about: "hits of other value types", measure: values::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },

@@ -11,6 +11,7 @@ use hydracache_cluster::RedisTier;
 use redis::Pipeline;
 use redis::aio::MultiplexedConnection;
 
+use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, nanos};
 use crate::rounds::{Effort, Figures};
 use crate::table::Section;
@@ -78,10 +79,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
 
 /// A runtime with this default cache.
 fn runtime(cache: HydraCache) -> Runtime {
-    // The functions of other rows name these caches.
-    let other = || HydraCache::local().build();
-    let runtime = Runtime::builder().cache(cache).named("misses", other()).named("alone", other());
-    runtime.named("watched", other()).build().expect("the settings are right")
+    runtime_with(cache).build().expect("the settings are right")
 }
 
 async fn measure_with(url: &str, effort: Effort, section: &mut Section) {
