@@ -3,11 +3,11 @@
 //! Each switch breaks one rule of the protocol (see [`core`](crate::core)) or one rule for the use of raft. Without the
 //! feature `planted-bugs`, [`planted`] is a constant and costs nothing.
 
-/// A bug that a test can switch on. The number is that of the broken rule.
-///
-/// Some rules concern the cache instead of the protocol core. Their switches are read by the simulated cache.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PlantedBug {
+hydracache_runtime::__planted_bugs! {
+    /// A bug that a test can switch on. The number is that of the broken rule.
+    ///
+    /// Some rules concern the cache instead of the protocol core. Their switches are read by the simulated cache.
+    for the thread:
     /// Rule 1: a load that was running during an invalidation stores its value.
     InvalidationsIgnoreLoads,
     /// Rule 1: a process reports an entry as applied before it has invalidated.
@@ -74,88 +74,4 @@ pub enum PlantedBug {
     LostSnapshotIsNotRepeated,
     /// Registry: a request to join counts again when its process has left or was replaced.
     RepeatedJoinCounts,
-}
-
-impl PlantedBug {
-    /// All bugs.
-    pub const ALL: [Self; 33] = [
-        Self::InvalidationsIgnoreLoads,
-        Self::ReportBeforeInvalidation,
-        Self::SkippedEntriesAreIgnored,
-        Self::StartIgnoresCheckpoint,
-        Self::FlushesIgnoreLoads,
-        Self::ReadsNeedNoLease,
-        Self::LookUpBeforeLeaseCheck,
-        Self::JoinsNeedNoLease,
-        Self::LeaseCheckUsesOldTime,
-        Self::LeaseBeginsWithGrant,
-        Self::NoMarginForClockDrift,
-        Self::LeaderDoesNotAskMajority,
-        Self::EarlierAnswerCounts,
-        Self::HolderIsRecordedLate,
-        Self::HolderMayLag,
-        Self::FormerLeaderGrants,
-        Self::FinalBeforeCommit,
-        Self::FinalBeforeHolders,
-        Self::RemovalEndsLeases,
-        Self::ProcessIdIsReused,
-        Self::NewLeaderDoesNotWait,
-        Self::PeerNeedsNoLease,
-        Self::PeerMayLag,
-        Self::PositionIgnoresRunningEntry,
-        Self::PositionBeforeLoad,
-        Self::ClientGoesBack,
-        Self::WritesAreNotSynced,
-        Self::OldWritesAreNotSynced,
-        Self::ChangeIsNotSaved,
-        Self::RemovedLeaderStays,
-        Self::ChangeSettlesTooEarly,
-        Self::LostSnapshotIsNotRepeated,
-        Self::RepeatedJoinCounts,
-    ];
-}
-
-#[cfg(feature = "planted-bugs")]
-mod switches {
-    use std::cell::Cell;
-
-    use super::PlantedBug;
-
-    thread_local! {
-        static ACTIVE: Cell<Option<PlantedBug>> = const { Cell::new(None) };
-    }
-
-    /// Whether `bug` is switched on in this thread.
-    pub fn planted(bug: PlantedBug) -> bool {
-        ACTIVE.get() == Some(bug)
-    }
-
-    /// Switches `bug` on, and every other one off, until the returned guard is dropped.
-    ///
-    /// Only the calling thread is affected, so simulations on other threads continue without the bug.
-    pub fn plant(bug: PlantedBug) -> Planted {
-        ACTIVE.set(Some(bug));
-        Planted(())
-    }
-
-    /// Keeps a [`PlantedBug`] switched on.
-    #[derive(Debug)]
-    #[must_use = "dropping the guard switches the bug off"]
-    pub struct Planted(());
-
-    impl Drop for Planted {
-        fn drop(&mut self) {
-            ACTIVE.set(None);
-        }
-    }
-}
-
-#[cfg(feature = "planted-bugs")]
-pub use switches::{Planted, plant, planted};
-
-/// Always `false`: this build has no switches.
-#[cfg(not(feature = "planted-bugs"))]
-#[inline]
-pub(crate) const fn planted(_: PlantedBug) -> bool {
-    false
 }

@@ -5,7 +5,6 @@
 
 use std::array;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 
 use crate::event::thread_number;
 use crate::sync::PlainMutex;

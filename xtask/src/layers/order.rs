@@ -74,23 +74,37 @@ pub(super) const CRATES: &[Layers] = &[
         folder: "hydracache-runtime",
         rows: &[
             &["deprecated", "testing"],
+            // What transports, generated code and `hydracache-db` call; reports for operators.
             &["bus_support", "codegen", "db_support", "insight"],
+            // The registry of annotated functions, and the `Runtime` that selects their caches.
             &["functions"],
+            // The API used by hand: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
             &["cache"],
+            // One call, from the look-up to the stored value.
             &["load"],
+            // One cache: what needs several of the parts below, such as commits and invalidations.
             &["engine"],
+            // Running loads; the store with the fronts of threads; records for the reports.
             &["flights", "memory", "observe"],
+            // Comparing values with their source; the numbers of invalidations.
             &["audit", "validity"],
+            // Eviction policies, behind the trait `Store`.
             &["store"],
+            // One entry: value, byte form, options, load policy.
             &["entry"],
+            // What a loader has read.
             &["nested"],
+            // Who belongs to a cluster and who owns a key; the traits that transports implement.
             &["cluster"],
+            // Stores behind the memory: names, records and leases.
             &["tier"],
+            // Events and counters; messages between caches.
             &["event", "invalidation"],
             &["tag"],
             &["key"],
             &["error"],
             &["time"],
+            // Planted bugs; positions on the bus; locks and atomics, which a model checker can replace.
             &["fault_injection", "position", "sync"],
         ],
     },

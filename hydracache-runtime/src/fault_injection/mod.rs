@@ -3,9 +3,11 @@
 //! Each switch breaks one rule of the engine, and a test suite must then fail. Without the feature `planted-bugs`
 //! the switches are a constant `false` and cost nothing.
 
-/// A rule of the engine that a test can break on purpose.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PlantedBug {
+mod switches;
+
+crate::__planted_bugs! {
+    /// A rule of the engine that a test can break on purpose.
+    for the process:
     /// A load commits although its key was written, or a newer value was stored, in the meantime.
     NoFence,
     /// A read does not check whether the tags of an entry were invalidated.
@@ -82,90 +84,4 @@ pub enum PlantedBug {
     RecordWithoutDependencies,
     /// The copy of a value from another process has no dependencies.
     CopyWithoutDependencies,
-}
-
-impl PlantedBug {
-    /// All deliberate bugs.
-    pub const ALL: [Self; 37] = [
-        Self::NoFence,
-        Self::NoStampCheck,
-        Self::NoFloor,
-        Self::JoinerChecksArrival,
-        Self::FillWithoutToken,
-        Self::ExpireDoesNotBump,
-        Self::DropUnderLock,
-        Self::MarkedBeforeCell,
-        Self::OutdatedAbsence,
-        Self::SilentRival,
-        Self::VersionRaisedOnlyBefore,
-        Self::VersionRaisedOnlyAfter,
-        Self::FrontsWithoutLimit,
-        Self::FrontIgnoresTime,
-        Self::FrontIgnoresRuntime,
-        Self::LookupBeforeLease,
-        Self::JoinWithoutLease,
-        Self::ArrivalBeforeLease,
-        Self::EndlessLease,
-        Self::TierReadBeforeInvalidation,
-        Self::NoMarkerCheck,
-        Self::MarkersAfterLoad,
-        Self::NoEpochCheck,
-        Self::WatchedBeforeNoted,
-        Self::ClaimAfterWrite,
-        Self::FlightBeforeEnd,
-        Self::FrontIgnoresView,
-        Self::NumberBeforeCell,
-        Self::RecordedBeforeChange,
-        Self::StampAfterLook,
-        Self::OtherCachesNotTold,
-        Self::LoaderSeesFront,
-        Self::WaiterIgnoresDependencies,
-        Self::FamilyForgetsChanges,
-        Self::OutlastsInnerLease,
-        Self::RecordWithoutDependencies,
-        Self::CopyWithoutDependencies,
-    ];
-}
-
-#[cfg(feature = "planted-bugs")]
-mod switches {
-    use std::sync::atomic::{AtomicU64, Ordering};
-
-    use super::PlantedBug;
-
-    static ACTIVE: AtomicU64 = AtomicU64::new(0);
-
-    /// Whether `bug` is switched on.
-    pub(crate) fn planted(bug: PlantedBug) -> bool {
-        ACTIVE.load(Ordering::Relaxed) & 1 << bug as u64 != 0
-    }
-
-    /// Switches `bug` on for the whole process until the guard is dropped.
-    pub fn plant(bug: PlantedBug) -> Planted {
-        ACTIVE.fetch_or(1 << bug as u64, Ordering::SeqCst);
-        Planted(bug)
-    }
-
-    /// Keeps a [`PlantedBug`] switched on until it is dropped.
-    #[derive(Debug)]
-    #[must_use = "the bug is switched off when the guard is dropped"]
-    pub struct Planted(PlantedBug);
-
-    impl Drop for Planted {
-        fn drop(&mut self) {
-            ACTIVE.fetch_and(!(1 << self.0 as u64), Ordering::SeqCst);
-        }
-    }
-}
-
-#[cfg(feature = "planted-bugs")]
-pub(crate) use switches::planted;
-#[cfg(feature = "planted-bugs")]
-pub use switches::{Planted, plant};
-
-/// Always `false`: this build has no deliberate bugs.
-#[cfg(not(feature = "planted-bugs"))]
-#[inline]
-pub(crate) const fn planted(_: PlantedBug) -> bool {
-    false
 }
