@@ -1,6 +1,7 @@
 //! Runs the calls of a trace on concurrent workers and measures the latency of each call.
 
 use std::fmt::{self, Display, Formatter};
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -28,10 +29,43 @@ pub(crate) struct Report {
     pub(crate) queries: u64,
 }
 
-/// Runs the first `requests` calls. `queries` is the counter that `call` increments for each database query.
+impl Report {
+    /// Requests a second.
+    pub(crate) fn throughput(&self) -> u128 {
+        u128::from(self.requests) * 1_000_000_000 / self.elapsed.as_nanos().max(1)
+    }
+}
+
+/// Which calls run, and when.
+#[derive(Clone, Debug)]
+pub(crate) struct Schedule {
+    pub(crate) requests: Range<usize>,
+    /// The time from one call to the next. `None`: as fast as the workers can.
+    pub(crate) gap: Option<Duration>,
+}
+
+impl Schedule {
+    pub(crate) fn full_speed(requests: usize) -> Self {
+        Self { requests: 0..requests, gap: None }
+    }
+
+    /// Waits until a call is due, and returns when its latency begins. The wait for a free worker counts, the
+    /// inaccuracy of the timer does not.
+    async fn start_of(&self, request: usize, first: Instant) -> Instant {
+        let Some(gap) = self.gap else { return Instant::now() };
+        let due = first + gap * u32::try_from(request - self.requests.start).unwrap_or(u32::MAX);
+        if due <= Instant::now() {
+            return due;
+        }
+        tokio::time::sleep_until(due.into()).await;
+        Instant::now()
+    }
+}
+
+/// Runs the calls of a schedule. `queries` is the counter that `call` increments for each database query.
 pub(crate) async fn replay<F, R>(
     calls: &Calls,
-    requests: usize,
+    schedule: Schedule,
     progress: Option<Progress>,
     queries: &AtomicU64,
     call: F,
@@ -41,13 +75,13 @@ where
     R: Future<Output = Result<(), sqlx::Error>> + Send + 'static,
 {
     let progress = Arc::new(progress);
-    let next = Arc::new(AtomicUsize::new(0));
+    let next = Arc::new(AtomicUsize::new(schedule.requests.start));
     let queries_before = queries.load(Ordering::Relaxed);
     let begin = Instant::now();
     let mut workers = JoinSet::new();
     for _ in 0..WORKERS {
         let (calls, next, call) = (calls.clone(), Arc::clone(&next), call.clone());
-        workers.spawn(work(calls, next, requests, Arc::clone(&progress), call));
+        workers.spawn(work(calls, next, schedule.clone(), begin, Arc::clone(&progress), call));
     }
     let mut latencies = histogram();
     while let Some(worker) = workers.join_next().await {
@@ -73,7 +107,8 @@ where
 async fn work<F, R>(
     calls: Calls,
     next: Arc<AtomicUsize>,
-    requests: usize,
+    schedule: Schedule,
+    first: Instant,
     progress: Arc<Option<Progress>>,
     call: F,
 ) -> Result<Histogram<u64>, ReplayError>
@@ -85,8 +120,8 @@ where
     let mut unreported = 0;
     loop {
         let request = next.fetch_add(1, Ordering::Relaxed);
-        let Some(arguments) = calls.get(request).filter(|_| request < requests) else { break };
-        let begin = Instant::now();
+        let Some(arguments) = calls.get(request).filter(|_| request < schedule.requests.end) else { break };
+        let begin = schedule.start_of(request, first).await;
         let result = call(arguments).await;
         let nanoseconds = u64::try_from(begin.elapsed().as_nanos()).unwrap_or(u64::MAX);
         result.map_err(|source| ReplayError::Query { request, source })?;

@@ -9,17 +9,24 @@ use crate::replay::Report;
 impl Display for Comparison {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let Self { uncached, cached, .. } = self;
-        row(formatter, "", "without cache", "with cache")?;
+        row(formatter, "at full speed", "without cache", "with cache")?;
         let mut both =
             |title, cell: fn(&Report) -> String| row(formatter, title, &cell(uncached), &cell(cached));
         both("requests", |report| thousands(report.requests.into()))?;
         both("elapsed", |report| duration(report.elapsed))?;
-        both("throughput", |report| format!("{}/s", thousands(throughput(report))))?;
-        both("p50", |report| duration(report.p50))?;
-        both("p99", |report| duration(report.p99))?;
+        both("throughput", |report| format!("{}/s", thousands(report.throughput())))?;
         both("hit ratio", hit_ratio)?;
         both("queries run", |report| thousands(report.queries.into()))?;
         row(formatter, "queries saved", "", &thousands(self.queries_saved()))?;
+        writeln!(formatter)?;
+        let [without, with] = &self.paced;
+        row(formatter, &format!("at {}/s", thousands(self.rate.into())), "without cache", "with cache")?;
+        let mut both =
+            |title, cell: fn(&Report) -> String| row(formatter, title, &cell(without), &cell(with));
+        both("requests", |report| thousands(report.requests.into()))?;
+        both("p50", |report| duration(report.p50))?;
+        both("p99", |report| duration(report.p99))?;
+        both("hit ratio", hit_ratio)?;
         if uncached.requests < self.requests {
             let (played, all) = (thousands(uncached.requests.into()), thousands(self.requests.into()));
             let budget = self.budget.as_secs();
@@ -46,10 +53,6 @@ impl Comparison {
 
 fn row(formatter: &mut Formatter<'_>, title: &str, uncached: &str, cached: &str) -> fmt::Result {
     writeln!(formatter, "{title:<14}{uncached:>16}{cached:>16}")
-}
-
-fn throughput(report: &Report) -> u128 {
-    u128::from(report.requests) * 1_000_000_000 / report.elapsed.as_nanos().max(1)
 }
 
 /// The share of requests without a query. A miss runs exactly one query.
@@ -105,20 +108,29 @@ mod tests {
         let elapsed = Duration::from_millis(912);
         let cached =
             Report { requests: 914_145, elapsed, p50: Duration::from_nanos(210), p99, queries: 186_880 };
-        Comparison { requests: 914_145, budget: Duration::from_mins(1), uncached, cached }
+        let paced = [(&uncached, 400), (&cached, 100)].map(|(report, queries)| Report {
+            requests: 400,
+            queries,
+            ..*report
+        });
+        Comparison { requests: 914_145, budget: Duration::from_mins(1), uncached, cached, rate: 4_000, paced }
     }
 
     #[test]
     fn a_partial_replay_has_a_note() {
-        let expected = "                 without cache      with cache
+        let expected = "at full speed    without cache      with cache
 requests                50,000         914,145
 elapsed                 2.50 s          912 ms
 throughput            20,000/s     1,002,351/s
-p50                     412 µs          210 ns
-p99                    1.23 ms         1.23 ms
 hit ratio                0.0 %          79.5 %
 queries run             50,000         186,880
 queries saved                          727,265
+
+at 4,000/s       without cache      with cache
+requests                   400             400
+p50                     412 µs          210 ns
+p99                    1.23 ms         1.23 ms
+hit ratio                0.0 %          75.0 %
 
 Without the cache, only the first 50,000 of 914,145 requests were replayed, because of the time
 limit of 60 s. With the cache, all of them were replayed.
@@ -129,7 +141,7 @@ limit of 60 s. With the cache, all of them were replayed.
     #[test]
     fn a_complete_replay_has_no_note() {
         let text = comparison(914_145).to_string();
-        assert!(text.ends_with("727,265\n"), "{text}");
+        assert!(text.ends_with("75.0 %\n"), "{text}");
     }
 
     #[test]
