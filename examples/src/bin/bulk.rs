@@ -74,7 +74,7 @@ async fn stops(database: &Database, codes: &[String]) -> Result<Vec<Airport>, st
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    Runtime::builder().cache(HydraCache::local().build()).install()?;
+    Runtime::builder().cache(HydraCache::local()).install()?;
     let rows: Result<Vec<Airport>, _> = csv::Reader::from_reader(AIRPORTS.as_bytes()).deserialize().collect();
     let rows = rows?.into_iter().map(|airport| (airport.icao.clone(), airport)).collect();
     let database = Database { rows, queries: AtomicUsize::new(0), queried_keys: AtomicUsize::new(0) };

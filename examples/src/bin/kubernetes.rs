@@ -13,7 +13,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::routing::get;
 use hydracache::actuator::HydraCacheActuator;
-use hydracache::{HydraCache, Runtime, cached};
+use hydracache::{Runtime, RuntimeBuilder, cached};
 use hydracache_cluster::HydraCluster;
 use tokio::net::TcpListener;
 
@@ -58,11 +58,11 @@ async fn start_node(ip: IpAddr) -> Result<Arc<HydraCluster>> {
 async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
     let alive = Router::new()
         .route("/alive", get(async |node: State<Arc<HydraCluster>>| status(!node.needs_restart())));
-    let cache = tokio::select! {
-        cache = join(cluster) => cache?,
+    let runtime = tokio::select! {
+        runtime = join(cluster) => runtime?,
         ended = listen(ip, alive.clone().with_state(Arc::clone(cluster))) => return ended,
     };
-    Runtime::builder().cache(cache).install()?;
+    runtime.install()?;
     let read = async |Path(key): Path<String>| format!("{}\n", loaded_at(key).await);
     let invalidate = async |Path(key): Path<String>| status(loaded_at::invalidate(key).await.is_ok());
     let routes = alive
@@ -74,9 +74,9 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
 }
 
 /// Does not give up: pods that crash in turns would never all be there to found a cluster.
-async fn join(cluster: &Arc<HydraCluster>) -> Result<HydraCache> {
+async fn join(cluster: &Arc<HydraCluster>) -> Result<RuntimeBuilder> {
     loop {
-        match cluster.member_cache().start().await {
+        match Runtime::builder().cluster_cache(cluster.member_cache()).await {
             Err(error) if !cluster.needs_restart() => eprintln!("{error}"),
             joined => return Ok(joined?),
         }

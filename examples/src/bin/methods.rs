@@ -79,7 +79,7 @@ impl Census for Country {
 async fn main() -> Result<(), Box<dyn Error>> {
     let (iceland, fiji) = (Arc::new(Country::read("IS")?), Country::read("FJ")?);
     // `provide` registers the instance that a call by name uses as the receiver.
-    Runtime::builder().cache(HydraCache::local().build()).provide(Arc::clone(&iceland)).install()?;
+    Runtime::builder().cache(HydraCache::local()).provide(Arc::clone(&iceland)).install()?;
 
     println!("`receiver = self.code`: each country has its own entries.");
     for _ in 0..2 {

@@ -43,7 +43,7 @@ async fn find_airport(file: &str, icao: &str) -> Result<Option<Airport>, csv::Er
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     // Configure the cache once, at start-up. Without this line, cached functions use a default cache.
-    Runtime::builder().cache(HydraCache::local().max_capacity(10_000).build()).install()?;
+    Runtime::builder().cache(HydraCache::local().max_capacity(10_000)).install()?;
 
     println!("The first call searches the file, the second call is a hit:");
     let (first, load_time) = timed(|| find_airport(AIRPORTS, "EGLL")).await;

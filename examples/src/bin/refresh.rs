@@ -94,7 +94,7 @@ async fn observation(station: Station, icao: &str) -> Result<u64, WeatherError> 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let clock = ManualClock::new();
-    Runtime::builder().cache(HydraCache::local().clock(clock.clone()).build()).install()?;
+    Runtime::builder().cache(HydraCache::local().clock(clock.clone())).install()?;
     let station = Station::default();
     let read = async |when: &str| {
         let found = observation::fetch(station.clone(), "EGLL").await;

@@ -34,7 +34,7 @@ use crate::sync::Arc;
 #[derive(Debug)]
 #[must_use = "call `start` or `connect` to create the cache"]
 pub struct ClusterBuilder {
-    local: LocalBuilder,
+    pub(crate) local: LocalBuilder,
     cluster: Option<String>,
     control_plane: Option<Arc<dyn ClusterControlPlane>>,
     discovery: Option<Arc<dyn ClusterDiscovery>>,

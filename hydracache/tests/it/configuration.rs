@@ -151,3 +151,20 @@ fn later_settings_replace_earlier_ones() {
     // Both names exist, and only variables cannot tell them apart.
     assert_eq!((twin(1), other_twin(2)), (1, 2));
 }
+
+#[tokio::test]
+async fn a_cache_in_a_cluster_takes_its_settings() {
+    let capacity = |entries: &str| json!({"caches": {"default": {"max_capacity": entries}}});
+    let joined = async |entries| {
+        let cluster = hydracache::InMemoryCluster::new("shop").into();
+        let member = HydraCache::member().shared_cluster(cluster).node_id("a");
+        configured(capacity(entries)).cluster_cache(member).await.unwrap()
+    };
+    let runtime = joined("77").await.build().unwrap();
+    assert_eq!(runtime.default_cache().diagnostics().await.capacity, 77);
+
+    let invalid = joined("many").await.build().unwrap_err();
+    assert!(invalid.to_string().contains("`caches.default.max_capacity`"), "{invalid}");
+    let late = joined("77").await.config(serde_json::from_value(capacity("5")).unwrap()).build().unwrap_err();
+    assert!(late.to_string().contains("after `config`"), "{late}");
+}

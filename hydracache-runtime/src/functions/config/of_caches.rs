@@ -5,6 +5,8 @@ use super::value::Value;
 use super::{HydraCacheConfig, Setting};
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
+use crate::cache::cluster_builder::ClusterBuilder;
+use crate::error::Error;
 use crate::functions::suggestion::did_you_mean;
 
 const SETTINGS: [&str; 6] = ["enabled", "max_capacity", "max_bytes", "default_ttl", "time_to_idle", "jitter"];
@@ -18,6 +20,8 @@ pub struct RuntimeCache(Form);
 #[derive(Debug)]
 enum Form {
     Built(HydraCache),
+    /// Built with the settings of the configuration.
+    Configured(HydraCache),
     Builder(Box<LocalBuilder>),
 }
 
@@ -34,9 +38,29 @@ impl From<LocalBuilder> for RuntimeCache {
 }
 
 impl RuntimeCache {
+    /// Joins a cluster with the settings of the default cache.
+    pub(in crate::functions) async fn in_cluster(
+        mut cache: ClusterBuilder,
+        config: &HydraCacheConfig,
+    ) -> Result<Self, Error> {
+        for (setting, written, key) in config.section("caches") {
+            let is_ours =
+                ["default", cache.local.own_name()].iter().any(|name| setting.is_for(written, name));
+            if is_ours && key != "enabled" && SETTINGS.contains(&key) {
+                cache.local = changed(cache.local, setting, key, &mut Vec::new());
+            }
+        }
+        Ok(Self(Form::Configured(cache.start().await?)))
+    }
+
+    /// For a new configuration, which a cache that runs has not seen.
+    pub(in crate::functions) fn unconfigured(self) -> Self {
+        if let Form::Configured(cache) = self.0 { cache.into() } else { self }
+    }
+
     pub(in crate::functions) fn has_bus(&self) -> bool {
         match &self.0 {
-            Form::Built(cache) => cache.engine.has_bus(),
+            Form::Built(cache) | Form::Configured(cache) => cache.engine.has_bus(),
             Form::Builder(builder) => builder.has_bus(),
         }
     }
@@ -44,7 +68,7 @@ impl RuntimeCache {
     /// The name that the cache was built with.
     fn own_name(&self) -> &str {
         match &self.0 {
-            Form::Built(cache) => cache.name(),
+            Form::Built(cache) | Form::Configured(cache) => cache.name(),
             Form::Builder(builder) => builder.own_name(),
         }
     }
@@ -67,15 +91,21 @@ impl RuntimeCache {
                 }
                 Form::Built(cache) => {
                     problems.push(format!(
-                        "{setting}: the cache `{name}` is already built; pass its builder to the runtime, without `.build()`"
+                        "{setting}: the cache `{name}` is already built; pass its builder to the runtime, \
+                         without `.build()`; in a cluster use `cluster_cache`, after `config`"
                     ));
                     Form::Built(cache)
+                }
+                form @ Form::Configured(_) => {
+                    // Only for its problems, which belong in the list with all others.
+                    drop(changed(HydraCache::local(), setting, key, problems));
+                    form
                 }
                 Form::Builder(builder) => Form::Builder(Box::new(changed(*builder, setting, key, problems))),
             };
         }
         let cache = match form {
-            Form::Built(cache) => cache,
+            Form::Built(cache) | Form::Configured(cache) => cache,
             Form::Builder(builder) => builder.start().unwrap_or_else(|error| {
                 problems.push(error.to_string());
                 HydraCache::local().build()

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::{Inner, Runtime};
 use crate::cache::HydraCache;
+use crate::cache::cluster_builder::ClusterBuilder;
 use crate::error::{Error, ErrorKind};
 use crate::functions::auditing;
 use crate::functions::call_site::{CacheChoice, CallSite};
@@ -50,6 +51,30 @@ impl RuntimeBuilder {
         self
     }
 
+    /// Like [`cache`](Self::cache), for a cache in a cluster: applies the configuration to it, and joins.
+    ///
+    /// That is the [`config`](Self::config) that was set before, or else the environment.
+    ///
+    /// ```
+    /// use std::sync::Arc;
+    /// use hydracache_runtime::{HydraCache, InMemoryCluster, Runtime};
+    ///
+    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
+    /// let member = HydraCache::member().shared_cluster(Arc::new(InMemoryCluster::new("shop"))).node_id("a");
+    /// Runtime::builder().cluster_cache(member).await?.install()?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// As [`ClusterBuilder::start`].
+    pub async fn cluster_cache(mut self, cache: ClusterBuilder) -> Result<Self, Error> {
+        let config = self.config.get_or_insert_with(HydraCacheConfig::from_environment);
+        self.default = Some(RuntimeCache::in_cluster(cache, config).await?);
+        Ok(self)
+    }
+
     /// Adds a cache for functions with `cache = "name"`. Like [`cache`](Self::cache), it takes a cache or its builder.
     pub fn named(mut self, name: impl Into<String>, cache: impl Into<RuntimeCache>) -> Self {
         self.named.push((name.into(), cache.into()));
@@ -61,6 +86,7 @@ impl RuntimeBuilder {
     /// By default [`install`](Self::install) uses [`HydraCacheConfig::from_environment`], and [`build`](Self::build) uses none.
     pub fn config(mut self, config: HydraCacheConfig) -> Self {
         self.config = Some(config);
+        self.default = self.default.map(RuntimeCache::unconfigured);
         self
     }
 

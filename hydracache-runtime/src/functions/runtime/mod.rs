@@ -36,8 +36,8 @@ pub(super) use builder::refuse;
 ///
 /// # fn main() -> Result<(), hydracache_runtime::Error> {
 /// Runtime::builder()
-///     .cache(HydraCache::local().default_ttl(Duration::from_secs(300)).build())
-///     .named("sessions", HydraCache::local().name("sessions").build())
+///     .cache(HydraCache::local().default_ttl(Duration::from_secs(300)))
+///     .named("sessions", HydraCache::local().name("sessions"))
 ///     .install()?;
 /// assert_eq!(Runtime::current().cache("sessions").expect("just named").name(), "sessions");
 /// # Ok(())
