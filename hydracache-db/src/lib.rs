@@ -86,6 +86,9 @@
 //! # }
 //! ```
 //!
+//! `?` turns a [`DbError`] into the error of the driver. An error type of your own needs a `From<DbError>`,
+//! whose body can be `sqlx::Error::from(error).into()`.
+//!
 //! Cached types need `Clone` and serde. By default, entries do not expire: set a `default_ttl` on the cache
 //! or a `ttl` on a query.
 //!

@@ -51,6 +51,8 @@
 //!
 //! | task | see |
 //! |---|---|
+//! | learn it step by step | [`guide`] |
+//! | come from another cache | [`moving_over`] |
 //! | all options of the attributes | [`macro@cached`], [`macro@invalidates`], [`macro@cache_put`], [`attributes`] |
 //! | use a cache without attributes | [`HydraCache`], [`CacheOptions`], [`TypedCache`], [`cacheable!`] |
 //! | choose caches at start-up, isolate tests | [`Runtime`], [`macro@test`] |
@@ -102,6 +104,7 @@ extern crate self as hydracache;
 pub mod __private;
 #[cfg(feature = "actuator")]
 pub mod actuator;
+pub mod guide;
 pub mod prelude;
 
 #[cfg(any(feature = "metrics", feature = "opentelemetry"))]
@@ -109,6 +112,9 @@ pub mod telemetry;
 
 #[doc = include_str!("docs/attributes.md")]
 pub mod attributes {}
+
+#[doc = include_str!("docs/moving_over.md")]
+pub mod moving_over {}
 
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}
@@ -158,8 +164,3 @@ pub use hydracache_runtime::{
 };
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::{bus_suite, store_suite, testing, tier_suite};
-
-/// The programs in the README, compiled and run as doctests.
-#[cfg(all(doctest, feature = "actuator"))]
-#[doc = include_str!("../../README.md")]
-struct Readme;

@@ -1,0 +1,19 @@
+//! Runs the programs of the README, and of the pages of the guide that need more than `hydracache`.
+
+#![cfg(doctest)]
+
+#[doc = include_str!("../../README.md")]
+mod readme {}
+
+#[doc = include_str!("../../hydracache/src/guide/databases.md")]
+mod databases {}
+
+#[doc = include_str!("../../hydracache/src/guide/testing.md")]
+mod testing {}
+
+#[cfg(feature = "redis")]
+#[doc = include_str!("../../hydracache/src/guide/several_processes.md")]
+mod several_processes {}
+
+#[doc = include_str!("../../hydracache/src/guide/production.md")]
+mod production {}
