@@ -65,7 +65,9 @@ async fn their_user(cache: &Other, id: u32, row: u32) -> Result<u32, Error> {
     Ok(row)
 }
 
-#[cached(cache = cache, key = "user:{id}", skip(row), tags = ["user:{id}"], ttl = "60s", crate = ::hydracache)]
+#[cached(
+    cache = cache, key = "user:{id}", skip(row), tags = ["user:{id}"], ttl = "60s", crate = ::hydracache
+)]
 async fn our_user(cache: &HydraCache, id: u32, row: u32) -> Result<u32, Error> {
     Ok(row)
 }

@@ -96,10 +96,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
             transaction.write_outbox(batch).await?;
         }
         let cache = invalidations.db().cache().clone();
-        let after = AfterCommit {
-            pending: invalidations.into_pending_commit(),
-            fills,
-        };
+        let after = AfterCommit { pending: invalidations.into_pending_commit(), fills };
         let invalidated = match detached_commit {
             Some(commit) => adoptable(&cache, after.run(commit(transaction))).await,
             None => after.run(transaction.commit()).await,

@@ -81,7 +81,8 @@ impl Accepted {
         let name = option.to_string();
         if let Some(cure) = instead_of(&name).filter(|_| self.attribute == "#[cached]") {
             let message = format!(
-                "`{name}` is an option of another library: {cure}\nsee `hydracache::moving_over` for the others"
+                "`{name}` is an option of another library: {cure}\n\
+                 see `hydracache::moving_over` for the others"
             );
             return syn::Error::new(option.span(), message);
         }

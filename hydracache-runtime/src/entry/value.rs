@@ -18,7 +18,8 @@ use crate::error::Error;
     message = "`{Self}` cannot be cached",
     label = "a cached value must be `Clone + Serialize + DeserializeOwned + Send + Sync + 'static`",
     note = "for your own type, add `#[derive(Clone, serde::Serialize, serde::Deserialize)]`",
-    note = "for a value that cannot be serialized, add `memory_only` to the attribute: then `Clone + Send + Sync + 'static` is enough",
+    note = "for a value that cannot be serialized, add `memory_only` to the attribute: \
+            then `Clone + Send + Sync + 'static` is enough",
     note = "without an attribute, use `cache.typed_memory_only::<T>(\"name\")` for such a value"
 )]
 pub trait CacheValue: Serialize + DeserializeOwned + Clone + Send + Sync + 'static {}

@@ -54,7 +54,8 @@ mod tests {
     #[test]
     fn a_full_table_keeps_its_queries_and_takes_no_more() {
         let queries = Queries::default();
-        let numbers = || (0..=QUERIES).map(|name| queries.number("db", &name.to_string())).collect::<Vec<_>>();
+        let numbers =
+            || (0..=QUERIES).map(|name| queries.number("db", &name.to_string())).collect::<Vec<_>>();
         let first = numbers();
         assert_eq!(first.iter().position(Option::is_none), Some(QUERIES));
         assert_eq!((numbers(), queries.all().count()), (first, QUERIES));

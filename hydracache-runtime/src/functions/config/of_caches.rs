@@ -96,10 +96,10 @@ impl RuntimeCache {
                     ));
                     Form::Built(cache)
                 }
-                form @ Form::Configured(_) => {
+                Form::Configured(cache) => {
                     // Only for its problems, which belong in the list with all others.
                     drop(changed(HydraCache::local(), setting, key, problems));
-                    form
+                    Form::Configured(cache)
                 }
                 Form::Builder(builder) => Form::Builder(Box::new(changed(*builder, setting, key, problems))),
             };
