@@ -72,7 +72,7 @@ impl Visit<'_> for Variables {
                     }
                 }
                 Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) if !call.path.is_ident("vec") => {
-                    for name in captured(&text.value()).into_iter() {
+                    for name in captured(&text.value()) {
                         self.read(name);
                     }
                 }
