@@ -44,6 +44,13 @@ macro_rules! of_redis {
     };
 }
 
+/// Tests of annotated functions, with optimisation.
+macro_rules! of_workspace {
+    ($program:literal, $which:literal) => {
+        &["test", "--release", "--workspace", "--all-features", "--test", $program, $which]
+    };
+}
+
 /// The simulator of the cluster, with optimisation and with the debug assertions of raft.
 const SIMULATOR: &[&str] = &[
     "test",
@@ -125,6 +132,34 @@ const SOAKS: &[Soak] = &[
         count: ("HYDRACACHE_PRESSURE_READS", "1000000"),
         arguments: of_redis!("pressure_race"),
         needs_servers: true,
+    },
+    Soak {
+        what: "nested reads in one process",
+        in_ci: "30000",
+        count: ("HYDRACACHE_NESTED_READS", "1000000"),
+        arguments: of_workspace!("it", "nested::race::"),
+        needs_servers: false,
+    },
+    Soak {
+        what: "nested reads of two processes on Redis",
+        in_ci: "20000",
+        count: ("HYDRACACHE_NESTED_TIER_READS", "1000000"),
+        arguments: of_workspace!("owner_loads", "nested::on_redis::"),
+        needs_servers: true,
+    },
+    Soak {
+        what: "nested reads of three nodes, with loads at the owner",
+        in_ci: "20000",
+        count: ("HYDRACACHE_NESTED_CLUSTER_READS", "1000000"),
+        arguments: of_workspace!("owner_loads", "nested::in_cluster::"),
+        needs_servers: false,
+    },
+    Soak {
+        what: "audited hits in a race, checked for false alarms",
+        in_ci: "10000",
+        count: ("HYDRACACHE_AUDITED_HITS", "1000000"),
+        arguments: of_workspace!("it", "audit::race::"),
+        needs_servers: false,
     },
     Soak {
         what: "commits in the stale-read race, for each driver and database",

@@ -23,14 +23,14 @@ async fn number(id: u64) -> u64 {
 }
 
 /// Lets each node run the function for the others.
-async fn runtimes(caches: [&HydraCache; 3]) -> [Runtime; 3] {
+pub(crate) async fn runtimes(caches: [&HydraCache; 3]) -> [Runtime; 3] {
     let runtimes = caches.map(|cache| Runtime::builder().cache(cache.clone()).build().unwrap());
     runtimes.iter().for_each(Runtime::serve_peers);
     runtimes
 }
 
 /// An argument whose key belongs to the node `b`. Waits until all nodes know that `b` runs the function: others run it themselves.
-async fn owned_by_b(nodes: [&Node; 3]) -> u64 {
+pub(crate) async fn owned_by_b(nodes: [&Node; 3]) -> u64 {
     loop {
         let members = nodes.map(|node| node.cluster.membership().nodes());
         let is_owned = |id: &u64| {

@@ -6,6 +6,7 @@
 extern crate hydracache as hydracache_runtime;
 
 mod cluster;
+mod nested;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;

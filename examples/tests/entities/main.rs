@@ -1,6 +1,8 @@
 //! One entity, read by annotated functions and through `hydracache-db` on the same cache.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod nested;
+
 use hydracache::prelude::*;
 use hydracache_db::DbCache;
 use serde::{Deserialize, Serialize};

@@ -1,0 +1,16 @@
+//! Cached functions in three levels, whose values come from Redis or from the owner of a key.
+//!
+//! `pages.rs` has the functions, `counter.rs` their source, and `race.rs` the staleness checker.
+
+mod audit;
+mod counter;
+mod in_cluster;
+#[cfg(feature = "redis")]
+mod on_redis;
+mod pages;
+mod race;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../../../../hydracache-cluster/tests/simulation/random.rs"]
+mod random;
+#[path = "../../../../hydracache-cluster/tests/redis/shared.rs"]
+mod shared;

@@ -1,0 +1,63 @@
+//! Two processes with a second tier on a real server.
+
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use hydracache::{Audit, HydraCache, Runtime, Source};
+use hydracache_cluster::RedisTier;
+
+use super::audit::finding;
+use super::pages::even_row;
+use super::race::Race;
+use super::shared::redis;
+
+/// The variable with the folder of the race. It marks the process that the test has started.
+const FOLDER: &str = "HYDRACACHE_NESTED_FOLDER";
+
+const READS: &str = "HYDRACACHE_NESTED_TIER_READS";
+
+/// The time after which the tier promises that no process returns an old value.
+const LEASE: Duration = Duration::from_secs(1);
+
+/// A timeout that only a broken server reaches.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+fn runtime(url: &str, folder: &str, audit: Audit) -> Runtime {
+    let tier = RedisTier::connect(url).prefix(folder.replace(|one: char| !one.is_ascii_alphanumeric(), ""));
+    let cache = HydraCache::local().tier(tier).tier_timeout(PATIENCE).near_lease(LEASE).audit(audit);
+    Runtime::builder().cache(cache.build()).build().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_page_is_stale() {
+    let Some(url) = redis() else { return };
+    if let Ok(folder) = std::env::var(FOLDER) {
+        return Race::new(&folder, READS, LEASE).take_part(runtime(&url, &folder, Audit::off()), 1, 2).await;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path().to_str().unwrap();
+    let race = Race::new(folder, READS, LEASE);
+    let mut other = Command::new(std::env::current_exe().unwrap());
+    other.args(["--exact", "nested::on_redis::no_page_is_stale", "--nocapture"]);
+    let mut other = other.env(FOLDER, folder).stdout(Stdio::null()).spawn().unwrap();
+    race.clone().take_part(runtime(&url, folder, Audit::off()), 0, 2).await;
+    assert!(other.wait().unwrap().success());
+    race.check(Source::Tier);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_audit_checks_a_value_of_the_tier() {
+    let Some(url) = redis() else { return };
+    let folder = tempfile::tempdir().unwrap();
+    let (folder, rows, begin) = (folder.path().to_str().unwrap(), [0, 2], Instant::now());
+    let [loader, reader] = [Audit::off(), Audit::test()].map(|audit| runtime(&url, folder, audit));
+    for row in rows {
+        loader.scope(even_row(folder.to_owned(), row)).await;
+    }
+    while loader.default_cache().tier_status().unwrap().stores < 2 {
+        assert!(begin.elapsed() < PATIENCE, "the rows do not reach the tier");
+        tokio::task::yield_now().await;
+    }
+    let message = finding(&reader, folder, rows, Source::Tier).await;
+    assert!(message.contains("read from the second tier"), "{message}");
+}
