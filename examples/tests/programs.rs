@@ -37,6 +37,11 @@ fn invalidation() {
 }
 
 #[test]
+fn nested() {
+    assert_last_line(env!("CARGO_BIN_EXE_nested"), "nested: 3 of 7 parts loaded again");
+}
+
+#[test]
 fn refresh() {
     assert_last_line(env!("CARGO_BIN_EXE_refresh"), "refresh: 9 station readings");
 }

@@ -36,11 +36,16 @@ impl Drop for Service {
     }
 }
 
-/// Starts the service with traffic. Returns it with the address of the page.
-fn start(variables: &[(&str, &str)]) -> (Service, String) {
+/// The service with traffic, on a free port.
+pub(crate) fn airports() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_airports"));
-    command.envs(variables.iter().copied());
-    let mut process = command.args(["--traffic", "--port", "0"]).stdout(Stdio::piped()).spawn().unwrap();
+    command.args(["--traffic", "--port", "0"]);
+    command
+}
+
+/// Starts a service. Returns it with the address of the page.
+fn start(mut command: Command) -> (Service, String) {
+    let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
     let output = BufReader::new(process.stdout.take().unwrap());
     let service = Service(process);
     let is_page = |line: &String| line.ends_with("/actuator/hydracache/ui/");
@@ -58,12 +63,19 @@ impl Browser {
 
     /// The same with environment variables for the service.
     pub(crate) async fn test_with(variables: &[(&str, &str)], test: impl AsyncFnOnce(&Self)) {
+        let mut service = airports();
+        service.envs(variables.iter().copied());
+        Self::test_of(service, test).await;
+    }
+
+    /// The same with any service that prints the address of its page.
+    pub(crate) async fn test_of(service: Command, test: impl AsyncFnOnce(&Self)) {
         let Ok(driver) = std::env::var("HYDRACACHE_TEST_WEBDRIVER") else {
             let required = std::env::var("HYDRACACHE_TEST_SERVERS").is_ok_and(|value| value == "required");
             assert!(!required, "HYDRACACHE_TEST_WEBDRIVER is not set: run the tests with `cargo xtask test`");
             return eprintln!("skipped: HYDRACACHE_TEST_WEBDRIVER is not set");
         };
-        let (service, page) = start(variables);
+        let (service, page) = start(service);
         let mut wanted = DesiredCapabilities::chrome();
         wanted.set_headless().unwrap();
         // The sandbox needs privileges that containers lack. This browser only loads our own page.

@@ -4,6 +4,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod audit;
 mod browser;
 
 use std::time::Duration;

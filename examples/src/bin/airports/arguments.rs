@@ -11,10 +11,11 @@ use crate::comparison::Plan;
 pub(crate) const HELP: &str = "\
 Serves 28,298 airports over HTTP, or replays a real trace of 914,145 requests against them.
 
-Usage: airports [--traffic] [--port N] [--database FILE]
+Usage: airports [--traffic] [--port N] [--database FILE | --forget]
        airports --replay [--requests N] [--uncached-budget SECONDS] [--database FILE]
 
   --traffic                  call the service by itself, so that the page of the actuator is live
+  --forget                   rename an airport without an invalidation; HYDRACACHE_AUDIT=10% finds it
   --port N                   port of the HTTP service on 127.0.0.1 (default 8080; 0 picks a free one)
   --replay                   replay the trace without and with the cache, and compare the results
   --requests N               replay only the first N requests of the trace
@@ -36,13 +37,13 @@ pub(crate) struct Options {
 #[derive(Debug, PartialEq)]
 pub(crate) enum Command {
     Help,
-    Serve { port: u16, traffic: bool },
+    Serve { port: u16, traffic: bool, forget: bool },
     Replay(Plan),
 }
 
 /// Parses the arguments. An error names the invalid argument.
 pub(crate) fn parse(mut parser: Parser) -> Result<Options, Error> {
-    let (mut replay, mut traffic) = (false, false);
+    let (mut replay, mut traffic, mut forget) = (false, false, false);
     let (mut port, mut requests, mut budget, mut database) = (None, None, None, None);
     while let Some(argument) = parser.next()? {
         match argument {
@@ -51,6 +52,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Options, Error> {
             }
             Arg::Long("replay") => replay = true,
             Arg::Long("traffic") => traffic = true,
+            Arg::Long("forget") => forget = true,
             Arg::Long("port") => port = Some(number(&mut parser, "--port")?),
             Arg::Long("requests") => requests = Some(number::<usize>(&mut parser, "--requests")?),
             Arg::Long("uncached-budget") => budget = Some(number(&mut parser, "--uncached-budget")?),
@@ -61,12 +63,14 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Options, Error> {
     let command = if replay {
         reject(port.is_some(), "--port cannot be combined with --replay")?;
         reject(traffic, "--traffic cannot be combined with --replay")?;
+        reject(forget, "--forget cannot be combined with --replay")?;
         reject(requests == Some(0), "--requests must be at least 1")?;
         Command::Replay(Plan { requests, budget: budget.map_or(DEFAULT_BUDGET, Duration::from_secs) })
     } else {
         reject(requests.is_some(), "--requests requires --replay")?;
         reject(budget.is_some(), "--uncached-budget requires --replay")?;
-        Command::Serve { port: port.unwrap_or(DEFAULT_PORT), traffic }
+        reject(forget && database.is_some(), "--forget changes data, so it takes no --database")?;
+        Command::Serve { port: port.unwrap_or(DEFAULT_PORT), traffic, forget }
     };
     Ok(Options { command, database })
 }
@@ -94,8 +98,9 @@ mod tests {
 
     #[test]
     fn no_argument_serves_on_the_default_port() {
-        let serves =
-            |traffic| Ok(Options { command: Command::Serve { port: 8080, traffic }, database: None });
+        let serves = |traffic| {
+            Ok(Options { command: Command::Serve { port: 8080, traffic, forget: false }, database: None })
+        };
         assert_eq!((parsed(&[]), parsed(&["--traffic"])), (serves(false), serves(true)));
     }
 

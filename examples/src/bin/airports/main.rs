@@ -12,6 +12,7 @@ mod arguments;
 mod calls;
 mod comparison;
 mod database;
+mod forgetful;
 mod geography;
 mod http;
 mod load;
@@ -73,7 +74,10 @@ async fn run(options: Options) -> Result<(), Failure> {
     let airports = Airports::new(database.pool());
     let outcome = match options.command {
         Command::Replay(plan) => replay(&airports, plan).await,
-        Command::Serve { port, traffic } => serve(airports, port, traffic).await,
+        Command::Serve { port, traffic, forget } => tokio::select! {
+            served = serve(airports, port, traffic) => served,
+            () = forgetful::run(database.pool()), if forget => Ok(()),
+        },
         Command::Help => Ok(()),
     };
     // Close the database after a failure too: this merges the write-ahead log and deletes a temporary file.

@@ -47,7 +47,7 @@ const NEARBY: &str = "
     ORDER BY chord_squared, icao
     LIMIT 25";
 
-const RENAME: &str = "UPDATE airports SET name = ?2, folded_name = ?3 WHERE icao = ?1";
+pub(crate) const RENAME: &str = "UPDATE airports SET name = ?2, folded_name = ?3 WHERE icao = ?1";
 
 /// Counts the airports of every country, which reads the whole index.
 const RANK: &str = "

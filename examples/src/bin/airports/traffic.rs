@@ -48,7 +48,7 @@ pub(crate) async fn run(airports: Airports, calls: Calls) {
 }
 
 /// Makes a call in each interval, with the number of the call.
-async fn each(every: Duration, call: impl AsyncFn(usize) -> Result<(), sqlx::Error>) {
+pub(crate) async fn each(every: Duration, call: impl AsyncFn(usize) -> Result<(), sqlx::Error>) {
     let mut due = interval_at(Instant::now(), every);
     due.set_missed_tick_behavior(MissedTickBehavior::Delay);
     for at in 0.. {

@@ -1,0 +1,54 @@
+//! What the page shows of the audit, and of functions that call each other.
+
+use std::process::Command;
+
+use crate::browser::{Browser, airports};
+
+fn forgetful(audit: &str) -> Command {
+    let mut service = airports();
+    service.arg("--forget").env("HYDRACACHE_AUDIT", audit);
+    service
+}
+
+/// Waits for each pattern in the text of the view, which must then be legible on a small and a large screen.
+async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) {
+    for pattern in patterns {
+        browser.until(&format!("/{pattern}/.test(document.querySelector('main').innerText)")).await;
+    }
+    for width in [375, 1440] {
+        browser.resize(width, 900).await;
+        browser.keep_picture(&format!("{picture}-{width}")).await;
+        assert_eq!(browser.problems().await, Vec::<String>::new(), "{picture} at {width} pixels");
+    }
+}
+
+#[tokio::test]
+async fn a_sample_finds_the_write_without_an_attribute() {
+    Browser::test_of(forgetful("10%"), async |browser| {
+        let verdict = r"[1-9]\d* of \S+ checked answers were outdated";
+        expect(browser, "audit", &[verdict, "airport:EGLL", "value.name", r"#\[invalidates\("]).await;
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_dry_run_says_what_would_have_happened() {
+    Browser::test_of(forgetful("dry-run"), async |browser| {
+        let verdict = r"[1-9]\S* of \S+ checked answers would have been outdated";
+        expect(browser, "dry-run", &[verdict, "would have saved [1-9]", "airport:EGLL"]).await;
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_nested_function_shows_what_it_reads_and_why_it_has_loaded() {
+    let mut service = Command::new(env!("CARGO_BIN_EXE_nested"));
+    service.arg("0");
+    Browser::test_of(service, async |browser| {
+        browser.show("functions/shop.shelf").await;
+        expect(browser, "nested-function", &[r"Reads\s+shop.price", r"Is read by\s+shop.page"]).await;
+        browser.show("explain/home").await;
+        expect(browser, "nested-explain", &["loaded again because .*price.*tea.* was invalidated"]).await;
+    })
+    .await;
+}
