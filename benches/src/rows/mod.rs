@@ -12,6 +12,7 @@ mod hit_ratio;
 pub(crate) mod instructions;
 mod memory;
 mod miss;
+mod overtaken;
 mod tags;
 mod tier;
 mod values;
@@ -26,7 +27,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 16] = [
+pub(crate) const ROWS: [Row; 17] = [
     Row { name: "hit", about: "a hit on one thread", measure: hit::measure },
     Row { name: "few", about: "a hit among few entries", measure: hit::measure_few_entries },
     Row { name: "far", about: "a hit among many entries", measure: hit::measure_many_entries },
@@ -35,6 +36,7 @@ pub(crate) const ROWS: [Row; 16] = [
     Row { name: "values", about: "hits of other value types", measure: values::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },
+    Row { name: "overtaken", about: "an invalidation during a load", measure: overtaken::measure },
     Row { name: "cluster", about: "a cluster of three nodes", measure: cluster::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },
     Row { name: "database", about: "a hit of a prepared database result", measure: database::measure },
