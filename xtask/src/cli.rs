@@ -30,7 +30,7 @@ struct Flag {
 #[derive(Default)]
 pub(crate) struct Flags {
     given: Vec<&'static str>,
-    commit: Option<String>,
+    operand: Option<String>,
 }
 
 impl Flags {
@@ -46,12 +46,16 @@ pub(crate) enum Parsed {
 }
 
 const FIX: &str = "--fix";
+const DEBUG: &str = "--debug";
 const QUICK: &str = "--quick";
 const RECORD: &str = "--record";
 const SAMPLES: &str = "--samples";
 
 /// Stands for an argument that names a commit.
 const COMMIT: &str = "COMMIT";
+
+/// Stands for an argument that is a number of minutes.
+const MINUTES: &str = "MINUTES";
 
 /// The details of all `keep-` tasks.
 const KEEPER: &str = "The other tasks start this one for you. It starts the server, prints `ready` and \
@@ -87,6 +91,17 @@ const TASKS: &[Task] = &[
         run: |_| soak::run(),
     },
     Task {
+        name: "prove",
+        summary: "Runs the staleness races for a given time, and writes RELIABILITY.md",
+        details: "Runs the races of the engine, the databases, the second tier and the cluster in turn, and \
+                  adds up the reads that they print. The page names a variable for the length of each run.",
+        flags: &[
+            Flag { name: MINUTES, details: || "how long to go on; each race runs at least once".to_owned() },
+            Flag { name: DEBUG, details: || "uses the build of `test`, not a release build".to_owned() },
+        ],
+        run: |flags| crate::prove::run(flags.operand.as_deref(), flags.has(DEBUG)),
+    },
+    Task {
         name: "upgrade",
         summary: "Runs processes of an earlier release and of this code side by side",
         details: "Builds the program in ui-tests/compatibility with both. Three old processes share one outbox, one Redis \
@@ -103,7 +118,7 @@ const TASKS: &[Task] = &[
                 details: || "lets the release write its samples of stored formats instead".to_owned(),
             },
         ],
-        run: |flags| upgrade::run(flags.commit.as_deref(), flags.has(SAMPLES)),
+        run: |flags| upgrade::run(flags.operand.as_deref(), flags.has(SAMPLES)),
     },
     Task {
         name: "models",
@@ -232,7 +247,7 @@ const TASKS: &[Task] = &[
                 details: || "adds new items to the lists, and never removes one".to_owned(),
             },
         ],
-        run: |flags| match &flags.commit {
+        run: |flags| match &flags.operand {
             Some(commit) => compatibility::check_against(commit),
             None => compatibility::check(flags.has(RECORD)),
         },
@@ -269,15 +284,15 @@ pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, String> {
         return Err(format!("there is no task `{name}`\n\n{}", overview()));
     };
     let mut flags = Flags::default();
-    let takes_commit = task.flags.iter().any(|flag| flag.name == COMMIT);
+    let takes_operand = task.flags.iter().any(|flag| [COMMIT, MINUTES].contains(&flag.name));
     for argument in rest {
         if is_help(argument) {
             return Ok(Parsed::Help(task_help(task)));
         }
         match task.flags.iter().find(|flag| flag.name == argument) {
             Some(flag) => flags.given.push(flag.name),
-            None if takes_commit && flags.commit.is_none() && !argument.starts_with('-') => {
-                flags.commit = Some(argument.clone());
+            None if takes_operand && flags.operand.is_none() && !argument.starts_with('-') => {
+                flags.operand = Some(argument.clone());
             }
             None => return Err(format!("`{name}` has no flag `{argument}`\n\n{}", task_help(task))),
         }
@@ -346,7 +361,7 @@ mod tests {
     #[test]
     fn some_tasks_take_one_commit() {
         assert!(
-            matches!(parsed(&["upgrade", "abc"]), Ok(Parsed::Run(_, flags)) if flags.commit.as_deref() == Some("abc"))
+            matches!(parsed(&["upgrade", "abc"]), Ok(Parsed::Run(_, flags)) if flags.operand.as_deref() == Some("abc"))
         );
         assert!(parsed(&["upgrade", "abc", "def"]).is_err() && parsed(&["test", "abc"]).is_err());
     }

@@ -8,6 +8,7 @@ mod dependencies;
 mod features;
 mod layers;
 mod licences;
+mod prove;
 mod public_api;
 mod release;
 mod servers;

@@ -69,7 +69,7 @@ fn no_read_is_stale_while_nodes_fail() -> Result<(), Failed> {
         cluster.cut(node + 2, LONG);
     }
     let report = cluster.stop()?;
-    println!("{report:?}");
+    println!("{} reads, {} stale: {report:?}", report.reads, report.stale.len());
     report.check()
 }
 

@@ -115,7 +115,7 @@ fn fails(wanted: u64, tier: impl Fn() -> RedisTier, meanwhile: impl FnMut(u64)) 
     let readers: Vec<_> = (1..=READERS).map(start).collect();
     block_on(race.write(&process(), meanwhile));
     let readers: Vec<_> = readers.into_iter().map(|reader| reader.join().unwrap()).collect();
-    println!("{:?} reads, {:?} writes, {:?} stale: {readers:?}", race.reads, race.writes, race.stale);
+    println!("{:?} reads, {:?} stale, {:?} writes: {readers:?}", race.reads, race.stale, race.writes);
     assert!(readers.iter().all(|(hits, status)| *hits > 0 && status.stores > 0), "the race proves nothing");
     let mut limitations = readers.iter().flat_map(|(_, status)| &status.limitations);
     race.stale.load(Ordering::SeqCst) > 0 || limitations.any(|text| text.contains("without a report"))

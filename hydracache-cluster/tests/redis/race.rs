@@ -186,7 +186,7 @@ fn is_never_stale(tags: fn(u64) -> String) {
     let reads = std::env::var("HYDRACACHE_TIER_READS")
         .map_or(40_000, |reads| reads.parse().expect("`HYDRACACHE_TIER_READS` must be a number"));
     let Some(outcome) = race(reads / 2, false, tags) else { return };
-    println!("{outcome:?}");
+    println!("{} reads, {} stale: {outcome:?}", reads / 2, outcome.stale);
     assert_eq!(outcome.stale, 0, "{outcome:?}");
     // Without them the run would prove nothing.
     assert!(outcome.evicted > 0 && outcome.hits_in_memory > 0 && outcome.hits_in_tier > 0, "{outcome:?}");

@@ -86,7 +86,7 @@ fn race_with(
     let scenario =
         Scenario { eviction, entrance, capacity, keys: KEYS, rounds, upsets, asks, until_violation, prepare };
     let report = run(&scenario);
-    println!("{report:?}");
+    println!("{} reads, {} stale: {report:?}", report.reads, report.violations);
     assert_eq!(report.violations, 0, "{}", report.first.unwrap_or_default());
     assert!(report.rounds >= rounds - 1, "{} of {rounds} rounds", report.rounds);
     // Without overlapping invalidations the run would prove nothing.

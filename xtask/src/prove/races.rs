@@ -1,0 +1,93 @@
+//! The races, each with its promise.
+
+pub(super) struct Race {
+    pub(super) name: &'static str,
+    pub(super) promise: &'static str,
+    pub(super) how: &'static str,
+    /// The test program, and a part of the names of its tests.
+    pub(super) program: &'static str,
+    pub(super) filter: &'static str,
+    /// The environment variable for the length of one run, and its value unless it is already set.
+    pub(super) count: (&'static str, &'static str),
+}
+
+impl Race {
+    pub(super) fn chosen_count(&self) -> Option<String> {
+        std::env::var(self.count.0).ok()
+    }
+}
+
+pub(super) const RACES: &[Race] = &[
+    Race {
+        name: "engine",
+        promise: "No read returns the old value after an invalidation has returned.",
+        how: "Threads load, refresh and abandon loads, while others put and invalidate keys and tags.",
+        program: "concurrency",
+        filter: "staleness::",
+        count: ("HYDRACACHE_ROUNDS", "100000"),
+    },
+    Race {
+        name: "nested calls",
+        promise: "An invalidation also ends each value that was made of the old one.",
+        how: "Threads read three levels of cached functions, while the lowest is invalidated.",
+        program: "it",
+        filter: "nested::race::",
+        count: ("HYDRACACHE_NESTED_READS", "100000"),
+    },
+    Race {
+        name: "audit",
+        promise: "A program that invalidates correctly gets no alarm.",
+        how: "Audited hits race with writes. A false alarm counts as stale.",
+        program: "it",
+        filter: "audit::race::",
+        count: ("HYDRACACHE_AUDITED_HITS", "100000"),
+    },
+    Race {
+        name: "databases",
+        promise: "No read returns a row from before a commit that has returned, or an uncommitted one.",
+        how: "32 readers and a writer use sqlx, SeaORM and Diesel on SQLite, PostgreSQL and MariaDB.",
+        program: "db_suite",
+        filter: "race",
+        count: ("HYDRACACHE_COMMITS", "300"),
+    },
+    Race {
+        name: "second tier",
+        promise: "No cache returns the old value after Redis has reported its invalidation.",
+        how: "Four caches share a Redis, from which random keys are deleted.",
+        program: "redis",
+        filter: "race::reads_with",
+        count: ("HYDRACACHE_TIER_READS", "40000"),
+    },
+    Race {
+        name: "second tier, full server",
+        promise: "No cache returns the old value later than one lease after its invalidation.",
+        how: "The server has a replica, and too little memory for the values and their markers.",
+        program: "redis",
+        filter: "pressure_race::with_a_replica",
+        count: ("HYDRACACHE_PRESSURE_READS", "25000"),
+    },
+    Race {
+        name: "second tier, nested calls",
+        promise: "Outer values end at once in the process that invalidates, and within one lease in others.",
+        how: "Two processes on one Redis read three levels, and invalidate the lowest by key and by tag.",
+        program: "owner_loads",
+        filter: "nested::on_redis::no_page_is_stale",
+        count: ("HYDRACACHE_NESTED_TIER_READS", "100000"),
+    },
+    Race {
+        name: "cluster",
+        promise: "No node returns the old value after an invalidation has returned on any node.",
+        how: "Three processes read and write, while one at a time is killed, paused or cut off.",
+        program: "cluster",
+        filter: "no_read_is_stale",
+        count: ("HYDRACACHE_CLUSTER_FAULTS", "3"),
+    },
+    Race {
+        name: "cluster, nested calls",
+        promise: "No node returns a value that was made of the old one either.",
+        how: "Three nodes in one process talk over HTTP. Each of three levels is loaded at its owner.",
+        program: "owner_loads",
+        filter: "nested::in_cluster::no_page_is_stale",
+        count: ("HYDRACACHE_NESTED_CLUSTER_READS", "100000"),
+    },
+];
