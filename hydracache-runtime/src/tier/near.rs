@@ -1,6 +1,7 @@
 //! [`Near`]: what the copy of a value in memory knows of the tier.
 
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -49,9 +50,33 @@ pub(crate) struct Near {
     pub(crate) lease: OnceLock<LeaseEnd>,
     /// Set like the lease. Empty if they will never be known.
     pub(crate) markers: OnceLock<SeenMarkers>,
+    is_being_stored: AtomicBool,
 }
 
 impl Near {
+    pub(crate) fn new(until: Tick, lease: OnceLock<LeaseEnd>, markers: OnceLock<SeenMarkers>) -> Self {
+        Self { until, lease, markers, is_being_stored: AtomicBool::new(false) }
+    }
+
+    /// Wraps the write of a value to the tier. It may learn the markers, from this call until its end.
+    pub(crate) fn storing(
+        near: Option<Arc<Self>>,
+        write: impl Future<Output = ()>,
+    ) -> impl Future<Output = ()> {
+        let note =
+            move |is_so| near.iter().for_each(|near| near.is_being_stored.store(is_so, Ordering::Release));
+        note(true);
+        async move {
+            write.await;
+            note(false);
+        }
+    }
+
+    /// Whether it is worth waiting for the markers.
+    pub(crate) fn expects_markers(&self) -> bool {
+        self.is_being_stored.load(Ordering::Acquire) && self.markers.get().is_none()
+    }
+
     /// When the entry can no longer be used, unless its lease is renewed.
     pub(crate) fn end(&self) -> Tick {
         if planted(PlantedBug::EndlessLease) {
@@ -67,9 +92,7 @@ impl Near {
             let lease = copy.lease.clone();
             match merged.iter_mut().find(|known| known.lease == lease) {
                 Some(known) => known.until = known.until.min(copy.until),
-                None => {
-                    merged.push(Self { until: copy.until, lease, markers: SeenMarkers::default().into() });
-                }
+                None => merged.push(Self::new(copy.until, lease, SeenMarkers::default().into())),
             }
         }
         merged.into_iter().map(Arc::new).collect()

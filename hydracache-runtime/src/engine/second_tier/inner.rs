@@ -53,7 +53,7 @@ impl SecondTier {
         let mut pause = Duration::from_millis(1);
         for near in all.copies() {
             // A value that has added tags learns their markers in the background, as this one does.
-            while near.markers.get().is_none() && pause < self.config.timeout {
+            while near.expects_markers() && pause < self.config.timeout {
                 system_sleep(pause).await;
                 pause *= 2;
             }

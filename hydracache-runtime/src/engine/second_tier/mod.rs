@@ -126,7 +126,7 @@ impl Engine {
             CopyUse::Leased(lease) => (one_lease, lease.end().into()),
             CopyUse::NotYet => (read_at, OnceLock::new()),
         };
-        Some(Arc::new(Near { until, lease, markers: markers.map(OnceLock::from).unwrap_or_default() }))
+        Some(Arc::new(Near::new(until, lease, markers.map(OnceLock::from).unwrap_or_default())))
     }
 
     pub(crate) fn tier_status(&self) -> Option<TierStatus> {

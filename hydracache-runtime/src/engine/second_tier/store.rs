@@ -18,7 +18,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::{Resolver, Ticket, ticket};
 use crate::key::{KeyRef, StoreKey, is_private};
 use crate::sync::Arc;
-use crate::tier::{CopyUse, Counts, Marker, Names, SeenMarkers, TierRead, Token, Value};
+use crate::tier::{CopyUse, Counts, Marker, Names, Near, SeenMarkers, TierRead, Token, Value};
 use crate::time::clock::Tick;
 
 /// The right to store the value of one load in the tier. Dropping it gives the claim back, so that other processes load.
@@ -115,7 +115,7 @@ impl TierWrite {
         }
         let codec = Arc::clone(&engine.config().codec);
         let (tier, copy_use) = (Arc::clone(&target.tier), std::mem::take(&mut self.copy_use));
-        tier.in_background(async move {
+        tier.in_background(Near::storing(entry.near().cloned(), async move {
             let payload = match entry.encode_once(&*codec) {
                 Ok(payload) => payload,
                 Err(error) => {
@@ -128,7 +128,7 @@ impl TierWrite {
                 // The claim, if there still is one, ends by itself.
                 Ok(false) | Err(_) => Counts::raise(&target.tier.counts.refused_stores),
             }
-        });
+        }));
     }
 
     /// Removes what the tier holds: the load has shown that there is no value to cache.
