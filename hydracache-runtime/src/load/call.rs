@@ -476,7 +476,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                     CacheEventKind::Hit
                 }
                 None => {
-                    let is_forced = self.params.mode.reloads();
+                    // A dry run reports why the cache would have missed.
+                    let is_forced = match self.params.mode {
+                        LoadMode::FromSource => !self.own.engine.auditor().is_some_and(Auditor::is_dry_run),
+                        mode => mode.reloads(),
+                    };
                     self.own.engine.record_miss(self.own.counters.as_ref(), key, is_forced);
                     CacheEventKind::Miss
                 }
