@@ -132,7 +132,9 @@ async fn the_audit_names_the_transaction_that_has_forgotten_a_row() {
         tx.commit().await.unwrap();
         let read = tokio::spawn(async move { drop(cities.find(how, 1).await) });
         let message: String = *read.await.unwrap_err().into_panic().downcast().unwrap();
-        for part in [r#".name: cached "Bombay", source "Mumbai""#, &place, "maps`"] {
+        let key = if matches!(how, Read::List) { "cities" } else { "city:1" };
+        let cure = format!("invalidates_key({key:?})");
+        for part in [r#".name: cached "Bombay", source "Mumbai""#, &place, "maps`", &cure, "`cities`"] {
             assert!(message.contains(part), "{how:?}: no `{part}` in: {message}");
         }
     }

@@ -26,7 +26,12 @@ async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) {
 async fn a_sample_finds_the_write_without_an_attribute() {
     Browser::test_of(forgetful("10%"), async |browser| {
         let verdict = r"[1-9]\d* of \S+ checked answers were outdated";
-        expect(browser, "audit", &[verdict, "airport:EGLL", "value.name", r"#\[invalidates\("]).await;
+        expect(
+            browser,
+            "audit",
+            &[verdict, "airport:EGLL", "value.name", r"#\[invalidates\(Airports::airport"],
+        )
+        .await;
     })
     .await;
 }
@@ -35,7 +40,7 @@ async fn a_sample_finds_the_write_without_an_attribute() {
 async fn a_dry_run_says_what_would_have_happened() {
     Browser::test_of(forgetful("dry-run"), async |browser| {
         let verdict = r"[1-9]\S* of \S+ checked answers would have been outdated";
-        expect(browser, "dry-run", &[verdict, "would have saved [1-9]", "airport:EGLL"]).await;
+        expect(browser, "dry-run", &[verdict, "would have saved [1-9]", "airport:EGLL", "New key"]).await;
     })
     .await;
 }

@@ -104,7 +104,11 @@ impl Function for CallSite {
             in_key.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_')).collect();
         let arguments: Vec<_> =
             self.facts.arguments.iter().copied().filter(|name| words.contains(name)).collect();
-        format!("#[invalidates({}({}))]", self.function(), arguments.join(", "))
+        // A method is named with its type. The only other capital in the path is that of our own static.
+        let mut path = (self.facts.path)().split([':', '<', '>', ' ']);
+        let owner = path.find(|word| word.starts_with(char::is_uppercase) && *word != "SITE");
+        let owner = owner.map_or_else(String::new, |owner| format!("{owner}::"));
+        format!("#[invalidates({owner}{}({}))]", self.function(), arguments.join(", "))
     }
 
     fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str> {

@@ -185,11 +185,19 @@ impl Answer {
     }
 
     fn cure(&self) -> String {
-        let by_key = match self.function {
-            Some(function) => format!("add `{}` to the write", function.invalidating_attribute()),
-            None => format!("call `invalidate_key({:?})` after the write", self.claim.key.as_str()),
+        let key = self.claim.key.as_str();
+        // A `DbCache` adds its namespace to the keys and tags that it is given.
+        let is_db = |name: &str| self.claim.engine.db_namespaces.lock().contains(name);
+        let in_db = key.split_once(':').filter(|(namespace, _)| is_db(namespace));
+        let by_key = match (self.function, in_db) {
+            (Some(function), _) => format!("add `{}` to the write", function.invalidating_attribute()),
+            (None, Some((_, key))) => format!("call `invalidates_key({key:?})` on the transaction"),
+            (None, None) => format!("call `invalidate_key({key:?})` after the write"),
         };
-        let tags: Vec<_> = self.entry.cells.tag_names().map(|tag| format!("`{tag}`")).collect();
+        let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
+        let tags = self.entry.cells.tag_names().filter_map(|tag| tag.strip_prefix(&prefix));
+        let tags: Vec<_> =
+            tags.filter(|tag| !tag.starts_with("%list:")).map(|tag| format!("`{tag}`")).collect();
         if tags.is_empty() {
             by_key
         } else {

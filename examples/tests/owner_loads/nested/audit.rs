@@ -17,5 +17,6 @@ pub(super) async fn finding(reader: &Runtime, folder: &str, rows: [u64; 2], else
     let message: String = *read(rows[1]).await.unwrap_err().into_panic().downcast().unwrap();
     assert_eq!(counts(), Some((2, 1)));
     assert!(message.contains("value.1: cached 0, source 1"), "{message}");
+    assert!(message.contains("#[invalidates(even_row(folder, id))]"), "{message}");
     message
 }
