@@ -21,11 +21,13 @@ const finding = ({ name, checked, outdated, max_age_s: age, latest }) =>
     'error',
     [
       code(shortName(name)),
-      `: ${count(outdated)} of ${count(checked)}, up to ${spell(age * 1000)} old. The latest is `,
+      ` had ${count(outdated)} of ${count(checked)} answers outdated, up to ${spell(age * 1000)} old.`,
+      ' The latest is ',
       keyLink(latest.key),
-      latest.parts.length > 0 && [', with another ', code(latest.parts[0])],
+      latest.parts.length > 0 && [', where ', code(latest.parts[0]), ' differs'],
     ],
-    `Likely cause: ${latest.likely_write}. Cure: ${latest.cure}.`,
+    `Likely cause: ${latest.likely_write}.`,
+    `Cure: ${latest.cure}.`,
   );
 
 const notRepeatable = ({ name }) =>
@@ -35,10 +37,10 @@ const notRepeatable = ({ name }) =>
     'Say what to compare, as in `audit_by = |user| user.version`.',
   );
 
-const note = (severity, text, cure) =>
+const note = (severity, text, ...advice) =>
   h(
     'p',
     { class: 'note' },
     h('span', { class: `severity ${severity}`, 'aria-hidden': 'true' }),
-    h('span', null, text, '. ', h('span', { class: 'quiet' }, prose(cure))),
+    h('span', null, text, '.', advice.map((line) => [h('br'), h('span', { class: 'quiet' }, prose(line))])),
   );

@@ -33,7 +33,7 @@ function neighbours({ reads, reads_keys: keys, read_by: readers }) {
     rows.length > 0 &&
     area(
       { question: 'What is it made of?', answer: 'An invalidation of a value also ends those that have read it.' },
-      facts(rows.map(([term, all]) => [term, all.map((one, at) => [at > 0 && ', ', one])])),
+      facts(rows.map(([term, all]) => [term, all.map((one, at) => [at > 0 && ', ', one])]), 'rows'),
     )
   );
 }
@@ -147,8 +147,10 @@ function ttlAnswer(same, gap, ttlMs) {
     : 'Yes. Reloads often bring a new value, and entries live long enough to be used.';
 }
 
-function invalidators({ invalidated_by: list }) {
+function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
   const question = 'What invalidates it?';
+  if (!list.length && reads.length + keys.length > 0)
+    return area({ question, answer: 'Whatever invalidates the values that it reads.' });
   if (!list.length) return area({ question, answer: 'Nothing. Entries go when their TTL ends.' });
   const columns = [
     { label: 'Function', cell: (each) => [h('span', { class: 'name' }, each.function), ' ', place(each)] },
