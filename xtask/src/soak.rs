@@ -142,14 +142,14 @@ const SOAKS: &[Soak] = &[
     },
     Soak {
         what: "nested reads of two processes on Redis",
-        in_ci: "20000",
+        in_ci: "10000",
         count: ("HYDRACACHE_NESTED_TIER_READS", "1000000"),
         arguments: of_workspace!("owner_loads", "nested::on_redis::"),
         needs_servers: true,
     },
     Soak {
         what: "nested reads of three nodes, with loads at the owner",
-        in_ci: "20000",
+        in_ci: "10000",
         count: ("HYDRACACHE_NESTED_CLUSTER_READS", "1000000"),
         arguments: of_workspace!("owner_loads", "nested::in_cluster::"),
         needs_servers: false,

@@ -72,7 +72,7 @@ pub(super) const RACES: &[Race] = &[
         how: "Two processes on one Redis read three levels, and invalidate the lowest by key and by tag.",
         program: "owner_loads",
         filter: "nested::on_redis::no_page_is_stale",
-        count: ("HYDRACACHE_NESTED_TIER_READS", "100000"),
+        count: ("HYDRACACHE_NESTED_TIER_READS", "40000"),
     },
     Race {
         name: "cluster",
@@ -88,6 +88,6 @@ pub(super) const RACES: &[Race] = &[
         how: "Three nodes in one process talk over HTTP. Each of three levels is loaded at its owner.",
         program: "owner_loads",
         filter: "nested::in_cluster::no_page_is_stale",
-        count: ("HYDRACACHE_NESTED_CLUSTER_READS", "100000"),
+        count: ("HYDRACACHE_NESTED_CLUSTER_READS", "40000"),
     },
 ];

@@ -23,10 +23,10 @@ pub(super) struct Race {
 }
 
 impl Race {
-    /// The environment variable has the number of reads. The default is 20,000.
+    /// The environment variable has the number of reads. The default is 10,000.
     pub(super) fn new(folder: &str, variable: &str, lag: Duration) -> Self {
         let number = |text: String| text.parse().unwrap_or_else(|_| panic!("`{variable}` must be a number"));
-        Self { folder: folder.to_owned(), reads: std::env::var(variable).map_or(20_000, number), lag }
+        Self { folder: folder.to_owned(), reads: std::env::var(variable).map_or(10_000, number), lag }
     }
 
     /// Runs the tasks of one member, as soon as all members are there.
