@@ -41,6 +41,8 @@ pub fn cached(attribute: TokenStream, item: TokenStream) -> TokenStream {
 /// tasks that the test spawns. So tests do not see the cached values of other tests. Otherwise like `#[tokio::test]` with one
 /// thread. Needs no other crate.
 ///
+/// With the option `audit`, the test fails if a hit differs from its source. See the page `audit`.
+///
 /// ```ignore
 /// #[hydracache::test]
 /// async fn a_user_is_loaded_once() {
@@ -102,6 +104,7 @@ pub fn hydracache_entity(item: TokenStream) -> TokenStream {
 /// | `ttl = "5m"` | Time to live, as a string. | from the cache |
 /// | `tags = ["reports"]` | Tags of all functions, besides their own: strings without placeholders. | none |
 /// | `cache = "sessions"` | The name of the cache. | the default cache |
+/// | `independent` | Values do not end with the cached values that they were made of. | off |
 ///
 /// The options of a function come first, then those of the innermost module. Options such as `refresh_ahead` need a `ttl` on
 /// the function itself. A module can have one `cached_defaults!`; a second one is an error at start-up.

@@ -304,3 +304,8 @@ pub fn bypass<V: MemoryValue>(
     bypass.note_tags(&request.tags.map(|tags| tags()).unwrap_or_default());
     Some(bypass)
 }
+
+/// Whether no read with a loader may return a cached value.
+pub fn is_dry_run(cache: &HydraCache) -> bool {
+    cache.engine.auditor().is_some_and(crate::audit::Auditor::is_dry_run)
+}

@@ -78,7 +78,7 @@
 //! | negative caching, error caching | [`CacheOptions::none_ttl`], [`CacheOptions::cache_errors`] |
 //! | tag, cache dependency | [`Tag`], [`HydraCache::invalidate_tag`] |
 //! | TTL, time to idle, jitter | [`CacheOptions::ttl`], [`CacheOptions::time_to_idle`], [`CacheOptions::jitter`] |
-//! | eviction policy: S3-FIFO, W-TinyLFU | [`Eviction`] |
+//! | eviction policy: clock, S3-FIFO, W-TinyLFU | [`Eviction`] |
 //! | second tier, L2, hybrid cache, Redis | [`sharing`], [`Tier`] |
 //! | invalidation bus, backplane | [`CacheInvalidationBus`], [`InMemoryInvalidationBus`] |
 //! | invalidation after a commit, outbox | [`CommitList`], [`AtCommit`], and the crate `hydracache-db` |
@@ -148,7 +148,7 @@ pub use hydracache_runtime::{
     ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
     ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
     ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, CodecError, CommitList,
-    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, Eviction, FillToken, HydraCache,
+    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, ListenerHandle, Eviction, FillToken, HydraCache,
     HydraCacheConfig, HydraCacheRegistry, IgnoreCase, InMemoryCluster, InMemoryClusterDiscovery,
     InMemoryFramedInvalidationBus, InMemoryInvalidationBus, InMemoryPeerFetch, Invalidator, KeyRef,
     KeySegment, LoadError, Loader, LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS, Marker, MemoryValue,

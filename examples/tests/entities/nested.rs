@@ -2,7 +2,6 @@
 
 use hydracache::{HydraCache, HydraCacheEntity, Source, cached};
 use hydracache_db::DbCache;
-use hydracache_db::sqlx::SqlxQueryExt as _;
 use serde::{Deserialize, Serialize};
 use sqlx::Row as _;
 use sqlx::sqlite::{SqlitePool, SqlitePoolOptions, SqliteRow};
@@ -138,4 +137,40 @@ async fn the_audit_names_the_transaction_that_has_forgotten_a_row() {
             assert!(message.contains(part), "{how:?}: no `{part}` in: {message}");
         }
     }
+}
+
+impl Cities {
+    async fn name_in_transaction(&self) -> String {
+        let mut tx = self.db.begin(&self.pool).await.unwrap();
+        let read = self.db.for_entity::<City>(1).cached_in_transaction();
+        let city = read.sqlx_optional(&mut tx, sqlx::query_as("select * from cities")).await.unwrap();
+        tx.rollback().await.unwrap();
+        city.unwrap().name
+    }
+}
+
+#[cached(skip(cities))]
+async fn capital(cities: &Cities) -> String {
+    let mut tx = cities.db.begin(&cities.pool).await.unwrap();
+    let read = cities.db.for_entity::<City>(1).sqlx_optional(&mut tx, sqlx::query_as("select * from cities"));
+    read.await.unwrap().unwrap().name
+}
+
+#[hydracache::test(audit = false)]
+async fn a_function_depends_on_rows_that_it_has_read_in_a_transaction() {
+    let cities = Cities::new().await;
+    assert_eq!(capital(&cities).await, "Bombay");
+    assert_eq!(capital::fetch(&cities).await.source, Source::Hit);
+    cities.save(1, "Mumbai", true).await;
+    assert_eq!(capital(&cities).await, "Mumbai");
+}
+
+#[tokio::test]
+async fn a_dry_run_gives_a_transaction_no_cached_row() {
+    let db = DbCache::new(HydraCache::local().audit(hydracache::Audit::dry_run()).build(), "db");
+    let cities = Cities { db, ..Cities::new().await };
+    let all = sqlx::query_as("select * from cities");
+    cities.db.for_entity::<City>(1).sqlx_optional(&cities.pool, all).await.unwrap();
+    sqlx::query("update cities set name = 'Mumbai'").execute(&cities.pool).await.unwrap();
+    assert_eq!(cities.name_in_transaction().await, "Mumbai");
 }

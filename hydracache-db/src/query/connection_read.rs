@@ -1,7 +1,7 @@
 //! Reads on a connection of the caller, which may be in a transaction.
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{bypass, fill_since, is_same_cache, load_error};
+use hydracache_runtime::db_support::{bypass, fill_since, is_dry_run, is_same_cache, load_error};
 
 use super::read::{CacheRead, Fill, Fills};
 use crate::boxed::BoxError;
@@ -57,6 +57,7 @@ impl<V: CacheValue> CacheRead<V> {
             return self.finish(loaded);
         }
         if self.cached_in_transaction
+            && !is_dry_run(self.view.cache())
             && let Some(value) = self.hit().await
         {
             return Ok(value);

@@ -44,7 +44,8 @@ impl Looked {
     ) -> Option<&Arc<Entry>> {
         let Some((entry, Decision::Hit)) = &self.found else { return None };
         let is_wanted = format.may_linger()
-&& !self.is_nested && space != KeySpace::NONE
+            && !self.is_nested
+            && space != KeySpace::NONE
             && is_offer_due(key.hash())
             && !self.watched.wants(CacheEventKind::Hit)
             // The simulation of other cache sizes needs every access to its sample of keys.

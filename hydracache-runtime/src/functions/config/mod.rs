@@ -36,9 +36,9 @@ use value::Value;
 ///
 /// | section | settings |
 /// |---|---|
-/// | (top) | `enabled` |
+/// | (top) | `enabled`; [`audit`](crate::Audit): `test`, `dry-run`, or a share such as `0.1%` |
 /// | `caches.<name>` | `enabled`, `max_capacity`, `max_bytes`, `default_ttl`, `time_to_idle`, `jitter` |
-/// | `functions.<name>` | `enabled`, `ttl`, `refresh_ahead`, `stale_while_revalidate`, `stale_on_error` |
+/// | `functions.<name>` | `enabled`, `ttl`, `refresh_ahead`, `stale_while_revalidate`, `stale_on_error`, `independent` |
 ///
 /// The variables have the same names in capitals, with two underscores between the parts and one for each character that is
 /// not a letter or a digit: `HYDRACACHE_ENABLED=false`, `HYDRACACHE_FUNCTIONS__USERS_GET__TTL=30s`. `HYDRACACHE_CONFIG` names
