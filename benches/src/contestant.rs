@@ -29,7 +29,8 @@ pub(crate) struct Contestant {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ContestantSpec {
     pub(crate) name: &'static str,
-    /// Arguments: the name, and the number of entries to fill in. Contestants that measure misses ignore the number.
+    /// Arguments: the name, and the number of entries to fill in. Contestants that measure misses ignore the
+    /// number.
     pub(crate) make: fn(&'static str, u64) -> Contestant,
 }
 
@@ -57,7 +58,8 @@ impl Contestant {
         Self { name, ids, expected, batch: Box::new(batch) }
     }
 
-    /// Creates a contestant from an async function. One task runs the whole batch, so the executor adds no measurable time.
+    /// Creates a contestant from an async function. One task runs the whole batch, so the executor adds no
+    /// measurable time.
     pub(crate) fn awaited<R>(
         name: &'static str,
         ids: Ids,

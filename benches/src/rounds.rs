@@ -1,5 +1,5 @@
-//! Measures contestants in rounds. In each round every contestant runs one batch, so a disturbance of the machine affects
-//! all of them.
+//! Measures contestants in rounds. In each round every contestant runs one batch, so a disturbance of the
+//! machine affects all of them.
 
 use std::hint::spin_loop;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -41,7 +41,8 @@ impl Figures {
         self.samples.iter().copied().fold(f64::INFINITY, f64::min)
     }
 
-    /// The median of the ratios `self / other` in each round. A slow round affects both values and cancels out.
+    /// The median of the ratios `self / other` in each round. A slow round affects both values and cancels
+    /// out.
     pub(crate) fn ratio(&self, other: &Self) -> f64 {
         median(self.samples.iter().zip(&other.samples).map(|(own, other)| own / other).collect())
     }
@@ -115,8 +116,9 @@ fn rounds(
         .collect()
 }
 
-/// Number of operations before a timed batch. They warm up the CPU caches after the other contestants. Each entry is read several
-/// times, because caches also keep what was read often, and the functions of HydraCache share that place.
+/// Number of operations before a timed batch. They warm up the CPU caches after the other contestants. Each
+/// entry is read several times, because caches also keep what was read often, and the functions of HydraCache
+/// share that place.
 const WARM_UP: u64 = 8 * SMALL_SET;
 
 /// The number of operations that fill a batch. At least [`SMALL_SET`], so that a batch reads each entry.

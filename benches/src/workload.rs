@@ -47,7 +47,8 @@ pub(crate) const SMALL_SET: u64 = 1_000;
 /// Number of entries that do not fit into the CPU caches.
 pub(crate) const LARGE_SET: u64 = 100_000;
 
-/// A capacity that holds this many entries without eviction. Sharded caches evict before they are full, so it is larger.
+/// A capacity that holds this many entries without eviction. Sharded caches evict before they are full, so it
+/// is larger.
 pub(crate) fn capacity_for(entries: u64) -> usize {
     usize::try_from((entries * 3 / 2).max(2_000)).expect("entries fit in memory")
 }

@@ -88,7 +88,8 @@ fn redis_tier() {
     assert_last_line_with_arguments(env!("CARGO_BIN_EXE_redis_tier"), &[&url], last);
 }
 
-/// Three processes, of which one is killed. On a slow machine the example is slower, but its last line is the same.
+/// Three processes, of which one is killed. On a slow machine the example is slower, but its last line is the
+/// same.
 #[cfg(feature = "cluster")]
 #[test]
 fn cluster_three_nodes() {

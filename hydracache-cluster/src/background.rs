@@ -20,7 +20,8 @@ impl Background {
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
         let (started, handle) = mpsc::channel();
-        // The runtime is built on the thread, so that it is also dropped there: tokio panics if that happens in an async task.
+        // The runtime is built on the thread, so that it is also dropped there: tokio panics if that happens
+        // in an async task.
         thread::Builder::new().name(name.to_owned()).spawn(move || {
             let runtime = match Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,

@@ -1,12 +1,13 @@
 //! Bugs that tests can switch on, to prove that the simulator finds them.
 //!
-//! Each switch breaks one rule of the protocol (see [`core`](crate::core)) or one rule for the use of raft. Without the
-//! feature `planted-bugs`, [`planted`] is a constant and costs nothing.
+//! Each switch breaks one rule of the protocol (see [`core`](crate::core)) or one rule for the use of raft.
+//! Without the feature `planted-bugs`, [`planted`] is a constant and costs nothing.
 
 hydracache_runtime::__planted_bugs! {
     /// A bug that a test can switch on. The number is that of the broken rule.
     ///
-    /// Some rules concern the cache instead of the protocol core. Their switches are read by the simulated cache.
+    /// Some rules concern the cache instead of the protocol core. Their switches are read by the simulated
+    /// cache.
     for the thread:
     /// Rule 1: a load that was running during an invalidation stores its value.
     InvalidationsIgnoreLoads,

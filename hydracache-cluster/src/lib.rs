@@ -1,16 +1,17 @@
 //! The cluster of HydraCache: services that share their caches without a cache server.
 //!
-//! With the feature `http`, `HydraCluster` connects the processes. An invalidation is then final on all nodes, and the owner of a key
-//! runs an annotated function once for everybody.
+//! With the feature `http`, `HydraCluster` connects the processes. An invalidation is then final on all
+//! nodes, and the owner of a key runs an annotated function once for everybody.
 //!
-//! One question is answered without any I/O: **when may a node answer from its cache?** [`core`] is the protocol that
-//! makes an invalidation final on every node. It contains the rules, the reason for each, and how to connect it to a
-//! network, a disk and a cache.
+//! One question is answered without any I/O: **when may a node answer from its cache?** [`core`] is the
+//! protocol that makes an invalidation final on every node. It contains the rules, the reason for each, and
+//! how to connect it to a network, a disk and a cache.
 //!
 //! The traits of a cluster and the owners of keys are in the crate `hydracache-runtime`.
 //!
-//! Services that run Redis or Valkey can use those instead: the feature `redis` adds `RedisTier`, a second tier behind the
-//! memory of each process, and `RedisBus`, which shares invalidations only. `NatsBus` does the same over NATS.
+//! Services that run Redis or Valkey can use those instead: the feature `redis` adds `RedisTier`, a second
+//! tier behind the memory of each process, and `RedisBus`, which shares invalidations only. `NatsBus` does
+//! the same over NATS.
 //!
 //! | module | contents |
 //! |---|---|
@@ -19,8 +20,9 @@
 //! | [`registry`] | the nodes of the cluster, as the log contains them |
 //! | [`storage`] | where a member keeps its log |
 //!
-//! With the feature `http`, the page `operation` says how to run a cluster in production. For programs that manage their cluster themselves,
-//! the module `http` reads values from the caches of other members, and `chitchat` finds them.
+//! With the feature `http`, the page `operation` says how to run a cluster in production. For programs that
+//! manage their cluster themselves, the module `http` reads values from the caches of other members, and
+//! `chitchat` finds them.
 //!
 //! | feature | adds |
 //! |---|---|

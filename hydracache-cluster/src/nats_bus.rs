@@ -42,9 +42,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 ///
 /// Each process keeps its own values and loads them itself.
 ///
-/// The bus uses a client of the crate [`async_nats`], which knows the addresses of the servers, the login and TLS. Keep the tokio
-/// runtime of the client as long as the cache. The bus creates its stream on first use. To choose the replicas or the storage of the stream, create
-/// it yourself, with its name as the only subject.
+/// The bus uses a client of the crate [`async_nats`], which knows the addresses of the servers, the login and
+/// TLS. Keep the tokio runtime of the client as long as the cache. The bus creates its stream on first use.
+/// To choose the replicas or the storage of the stream, create it yourself, with its name as the only
+/// subject.
 ///
 /// ```no_run
 /// use hydracache_cluster::{NatsBus, async_nats};
@@ -60,8 +61,9 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 ///
 /// # Delivery
 ///
-/// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond. A subscriber that was
-/// cut off continues where it has stopped. If the stream no longer has all messages, its cache drops all entries.
+/// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond.
+/// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
+/// its cache drops all entries.
 ///
 /// # Requirements
 ///
@@ -105,15 +107,15 @@ impl NatsBus {
         Ok(Self { shared: Arc::new(shared), background })
     }
 
-    /// Sets the name of the stream and its subject (default `hydracache-invalidations`), for several deployments on one server. It must
-    /// not contain spaces, `.`, `*` or `>`.
+    /// Sets the name of the stream and its subject (default `hydracache-invalidations`), for several
+    /// deployments on one server. It must not contain spaces, `.`, `*` or `>`.
     #[must_use]
     pub fn stream(self, name: impl Into<String>) -> Self {
         self.with(|shared| shared.stream = name.into())
     }
 
-    /// Sets how many messages the stream keeps for subscribers that were cut off (default 10,000, at least 1). Has no effect if the
-    /// stream exists.
+    /// Sets how many messages the stream keeps for subscribers that were cut off (default 10,000, at least
+    /// 1). Has no effect if the stream exists.
     #[must_use]
     pub fn capacity(self, messages: usize) -> Self {
         self.with(|shared| shared.capacity = i64::try_from(messages).unwrap_or(i64::MAX).max(1))

@@ -1,6 +1,7 @@
 //! What the buses over a stream of numbered messages have in common.
 //!
-//! A gap in the numbers shows that messages were lost. The subscriber then reports how many, and the cache drops its entries.
+//! A gap in the numbers shows that messages were lost. The subscriber then reports how many, and the cache
+//! drops its entries.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -24,8 +25,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// A place in a stream.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Place {
-    /// Identifies the stream. Another one can have the same name, for example after a failover that has lost messages. `None` if no
-    /// stream was seen yet.
+    /// Identifies the stream. Another one can have the same name, for example after a failover that has lost
+    /// messages. `None` if no stream was seen yet.
     pub(crate) stream: Option<u128>,
     /// The number of the last message before this place.
     pub(crate) number: u64,
@@ -73,7 +74,8 @@ impl Reader {
         self.last.number
     }
 
-    /// To be called with each new connection, before messages are read. `newest` is the number of the last message of the stream.
+    /// To be called with each new connection, before messages are read. `newest` is the number of the last
+    /// message of the stream.
     ///
     /// If it is not the stream of before, reports a loss and begins again at the first message.
     pub(crate) async fn found(&mut self, stream: u128, newest: u64) {

@@ -28,7 +28,8 @@ const DEFAULT_CAPACITY: usize = 10_000;
 /// How long publishing a message may take, including a new connection.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// How long a read waits for a message, in milliseconds. Then the subscriber checks that the stream still exists.
+/// How long a read waits for a message, in milliseconds. Then the subscriber checks that the stream still
+/// exists.
 const READ_BLOCK_MS: u64 = 1_000;
 
 /// How long the server may take for a read. Then a new connection is opened.
@@ -40,17 +41,20 @@ const READ_COUNT: usize = 500;
 /// The field of an entry that contains the message.
 const FIELD: &str = "m";
 
-/// How many numbers are left out after the server has lost the stream. The gap shows the loss to all subscribers.
+/// How many numbers are left out after the server has lost the stream. The gap shows the loss to all
+/// subscribers.
 const GAP: u64 = 1_000;
 
-/// `XADD` on a full server, which lets a script go on once it has written. The capacity still bounds the stream.
+/// `XADD` on a full server, which lets a script go on once it has written. The capacity still bounds the
+/// stream.
 const ADD_WHEN_FULL: &str = "\
 redis.call('XTRIM', KEYS[1], 'MAXLEN', ARGV[2])
 return redis.call('XADD', KEYS[1], unpack(ARGV))";
 
 /// An invalidation bus over a stream of Redis or Valkey, for services that share invalidations but no values.
 ///
-/// Each process keeps its own values and loads them itself. To share values too, use [`RedisTier`](crate::RedisTier).
+/// Each process keeps its own values and loads them itself. To share values too, use
+/// [`RedisTier`](crate::RedisTier).
 ///
 /// ```
 /// use std::sync::Arc;
@@ -66,16 +70,17 @@ return redis.call('XADD', KEYS[1], unpack(ARGV))";
 ///
 /// # Delivery
 ///
-/// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond. A subscriber that was
-/// cut off continues where it has stopped. If the stream no longer has all messages, its cache drops all entries.
+/// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond.
+/// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
+/// its cache drops all entries.
 ///
 /// # Requirements
 ///
-/// Redis 7.0 or newer, or any version of Valkey. If the server evicts the stream, all caches drop their entries: prefer the policy
-/// `noeviction` or a `volatile-` policy. A full server still takes invalidations.
+/// Redis 7.0 or newer, or any version of Valkey. If the server evicts the stream, all caches drop their
+/// entries: prefer the policy `noeviction` or a `volatile-` policy. A full server still takes invalidations.
 ///
-/// A user with restricted rights needs the commands `XADD`, `XREAD`, `XREVRANGE`, `XTRIM`, `EVAL`, `INFO`, `HELLO`, `CLIENT` and
-/// `SELECT`. In a cluster, add `ASKING` and `CLUSTER|NODES`.
+/// A user with restricted rights needs the commands `XADD`, `XREAD`, `XREVRANGE`, `XTRIM`, `EVAL`, `INFO`,
+/// `HELLO`, `CLIENT` and `SELECT`. In a cluster, add `ASKING` and `CLUSTER|NODES`.
 pub struct RedisBus {
     shared: Arc<Shared>,
     background: Background,
@@ -93,12 +98,13 @@ struct Shared {
 }
 
 impl RedisBus {
-    /// Uses a server, usually given by its URL, such as `redis://user:password@host:6379/0`. [`RedisServer`] lists all forms, also for
-    /// Sentinel, cluster mode and TLS. Does not wait for the server.
+    /// Uses a server, usually given by its URL, such as `redis://user:password@host:6379/0`. [`RedisServer`]
+    /// lists all forms, also for Sentinel, cluster mode and TLS. Does not wait for the server.
     ///
     /// # Errors
     ///
-    /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the URL is invalid, or if the process cannot start a thread.
+    /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the URL is invalid, or if the process cannot
+    /// start a thread.
     pub fn connect(server: impl Into<RedisServer>) -> CacheResult<Self> {
         let server = server.into();
         server.check().map_err(Error::Backend)?;
@@ -115,13 +121,15 @@ impl RedisBus {
         Ok(Self { shared: Arc::new(shared), background })
     }
 
-    /// Sets the name of the stream (default `hydracache:invalidations`), for several deployments on one server.
+    /// Sets the name of the stream (default `hydracache:invalidations`), for several deployments on one
+    /// server.
     #[must_use]
     pub fn stream(self, name: impl Into<String>) -> Self {
         self.with(|shared| shared.stream = name.into())
     }
 
-    /// Sets how many messages the stream keeps for subscribers that were cut off (default 10,000, at least 1).
+    /// Sets how many messages the stream keeps for subscribers that were cut off (default 10,000, at least
+    /// 1).
     #[must_use]
     pub fn capacity(self, messages: usize) -> Self {
         self.with(|shared| shared.capacity = messages.max(1))
@@ -184,7 +192,8 @@ impl Shared {
 
     /// Appends a message. Returns its place in the stream.
     async fn add(&self, connection: &mut Option<Link>, frame: &[u8]) -> Result<Place, String> {
-        // It may have ended since the last message. Then a new one is used. Subscribers ignore a message that arrives twice.
+        // It may have ended since the last message. Then a new one is used. Subscribers ignore a message that
+        // arrives twice.
         if let Some(present) = connection
             && let Ok(place) = self.add_over(present, frame).await
         {

@@ -47,7 +47,8 @@ impl fmt::Debug for DbCache {
 }
 
 impl DbCache {
-    /// Creates a handle to the namespace `namespace` of `cache`. It is the name of one database: two databases need two names.
+    /// Creates a handle to the namespace `namespace` of `cache`. It is the name of one database: two
+    /// databases need two names.
     pub fn new(cache: HydraCache, namespace: impl AsRef<str>) -> Self {
         let namespace = namespace.as_ref();
         Self(Arc::new(Namespace {

@@ -1,4 +1,5 @@
-//! Names of earlier releases. Fields and re-exports cannot stand here: see `FollowerStatus`, `Relayed` and `sqlx`.
+//! Names of earlier releases. Fields and re-exports cannot stand here: see `FollowerStatus`, `Relayed` and
+//! `sqlx`.
 
 use crate::error::DbErrorKind;
 
@@ -13,7 +14,8 @@ impl DbErrorKind {
     pub const Trimmed: Self = Self::OutboxTrimmed;
 }
 
-// A handle contains caches, which have neither trait. It only invalidates them, which is right after a panic too.
+// A handle contains caches, which have neither trait. It only invalidates them, which is right after a panic
+// too.
 #[cfg(feature = "sqlx")]
 impl std::panic::UnwindSafe for crate::outbox::FollowerHandle {}
 #[cfg(feature = "sqlx")]

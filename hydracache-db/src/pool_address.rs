@@ -11,7 +11,8 @@ use ::sqlx;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Database, Pool};
 
-/// The address of the database behind a pool, without the user and the settings. `None` if sqlx does not show it.
+/// The address of the database behind a pool, without the user and the settings. `None` if sqlx does not show
+/// it.
 pub(crate) fn address_of<DB: Database>(pool: &Pool<DB>) -> Option<String> {
     let options = pool.connect_options();
     // `to_url_lossy` panics for SQLite databases in memory.

@@ -1,4 +1,5 @@
-//! `#[cached_impl]`: expands the `#[cached]` methods of an `impl` block, whose own attribute cannot see the type.
+//! `#[cached_impl]`: expands the `#[cached]` methods of an `impl` block, whose own attribute cannot see the
+//! type.
 
 use std::rc::Rc;
 
@@ -85,7 +86,8 @@ fn function(method: &ImplItemFn) -> ItemFn {
     ItemFn { attrs, vis, modifiers, sig, block: Box::new(block) }
 }
 
-/// The reason why no `impl` block for the handles of the methods can be generated for this type, if there is one.
+/// The reason why no `impl` block for the handles of the methods can be generated for this type, if there is
+/// one.
 fn unsupported(owner: &Owner) -> Option<syn::Error> {
     let is_builtin = !matches!(owner.ty, Type::Path(_) | Type::Group(_) | Type::Paren(_) | Type::Macro(_));
     if is_builtin || is_of_std(&owner.ty) {

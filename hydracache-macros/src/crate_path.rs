@@ -41,8 +41,8 @@ impl Facade {
         Some(Self { path, is_given: given.is_some() })
     }
 
-    /// The path for generated code whose errors are shown at `span`. A path from the user keeps its own span, because the
-    /// error may be in the path.
+    /// The path for generated code whose errors are shown at `span`. A path from the user keeps its own span,
+    /// because the error may be in the path.
     pub(crate) fn at(&self, span: Span) -> TokenStream {
         if self.is_given { self.path.clone() } else { respanned(self.path.clone(), &|_| generated(span)) }
     }

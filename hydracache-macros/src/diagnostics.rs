@@ -46,8 +46,8 @@ impl Errors {
     }
 }
 
-/// A span for generated code. Errors are shown at `span`, local variables do not clash with those of the user, and lints
-/// ignore the code.
+/// A span for generated code. Errors are shown at `span`, local variables do not clash with those of the
+/// user, and lints ignore the code.
 pub(crate) fn generated(span: Span) -> Span {
     Span::mixed_site().located_at(span)
 }

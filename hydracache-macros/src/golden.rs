@@ -1,6 +1,7 @@
 //! What attributes expand to, compared with files, so that every change of it is seen and it stays thin.
 //!
-//! `HYDRACACHE_GOLDEN=overwrite cargo test -p hydracache-macros golden` writes the files anew; read what it wrote.
+//! `HYDRACACHE_GOLDEN=overwrite cargo test -p hydracache-macros golden` writes the files anew; read what it
+//! wrote.
 
 use std::path::Path;
 use std::{env, fs};

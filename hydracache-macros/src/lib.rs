@@ -1,7 +1,7 @@
 //! The procedural macros of HydraCache. Use them through the crate `hydracache`, which re-exports them.
 //!
-//! A macro parses its options, checks them against the function, and generates calls into the runtime. It contains no
-//! caching logic itself. The modules import only from the rows below their own:
+//! A macro parses its options, checks them against the function, and generates calls into the runtime. It
+//! contains no caching logic itself. The modules import only from the rows below their own:
 //!
 //! | modules | purpose |
 //! |---|---|
@@ -37,9 +37,8 @@ pub fn cached(attribute: TokenStream, item: TokenStream) -> TokenStream {
 
 /// Runs an async test with caches of its own.
 ///
-/// Annotated functions use an empty `Runtime` in it, also in
-/// tasks that the test spawns. So tests do not see the cached values of other tests. Otherwise like `#[tokio::test]` with one
-/// thread. Needs no other crate.
+/// Annotated functions use an empty `Runtime` in it, also in tasks that the test spawns. So tests do not see
+/// the cached values of other tests. Otherwise like `#[tokio::test]` with one thread. Needs no other crate.
 ///
 /// With the option `audit`, the test fails if a hit differs from its source. See the page `audit`.
 ///
@@ -76,8 +75,9 @@ pub fn cache_put(attribute: TokenStream, item: TokenStream) -> TokenStream {
 
 /// Lets a type be part of cache keys and tags.
 ///
-/// The key contains all fields of a struct, or the name of the variant and its fields. So different values give different
-/// keys, and renaming a variant changes its keys. Each field must implement `KeySegment` itself.
+/// The key contains all fields of a struct, or the name of the variant and its fields. So different values
+/// give different keys, and renaming a variant changes its keys. Each field must implement `KeySegment`
+/// itself.
 ///
 /// ```ignore
 /// #[derive(Clone, Copy, KeySegment)]
@@ -106,8 +106,9 @@ pub fn hydracache_entity(item: TokenStream) -> TokenStream {
 /// | `cache = "sessions"` | The name of the cache. | the default cache |
 /// | `independent` | Values do not end with the cached values that they were made of. | off |
 ///
-/// The options of a function come first, then those of the innermost module. Options such as `refresh_ahead` need a `ttl` on
-/// the function itself. A module can have one `cached_defaults!`; a second one is an error at start-up.
+/// The options of a function come first, then those of the innermost module. Options such as `refresh_ahead`
+/// need a `ttl` on the function itself. A module can have one `cached_defaults!`; a second one is an error at
+/// start-up.
 ///
 /// ```ignore
 /// mod reports {
@@ -151,7 +152,8 @@ pub fn cacheable(tokens: TokenStream) -> TokenStream {
     cacheable::expand(input(tokens), "get_or_load").into()
 }
 
-/// Like [`cacheable!`], for a load that cannot fail. It expands to a call of `HydraCache::get_or_insert_with`.
+/// Like [`cacheable!`], for a load that cannot fail. It expands to a call of
+/// `HydraCache::get_or_insert_with`.
 #[proc_macro]
 pub fn cacheable_infallible(tokens: TokenStream) -> TokenStream {
     cacheable::expand(input(tokens), "get_or_insert_with").into()

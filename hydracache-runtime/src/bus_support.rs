@@ -1,4 +1,5 @@
-//! What the invalidation buses of this project have in common. Not part of the public API: it may change in any release.
+//! What the invalidation buses of this project have in common. Not part of the public API: it may change in
+//! any release.
 
 use async_trait::async_trait;
 use tokio::sync::mpsc;

@@ -41,8 +41,8 @@ pub struct Request<'a, V> {
     pub value_hook: Option<&'a ValueHook<V>>,
     /// Which cached values are accepted. A value that is not accepted is loaded again.
     pub accepts: fn(&V) -> bool,
-    /// The load runs in the task of the caller, on its database connection. So there is no background refresh, and the
-    /// caller never waits for the load of another one, which may need this connection.
+    /// The load runs in the task of the caller, on its database connection. So there is no background
+    /// refresh, and the caller never waits for the load of another one, which may need this connection.
     pub in_place: bool,
 }
 
@@ -113,8 +113,8 @@ impl<V: MemoryValue> StartedRead<V> {
         self.0.or_load(loader)
     }
 
-    /// Returns the cached value, or loads it in the task of the caller. If the caller is dropped, so is the load. Never
-    /// waits for the load of another caller, if the [`Request`] was `in_place`.
+    /// Returns the cached value, or loads it in the task of the caller. If the caller is dropped, so is the
+    /// load. Never waits for the load of another caller, if the [`Request`] was `in_place`.
     ///
     /// # Errors
     ///
@@ -206,14 +206,16 @@ where
 
 /// Marks the moment before the source is read. Pass it to [`fill_since`] afterwards.
 ///
-/// For reads inside a transaction, call this before the transaction begins: its snapshot may be as old as its start.
+/// For reads inside a transaction, call this before the transaction begins: its snapshot may be as old as its
+/// start.
 pub fn read_stamp(cache: &HydraCache) -> ReadStamp {
     // Inside a loader, the writes of keys must be recorded from now on.
     cache.engine.begin_read();
     cache.engine.read_stamp()
 }
 
-/// Stores a value that was read after `read_stamp`. Returns `false` if the key or one of its tags has changed since.
+/// Stores a value that was read after `read_stamp`. Returns `false` if the key or one of its tags has changed
+/// since.
 ///
 /// # Errors
 ///
@@ -250,8 +252,8 @@ pub fn request(cache: &HydraCache, what: CacheInvalidation) -> WriteReceipt {
     cache.engine.request(what, Initiator::here())
 }
 
-/// Publishes an invalidation in a further way, and makes its receipt wait for that. `publish` runs in the tokio runtime of the
-/// caller, whether or not the receipt is awaited.
+/// Publishes an invalidation in a further way, and makes its receipt wait for that. `publish` runs in the
+/// tokio runtime of the caller, whether or not the receipt is awaited.
 pub fn publish_too<T>(
     applied: WriteReceipt<T>,
     publish: impl Future<Output = CacheResult<()>> + Send + 'static,
@@ -267,10 +269,11 @@ where
     Adoptable::uncounted(work)
 }
 
-/// Runs a part of a loader in which it queues for a connection. A load that queues ends when no caller waits for it any
-/// more. Later parts of the loader continue without callers.
+/// Runs a part of a loader in which it queues for a connection. A load that queues ends when no caller waits
+/// for it any more. Later parts of the loader continue without callers.
 ///
-/// `is_queued` is asked each time the part has to wait. Pass `|| true` if the part does nothing else than queue.
+/// `is_queued` is asked each time the part has to wait. Pass `|| true` if the part does nothing else than
+/// queue.
 pub fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Future<Output = F::Output> {
     engine::queue(part, is_queued)
 }
@@ -290,8 +293,8 @@ pub fn load_error(key: &str, source: Box<dyn StdError + Send + Sync>) -> Error {
     Error::load(key, source)
 }
 
-/// Lets the loader around a read that does not use the cache depend on it. `since` is the begin of its transaction.
-/// `None` outside a loader.
+/// Lets the loader around a read that does not use the cache depend on it. `since` is the begin of its
+/// transaction. `None` outside a loader.
 pub fn bypass<V: MemoryValue>(
     view: &TypedCache<V>,
     key: &str,

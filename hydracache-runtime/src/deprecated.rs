@@ -9,6 +9,7 @@ use crate::invalidation::receipt::WriteReceipt;
 #[deprecated(note = "use `WriteReceipt`")]
 pub type Applied<T = ()> = WriteReceipt<T>;
 
-// A descriptor refers to its cache, which has neither trait. Its public methods read only facts that never change.
+// A descriptor refers to its cache, which has neither trait. Its public methods read only facts that never
+// change.
 impl UnwindSafe for CallSite {}
 impl RefUnwindSafe for CallSite {}

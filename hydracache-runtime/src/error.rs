@@ -23,7 +23,8 @@ pub enum ErrorKind {
     /// A time to live or time to idle is zero or longer than the clock can count, or the jitter is above 50
     /// percent.
     InvalidTtl,
-    /// The [`RefreshOptions`](crate::RefreshOptions) contradict each other. The message says which ones and why.
+    /// The [`RefreshOptions`](crate::RefreshOptions) contradict each other. The message says which ones and
+    /// why.
     InvalidRefresh,
     /// The key holds a value of another type than the one requested.
     TypeMismatch,
@@ -55,8 +56,9 @@ pub enum ErrorKind {
     Backend,
     /// The invalidation is done in this process, but other processes may not know of it yet.
     ///
-    /// It stays in the queue and is published as soon as the bus accepts it. Until then other caches may return
-    /// the invalidated values. Repeating the invalidation is safe. [`Error::position`] names the message.
+    /// It stays in the queue and is published as soon as the bus accepts it. Until then other caches may
+    /// return the invalidated values. Repeating the invalidation is safe. [`Error::position`] names the
+    /// message.
     NotConfirmed,
 }
 
@@ -207,8 +209,9 @@ impl StdError for Error {
 
 /// A failed load: the error of its loader, or the reason why the cache ended it.
 ///
-/// Implement `From<LoadError>` for the error type of an annotated function. Then the cache can report its own errors: a load
-/// that exceeds its `load_timeout`, and a load that waits for itself. Errors of the function itself are never converted.
+/// Implement `From<LoadError>` for the error type of an annotated function. Then the cache can report its own
+/// errors: a load that exceeds its `load_timeout`, and a load that waits for itself. Errors of the function
+/// itself are never converted.
 #[derive(Clone)]
 pub struct LoadError {
     kind: ErrorKind,
@@ -217,7 +220,8 @@ pub struct LoadError {
 }
 
 impl LoadError {
-    /// [`ErrorKind::Load`] if the loader failed, otherwise the reason why the cache did not complete the load.
+    /// [`ErrorKind::Load`] if the loader failed, otherwise the reason why the cache did not complete the
+    /// load.
     pub fn kind(&self) -> ErrorKind {
         self.kind
     }

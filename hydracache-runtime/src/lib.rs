@@ -1,6 +1,7 @@
 //! The engine behind HydraCache: an in-process cache for Rust services.
 //!
-//! Applications use it through the `hydracache` crate, which adds the attributes (`#[cached]`, `#[invalidates]`).
+//! Applications use it through the `hydracache` crate, which adds the attributes (`#[cached]`,
+//! `#[invalidates]`).
 //!
 //! ```
 //! use hydracache_runtime::{CacheOptions, HydraCache};
@@ -15,17 +16,17 @@
 //!
 //! # Guarantees
 //!
-//! - **No stale writes.** After an invalidation has returned, no read returns a value whose load began before it. Most
-//!   caches let a slow load store the old row after its entry was invalidated.
-//! - **One load per key.** Concurrent callers of one key share one load, which protects the source against a cache
-//!   stampede.
+//! - **No stale writes.** After an invalidation has returned, no read returns a value whose load began before
+//!   it. Most caches let a slow load store the old row after its entry was invalidated.
+//! - **One load per key.** Concurrent callers of one key share one load, which protects the source against a
+//!   cache stampede.
 //! - **Invalidating a tag takes constant time**, for one entry and for a million.
 //! - **A hit takes no write lock, allocates nothing and decodes nothing.**
 //! - **No async runtime is required.** Async and blocking callers share the same entries and loads.
 //!
-//! How stale writes are prevented: a cache has one sequence number. A load notes it before it reads the source (the
-//! read stamp). An invalidation increments it. An entry is valid while nothing it depends on was invalidated with a
-//! higher number than its read stamp.
+//! How stale writes are prevented: a cache has one sequence number. A load notes it before it reads the
+//! source (the read stamp). An invalidation increments it. An entry is valid while nothing it depends on was
+//! invalidated with a higher number than its read stamp.
 //!
 //! `load/mod.rs` shows a whole call. `ARCHITECTURE.md` in the repository is the map of the code.
 //!

@@ -1,8 +1,9 @@
 //! [`Validity`]: which entries of a cache were invalidated by a tag, a namespace or a flush.
 //!
-//! Each cache has a counter of sequence numbers. Each tag has a *cell* with the number of its latest invalidation. A
-//! load notes the current number (its *read stamp*) before it reads its source. An entry is valid as long as none of
-//! its cells holds a higher number. So invalidating a tag takes constant time, without an index from tags to keys.
+//! Each cache has a counter of sequence numbers. Each tag has a *cell* with the number of its latest
+//! invalidation. A load notes the current number (its *read stamp*) before it reads its source. An entry is
+//! valid as long as none of its cells holds a higher number. So invalidating a tag takes constant time,
+//! without an index from tags to keys.
 //!
 //! Order matters: take the cells first, then the read stamp, then read the source.
 
@@ -21,8 +22,8 @@ const OFF: u64 = u64::MAX;
 pub struct ReadStamp {
     /// The sequence number at that moment.
     pub(crate) stamp: u64,
-    /// A number that rises with every read of a source. It orders two reads with no invalidation between them, so
-    /// that a slow load does not replace the value of a later one.
+    /// A number that rises with every read of a source. It orders two reads with no invalidation between
+    /// them, so that a slow load does not replace the value of a later one.
     pub(crate) reading: u64,
     /// The time to live counts from here.
     pub(crate) at: Tick,
@@ -55,9 +56,9 @@ impl Validity {
 
     /// Whether nothing the entry depends on was invalidated since its source was read.
     ///
-    /// The result is remembered in the entry, together with the number of invalidations so far. While that number
-    /// stays the same, the cells are not read again. This is safe because an invalidation raises its cell first and
-    /// the number second, and this function reads them in the opposite order.
+    /// The result is remembered in the entry, together with the number of invalidations so far. While that
+    /// number stays the same, the cells are not read again. This is safe because an invalidation raises its
+    /// cell first and the number second, and this function reads them in the opposite order.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
@@ -87,7 +88,8 @@ impl Validity {
         self.flushed.last_invalidated() == OFF
     }
 
-    /// The latest sequence number. Every invalidation that returned before this call has this number or a lower one.
+    /// The latest sequence number. Every invalidation that returned before this call has this number or a
+    /// lower one.
     #[inline]
     pub(crate) fn seq(&self) -> u64 {
         self.seq.0.load(Ordering::Acquire)
@@ -165,7 +167,8 @@ impl Validity {
         self.invalidations.0.fetch_add(1, Ordering::Release);
     }
 
-    /// The number of an invalidation whose cell is raised. No load with this stamp finds an entry that it has ended.
+    /// The number of an invalidation whose cell is raised. No load with this stamp finds an entry that it has
+    /// ended.
     fn number(&self) -> u64 {
         self.check_again();
         self.next_seq()

@@ -1,7 +1,8 @@
-//! A hit allocates nothing, whichever way it is read, however long its key is, with and without a time to live.
+//! A hit allocates nothing, whichever way it is read, however long its key is, with and without a time to
+//! live.
 //!
-//! Allocations are counted per thread, so neither the sweeper nor the test harness is in the figures. Futures are
-//! polled once by hand: a hit has nothing to wait for, and no executor is in the figures either.
+//! Allocations are counted per thread, so neither the sweeper nor the test harness is in the figures. Futures
+//! are polled once by hand: a hit has nothing to wait for, and no executor is in the figures either.
 
 #![allow(clippy::unwrap_used, reason = "this is a test")]
 

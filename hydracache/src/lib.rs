@@ -3,14 +3,14 @@
 //! - **Invalidation is final.** After an invalidation has returned, no read returns a value whose load began
 //!   before it. In many caches a slow load stores the old row after its entry was invalidated.
 //! - **Tags are invalidated in constant time**, for one entry and for a million.
-//! - **Each key is loaded once**, no matter how many callers wait for it (single-flight). If the caller that runs
-//!   the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`.
-//! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its errors
-//!   are passed through unchanged.
-//! - **A hit is cheap.** It allocates nothing, takes no write lock and decodes nothing. It never yields either, so a loop
-//!   that polls a cached function needs a `sleep`.
-//! - **Configuration errors are reported early**: by the compiler, or in one error at start-up that lists all of
-//!   them.
+//! - **Each key is loaded once**, no matter how many callers wait for it (single-flight). If the caller that
+//!   runs the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`.
+//! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its
+//!   errors are passed through unchanged.
+//! - **A hit is cheap.** It allocates nothing, takes no write lock and decodes nothing. It never yields
+//!   either, so a loop that polls a cached function needs a `sleep`.
+//! - **Configuration errors are reported early**: by the compiler, or in one error at start-up that lists all
+//!   of them.
 //!
 //! # Example
 //!
@@ -148,15 +148,15 @@ pub use hydracache_runtime::{
     ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
     ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
     ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, CodecError, CommitList,
-    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, ListenerHandle, Eviction, FillToken, HydraCache,
+    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, Eviction, FillToken, HydraCache,
     HydraCacheConfig, HydraCacheRegistry, IgnoreCase, InMemoryCluster, InMemoryClusterDiscovery,
     InMemoryFramedInvalidationBus, InMemoryInvalidationBus, InMemoryPeerFetch, Invalidator, KeyRef,
-    KeySegment, LoadError, Loader, LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS, Marker, MemoryValue,
-    NearCopies, NearLease, PeerCall, PeerFunctions, PeerValue, PostcardCodec, RaftStyleMetadataControlPlane,
-    ReadValue, RefreshOptions, Registry, Renewal, Runtime, RuntimeBuilder, RuntimeCache, SegmentWriter,
-    Source, Store, StoreKey, SystemClock, Tag, TagSet, Tier, TierRead, TierStatus, TypedCache, Warmed,
-    WriteIntent, WriteReceipt, load_each, load_each_infallible, tracked, tracked_sync, untracked,
-    untracked_sync, warm,
+    KeySegment, ListenerHandle, LoadError, Loader, LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS,
+    Marker, MemoryValue, NearCopies, NearLease, PeerCall, PeerFunctions, PeerValue, PostcardCodec,
+    RaftStyleMetadataControlPlane, ReadValue, RefreshOptions, Registry, Renewal, Runtime, RuntimeBuilder,
+    RuntimeCache, SegmentWriter, Source, Store, StoreKey, SystemClock, Tag, TagSet, Tier, TierRead,
+    TierStatus, TypedCache, Warmed, WriteIntent, WriteReceipt, load_each, load_each_infallible, tracked,
+    tracked_sync, untracked, untracked_sync, warm,
 };
 #[cfg(feature = "tower")]
 pub use hydracache_runtime::{

@@ -1,6 +1,7 @@
 //! The attributes and the types that most programs use.
 //!
-//! `use hydracache::*` also imports [`test`](macro@crate::test), which makes the ordinary `#[test]` ambiguous. This does not.
+//! `use hydracache::*` also imports [`test`](macro@crate::test), which makes the ordinary `#[test]`
+//! ambiguous. This does not.
 //!
 //! ```
 //! use hydracache::prelude::*;

@@ -1,8 +1,8 @@
-//! An application finds the annotated functions of the libraries that it links, even if it never calls them. This must
-//! also work in a release build that removes unused code.
+//! An application finds the annotated functions of the libraries that it links, even if it never calls them.
+//! This must also work in a release build that removes unused code.
 //!
-//! The crates in `ui-tests/discovery` are not members of this workspace, because they need profiles of their own. They
-//! are built in the target folder, with the versions of this workspace's lockfile.
+//! The crates in `ui-tests/discovery` are not members of this workspace, because they need profiles of their
+//! own. They are built in the target folder, with the versions of this workspace's lockfile.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

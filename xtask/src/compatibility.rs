@@ -1,4 +1,5 @@
-//! `cargo xtask check-compatibility`: programs that compile with a released version must compile with this one.
+//! `cargo xtask check-compatibility`: programs that compile with a released version must compile with this
+//! one.
 //!
 //! `ui-tests/compatibility/api` lists each released item with its signature. The lists only grow.
 

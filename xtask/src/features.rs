@@ -19,7 +19,8 @@ pub(crate) fn check() -> anyhow::Result<()> {
             let specification = workspace::specification(package);
             let mut command =
                 workspace::cargo(&["check", "--quiet", "--locked", "--package", &specification]);
-            // With the macros in each build, `syn` has the same features in most. So they share what depends on it.
+            // With the macros in each build, `syn` has the same features in most. So they share what depends
+            // on it.
             command.args(["--package", &macros]).args(selection);
             let line = workspace::shown(&command);
             workspace::run(command)?;
@@ -39,7 +40,8 @@ fn is_published(package: &Package) -> bool {
 
 /// The arguments of each build: no features, each single feature, and the default features if there are any.
 fn selections(features: &BTreeMap<String, Vec<String>>) -> Vec<Vec<&str>> {
-    // An empty default stays on. Otherwise cargo would not use the result again for the crates that depend on this one.
+    // An empty default stays on. Otherwise cargo would not use the result again for the crates that depend on
+    // this one.
     let has_defaults = features.get("default").is_some_and(|defaults| !defaults.is_empty());
     let none = Vec::from_iter(has_defaults.then_some("--no-default-features"));
     let alone = features.keys().filter(|feature| has_defaults || *feature != "default");

@@ -24,8 +24,8 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
         let archive = scratch.path().join("source.tar");
         output(git().args(["archive", "--prefix=source/", "--output"]).arg(&archive).arg(&id))?;
         output(Command::new("tar").arg("-xf").arg(&archive).current_dir(scratch.path()))?;
-        // Cargo knows a package by its version and its path in the workspace. With a version of its own, the release shares
-        // the compiled dependencies in the target folder, but none of our crates.
+        // Cargo knows a package by its version and its path in the workspace. With a version of its own, the
+        // release shares the compiled dependencies in the target folder, but none of our crates.
         let manifest = scratch.path().join("source/Cargo.toml");
         let text = fs::read_to_string(&manifest)?;
         let version =

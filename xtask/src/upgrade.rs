@@ -17,7 +17,8 @@ const RELEASES: [&str; 2] = ["f0551b1", "f41efbd"];
 /// The default number of writes in each stage.
 const WRITES: usize = 36;
 
-/// Upgrades from a commit, or from each of the releases. With `samples`, lets them write their samples instead.
+/// Upgrades from a commit, or from each of the releases. With `samples`, lets them write their samples
+/// instead.
 pub(crate) fn run(commit: Option<&str>, samples: bool) -> anyhow::Result<()> {
     let writes = std::env::var("HYDRACACHE_UPGRADE_WRITES").map_or(Ok(WRITES), |writes| writes.parse());
     let writes = writes.context("HYDRACACHE_UPGRADE_WRITES must be a number")?;

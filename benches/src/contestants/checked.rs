@@ -15,7 +15,10 @@ pub(crate) const PAGE: &str = "a miss whose loader has 50 hits";
 pub(crate) const AUDITED: &str = "a hit, with one of 1,000 audited";
 
 pub(crate) const ALL: &[ContestantSpec] = &[
-    ContestantSpec { name: "a hit of a value with dependencies", make: |name, entries| hit(name, entries, outer) },
+    ContestantSpec {
+        name: "a hit of a value with dependencies",
+        make: |name, entries| hit(name, entries, outer),
+    },
     ContestantSpec { name: AUDITED, make: |name, entries| hit(name, entries, audited) },
     ContestantSpec {
         name: PAGE,

@@ -9,8 +9,7 @@ pub(crate) const HIT: &str = "foyer (memory, S3-FIFO) `get`";
 pub(crate) const MISS: &str = "foyer (memory, S3-FIFO) `get_or_fetch`";
 
 pub(crate) const HITS: &[ContestantSpec] = &[ContestantSpec { name: HIT, make: hit }];
-pub(crate) const MISSES: &[ContestantSpec] =
-    &[ContestantSpec { name: MISS, make: miss }];
+pub(crate) const MISSES: &[ContestantSpec] = &[ContestantSpec { name: MISS, make: miss }];
 
 type Entries = Cache<String, Record>;
 

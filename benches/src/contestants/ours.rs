@@ -28,7 +28,8 @@ pub(crate) const HITS: &[ContestantSpec] = &[
     ContestantSpec { name: GET_OR_LOAD, make: |name, entries| get_or_load(name, entries, Expected::Hit) },
 ];
 
-/// Both read a single key on each thread: the same one, or one of its own. The difference is what sharing an entry costs.
+/// Both read a single key on each thread: the same one, or one of its own. The difference is what sharing an
+/// entry costs.
 pub(crate) const SAME_OR_OWN_KEY: [ContestantSpec; 2] = [
     ContestantSpec { name: "`#[cached]` async, the same key on each thread", make: hit_one_key::<1> },
     ContestantSpec { name: "`#[cached]` async, a key for each thread", make: hit_one_key::<TINY_SET> },
@@ -81,10 +82,13 @@ pub(crate) fn install() {
     });
 }
 
-/// A runtime of its own with this default cache. It has the named caches too, because all functions need theirs.
+/// A runtime of its own with this default cache. It has the named caches too, because all functions need
+/// theirs.
 pub(crate) fn runtime_with(cache: HydraCache) -> hydracache::RuntimeBuilder {
     let names = ["misses", "audited", "alone", "watched"].into_iter();
-    names.fold(Runtime::builder().cache(cache), |runtime, name| runtime.named(name, HydraCache::local().build()))
+    names.fold(Runtime::builder().cache(cache), |runtime, name| {
+        runtime.named(name, HydraCache::local().build())
+    })
 }
 
 #[cached(crate = ::hydracache, name = "users.get", key = "user:{id}", tags = ["users", "user:{id}"])]

@@ -1,7 +1,7 @@
 //! A minimal hit, as a lower bound, and each of its parts alone.
 //!
-//! The parts: write the key to the stack, find the shared value in quick_cache, clone the value. With a TTL, also read the
-//! clock.
+//! The parts: write the key to the stack, find the shared value in quick_cache, clone the value. With a TTL,
+//! also read the clock.
 
 use std::hint::black_box;
 use std::sync::Arc;

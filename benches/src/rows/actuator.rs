@@ -18,7 +18,8 @@ use crate::rounds::{Effort, named, nanos_per_operation};
 use crate::table::Section;
 use crate::workload::SMALL_SET;
 
-/// What a monitoring system reads each second, and what the page reads. The last route also simulates other cache sizes.
+/// What a monitoring system reads each second, and what the page reads. The last route also simulates other
+/// cache sizes.
 const REQUESTS: [&str; 4] = ["/metrics", "/functions", "/health", "/caches/watched/diagnostics"];
 
 pub(crate) fn measure(effort: Effort) -> Section {

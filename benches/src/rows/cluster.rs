@@ -1,4 +1,5 @@
-//! A cluster of three nodes in this process, which talk over loopback: loads at the owner, and invalidations that are final.
+//! A cluster of three nodes in this process, which talk over loopback: loads at the owner, and invalidations
+//! that are final.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -113,7 +114,10 @@ async fn measure_cluster(effort: Effort) -> Section {
     section.line(vec!["an echo over HTTP".into(), micros(echo), String::new()]);
     section.at_most("an invalidation is final after 2 ms", 2.0, final_after / 1e6, "ms");
     section.at_most("a load at the owner: 1.5 × an echo", 1.5, at_owner / echo, "×");
-    section.note(format!("Invalidations per second, from all nodes at once: {}.", crate::number::short(per_second)));
+    section.note(format!(
+        "Invalidations per second, from all nodes at once: {}.",
+        crate::number::short(per_second)
+    ));
     section.at_least("invalidations per second", 10_000.0, per_second, "");
     section.holds(
         format!("{} callers on three nodes: exactly one load in each run", whole(CALLERS)),

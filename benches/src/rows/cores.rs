@@ -20,7 +20,8 @@ pub(crate) fn measure(effort: Effort) -> Section {
     section
 }
 
-/// Measures the hits of one key. Its lock and its reference count limit caches in which all threads write to them.
+/// Measures the hits of one key. Its lock and its reference count limit caches in which all threads write to
+/// them.
 pub(crate) fn measure_hot_key(effort: Effort) -> Section {
     let mut section = Section::new(format!("One hot key on all cores: {} threads", cores()));
     section.note("Millions of hits per second, all threads together. All threads read the same entry.");

@@ -1,6 +1,8 @@
 //! Hit ratios on real traces at several capacities: HydraCache with each of its stores, and other caches.
 
-use foyer_memory::{Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig};
+use foyer_memory::{
+    Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig,
+};
 use hydracache::{CacheOptions, Eviction, HydraCache, cached};
 
 use crate::contestant::block_on;
@@ -11,8 +13,8 @@ use crate::table::Section;
 use crate::trace::{OLTP, P3, Source, Trace};
 use crate::workload::key;
 
-/// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in six runs of P3 with
-/// 262,144 entries, mini-moka had 62.5 to 63.9 percent.
+/// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in
+/// six runs of P3 with 262,144 entries, mini-moka had 62.5 to 63.9 percent.
 const RUNS_OF_TINY_LFU: usize = 3;
 
 /// Replays a trace through a cache of this capacity and returns the number of hits.
@@ -23,7 +25,11 @@ const OURS: [(&str, Replay, usize); 4] = [
     ("**`#[cached]`**", |trace, capacity| annotated(trace, capacity, Eviction::Clock), 1),
     ("HydraCache `get` and `put`", by_hand, 1),
     ("`#[cached]`, `Eviction::S3Fifo`", |trace, capacity| annotated(trace, capacity, Eviction::S3Fifo), 1),
-    ("`#[cached]`, `Eviction::TinyLfu`", |trace, capacity| annotated(trace, capacity, Eviction::TinyLfu), RUNS_OF_TINY_LFU),
+    (
+        "`#[cached]`, `Eviction::TinyLfu`",
+        |trace, capacity| annotated(trace, capacity, Eviction::TinyLfu),
+        RUNS_OF_TINY_LFU,
+    ),
 ];
 
 const PEERS: [(&str, Replay, usize); 7] = [
@@ -56,8 +62,10 @@ pub(crate) fn measure(effort: Effort) -> Section {
     section.table(&header.iter().map(String::as_str).collect::<Vec<_>>());
     let mut add_line = |(name, play, runs): (&str, Replay, usize)| {
         let ratio = |trace, capacity| median((0..runs).map(|_| percent(trace, capacity, play)).collect());
-        let ratios: Vec<f64> =
-            traces.iter().flat_map(|(trace, capacities)| capacities.map(|capacity| ratio(trace, capacity))).collect();
+        let ratios: Vec<f64> = traces
+            .iter()
+            .flat_map(|(trace, capacities)| capacities.map(|capacity| ratio(trace, capacity)))
+            .collect();
         let mean = ratios.iter().sum::<f64>() / as_f64(ratios.len() as u64);
         let figures = [mean].into_iter().chain(ratios).map(|ratio| format!("{ratio:.2}"));
         section.line([name.to_owned()].into_iter().chain(figures).collect());
@@ -73,7 +81,8 @@ fn percent(trace: &Trace, capacity: usize, play: Replay) -> f64 {
     100.0 * as_f64(play(trace, capacity)) / as_f64(trace.requests.len() as u64)
 }
 
-/// An annotated function, because its hits use the fronts of threads, which the eviction policy learns little of.
+/// An annotated function, because its hits use the fronts of threads, which the eviction policy learns little
+/// of.
 #[cached(crate = ::hydracache, name = "trace.read", key = "page:{page}")]
 async fn read(page: u32) -> u32 {
     page

@@ -1,6 +1,7 @@
 //! Instructions per operation, counted by valgrind.
 //!
-//! The program runs itself as a child process with `n` and with `2 n` operations, and divides the difference by `n`.
+//! The program runs itself as a child process with `n` and with `2 n` operations, and divides the difference
+//! by `n`.
 
 use std::env;
 use std::io;

@@ -101,7 +101,10 @@ mod tests {
     #[test]
     fn only_writes_of_both_threads_to_one_line_count() {
         let count = |trace: &str| shared_writes(trace.split(';').map(str::to_owned));
-        assert_eq!(count("mark; S 40,8; L 80,8;mark; S c0,8;mark; M 78,8; L 40,8; S 80,8; S c0,8;mark"), Some(1));
+        assert_eq!(
+            count("mark; S 40,8; L 80,8;mark; S c0,8;mark; M 78,8; L 40,8; S 80,8; S c0,8;mark"),
+            Some(1)
+        );
         assert_eq!(count("mark; S 40,8;mark"), None);
     }
 }

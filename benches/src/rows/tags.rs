@@ -189,7 +189,8 @@ mod tests {
     #[test]
     fn every_tag_is_invalidated_and_its_entries_are_swept() {
         let size = Size { entries: 20_000, entries_per_tag: 200 };
-        // `ours` asserts that no entry is left. Bytes are not compared, because other tests use the heap at the same time.
+        // `ours` asserts that no entry is left. Bytes are not compared, because other tests use the heap at
+        // the same time.
         assert_eq!(ours(size, Effort::QUICK).times.len(), 100);
         assert_eq!(public(size).len(), 20);
     }

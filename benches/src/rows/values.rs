@@ -1,4 +1,5 @@
-//! Hits of other value types. Aims: a hit costs a 64-byte hit plus the clone; a hit of an `Arc` does not depend on its size.
+//! Hits of other value types. Aims: a hit costs a 64-byte hit plus the clone; a hit of an `Arc` does not
+//! depend on its size.
 
 use crate::contestant::Contestant;
 use crate::contestants::values;

@@ -4,8 +4,8 @@
 //! cargo run -p hydracache-examples --bin actuator
 //! ```
 //!
-//! Then open <http://127.0.0.1:8080/actuator/hydracache/ui/>, and call <http://127.0.0.1:8080/flags/FR> a few times. Another port can be
-//! passed as an argument.
+//! Then open <http://127.0.0.1:8080/actuator/hydracache/ui/>, and call <http://127.0.0.1:8080/flags/FR> a few
+//! times. Another port can be passed as an argument.
 
 use std::io;
 use std::net::Ipv4Addr;

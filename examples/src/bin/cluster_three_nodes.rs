@@ -1,5 +1,5 @@
-//! Three processes form a cluster without a cache server: the owner of a key loads it for all, and an invalidation is final on every
-//! node, also when one of them dies.
+//! Three processes form a cluster without a cache server: the owner of a key loads it for all, and an
+//! invalidation is final on every node, also when one of them dies.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --features cluster --bin cluster_three_nodes

@@ -1,6 +1,7 @@
 //! A service whose replicas form a cluster. The manifests in `examples/kubernetes` run it.
 //!
-//! Its source is the clock: `GET /times/{key}` says when the key was loaded, and `DELETE /times/{key}` invalidates it.
+//! Its source is the clock: `GET /times/{key}` says when the key was loaded, and `DELETE /times/{key}`
+//! invalidates it.
 
 use std::env;
 use std::error::Error;

@@ -4,8 +4,8 @@
 //! cargo run -p hydracache-examples --features postgres --bin pg_change_feed -- postgres://postgres@127.0.0.1:5432/postgres
 //! ```
 //!
-//! The program creates the schema `hydracache_example`, prints an `update` to run in `psql`, and reads the row once a
-//! second until you stop it. With `--once`, it runs the `update` itself and exits.
+//! The program creates the schema `hydracache_example`, prints an `update` to run in `psql`, and reads the
+//! row once a second until you stop it. With `--once`, it runs the `update` itself and exits.
 
 use std::error::Error;
 use std::time::Duration;

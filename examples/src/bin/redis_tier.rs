@@ -4,8 +4,8 @@
 //! cargo run -p hydracache-examples --features redis --bin redis_tier
 //! ```
 //!
-//! The program starts `redis-server` on a free port and a second process of itself. To use a server that is already running, pass
-//! its URL: `-- redis://127.0.0.1:6379`.
+//! The program starts `redis-server` on a free port and a second process of itself. To use a server that is
+//! already running, pass its URL: `-- redis://127.0.0.1:6379`.
 
 use std::error::Error;
 use std::io::{BufRead as _, BufReader, Write as _, stdin};

@@ -1,5 +1,5 @@
-//! A cluster of three processes under load, while nodes are killed, paused and cut off: no read is older than an invalidation that was
-//! confirmed before it began.
+//! A cluster of three processes under load, while nodes are killed, paused and cut off: no read is older than
+//! an invalidation that was confirmed before it began.
 //!
 //! | file | contains |
 //! |---|---|
@@ -73,8 +73,8 @@ fn no_read_is_stale_while_nodes_fail() -> Result<(), Failed> {
     report.check()
 }
 
-/// Shows that the test can fail. A paused node may receive the missed invalidations before it is asked for a value, so
-/// several pauses may be necessary.
+/// Shows that the test can fail. A paused node may receive the missed invalidations before it is asked for a
+/// value, so several pauses may be necessary.
 fn a_paused_node_without_leases_returns_old_values() -> Result<(), Failed> {
     let mut reports = Vec::new();
     while reports.len() < 10 {

@@ -77,7 +77,8 @@ fn now() -> u128 {
     Duration::try_from(now).expect("the computer has started in the past").as_nanos()
 }
 
-/// Lines of the form `kind key time version duration`, with times in nanoseconds. Each one is in the file before the next operation begins, also if the process is killed.
+/// Lines of the form `kind key time version duration`, with times in nanoseconds. Each one is in the file
+/// before the next operation begins, also if the process is killed.
 #[derive(Clone)]
 struct Log(Arc<Mutex<File>>);
 

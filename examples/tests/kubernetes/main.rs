@@ -1,7 +1,7 @@
 //! The lives of a cluster in Kubernetes, played with processes of the example `kubernetes` under load.
 //!
-//! `pods.rs` runs them as the manifests say. Each test is the order of events of a controller. `TERM` is a regular end, `KILL` a
-//! crash or an application that never calls `stop`.
+//! `pods.rs` runs them as the manifests say. Each test is the order of events of a controller. `TERM` is a
+//! regular end, `KILL` a crash or an application that never calls `stop`.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 

@@ -1,4 +1,5 @@
-//! What Kubernetes does with the pods of a manifest: addresses, variables, volumes, DNS, probes, signals and restarts.
+//! What Kubernetes does with the pods of a manifest: addresses, variables, volumes, DNS, probes, signals and
+//! restarts.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;

@@ -29,7 +29,8 @@ pub(crate) async fn runtimes(caches: [&HydraCache; 3]) -> [Runtime; 3] {
     runtimes
 }
 
-/// An argument whose key belongs to the node `b`. Waits until all nodes know that `b` runs the function: others run it themselves.
+/// An argument whose key belongs to the node `b`. Waits until all nodes know that `b` runs the function:
+/// others run it themselves.
 pub(crate) async fn owned_by_b(nodes: [&Node; 3]) -> u64 {
     loop {
         let members = nodes.map(|node| node.cluster.membership().nodes());

@@ -135,7 +135,8 @@ impl Browser {
             .await;
     }
 
-    /// Clicks on a button until an expression is true. A click is lost if the page replaces the button at that moment.
+    /// Clicks on a button until an expression is true. A click is lost if the page replaces the button at
+    /// that moment.
     pub(crate) async fn click_until(&self, text: &str, expression: &str) {
         let started = Instant::now();
         loop {

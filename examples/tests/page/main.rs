@@ -94,8 +94,8 @@ async fn a_function_with_new_keys_and_long_names_of_writers_is_shown_as_it_is() 
     .await;
 }
 
-/// Some controls appear only with long lists. This repeats the functions of the example until there are 60, and adds nine warnings, some
-/// of them equal.
+/// Some controls appear only with long lists. This repeats the functions of the example until there are 60,
+/// and adds nine warnings, some of them equal.
 const LONG_LISTS: &str = "
     const real = window.fetch;
     window.fetch = async (address, ...more) => {
@@ -140,7 +140,8 @@ async fn the_list_of_functions_can_be_sorted_and_searched() {
     .await;
 }
 
-/// What an operator does: read what is wrong, and restart the service with the setting that the page proposes.
+/// What an operator does: read what is wrong, and restart the service with the setting that the page
+/// proposes.
 #[tokio::test]
 async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
     let mut cure = String::new();

@@ -21,7 +21,8 @@ use crate::registry::{ProcessId, Registry};
 /// The protocol of one client, as a state machine without a clock, a thread or I/O.
 ///
 /// It works like a [`Member`](super::Member): its methods are the events, and
-/// [`take_commands`](Self::take_commands) returns what to do. The same rules apply to the time and to the commands.
+/// [`take_commands`](Self::take_commands) returns what to do. The same rules apply to the time and to the
+/// commands.
 #[derive(Debug)]
 pub struct Client {
     process: ProcessId,
@@ -43,7 +44,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Starts a client with an empty cache. `members` are some members that it can ask. It learns the others from them.
+    /// Starts a client with an empty cache. `members` are some members that it can ask. It learns the others
+    /// from them.
     pub fn start(process: ProcessId, members: Vec<MemberId>, now: Duration) -> Self {
         let mut client = Self {
             process,
@@ -78,7 +80,8 @@ impl Client {
         self.settle();
     }
 
-    /// A member cannot be reached. If the client follows it, it asks the next one at once instead of after 2 s.
+    /// A member cannot be reached. If the client follows it, it asks the next one at once instead of after 2
+    /// s.
     pub fn unreachable(&mut self, now: Duration, member: MemberId) {
         self.now = self.now.max(now);
         if self.followed() == Some(member) {
@@ -87,8 +90,8 @@ impl Client {
         self.settle();
     }
 
-    /// Discovery has found a member. The client needs that only if it cannot reach any member that it knows. It is the next one that the
-    /// client asks.
+    /// Discovery has found a member. The client needs that only if it cannot reach any member that it knows.
+    /// It is the next one that the client asks.
     pub fn add_member(&mut self, now: Duration, member: MemberId) {
         self.now = self.now.max(now);
         if !self.members.contains(&member) {
@@ -186,8 +189,8 @@ impl Client {
         self.asked_at = None;
     }
 
-    /// Rule 8: continues exactly where the client is, and never goes back. The leader counts on what it has reported.
-    /// Returns whether the answer was used.
+    /// Rule 8: continues exactly where the client is, and never goes back. The leader counts on what it has
+    /// reported. Returns whether the answer was used.
     fn follow(&mut self, from: u64, to: u64, invalidations: Invalidations) -> bool {
         if from != self.applied || (to < from && !planted(PlantedBug::ClientGoesBack)) {
             return false;

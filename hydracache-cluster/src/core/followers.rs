@@ -26,7 +26,8 @@ struct Question {
 }
 
 impl Followers {
-    /// A client asks for the log after `applied`. `epochs` are those of the members and of the registry that it knows.
+    /// A client asks for the log after `applied`. `epochs` are those of the members and of the registry that
+    /// it knows.
     pub(super) fn ask(&mut self, process: ProcessId, applied: u64, epochs: (u64, u64), now: Duration) {
         let (epoch, registry_epoch) = epochs;
         self.0.insert(process, Question { applied, epoch, registry_epoch, asked_at: now });
@@ -106,7 +107,8 @@ mod tests {
         (log, applied)
     }
 
-    /// What a client gets that has applied the log up to `applied`: the position and the number of invalidations.
+    /// What a client gets that has applied the log up to `applied`: the position and the number of
+    /// invalidations.
     fn answer(sizes: &[usize], applied: u64, now: Duration) -> Option<(u64, Option<usize>)> {
         let (log, own) = log(sizes);
         let mut followers = Followers::default();

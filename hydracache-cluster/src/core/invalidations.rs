@@ -39,8 +39,8 @@ impl Invalidations {
         data.expect("a vector accepts any number of bytes")
     }
 
-    /// Reads the data of a log entry. An entry that this version does not know invalidates everything, so members of
-    /// different versions can work together.
+    /// Reads the data of a log entry. An entry that this version does not know invalidates everything, so
+    /// members of different versions can work together.
     pub(super) fn from_entry(data: &[u8]) -> Self {
         match data.split_first() {
             Some((&VERSION, list)) => postcard::from_bytes(list).unwrap_or(Self::Everything),

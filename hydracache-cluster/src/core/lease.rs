@@ -14,7 +14,8 @@ pub(super) struct Lease {
     released: bool,
 }
 
-/// The leader and its term, or for a client the member that it follows and 0. Each new one gets a request at once.
+/// The leader and its term, or for a client the member that it follows and 0. Each new one gets a request at
+/// once.
 pub(super) type Recipient = (u64, u64);
 
 impl Lease {

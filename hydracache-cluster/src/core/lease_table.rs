@@ -1,4 +1,5 @@
-//! The table of the leader: which processes may answer from their caches, and which invalidations wait for them.
+//! The table of the leader: which processes may answer from their caches, and which invalidations wait for
+//! them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -93,8 +94,8 @@ impl LeaseTable {
         peer: Peer,
         now: Duration,
     ) {
-        // The process needs more of the log before it can get a lease. If it were recorded, a process that is heard but
-        // hears nothing would hold up all invalidations.
+        // The process needs more of the log before it can get a lease. If it were recorded, a process that is
+        // heard but hears nothing would hold up all invalidations.
         if applied < self.read_index && !planted(PlantedBug::HolderMayLag) {
             return;
         }
@@ -150,8 +151,8 @@ impl LeaseTable {
         Some(self.context(process, self.round))
     }
 
-    /// The answer to a round: a majority has confirmed that this member leads, and every final invalidation is at or
-    /// before `read_index`.
+    /// The answer to a round: a majority has confirmed that this member leads, and every final invalidation
+    /// is at or before `read_index`.
     pub(super) fn end_round(&mut self, process: ProcessId, context: &[u8], read_index: u64) {
         let Some((_, round)) = context.split_last_chunk() else { return };
         let round = u64::from_le_bytes(*round);
@@ -198,7 +199,8 @@ impl LeaseTable {
         self.invalidations.push(waiting);
     }
 
-    /// Rules 5 and 6: takes the invalidations that are final now. `applied` is the position of the leader itself.
+    /// Rules 5 and 6: takes the invalidations that are final now. `applied` is the position of the leader
+    /// itself.
     pub(super) fn take_final(&mut self, applied: u64, now: Duration) -> Vec<Waiting> {
         let over = if planted(PlantedBug::NoMarginForClockDrift) { LEASE } else { LEASE_OVER };
         if now <= self.elected_at + over && !planted(PlantedBug::NewLeaderDoesNotWait) {

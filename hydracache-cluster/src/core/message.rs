@@ -50,7 +50,8 @@ pub enum Message {
     Invalidate {
         /// The process that invalidates.
         process: ProcessId,
-        /// The number that the process has given to this message. It repeats the message until it is confirmed.
+        /// The number that the process has given to this message. It repeats the message until it is
+        /// confirmed.
         batch: u64,
         /// What to invalidate.
         invalidations: Invalidations,
@@ -73,8 +74,8 @@ pub enum Message {
         /// The position of the invalidations in the log.
         position: u64,
     },
-    /// From a client to a member: asks for the log after `applied`. The member answers when there is something, or
-    /// after a second.
+    /// From a client to a member: asks for the log after `applied`. The member answers when there is
+    /// something, or after a second.
     Follow {
         /// The client.
         process: ProcessId,
@@ -111,8 +112,9 @@ impl Message {
 
     /// Reads a message that a node of the same cluster has encoded.
     ///
-    /// Returns an error of kind [`ErrorKind::Decode`] for other bytes, and of kind [`ErrorKind::OtherCluster`] for a
-    /// message of another cluster. Authenticate the sender first; see [`RaftMessage`].
+    /// Returns an error of kind [`ErrorKind::Decode`] for other bytes, and of kind
+    /// [`ErrorKind::OtherCluster`] for a message of another cluster. Authenticate the sender first; see
+    /// [`RaftMessage`].
     pub fn decode(cluster: u128, bytes: &Bytes) -> Result<Self, Error> {
         let unknown = |error: postcard::Error| {
             let text = format!("this is not a message of this version of the protocol ({error})");

@@ -1,17 +1,18 @@
 //! The protocol of the cluster: when may a process answer from its cache?
 //!
-//! **After `invalidate` has returned successfully on any node, no node returns an older value to a read that begins
-//! afterwards.** That holds with lost and delayed messages, crashes, pauses, and clocks that drift by up to
-//! [`MAX_CLOCK_DRIFT_PERCENT`].
+//! **After `invalidate` has returned successfully on any node, no node returns an older value to a read that
+//! begins afterwards.** That holds with lost and delayed messages, crashes, pauses, and clocks that drift by
+//! up to [`MAX_CLOCK_DRIFT_PERCENT`].
 //!
-//! Invalidations are entries of one raft log, so every process applies them in the same order, and a *position* is the
-//! index of an entry. A process may use its cache only while it has a *lease* from the leader. An invalidation is *final*
-//! when every process that may have a lease has applied it. Then `invalidate` returns.
+//! Invalidations are entries of one raft log, so every process applies them in the same order, and a
+//! *position* is the index of an entry. A process may use its cache only while it has a *lease* from the
+//! leader. An invalidation is *final* when every process that may have a lease has applied it. Then
+//! `invalidate` returns.
 //!
 //! # How to use it
 //!
-//! [`Member`] and [`Client`] are state machines without a clock, threads or I/O. Their methods are the events; each call
-//! may produce commands. One thread calls them and executes the commands.
+//! [`Member`] and [`Client`] are state machines without a clock, threads or I/O. Their methods are the
+//! events; each call may produce commands. One thread calls them and executes the commands.
 //!
 //! | event | when |
 //! |---|---|
@@ -35,17 +36,18 @@
 //! | `Confirm`, `NotConfirmed` | wake the caller of `invalidate` |
 //! | `Stop` | stop the process: its disk has lost entries |
 //!
-//! Readers on other threads share a [`ReadGate`] with that thread. It says whether a read may use the cache, and whether
-//! a peer may answer a load.
+//! Readers on other threads share a [`ReadGate`] with that thread. It says whether a read may use the cache,
+//! and whether a peer may answer a load.
 //!
 //! # Rules
 //!
-//! Each rule can be switched off by a `PlantedBug` (feature `planted-bugs`). A scenario in `tests/simulation/scenarios`
-//! then finds a stale read.
+//! Each rule can be switched off by a `PlantedBug` (feature `planted-bugs`). A scenario in
+//! `tests/simulation/scenarios` then finds a stale read.
 //!
-//! **1. Apply, then report.** A process executes an invalidation, also for loads that are running, before it reports the
-//! position. If it skips entries, also by starting from a checkpoint, it invalidates everything. *Why:* the report allows the leader to confirm the
-//! invalidation, and from then on nobody may see the old value.
+//! **1. Apply, then report.** A process executes an invalidation, also for loads that are running, before it
+//! reports the position. If it skips entries, also by starting from a checkpoint, it invalidates everything.
+//! *Why:* the report allows the leader to confirm the invalidation, and from then on nobody may see the old
+//! value.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -55,9 +57,9 @@
 //! | `StartIgnoresCheckpoint` | `load_after_a_restart` |
 //! | `FlushesIgnoreLoads` | `load_overtaken_by_skipped_entries` |
 //!
-//! **2. A look-up needs a live lease.** A read checks the lease after it has begun and before it looks up its key, with
-//! the time of that moment. To join a running load is a look-up. *Why:* a process that is cut off or paused does not hear
-//! of invalidations, and only the end of its lease stops it.
+//! **2. A look-up needs a live lease.** A read checks the lease after it has begun and before it looks up its
+//! key, with the time of that moment. To join a running load is a look-up. *Why:* a process that is cut off
+//! or paused does not hear of invalidations, and only the end of its lease stops it.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -66,18 +68,19 @@
 //! | `JoinsNeedNoLease` | `load_joined_without_a_lease` |
 //! | `LeaseCheckUsesOldTime` | `read_right_after_a_pause` |
 //!
-//! **3. A lease lasts [`LEASE`] from the moment at which its holder sent the request.** The leader counts [`LEASE_OVER`]
-//! from the moment at which the request arrived. *Why:* then the lease ends for its holder before it ends for the leader,
-//! however slow the answer is and however the two clocks drift.
+//! **3. A lease lasts [`LEASE`] from the moment at which its holder sent the request.** The leader counts
+//! [`LEASE_OVER`] from the moment at which the request arrived. *Why:* then the lease ends for its holder
+//! before it ends for the leader, however slow the answer is and however the two clocks drift.
 //!
 //! | without | scenario |
 //! |---|---|
 //! | `LeaseBeginsWithGrant` | `slow_grant` |
 //! | `NoMarginForClockDrift` | `clocks_that_drift` |
 //!
-//! **4. To grant a lease, the leader** records the holder, then asks a majority whether it still leads (raft's
-//! ReadIndex), and grants the lease when the holder has applied everything that was committed before the question. *Why:*
-//! a former leader must not grant leases, and a new holder must know everything that became final without it.
+//! **4. To grant a lease, the leader** records the holder, then asks a majority whether it still leads
+//! (raft's ReadIndex), and grants the lease when the holder has applied everything that was committed before
+//! the question. *Why:* a former leader must not grant leases, and a new holder must know everything that
+//! became final without it.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -87,9 +90,10 @@
 //! | `HolderMayLag` | `request_of_a_node_that_is_behind` |
 //! | `FormerLeaderGrants` | `client_of_a_former_leader` |
 //!
-//! **5. An invalidation is final when** it is committed and every recorded holder has applied it. A holder is forgotten
-//! only [`LEASE_OVER`] after its last request, or when it releases its lease. *Why:* nothing else proves that it has
-//! stopped using its cache. A removed member may be paused, and so may a process that was replaced.
+//! **5. An invalidation is final when** it is committed and every recorded holder has applied it. A holder is
+//! forgotten only [`LEASE_OVER`] after its last request, or when it releases its lease. *Why:* nothing else
+//! proves that it has stopped using its cache. A removed member may be paused, and so may a process that was
+//! replaced.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -98,16 +102,17 @@
 //! | `RemovalEndsLeases` | `removed_member_wakes_up` |
 //! | `ProcessIdIsReused` | `replaced_client_wakes_up` |
 //!
-//! **6. A new leader finalises nothing until [`LEASE_OVER`] after its election.** *Why:* it does not know the leases that
-//! its predecessor has granted.
+//! **6. A new leader finalises nothing until [`LEASE_OVER`] after its election.** *Why:* it does not know the
+//! leases that its predecessor has granted.
 //!
 //! | without | scenario |
 //! |---|---|
 //! | `NewLeaderDoesNotWait` | `lease_of_a_dead_leader` |
 //!
-//! **7. A load at a peer names a position.** The asking process registers the load and then reads its position, including
-//! an entry that it is applying. The peer uses its cache only with a live lease, and if it has applied that position.
-//! *Why:* otherwise the asking process stores a value that it has already invalidated, and keeps it.
+//! **7. A load at a peer names a position.** The asking process registers the load and then reads its
+//! position, including an entry that it is applying. The peer uses its cache only with a live lease, and if
+//! it has applied that position. *Why:* otherwise the asking process stores a value that it has already
+//! invalidated, and keeps it.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -116,15 +121,16 @@
 //! | `PositionIgnoresRunningEntry` | `load_while_an_entry_is_applied` |
 //! | `PositionBeforeLoad` | `invalidation_before_the_load_is_registered` |
 //!
-//! **8. A client is a holder like any other,** although it gets the log from a member. It never goes back to an earlier
-//! position. *Why:* the leader counts on the position that the client has reported.
+//! **8. A client is a holder like any other,** although it gets the log from a member. It never goes back to
+//! an earlier position. *Why:* the leader counts on the position that the client has reported.
 //!
 //! | without | scenario |
 //! |---|---|
 //! | `ClientGoesBack` | `client_changes_to_a_member_that_is_behind` |
 //!
-//! **9. Voters keep their votes and their log on disk,** and sync before they answer. A member that has lost its disk
-//! gets a new id. *Why:* otherwise a committed invalidation can vanish, and another entry takes its position.
+//! **9. Voters keep their votes and their log on disk,** and sync before they answer. A member that has lost
+//! its disk gets a new id. *Why:* otherwise a committed invalidation can vanish, and another entry takes its
+//! position.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -148,10 +154,12 @@
 //!
 //! # What it does not cover
 //!
-//! - A process that dies after it has written to the source and before it has sent the invalidation. Use an outbox.
+//! - A process that dies after it has written to the source and before it has sent the invalidation. Use an
+//!   outbox.
 //! - Sources that return old data, such as a replica that lags.
 //! - Clocks that drift more, and virtual machines that continue from an old snapshot.
-//! - A majority of voters that lose their disks. The cluster then needs a new id, and all its processes a restart.
+//! - A majority of voters that lose their disks. The cluster then needs a new id, and all its processes a
+//!   restart.
 //!
 //! Without a majority, nobody answers from a cache and nothing is confirmed. All reads go to the source.
 

@@ -10,8 +10,8 @@ use super::message::Message;
 use super::timing::{CONFIRM_WITHIN, RESEND};
 use crate::registry::ProcessId;
 
-/// The size of the waiting invalidations in bytes. If there are more, the next batch invalidates everything instead.
-/// So a long time without a leader neither fills the memory nor loses an invalidation.
+/// The size of the waiting invalidations in bytes. If there are more, the next batch invalidates everything
+/// instead. So a long time without a leader neither fills the memory nor loses an invalidation.
 const MAX_WAITING: usize = 1024 * 1024;
 
 /// Sends one batch at a time. What arrives meanwhile is the next one.

@@ -1,4 +1,5 @@
-//! What a read must know before it may use the cache. Readers on all threads share it with the protocol's thread.
+//! What a read must know before it may use the cache. Readers on all threads share it with the protocol's
+//! thread.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -7,22 +8,26 @@ use crate::fault_injection::{PlantedBug, planted};
 
 /// Says whether a process may answer reads from its cache.
 ///
-/// The thread that executes the [commands](super::Command) writes it, and readers ask it. A check is one atomic load.
+/// The thread that executes the [commands](super::Command) writes it, and readers ask it. A check is one
+/// atomic load.
 ///
 /// # For a read in this process
 ///
-/// Call [`has_lease`](Self::has_lease) **after** the read has begun and **before** it looks up its key, with a time that
-/// was read in between. Joining a load that is running is a look-up, too. Without a lease, the read loads from the source
-/// itself. It may join a load that has not called its loader yet. The result may be stored.
+/// Call [`has_lease`](Self::has_lease) **after** the read has begun and **before** it looks up its key, with
+/// a time that was read in between. Joining a load that is running is a look-up, too. Without a lease, the
+/// read loads from the source itself. It may join a load that has not called its loader yet. The result may
+/// be stored.
 ///
 /// # For a load at a peer
 ///
 /// The process that asks registers its load first, so that an invalidation reaches it. **Then** it reads
 /// [`position`](Self::position) and sends it with the request. The peer looks up its key only if
-/// [`may_answer`](Self::may_answer) allows it. Otherwise it refuses, and the other process loads from the source.
+/// [`may_answer`](Self::may_answer) allows it. Otherwise it refuses, and the other process loads from the
+/// source.
 ///
-/// Registering a load and invalidating must synchronise with each other, by a lock or by an atomic counter that both
-/// change. Then either the invalidation finds the load, or the load gets a position that includes the invalidation.
+/// Registering a load and invalidating must synchronise with each other, by a lock or by an atomic counter
+/// that both change. Then either the invalidation finds the load, or the load gets a position that includes
+/// the invalidation.
 ///
 /// ```
 /// use std::time::Duration;
@@ -45,8 +50,8 @@ pub struct ReadGate {
     applied: AtomicU64,
 }
 
-// Stores release and loads acquire. So a reader that sees a lease also sees the invalidations that this process applied
-// before it got the lease.
+// Stores release and loads acquire. So a reader that sees a lease also sees the invalidations that this
+// process applied before it got the lease.
 impl ReadGate {
     /// Whether reads may use the cache. `now` is the time on the clock of this process.
     pub fn has_lease(&self, now: Duration) -> bool {
@@ -58,7 +63,8 @@ impl ReadGate {
         Duration::from_nanos(self.lease_until.load(Ordering::Acquire).saturating_sub(nanos(now)))
     }
 
-    /// How long ago the lease has ended. `None` before the first one, and after the process has given its lease back.
+    /// How long ago the lease has ended. `None` before the first one, and after the process has given its
+    /// lease back.
     pub fn ended_since(&self, now: Duration) -> Option<Duration> {
         let end = self.lease_until.load(Ordering::Acquire);
         (end != 0).then(|| Duration::from_nanos(nanos(now).saturating_sub(end)))

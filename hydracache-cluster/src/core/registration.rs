@@ -1,7 +1,8 @@
 //! The node of this process: brings its record in the registry to the wanted state.
 //!
-//! It compares the registry with what the process wants, and requests the next change until the registry contains it. So
-//! lost, repeated and late messages do no harm, and a process that was evicted during a long pause joins again.
+//! It compares the registry with what the process wants, and requests the next change until the registry
+//! contains it. So lost, repeated and late messages do no harm, and a process that was evicted during a long
+//! pause joins again.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -13,22 +13,22 @@ pub const MAX_CLOCK_DRIFT_PERCENT: u32 = 5;
 
 /// After this time on the clock of the leader, a lease has ended on the clock of its holder.
 ///
-/// It is at least [`LEASE`] · (1 + drift) / (1 − drift): the clock of the leader may be too fast, and that of the holder
-/// too slow.
+/// It is at least [`LEASE`] · (1 + drift) / (1 − drift): the clock of the leader may be too fast, and that of
+/// the holder too slow.
 pub const LEASE_OVER: Duration = Duration::from_millis(3_350);
 
 /// The time between two lease requests of one process.
 pub(super) const RENEW: Duration = Duration::from_secs(1);
 
-/// The shortest time between two questions of the leader whether it still leads. One answer serves all lease requests
-/// that came before its question.
+/// The shortest time between two questions of the leader whether it still leads. One answer serves all lease
+/// requests that came before its question.
 pub(super) const ROUND: Duration = Duration::from_millis(500);
 
 /// The time after which a process sends unconfirmed invalidations again.
 pub(super) const RESEND: Duration = Duration::from_millis(500);
 
-/// The time that an invalidation waits for its confirmation. It is longer than an election, [`LEASE_OVER`] and a few
-/// repetitions together.
+/// The time that an invalidation waits for its confirmation. It is longer than an election, [`LEASE_OVER`]
+/// and a few repetitions together.
 pub const CONFIRM_WITHIN: Duration = Duration::from_secs(8);
 
 /// The leader removes a node from the registry if it has heard nothing of its process for this long.

@@ -1,7 +1,7 @@
 //! Who keeps the log: turns what discovery has found into changes of the members, one at a time.
 //!
-//! The leader asks for the [next change](Admission::next_change) whenever the last one is settled. Everything here can be repeated
-//! or come late without harm.
+//! The leader asks for the [next change](Admission::next_change) whenever the last one is settled. Everything
+//! here can be repeated or come late without harm.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -15,7 +15,8 @@ const GONE_AFTER: Duration = Duration::from_secs(60);
 /// A voter that has seemed dead for this long gives its vote to another node, if there is one.
 const AWAY_AFTER: Duration = Duration::from_secs(2);
 
-/// How long the leader waits after a node has begun to leave. All nodes may be stopping, and then their logs stay as they are.
+/// How long the leader waits after a node has begun to leave. All nodes may be stopping, and then their logs
+/// stay as they are.
 pub(super) const LEAVE_AFTER: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -78,7 +79,8 @@ impl Admission {
         self.next_change_of_voters(own, &candidates, members, directory, now)
     }
 
-    /// First the voters that are away go, then new ones come, then those go that are still there. So each step keeps a majority.
+    /// First the voters that are away go, then new ones come, then those go that are still there. So each
+    /// step keeps a majority.
     fn next_change_of_voters(
         &self,
         own: MemberId,
@@ -105,7 +107,8 @@ impl Admission {
         (members.voters.len() > wanted).then(|| change(surplus))
     }
 
-    /// The number of voters among so many candidates. Two are worse than one: each of them can stop the cluster.
+    /// The number of voters among so many candidates. Two are worse than one: each of them can stop the
+    /// cluster.
     fn wanted(&self, candidates: usize) -> usize {
         let wanted = self.voters.min(candidates);
         if wanted.is_multiple_of(2) { wanted.saturating_sub(1) } else { wanted }

@@ -1,7 +1,7 @@
 //! The commands that wait while the caches execute invalidations.
 //!
-//! That can take long: a prefix visits every entry, and dropping a value runs the user's code. Raft goes on meanwhile. But this
-//! node reports, confirms, and asks for or takes a lease only after what came before.
+//! That can take long: a prefix visits every entry, and dropping a value runs the user's code. Raft goes on
+//! meanwhile. But this node reports, confirms, and asks for or takes a lease only after what came before.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -38,7 +38,8 @@ impl Backlog {
         }
     }
 
-    /// Keeps a command for its turn. Returns it if it says nothing about the caches of this node, and need not wait for them.
+    /// Keeps a command for its turn. Returns it if it says nothing about the caches of this node, and need
+    /// not wait for them.
     pub(super) fn add(&mut self, command: Command) -> Option<Command> {
         match command {
             Command::Save(_)

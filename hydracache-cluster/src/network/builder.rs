@@ -43,7 +43,8 @@ const SHORTEST_TOKEN: usize = 16;
 /// Gossip that waits for chitchat. Further gossip is lost.
 const LETTERS: usize = 256;
 
-/// How long a node waits before it founds a cluster, if its seeds can change. Another one may have seen fewer a moment earlier.
+/// How long a node waits before it founds a cluster, if its seeds can change. Another one may have seen fewer
+/// a moment earlier.
 const FOUND_AFTER: Duration = Duration::from_secs(3);
 
 /// The settings of a [`HydraCluster`].
@@ -119,26 +120,28 @@ impl HydraClusterBuilder {
         self
     }
 
-    /// Sets the address on which the node accepts requests of other nodes (default `127.0.0.1:7400`). Port 0 chooses a free one.
+    /// Sets the address on which the node accepts requests of other nodes (default `127.0.0.1:7400`). Port 0
+    /// chooses a free one.
     pub fn listen(mut self, address: impl Into<String>) -> Self {
         self.listen = address.into();
         self
     }
 
-    /// Sets the address at which other nodes reach this one, as `host:port` (default: the address of [`listen`](Self::listen)).
-    /// Required if the node listens on all interfaces (`0.0.0.0`).
+    /// Sets the address at which other nodes reach this one, as `host:port` (default: the address of
+    /// [`listen`](Self::listen)). Required if the node listens on all interfaces (`0.0.0.0`).
     pub fn advertise(mut self, address: impl Into<String>) -> Self {
         self.advertise = Some(address.into());
         self
     }
 
-    /// Adds the addresses of nodes through which this one finds the others, as `host:port`. Use the same list on all nodes. It may contain this
-    /// node.
+    /// Adds the addresses of nodes through which this one finds the others, as `host:port`. Use the same list
+    /// on all nodes. It may contain this node.
     ///
-    /// A new cluster is founded when all seeds have found each other and none of them belongs to a cluster. Without seeds, a node founds a
-    /// cluster at once.
+    /// A new cluster is founded when all seeds have found each other and none of them belongs to a cluster.
+    /// Without seeds, a node founds a cluster at once.
     ///
-    /// A name is looked up again every few seconds. It is found when nodes have all its addresses of IPv4, or all of IPv6.
+    /// A name is looked up again every few seconds. It is found when nodes have all its addresses of IPv4, or
+    /// all of IPv6.
     pub fn seeds<S: Into<String>>(mut self, addresses: impl IntoIterator<Item = S>) -> Self {
         self.seeds.extend(addresses.into_iter().map(Into::into));
         self
@@ -149,19 +152,21 @@ impl HydraClusterBuilder {
         self.seeds([address])
     }
 
-    /// Another name of [`listen`](Self::listen), from earlier releases. Discovery uses the same port as everything else.
+    /// Another name of [`listen`](Self::listen), from earlier releases. Discovery uses the same port as
+    /// everything else.
     pub fn chitchat_udp(self, address: impl Into<String>) -> Self {
         self.listen(address)
     }
 
-    /// Sets the lowest generation of this node (default: the cluster chooses one that is higher than all before).
+    /// Sets the lowest generation of this node (default: the cluster chooses one that is higher than all
+    /// before).
     pub fn generation(mut self, generation: ClusterGeneration) -> Self {
         self.generation = Some(generation);
         self
     }
 
-    /// Lets this node found its cluster at once, whether or not it finds its seeds, and vote alone. Only for one node of each cluster: two would found
-    /// two clusters.
+    /// Lets this node found its cluster at once, whether or not it finds its seeds, and vote alone. Only for
+    /// one node of each cluster: two would found two clusters.
     ///
     /// The number has no meaning any more. Each member gets a random id.
     pub fn raft_single_node(mut self, _member: u64) -> Self {
@@ -172,15 +177,16 @@ impl HydraClusterBuilder {
     /// Sets how many nodes must have found each other before they found a new cluster (default 1, besides all
     /// [seeds](Self::seeds)).
     ///
-    /// Set it to more than half of the nodes if a seed is a name for several, such as a headless service. Otherwise a node that has lost
-    /// its log could found a second cluster before the others have an address. A seed behind a NAT or a load balancer needs at least 2.
+    /// Set it to more than half of the nodes if a seed is a name for several, such as a headless service.
+    /// Otherwise a node that has lost its log could found a second cluster before the others have an address.
+    /// A seed behind a NAT or a load balancer needs at least 2.
     pub fn founders(mut self, nodes: usize) -> Self {
         self.founders = nodes;
         self
     }
 
-    /// Sets how many nodes vote, if there are enough: 1, 3 or 5 (default 3). With 3, one can fail; with 5, two can. The others only
-    /// follow the log. Use the same number on all nodes.
+    /// Sets how many nodes vote, if there are enough: 1, 3 or 5 (default 3). With 3, one can fail; with 5,
+    /// two can. The others only follow the log. Use the same number on all nodes.
     pub fn voters(mut self, voters: usize) -> Self {
         self.voters = voters;
         self
@@ -192,8 +198,8 @@ impl HydraClusterBuilder {
         self
     }
 
-    /// Makes this node a client: it keeps no log, and gets invalidations in batches from a member (default: it
-    /// is a member). They are just as final, and cost the leader far less; see
+    /// Makes this node a client: it keeps no log, and gets invalidations in batches from a member (default:
+    /// it is a member). They are just as final, and cost the leader far less; see
     /// [`operation`](crate::operation#large-clusters).
     ///
     /// A client needs [`seeds`](Self::seeds), and the members must reach its port. Whether it owns keys is a
@@ -215,8 +221,8 @@ impl HydraClusterBuilder {
         self
     }
 
-    /// Sets the secret that all nodes of the cluster share: at least 16 random characters. Nodes on several computers need it, or
-    /// [certificates](Self::tls).
+    /// Sets the secret that all nodes of the cluster share: at least 16 random characters. Nodes on several
+    /// computers need it, or [certificates](Self::tls).
     ///
     /// A program with this token can read and change all caches.
     pub fn token(mut self, token: impl Into<String>) -> Self {
@@ -224,7 +230,8 @@ impl HydraClusterBuilder {
         self
     }
 
-    /// Allows connections between computers without encryption. Use it only in a network that nobody else can read.
+    /// Allows connections between computers without encryption. Use it only in a network that nobody else can
+    /// read.
     pub fn trust_network(mut self) -> Self {
         self.trusts_network = true;
         self
@@ -239,9 +246,10 @@ impl HydraClusterBuilder {
 
     /// Lets the caches of this node answer for a while after it has lost its cluster (default: not at all).
     ///
-    /// They may then return values that other nodes have invalidated since. Without it, they load every value from the source, which can be too
-    /// much for the source if all nodes do it at once. Invalidations of this node take effect here at once in both cases.
-    /// [`NodeStatus::answers_without_lease`] counts these answers.
+    /// They may then return values that other nodes have invalidated since. Without it, they load every value
+    /// from the source, which can be too much for the source if all nodes do it at once. Invalidations of
+    /// this node take effect here at once in both cases. [`NodeStatus::answers_without_lease`] counts these
+    /// answers.
     pub fn serve_stale(mut self, limit: Duration) -> Self {
         self.serve_stale = limit;
         self
@@ -262,12 +270,13 @@ impl HydraClusterBuilder {
         self.start().await
     }
 
-    /// Starts the node, and returns at once. It finds its cluster in the background; a cache waits for that when it is built.
+    /// Starts the node, and returns at once. It finds its cluster in the background; a cache waits for that
+    /// when it is built.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Configuration`] with a list of all problems. [`ErrorKind::Listen`] if the address cannot be used.
-    /// [`ErrorKind::Storage`] if the log cannot be opened.
+    /// [`ErrorKind::Configuration`] with a list of all problems. [`ErrorKind::Listen`] if the address cannot
+    /// be used. [`ErrorKind::Storage`] if the log cannot be opened.
     ///
     /// # Panics
     ///

@@ -111,11 +111,12 @@ impl HttpClient {
         self.send(to, path, HeaderMap::new(), body, limit).await
     }
 
-    /// Whether a node of this cluster answers at an address. Ends the connection, so that the next request to a service may
-    /// reach another node.
+    /// Whether a node of this cluster answers at an address. Ends the connection, so that the next request to
+    /// a service may reach another node.
     pub(super) async fn knock(&self, to: SocketAddr) -> bool {
         let headers = HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static("close"))]);
-        // Each release refuses an empty body like this, after it has checked the token and the name of the cluster.
+        // Each release refuses an empty body like this, after it has checked the token and the name of the
+        // cluster.
         matches!(
             self.send(to, GOSSIP, headers, Bytes::new(), 2 * CONNECT).await,
             Err(Failure::Refused(StatusCode::BAD_REQUEST, _))

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-/// The time since the start of the computer. It also counts while the computer sleeps, so that a lease does not outlive a pause.
+/// The time since the start of the computer. It also counts while the computer sleeps, so that a lease does
+/// not outlive a pause.
 #[cfg(any(target_os = "android", target_os = "linux"))]
 pub(super) fn now() -> Duration {
     use rustix::time::{ClockId, clock_gettime};
@@ -10,8 +11,8 @@ pub(super) fn now() -> Duration {
     Duration::try_from(clock_gettime(ClockId::Boottime)).expect("the computer has started in the past")
 }
 
-/// The time since the first call. On some of these systems it stands still while the computer sleeps. A node may then answer with
-/// old values for up to three seconds after it wakes.
+/// The time since the first call. On some of these systems it stands still while the computer sleeps. A node
+/// may then answer with old values for up to three seconds after it wakes.
 #[cfg(not(any(target_os = "android", target_os = "linux")))]
 pub(super) fn now() -> Duration {
     use std::sync::LazyLock;

@@ -27,17 +27,19 @@ use crate::registry::Registry;
 /// How long a node waits until the cluster has admitted or removed it.
 const CHANGE: Duration = Duration::from_secs(30);
 
-/// How long a node that stops waits until another has its vote. Kubernetes allows 30 seconds for the whole shutdown.
+/// How long a node that stops waits until another has its vote. Kubernetes allows 30 seconds for the whole
+/// shutdown.
 const HAND_OVER: Duration = Duration::from_secs(20);
 
-/// One node of a cluster, in this process. Its caches share their invalidations and loads with those of all other nodes.
+/// One node of a cluster, in this process. Its caches share their invalidations and loads with those of all
+/// other nodes.
 ///
-/// - **An invalidation that has returned is final on every node.** No node returns an older value afterwards. See
-///   [`core`](crate::core) for how, and for what is not covered.
-/// - **Each key has an owner.** After a miss of a function with `loader`, the owner runs the function once for the whole cluster.
-///   Other functions are loaded by each node for itself.
-/// - **A node that hears nothing of the cluster loads every value from the source** until it is back. So does every node while less
-///   than half of the voters run.
+/// - **An invalidation that has returned is final on every node.** No node returns an older value afterwards.
+///   See [`core`](crate::core) for how, and for what is not covered.
+/// - **Each key has an owner.** After a miss of a function with `loader`, the owner runs the function once
+///   for the whole cluster. Other functions are loaded by each node for itself.
+/// - **A node that hears nothing of the cluster loads every value from the source** until it is back. So does
+///   every node while less than half of the voters run.
 ///
 /// ```
 /// use hydracache_cluster::HydraCluster;
@@ -120,17 +122,18 @@ impl HydraCluster {
 
     /// Whether a rolling restart may go on to the next node: the answer for a readiness probe.
     ///
-    /// It becomes true when this node has a lease, and the cluster has all the voters that it can have, each of them alive. It
-    /// then stays true until the node stops, because a service that loads from its source is better than none.
+    /// It becomes true when this node has a lease, and the cluster has all the voters that it can have, each
+    /// of them alive. It then stays true until the node stops, because a service that loads from its source
+    /// is better than none.
     pub fn is_ready(&self) -> bool {
         self.shared.status.borrow().is_ready
     }
 
     /// Whether only a restart of the process helps: the answer for a liveness probe.
     ///
-    /// That is so after a [`failure`](NodeStatus::failure), and if a node without a log file [is stranded](NodeStatus::is_stranded).
-    /// When all stranded nodes have restarted, they found a new cluster. So use it only if the seeds name every node, as a headless
-    /// service does.
+    /// That is so after a [`failure`](NodeStatus::failure), and if a node without a log file
+    /// [is stranded](NodeStatus::is_stranded). When all stranded nodes have restarted, they found a new
+    /// cluster. So use it only if the seeds name every node, as a headless service does.
     pub fn needs_restart(&self) -> bool {
         let status = self.shared.status.borrow();
         status.failure.is_some() || (self.forgets_log && status.is_stranded)
@@ -138,8 +141,8 @@ impl HydraCluster {
 
     /// Stops the node, for a restart or for good. Its caches load every value from the source from now on.
     ///
-    /// Invalidations of other nodes no longer wait for this one. It then gives its vote to a node that stays, which takes a few
-    /// seconds and at most 20. Nodes that all stop together keep their votes.
+    /// Invalidations of other nodes no longer wait for this one. It then gives its vote to a node that stays,
+    /// which takes a few seconds and at most 20. Nodes that all stop together keep their votes.
     ///
     /// # Errors
     ///
@@ -163,8 +166,8 @@ impl HydraCluster {
     ///
     /// # Errors
     ///
-    /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the cluster has no leader, or no other node can take the vote. The node
-    /// goes on voting then.
+    /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the cluster has no leader, or no other node can
+    /// take the vote. The node goes on voting then.
     pub async fn decommission(&self) -> CacheResult<()> {
         self.inputs.send(Input::Leave)?;
         self.wait_for(|registry| registry.node_of(self.shared.process).is_none(), "remove").await?;

@@ -9,8 +9,8 @@ use crate::raft::MemberId;
 /// The member id of clients. Raft gives it to nobody.
 pub(super) const NO_MEMBER: MemberId = 0;
 
-/// Whether an address can belong to another node. Addresses in gossip are not trusted: some would make this node send requests to
-/// services of its own computer, such as the metadata of a cloud.
+/// Whether an address can belong to another node. Addresses in gossip are not trusted: some would make this
+/// node send requests to services of its own computer, such as the metadata of a cloud.
 pub(super) fn is_reachable(address: SocketAddr) -> bool {
     let is_link_local = match address.ip() {
         IpAddr::V4(ip) => ip.is_link_local() || ip.is_broadcast(),
@@ -95,7 +95,8 @@ impl Directory {
         self.nodes.iter().any(|node| node.node_id == node_id)
     }
 
-    /// The cluster that a node without a log should join: one with a leader, or else the one with the most members.
+    /// The cluster that a node without a log should join: one with a leader, or else the one with the most
+    /// members.
     pub(super) fn cluster(&self) -> Option<u128> {
         let clusters = self.nodes.iter().filter_map(|node| node.said.cluster);
         let members = |cluster| self.nodes.iter().filter(|node| node.said.cluster == Some(cluster)).count();
@@ -104,8 +105,8 @@ impl Directory {
         clusters.max_by_key(|cluster| (has_leader(*cluster), members(*cluster), *cluster))
     }
 
-    /// Whether this node must found a new cluster: all seeds and enough founders have found each other, none of them has a log, and its
-    /// node id is the lowest.
+    /// Whether this node must found a new cluster: all seeds and enough founders have found each other, none
+    /// of them has a log, and its node id is the lowest.
     pub(super) fn must_found(&self, own: &str, founders: usize) -> bool {
         let candidates = || {
             self.nodes

@@ -1,7 +1,7 @@
 //! Discovery with chitchat: nodes tell each other who is there.
 //!
-//! The gossip travels in the same authenticated requests as everything else. So a node needs one port, and nobody can forge gossip
-//! without the token.
+//! The gossip travels in the same authenticated requests as everything else. So a node needs one port, and
+//! nobody can forge gossip without the token.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

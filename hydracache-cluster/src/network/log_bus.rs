@@ -1,4 +1,5 @@
-//! The raft log as an invalidation bus: what a cache publishes becomes an entry, and every cache executes the entries in their order.
+//! The raft log as an invalidation bus: what a cache publishes becomes an entry, and every cache executes the
+//! entries in their order.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -18,8 +19,8 @@ use crate::core::Invalidations;
 
 /// The invalidations of some log entries, for one cache.
 ///
-/// It is dropped when the cache has executed them, or exists no more. Then all clones of `done` are gone, and the protocol reports the
-/// entries as applied.
+/// It is dropped when the cache has executed them, or exists no more. Then all clones of `done` are gone, and
+/// the protocol reports the entries as applied.
 struct Delivery {
     messages: VecDeque<CacheInvalidationMessage>,
     #[allow(dead_code, reason = "it acts when it is dropped")]
@@ -49,7 +50,8 @@ impl fmt::Debug for Subscriptions {
 }
 
 impl Subscriptions {
-    /// Delivers invalidations to the threads of all caches. When they have executed them, the result is set and `waker` called.
+    /// Delivers invalidations to the threads of all caches. When they have executed them, the result is set
+    /// and `waker` called.
     pub(super) fn deliver(
         &self,
         cluster: &str,
@@ -75,8 +77,8 @@ impl Subscriptions {
     }
 }
 
-/// Messages without numbers: the log is complete, so caches need not look for gaps. They also execute their own invalidations again,
-/// because a value that another node has loaded in between may be older.
+/// Messages without numbers: the log is complete, so caches need not look for gaps. They also execute their
+/// own invalidations again, because a value that another node has loaded in between may be older.
 fn messages(cluster: &str, invalidations: &Invalidations) -> VecDeque<CacheInvalidationMessage> {
     let flush = || CacheInvalidationMessage::unsequenced(cluster, CacheInvalidation::Flush);
     let Invalidations::Listed(list) = invalidations else { return VecDeque::from([flush()]) };

@@ -25,7 +25,8 @@ use super::shared::Shared;
 /// Calls that a node runs for others at a time. Further ones are refused, and run at the node that asks.
 pub(super) const RUNNING: usize = 512;
 
-/// Calls that a node has at others at a time. Each needs a connection, and many systems allow a process only 1,024 open files.
+/// Calls that a node has at others at a time. Each needs a connection, and many systems allow a process only
+/// 1,024 open files.
 pub(super) const ASKED: usize = 256;
 
 /// How long a further call waits for its turn. Then it runs at this node.
@@ -88,7 +89,8 @@ impl ClusterLoads for PeerLoads {
             function: call.function.to_owned(),
             version: call.version,
             arguments: call.arguments,
-            // Rule 7 of the protocol: read after the load is registered in the cache, which the caller has done.
+            // Rule 7 of the protocol: read after the load is registered in the cache, which the caller has
+            // done.
             position: self.shared.gate.position(),
             timeout: call.timeout,
         };

@@ -23,13 +23,16 @@ use crate::error::{Error, ErrorKind};
 use crate::raft::{LogWrite, MemberChange, MemberId, Members, SavedLog};
 use crate::storage::LogStore;
 
-/// Inputs that the thread handles before it executes the commands. So one write to the disk serves many of them.
+/// Inputs that the thread handles before it executes the commands. So one write to the disk serves many of
+/// them.
 const AT_ONCE: usize = 256;
 
-/// A leader that has been silent for this long is not reported. A learner never campaigns, so raft would name it for ever.
+/// A leader that has been silent for this long is not reported. A learner never campaigns, so raft would name
+/// it for ever.
 const LEADER_SILENT: Duration = LEASE;
 
-/// A node is not ready earlier than this after it has joined. Until then, gossip may show a dead voter as alive.
+/// A node is not ready earlier than this after it has joined. Until then, gossip may show a dead voter as
+/// alive.
 const READY_AFTER: Duration = Duration::from_secs(3);
 
 /// See [`NodeStatus::is_stranded`].
@@ -94,8 +97,8 @@ impl Protocol {
         self.shared.said.borrow().client.is_some()
     }
 
-    /// The log of this member and the id of its cluster. A new member waits until a leader calls it, or founds one. `None` if
-    /// the node stops before.
+    /// The log of this member and the id of its cluster. A new member waits until a leader calls it, or
+    /// founds one. `None` if the node stops before.
     fn find_cluster(
         &mut self,
         inputs: &Receiver<Input>,
@@ -116,7 +119,8 @@ impl Protocol {
                     early.extend(input);
                     return Ok(Some((saved, cluster)));
                 }
-                // Not before: the nodes that it has found may all be stopping, and then it must found a cluster.
+                // Not before: the nodes that it has found may all be stopping, and then it must found a
+                // cluster.
                 (Ok(messages @ Input::Messages(_)), Some(cluster)) => {
                     early.push(messages);
                     return Ok(Some((saved, cluster)));
@@ -371,8 +375,8 @@ impl Running {
             .keep_only(|peer| matches!(peer, Peer::Member(_)) || directory.address_of(peer).is_some());
     }
 
-    /// Whether the others can do without this member, which has left. The entry with the removal may never reach it, so the leader
-    /// tells it through the gossip.
+    /// Whether the others can do without this member, which has left. The entry with the removal may never
+    /// reach it, so the leader tells it through the gossip.
     fn is_removed(&self, directory: &Directory) -> bool {
         let mut settled = directory
             .nodes

@@ -1,4 +1,5 @@
-//! The requests between nodes as `f41efbd` sends them. Nodes of different releases must understand each other.
+//! The requests between nodes as `f41efbd` sends them. Nodes of different releases must understand each
+//! other.
 
 use std::fmt::Debug;
 

@@ -1,7 +1,7 @@
 //! The requests that a node answers.
 //!
-//! All bodies are binary. A node with another version of the wire format answers `404 Not Found`, and both sides go on without each other until
-//! the upgrade is complete.
+//! All bodies are binary. A node with another version of the wire format answers `404 Not Found`, and both
+//! sides go on without each other until the upgrade is complete.
 
 use std::fmt;
 use std::sync::Arc;

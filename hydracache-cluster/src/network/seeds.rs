@@ -1,6 +1,7 @@
 //! The seeds of a node: which addresses they have now, and whether all of them were found.
 //!
-//! A node founds a cluster only when it has found all seeds. One that it cannot reach may belong to a cluster.
+//! A node founds a cluster only when it has found all seeds. One that it cannot reach may belong to a
+//! cluster.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,7 +26,8 @@ const LOOK_AGAIN_WITH_LEADER: Duration = Duration::from_secs(5);
 pub(super) struct Seeds {
     /// The addresses of each seed.
     addresses: Vec<Vec<SocketAddr>>,
-    /// Addresses that no live node has as its own, but at which a node answers: a service, a NAT, or a node that has just started.
+    /// Addresses that no live node has as its own, but at which a node answers: a service, a NAT, or a node
+    /// that has just started.
     pub(super) answering: Vec<SocketAddr>,
 }
 
@@ -70,9 +72,11 @@ impl Seeds {
         Self { addresses, answering: knocks.join_all().await.into_iter().flatten().collect() }
     }
 
-    /// Whether each seed was found at all its addresses of IPv4, or at all of IPv6. A node listens on only one of the two.
+    /// Whether each seed was found at all its addresses of IPv4, or at all of IPv6. A node listens on only
+    /// one of the two.
     ///
-    /// The address of a service does not show how many nodes are behind it. It counts only if `founders` says that.
+    /// The address of a service does not show how many nodes are behind it. It counts only if `founders` says
+    /// that.
     pub(super) fn are_found(&self, nodes: &[Found], founders: usize) -> bool {
         let is_found = |address: &SocketAddr| {
             is_node(*address, nodes) || (founders > 1 && self.answering.contains(address))

@@ -14,8 +14,8 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
-/// A connection must send the headers of its next request within this time. Longer than the time between two rounds of gossip, so
-/// that connections of nodes stay open.
+/// A connection must send the headers of its next request within this time. Longer than the time between two
+/// rounds of gossip, so that connections of nodes stay open.
 const HEADERS: Duration = Duration::from_secs(60);
 
 /// How long a client may take to open an encrypted connection.
@@ -27,7 +27,8 @@ const CONNECTIONS: usize = 2_048;
 /// Connections that stay open between requests. Further ones end after their first.
 const KEPT: usize = 1_024;
 
-// Whatever calls wait for a slow source, and whatever other nodes keep open, messages of the protocol find a place.
+// Whatever calls wait for a slow source, and whatever other nodes keep open, messages of the protocol find a
+// place.
 const _: () = assert!(KEPT + super::peer_loads::RUNNING < CONNECTIONS);
 
 /// Serves until the sender of `running` is dropped.

@@ -11,7 +11,8 @@ use crate::raft::MemberId;
 pub struct NodeStatus {
     /// The id of this node in the raft group. It belongs to the log on its disk. A client has 0.
     pub member: MemberId,
-    /// The leader of the raft group, if this node has heard of it in the last three seconds. Without one, no invalidation becomes final.
+    /// The leader of the raft group, if this node has heard of it in the last three seconds. Without one, no
+    /// invalidation becomes final.
     pub leader: Option<MemberId>,
     /// The node id of the leader, if this node has found it.
     pub leader_node: Option<String>,
@@ -27,7 +28,8 @@ pub struct NodeStatus {
     pub is_ready: bool,
     /// There has been no leader for ten seconds, all seeds are there, and they lack a majority of the voters.
     pub is_stranded: bool,
-    /// The node that leads a second cluster of the same name. While there is one, this node does not use its caches.
+    /// The node that leads a second cluster of the same name. While there is one, this node does not use its
+    /// caches.
     pub rival: Option<String>,
     /// Whether the cluster has removed this member, because it has left.
     pub is_removed: bool,

@@ -19,11 +19,13 @@ const RELOAD: Duration = Duration::from_secs(60);
 /// The certificates with which the nodes of a cluster recognise each other (mutual TLS). For
 /// [`HydraClusterBuilder::tls`](crate::HydraClusterBuilder::tls).
 ///
-/// Use an authority of your own that signs nothing but the certificates of this cluster: whoever has one of them can read and change everything in
-/// the caches. Each certificate must be valid for the name of the cluster as its DNS name, and for clients as well as for servers.
+/// Use an authority of your own that signs nothing but the certificates of this cluster: whoever has one of
+/// them can read and change everything in the caches. Each certificate must be valid for the name of the
+/// cluster as its DNS name, and for clients as well as for servers.
 ///
-/// To rotate the certificate of a node, replace its two files. They are read again within a minute. To replace the authority, put both
-/// authorities into its file, restart all nodes, and then rotate the certificates.
+/// To rotate the certificate of a node, replace its two files. They are read again within a minute. To
+/// replace the authority, put both authorities into its file, restart all nodes, and then rotate the
+/// certificates.
 #[derive(Debug, Clone)]
 pub struct ClusterTls {
     certificate: PathBuf,
@@ -32,8 +34,8 @@ pub struct ClusterTls {
 }
 
 impl ClusterTls {
-    /// The paths of three PEM files: the certificate of this node with its chain, its private key, and the authorities that have signed the
-    /// certificates of all nodes. They are read when the node starts.
+    /// The paths of three PEM files: the certificate of this node with its chain, its private key, and the
+    /// authorities that have signed the certificates of all nodes. They are read when the node starts.
     pub fn from_files(
         certificate: impl Into<PathBuf>,
         key: impl Into<PathBuf>,
@@ -79,7 +81,8 @@ pub(super) fn no_client() -> ClientConfig {
     client.with_root_certificates(RootCertStore::empty()).with_no_client_auth()
 }
 
-/// `ring` has no post-quantum algorithms. The alternative, AWS-LC, needs more tools to build and takes much longer.
+/// `ring` has no post-quantum algorithms. The alternative, AWS-LC, needs more tools to build and takes much
+/// longer.
 #[allow(deprecated, reason = "there is no other provider without these disadvantages")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(ring::default_provider())

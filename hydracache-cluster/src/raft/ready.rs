@@ -1,8 +1,8 @@
 //! The `Ready` loop: turns what raft wants into outputs whose order keeps the promises of raft.
 //!
-//! Raft assumes that its user writes to the disk before it continues. This loop only asks for the write, and continues
-//! at once. That is safe because the outputs are executed in order: nothing leaves the process before the writes that
-//! it depends on.
+//! Raft assumes that its user writes to the disk before it continues. This loop only asks for the write, and
+//! continues at once. That is safe because the outputs are executed in order: nothing leaves the process
+//! before the writes that it depends on.
 
 use std::sync::Arc;
 
@@ -39,9 +39,10 @@ impl Replica {
         for read in ready.take_read_states() {
             self.outputs.push(Output::ReadIndex { context: read.request_ctx, index: read.index });
         }
-        // The messages of a leader may leave before its own disk has the entries. That holds even for the only voter,
-        // which elects itself in one call: its new term may not be saved yet, but these messages contain only the empty
-        // entry with which it begins. After a power failure it would use the same term with the same entry.
+        // The messages of a leader may leave before its own disk has the entries. That holds even for the
+        // only voter, which elects itself in one call: its new term may not be saved yet, but these messages
+        // contain only the empty entry with which it begins. After a power failure it would use the same term
+        // with the same entry.
         self.send(ready.take_messages());
         self.save(&ready);
         if !ready.snapshot().is_empty() {
@@ -51,7 +52,8 @@ impl Replica {
         let answers = ready.take_persisted_messages();
         let mut more = self.raft.advance_append(ready);
         committed.extend(more.take_committed_entries());
-        // Before the answers, because they tell the leader which changes of members this voter will never forget.
+        // Before the answers, because they tell the leader which changes of members this voter will never
+        // forget.
         self.apply(&committed);
         self.send(answers);
         self.send(more.take_messages());
@@ -135,8 +137,8 @@ impl Replica {
 
     /// Raft counts a change of members from here on.
     fn apply_change(&mut self, entry: &Entry) {
-        // After a restart, raft applies the entries that it knows to be committed. Without this write it could forget the
-        // removal of a member, and need the vote of a machine that was switched off.
+        // After a restart, raft applies the entries that it knows to be committed. Without this write it
+        // could forget the removal of a member, and need the vote of a machine that was switched off.
         if !planted(PlantedBug::ChangeIsNotSaved) {
             let hard_state =
                 HardState { commit: self.hard_state().commit.max(entry.index), ..self.hard_state() };
@@ -154,8 +156,8 @@ impl Replica {
         self.step_down_if_removed();
     }
 
-    /// A leader that is no voter any more would go on leading: it drops every proposal, and its heartbeats keep the
-    /// others from electing a successor. It may have been elected after its removal was committed.
+    /// A leader that is no voter any more would go on leading: it drops every proposal, and its heartbeats
+    /// keep the others from electing a successor. It may have been elected after its removal was committed.
     fn step_down_if_removed(&mut self) {
         let votes = self.applied().members.voters.contains(&self.id());
         if self.leads().is_some() && !votes && !planted(PlantedBug::RemovedLeaderStays) {

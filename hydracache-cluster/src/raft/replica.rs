@@ -67,8 +67,8 @@ pub(crate) enum Output {
     },
     Members(Members),
     Registry(Arc<Registry>),
-    /// A majority has confirmed, after `read_index` was called with this context, that this member leads. Everything
-    /// that was committed before that call has at most this index.
+    /// A majority has confirmed, after `read_index` was called with this context, that this member leads.
+    /// Everything that was committed before that call has at most this index.
     ReadIndex {
         context: Vec<u8>,
         index: u64,
@@ -113,8 +113,8 @@ impl Replica {
             .map_err(|error| Error::new(ErrorKind::DamagedLog, format!("raft does not start: {error}")))?;
         let Checkpoint { members, registry, .. } = next_checkpoint.clone();
         let mut outputs = vec![Output::Members(members), Output::Registry(registry)];
-        // The previous process may have ended between a write and its sync. The operating system then still has the
-        // write, and this member will confirm its entries.
+        // The previous process may have ended between a write and its sync. The operating system then still
+        // has the write, and this member will confirm its entries.
         if !planted(PlantedBug::OldWritesAreNotSynced) {
             outputs.push(Output::Save(LogWrite { sync: true, ..LogWrite::default() }));
         }
@@ -167,9 +167,10 @@ impl Replica {
 
     /// After how many ticks without a leader this member asks for votes.
     ///
-    /// The number depends on the rank of the member among the voters. With random numbers, two voters sometimes ask at
-    /// the same time, split the votes, and leave the cluster without a leader for longer. A small part still varies from
-    /// term to term, because the voters may disagree about their ranks during a change of members.
+    /// The number depends on the rank of the member among the voters. With random numbers, two voters
+    /// sometimes ask at the same time, split the votes, and leave the cluster without a leader for longer. A
+    /// small part still varies from term to term, because the voters may disagree about their ranks during a
+    /// change of members.
     fn election_timeout(&self) -> usize {
         let (id, voters) = (self.id(), &self.applied().members.voters);
         let range = LAST_ELECTION_TICKS - ELECTION_TICKS;
@@ -180,7 +181,8 @@ impl Replica {
         ELECTION_TICKS + slot * width + usize::try_from(random % width as u64).unwrap_or_default()
     }
 
-    /// Raft sends nothing more to a member until it knows what became of a snapshot. A lost one must be reported.
+    /// Raft sends nothing more to a member until it knows what became of a snapshot. A lost one must be
+    /// reported.
     fn give_up_snapshots(&mut self) {
         if planted(PlantedBug::LostSnapshotIsNotRepeated) {
             return;
@@ -215,7 +217,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Appends an entry and returns its index. Returns `None` if this member does not lead, or is handing over.
+    /// Appends an entry and returns its index. Returns `None` if this member does not lead, or is handing
+    /// over.
     pub(crate) fn propose(&mut self, data: Vec<u8>) -> Option<u64> {
         // Raft forwards the proposals of a follower. Their index would be unknown.
         self.leads()?;
@@ -228,7 +231,8 @@ impl Replica {
         self.raft.raft.commit_to_current_term()
     }
 
-    /// Asks a majority whether this member still leads. The answer is an [`Output::ReadIndex`] with this context.
+    /// Asks a majority whether this member still leads. The answer is an [`Output::ReadIndex`] with this
+    /// context.
     ///
     /// Raft may drop the question, so ask again after a while.
     pub(crate) fn read_index(&mut self, context: Vec<u8>) {

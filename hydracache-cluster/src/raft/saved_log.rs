@@ -21,8 +21,8 @@ const FIRST_INDEX: u64 = 1;
 /// The members of the raft group at one position of the log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Members {
-    /// The index of the log entry that made this list. It grows with each change, and two members with the same epoch
-    /// have the same list.
+    /// The index of the log entry that made this list. It grows with each change, and two members with the
+    /// same epoch have the same list.
     pub epoch: u64,
     /// Members that elect the leader and confirm entries. Use 1, 3 or 5.
     pub voters: BTreeSet<MemberId>,
@@ -79,7 +79,8 @@ pub struct LogEntry {
     pub data: Bytes,
 }
 
-/// A position in the log with the members and nodes at that position. It replaces all entries up to its index.
+/// A position in the log with the members and nodes at that position. It replaces all entries up to its
+/// index.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checkpoint {
     /// The index of the last entry that it replaces.
@@ -105,8 +106,8 @@ pub struct LogWrite {
     pub entries: Vec<LogEntry>,
     /// Replaces the hard state.
     pub hard_state: Option<HardState>,
-    /// Whether this write and all earlier ones, also of previous processes, must survive a power failure before the next
-    /// command is executed.
+    /// Whether this write and all earlier ones, also of previous processes, must survive a power failure
+    /// before the next command is executed.
     pub sync: bool,
 }
 
@@ -126,8 +127,8 @@ impl LogWrite {
 
 /// The raft log of a member as its disk holds it.
 ///
-/// This type defines what the writes mean. A durable store may keep the parts in any form, as long as it returns
-/// the same log after a restart.
+/// This type defines what the writes mean. A durable store may keep the parts in any form, as long as it
+/// returns the same log after a restart.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedLog {
     /// The last saved hard state.
@@ -143,8 +144,9 @@ impl SavedLog {
     ///
     /// A member that joins later starts with the empty log, `SavedLog::default()`.
     pub fn founding(members: Members) -> Self {
-        // The log begins with a checkpoint instead of an entry. So the leader cannot send a joining member the log
-        // from its beginning, but only a checkpoint, and that is how the joining member learns the founders.
+        // The log begins with a checkpoint instead of an entry. So the leader cannot send a joining member
+        // the log from its beginning, but only a checkpoint, and that is how the joining member learns the
+        // founders.
         let term = 1;
         Self {
             hard_state: HardState { term, vote: 0, commit: FIRST_INDEX },

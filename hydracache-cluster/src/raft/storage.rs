@@ -99,8 +99,8 @@ impl Storage for Log {
 /// The checkpoint in a snapshot of raft.
 pub(super) fn checkpoint(snapshot: &Snapshot) -> Checkpoint {
     let metadata = snapshot.get_metadata();
-    // A snapshot of another version has other data. The next change of the members repairs the epoch, and the nodes that are
-    // missing join again.
+    // A snapshot of another version has other data. The next change of the members repairs the epoch, and the
+    // nodes that are missing join again.
     let (epoch, registry) =
         postcard::from_bytes(&snapshot.data).unwrap_or_else(|_| (metadata.index, Arc::default()));
     let members = members(epoch, metadata.get_conf_state());

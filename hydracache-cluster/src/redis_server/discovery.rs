@@ -19,8 +19,8 @@ const REDIRECTIONS: usize = 4;
 impl RedisServer {
     /// Opens a connection to the server that accepts writes.
     ///
-    /// `probe` is a command with a key, so that a cluster shows which server has it. `config` receives what it must notify
-    /// when the connection has ended.
+    /// `probe` is a command with a key, so that a cluster shows which server has it. `config` receives what
+    /// it must notify when the connection has ended.
     pub(crate) async fn open(
         &self,
         probe: &Cmd,

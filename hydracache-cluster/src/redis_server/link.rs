@@ -48,8 +48,8 @@ impl Link {
         *self.identity.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Asks for the identity again. A living primary takes a new one when its first replica attaches, and some time after the
-    /// last one has left.
+    /// Asks for the identity again. A living primary takes a new one when its first replica attaches, and
+    /// some time after the last one has left.
     pub(crate) async fn identify(&self) -> Result<(), String> {
         let identity = Identity::of(self.connection.clone()).await?;
         *self.identity.lock().unwrap_or_else(PoisonError::into_inner) = identity;
@@ -66,14 +66,15 @@ impl Link {
         Ok(answers)
     }
 
-    /// Sends a command with one key to the node that has the key, also while its slot moves. Returns the answer, which may be an
-    /// error, and the identity of the data of that node.
+    /// Sends a command with one key to the node that has the key, also while its slot moves. Returns the
+    /// answer, which may be an error, and the identity of the data of that node.
     pub(crate) async fn ask(&self, command: Cmd) -> Result<(Value, u128), String> {
         let mut answers = self.ask_each(Pipeline::new().add_command(command)).await?;
         answers.pop().ok_or_else(|| "Redis has not answered".to_owned())
     }
 
-    /// As [`ask`](Self::ask), for many commands in two round trips. Those whose keys have moved run after all others.
+    /// As [`ask`](Self::ask), for many commands in two round trips. Those whose keys have moved run after all
+    /// others.
     pub(crate) async fn ask_each(&self, commands: &Pipeline) -> Result<Vec<(Value, u128)>, String> {
         let (here, data) = (self.send(commands).await?, self.identity().data);
         let mut answers: Vec<_> = here.into_iter().map(|answer| (answer, data)).collect();

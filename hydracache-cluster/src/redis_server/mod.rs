@@ -43,8 +43,8 @@ const SENTINEL_PORT: &str = ":26379";
 ///
 /// The login is that of the servers. A Sentinel gets the same one if it asks for a password.
 ///
-/// A cluster or a Sentinel may refer to an IP address. With TLS, the certificate there must be valid for that address, for the
-/// `hostname` that the cluster announces for it, or for a host of the URL.
+/// A cluster or a Sentinel may refer to an IP address. With TLS, the certificate there must be valid for that
+/// address, for the `hostname` that the cluster announces for it, or for a host of the URL.
 ///
 /// ```
 /// use hydracache_cluster::{RedisServer, RedisTier};
@@ -76,16 +76,16 @@ impl RedisServer {
         Self { url: Url::parse(url.as_ref()), certificates: None }
     }
 
-    /// Trusts the certificates that this authority has signed, instead of those that the system trusts. `pem` is the content of a
-    /// PEM file. Needs a URL with TLS.
+    /// Trusts the certificates that this authority has signed, instead of those that the system trusts. `pem`
+    /// is the content of a PEM file. Needs a URL with TLS.
     #[must_use]
     pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.certificates().root_cert = Some(pem.into());
         self
     }
 
-    /// Presents a certificate to the server (mutual TLS). The arguments are the contents of PEM files: the certificate with its
-    /// chain, and its private key. Needs a URL with TLS.
+    /// Presents a certificate to the server (mutual TLS). The arguments are the contents of PEM files: the
+    /// certificate with its chain, and its private key. Needs a URL with TLS.
     #[must_use]
     pub fn certificate(mut self, chain: impl Into<Vec<u8>>, key: impl Into<Vec<u8>>) -> Self {
         let client = ClientTlsConfig { client_cert: chain.into(), client_key: key.into() };
@@ -113,8 +113,8 @@ impl RedisServer {
 
     fn client(&self, to: ConnectionInfo) -> RedisResult<Client> {
         if matches!(to.addr(), ConnectionAddr::TcpTls { .. }) && CryptoProvider::get_default().is_none() {
-            // The client of Redis uses the provider of the process. If there are two in the program and none was chosen, it panics.
-            // An error means that somebody else has chosen one in this moment.
+            // The client of Redis uses the provider of the process. If there are two in the program and none
+            // was chosen, it panics. An error means that somebody else has chosen one in this moment.
             #[allow(deprecated, reason = "there is no other provider that needs no further tools to build")]
             let _ = ring::default_provider().install_default();
         }

@@ -117,7 +117,8 @@ fn tls_address(info: &ConnectionInfo) -> Option<(&str, u16)> {
     }
 }
 
-/// The name of a node in the answer to `CLUSTER NODES`, whose lines begin with `id address:port@port,hostname`.
+/// The name of a node in the answer to `CLUSTER NODES`, whose lines begin with
+/// `id address:port@port,hostname`.
 fn hostname(nodes: &str, address: &str) -> Option<String> {
     let rest =
         nodes.lines().find_map(|line| line.split(' ').nth(1)?.strip_prefix(address)?.strip_prefix('@'))?;

@@ -8,16 +8,16 @@ use redis::{Cmd, Pipeline, Value, cmd};
 
 use crate::redis_server::{accepted, is_refused};
 
-/// Replaces a value if the present one begins with the first argument. Without further arguments it is deleted. A key that
-/// holds something else than text is left alone.
+/// Replaces a value if the present one begins with the first argument. Without further arguments it is
+/// deleted. A key that holds something else than text is left alone.
 const REPLACE: &str = "\
 local present = redis.pcall('GETRANGE', KEYS[1], 0, #ARGV[1] - 1)
 if present ~= ARGV[1] then return 0 end
 if ARGV[2] then redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3]) else redis.call('DEL', KEYS[1]) end
 return 1";
 
-/// Gives each marker the time to live of its argument again if less than half is left. 0 removes the one that an earlier release
-/// has set. `SET` needs no further right, unlike `PEXPIRE`.
+/// Gives each marker the time to live of its argument again if less than half is left. 0 removes the one that
+/// an earlier release has set. `SET` needs no further right, unlike `PEXPIRE`.
 const PROLONG: &str = "\
 for at, name in ipairs(KEYS) do
   local left = redis.call('PTTL', name)
@@ -44,8 +44,8 @@ impl Commands {
         [&self.prefix, name].concat()
     }
 
-    /// Changes nothing, but succeeds only on the server that accepts writes of these names. A replica refuses it, and so does a
-    /// node of a cluster that no longer has the names.
+    /// Changes nothing, but succeeds only on the server that accepts writes of these names. A replica refuses
+    /// it, and so does a node of a cluster that no longer has the names.
     pub(super) fn probe(&self) -> Cmd {
         self.on("DEL", "probe")
     }
@@ -110,8 +110,8 @@ pub(super) fn marker_of(stored: &Value) -> Option<Marker> {
     Some(Marker::from_bytes(stored[..].try_into().ok()?))
 }
 
-/// Mixes the identity of the server's data into stored markers, so that values from before a restart or a failover do not match
-/// any marker after it.
+/// Mixes the identity of the server's data into stored markers, so that values from before a restart or a
+/// failover do not match any marker after it.
 pub(super) fn mixed(mut markers: Vec<Option<Marker>>, data: u128) -> Vec<Option<Marker>> {
     for marker in markers.iter_mut().flatten() {
         *marker = Marker::from_bytes((u128::from_le_bytes(*marker.as_bytes()) ^ data).to_le_bytes());

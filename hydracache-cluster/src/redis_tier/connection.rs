@@ -180,7 +180,8 @@ impl Keeper {
             within(PROBE_TIMEOUT, session.link.identify()).await?;
             let ttl = *session.marker_ttl.borrow();
             if prolonged_at.elapsed() >= PROLONG_EVERY.min(ttl / 16) {
-                // When a marker ends, all its values end together. A refusal, as by a full server, costs only that.
+                // When a marker ends, all its values end together. A refusal, as by a full server, costs only
+                // that.
                 let popular = session.tracking.reports().rank();
                 within(
                     PROBE_TIMEOUT,

@@ -35,8 +35,9 @@ const DEFAULT_PREFIX: &str = "hydracache";
 
 /// Redis or Valkey as the [second tier](hydracache_runtime::LocalBuilder::tier) of a cache.
 ///
-/// Processes whose caches have the same name share their values, load each key once, and learn of each other's invalidations.
-/// Each cache has a connection of its own, which it opens in the background and again after a failure.
+/// Processes whose caches have the same name share their values, load each key once, and learn of each
+/// other's invalidations. Each cache has a connection of its own, which it opens in the background and again
+/// after a failure.
 ///
 /// ```
 /// use hydracache_cluster::RedisTier;
@@ -48,19 +49,22 @@ const DEFAULT_PREFIX: &str = "hydracache";
 ///
 /// # Requirements
 ///
-/// - Redis 7.0 or newer, or any version of Valkey. [`RedisServer`] says how to use Sentinel, cluster mode and TLS. In a cluster, all values
-///   with the same [`prefix`](Self::prefix) are on one node.
-/// - Give the server a limit of memory (`maxmemory`) and a policy such as `allkeys-lru`. It may evict anything.
-/// - A user with restricted rights needs the keys `{prefix}:*`, with the braces, and the commands `GET`, `GETRANGE`, `MGET`,
-///   `PTTL`, `SET`, `DEL`, `EVAL`, `INFO`, `HELLO`, `CLIENT` and `SELECT`. In a cluster, add `ASKING` and `CLUSTER|NODES`.
+/// - Redis 7.0 or newer, or any version of Valkey. [`RedisServer`] says how to use Sentinel, cluster mode and
+///   TLS. In a cluster, all values with the same [`prefix`](Self::prefix) are on one node.
+/// - Give the server a limit of memory (`maxmemory`) and a policy such as `allkeys-lru`. It may evict
+///   anything.
+/// - A user with restricted rights needs the keys `{prefix}:*`, with the braces, and the commands `GET`,
+///   `GETRANGE`, `MGET`, `PTTL`, `SET`, `DEL`, `EVAL`, `INFO`, `HELLO`, `CLIENT` and `SELECT`. In a cluster,
+///   add `ASKING` and `CLUSTER|NODES`.
 /// - A server without `CLIENT TRACKING` works too. Copies in memory are then used for one lease, and
 ///   [`tier_status`](hydracache_runtime::HydraCache::tier_status) says so.
 ///
 /// # Failures
 ///
-/// After a restart or a failover the values of before are not used, because the server may have lost invalidations. Not covered is
-/// an old primary that still answers behind a network partition: its clients miss the invalidations of the others. With
-/// `min-replicas-to-write 1`, such a server notices it, and the clients no longer use it.
+/// After a restart or a failover the values of before are not used, because the server may have lost
+/// invalidations. Not covered is an old primary that still answers behind a network partition: its clients
+/// miss the invalidations of the others. With `min-replicas-to-write 1`, such a server notices it, and the
+/// clients no longer use it.
 pub struct RedisTier {
     server: RedisServer,
     prefix: String,
@@ -71,8 +75,8 @@ pub struct RedisTier {
 }
 
 impl RedisTier {
-    /// Uses a server, usually given by its URL, such as `redis://user:password@host:6379/0`. [`RedisServer`] lists all forms, also for
-    /// Sentinel, cluster mode and TLS. Does not wait for the server.
+    /// Uses a server, usually given by its URL, such as `redis://user:password@host:6379/0`. [`RedisServer`]
+    /// lists all forms, also for Sentinel, cluster mode and TLS. Does not wait for the server.
     ///
     /// If the URL is invalid, building the cache fails.
     pub fn connect(server: impl Into<RedisServer>) -> Self {
@@ -84,14 +88,15 @@ impl RedisTier {
         }
     }
 
-    /// Sets the begin of all names on the server (default `hydracache`), for several deployments on one server. In a cluster, it
-    /// decides which node has the values: give each large cache its own prefix.
+    /// Sets the begin of all names on the server (default `hydracache`), for several deployments on one
+    /// server. In a cluster, it decides which node has the values: give each large cache its own prefix.
     #[must_use]
     pub fn prefix(self, prefix: impl Into<String>) -> Self {
         Self { prefix: prefix.into(), ..self }
     }
 
-    /// A planted bug: the connection is not told of what it evicts itself, and takes no samples that would show it.
+    /// A planted bug: the connection is not told of what it evicts itself, and takes no samples that would
+    /// show it.
     #[cfg(feature = "planted-bugs")]
     #[doc(hidden)]
     #[must_use]

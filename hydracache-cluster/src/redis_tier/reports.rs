@@ -1,13 +1,15 @@
 //! Decides which reports of the server are passed to the cache.
 //!
-//! A report says only that the server no longer tracks a name. Usually another process has changed the marker, and the cache is
-//! told at once. Two kinds of reports wait for a [round](super::rounds), which reads the marker and has it tracked again:
+//! A report says only that the server no longer tracks a name. Usually another process has changed the
+//! marker, and the cache is told at once. Two kinds of reports wait for a [round](super::rounds), which reads
+//! the marker and has it tracked again:
 //!
 //! - those of markers that this connection is writing, because it is told of its own changes too;
-//! - those of *popular* markers, on which many copies depend. The server also reports a name when its tracking table is full, or
-//!   when the time to live was prolonged.
+//! - those of *popular* markers, on which many copies depend. The server also reports a name when its
+//!   tracking table is full, or when the time to live was prolonged.
 //!
-//! A marker never gets an earlier value again. So if it has the value that was known before a report, it has not changed.
+//! A marker never gets an earlier value again. So if it has the value that was known before a report, it has
+//! not changed.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -86,7 +86,8 @@ impl Session {
             let markers = answers.map(|(stored, data)| Ok(mixed(markers_of(Some(stored), 1)?, data)[0]));
             Ok::<_, String>((value, markers.collect::<Result<Vec<_>, String>>()?))
         };
-        // Two nodes answer at different moments. The markers that are the same twice were all current in between.
+        // Two nodes answer at different moments. The markers that are the same twice were all current in
+        // between.
         let ((value, first), (_, second)) = (read().await?, read().await?);
         let markers =
             first.into_iter().zip(second).map(|(first, second)| first.filter(|_| first == second)).collect();
@@ -128,7 +129,8 @@ impl Session {
             .write_in_order(names, |name| self.commands().set_marker(name, Marker::random(), ttl))
             .await?;
         if answers.iter().any(|answer| is_refused(answer, "OOM")) {
-            // A server without memory accepts no new value. A missing marker invalidates just as well as a new one.
+            // A server without memory accepts no new value. A missing marker invalidates just as well as a
+            // new one.
             answers = self.write_in_order(names, |name| self.commands().on("DEL", name)).await?;
         }
         all_accepted(answers)
@@ -150,7 +152,8 @@ impl Session {
         let mut answers = self.link.send(&commands()).await?;
         if answers.iter().any(is_moving) {
             answers.clear();
-            // Two nodes keep no order. The second time, each name is written after the first write of all others.
+            // Two nodes keep no order. The second time, each name is written after the first write of all
+            // others.
             for _ in 0..2 {
                 answers.extend(self.link.ask_each(&commands()).await?.into_iter().map(|(answer, _)| answer));
             }
@@ -175,8 +178,8 @@ impl Session {
         markers.await.ok()
     }
 
-    /// A caller that has seen a new marker must not find older copies in memory: its load may use them, and store the result
-    /// under that marker.
+    /// A caller that has seen a new marker must not find older copies in memory: its load may use them, and
+    /// store the result under that marker.
     async fn await_reports(&self) {
         if self.tracking.reports().is_any_waiting() {
             self.in_round(Work::Check, &[]).await;

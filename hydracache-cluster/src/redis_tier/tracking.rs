@@ -1,9 +1,10 @@
 //! Client tracking: switches it on, and receives the reports of the server.
 //!
-//! Reports arrive on the same connection as answers. The library hands them over before it passes on any later answer.
+//! Reports arrive on the same connection as answers. The library hands them over before it passes on any
+//! later answer.
 //!
-//! Tracking is used without `NOLOOP`. With it, the server forgets a name without a report whenever a command of this connection
-//! changes or evicts it.
+//! Tracking is used without `NOLOOP`. With it, the server forgets a name without a report whenever a command
+//! of this connection changes or evicts it.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -37,7 +38,8 @@ impl Tracking {
         }
     }
 
-    /// Switches tracking on, and returns whether it works. A proxy may accept the command and pass on no reports.
+    /// Switches tracking on, and returns whether it works. A proxy may accept the command and pass on no
+    /// reports.
     pub(super) async fn start(&self, link: &Link) -> Result<bool, String> {
         let trial = [format!("trial:{:032x}", u128::from_le_bytes(*Marker::random().as_bytes()))];
         let mut pipeline = Pipeline::new();

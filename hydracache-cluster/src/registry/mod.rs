@@ -1,8 +1,8 @@
-//! Who belongs to the cluster, as the log orders it. Every member that has applied the log up to a position has the same
-//! registry.
+//! Who belongs to the cluster, as the log orders it. Every member that has applied the log up to a position
+//! has the same registry.
 //!
-//! The members of the [raft group](crate::raft::Members) are not the same: that is who keeps the log. The registry
-//! contains all nodes with a cache, and the owners of keys are chosen among them.
+//! The members of the [raft group](crate::raft::Members) are not the same: that is who keeps the log. The
+//! registry contains all nodes with a cache, and the owners of keys are chosen among them.
 
 mod change;
 
@@ -20,8 +20,8 @@ const REMEMBERED: usize = 256;
 
 /// The id of a process: a random number, drawn at each start.
 ///
-/// Leases belong to processes, not to nodes. A paused process may still have a lease when another process has taken
-/// its place.
+/// Leases belong to processes, not to nodes. A paused process may still have a lease when another process has
+/// taken its place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProcessId(pub u128);
 
@@ -40,7 +40,8 @@ pub struct Registry {
     nodes: ClusterNodes,
     /// How each node has joined.
     joins: BTreeMap<String, JoinId>,
-    /// The latest joins whose nodes were replaced or have left. A message with such a join may still be under way.
+    /// The latest joins whose nodes were replaced or have left. A message with such a join may still be under
+    /// way.
     ended: VecDeque<JoinId>,
 }
 
@@ -50,7 +51,8 @@ impl Registry {
         Self { cluster, ..Self::default() }
     }
 
-    /// The id of the cluster, a random number from its founder. 0 before the first log entry, and in clusters that set none.
+    /// The id of the cluster, a random number from its founder. 0 before the first log entry, and in clusters
+    /// that set none.
     pub fn cluster(&self) -> u128 {
         self.cluster
     }

@@ -1,4 +1,5 @@
-//! Discovery over UDP, for programs that manage their cluster themselves. `HydraCluster` has its own discovery.
+//! Discovery over UDP, for programs that manage their cluster themselves. `HydraCluster` has its own
+//! discovery.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,14 +25,16 @@ const LEAVING: &str = "leaving:";
 
 /// Finds other nodes with chitchat: each node tells a few others what it knows.
 ///
-/// The messages are neither encrypted nor signed. Use it in networks that nobody else can reach, or use `HydraCluster`.
+/// The messages are neither encrypted nor signed. Use it in networks that nobody else can reach, or use
+/// `HydraCluster`.
 pub struct ChitchatDiscovery {
     gossip: ChitchatHandle,
     live: watch::Receiver<BTreeMap<ChitchatId, NodeState>>,
 }
 
 impl ChitchatDiscovery {
-    /// Starts to gossip over UDP at `listen`, with the nodes at `seeds`. All nodes of one cluster use the same name.
+    /// Starts to gossip over UDP at `listen`, with the nodes at `seeds`. All nodes of one cluster use the
+    /// same name.
     ///
     /// # Errors
     ///
@@ -69,8 +72,8 @@ impl ChitchatDiscovery {
         Ok(Self { gossip, live })
     }
 
-    /// Tells the others that a node is about to leave. They no longer return it as a candidate. Nodes with a higher generation are
-    /// not concerned.
+    /// Tells the others that a node is about to leave. They no longer return it as a candidate. Nodes with a
+    /// higher generation are not concerned.
     ///
     /// # Errors
     ///

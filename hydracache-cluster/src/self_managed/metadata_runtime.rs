@@ -29,7 +29,8 @@ pub trait RaftMetadataStore: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`Storage`](crate::ErrorKind::Storage) if it cannot be written. The runtime then accepts no more changes until it is started again.
+    /// [`Storage`](crate::ErrorKind::Storage) if it cannot be written. The runtime then accepts no more
+    /// changes until it is started again.
     fn write(&self, write: &LogWrite) -> Result<(), Error>;
 }
 
@@ -69,10 +70,11 @@ impl RaftMetadataRuntimeConfig {
     }
 }
 
-/// The membership of a cluster in a raft log with a single member: it survives a restart, but not the loss of this process.
+/// The membership of a cluster in a raft log with a single member: it survives a restart, but not the loss of
+/// this process.
 ///
-/// It connects the caches of one process, as [`InMemoryCluster`](hydracache_runtime::InMemoryCluster) does. Use `HydraCluster` for a
-/// cluster that survives the failure of a node.
+/// It connects the caches of one process, as [`InMemoryCluster`](hydracache_runtime::InMemoryCluster) does.
+/// Use `HydraCluster` for a cluster that survives the failure of a node.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -230,7 +232,8 @@ impl ClusterControlPlane for RaftMetadataRuntime {
         {
             return Ok(present.clone());
         }
-        // The log would give an old candidate a new generation. So the nodes decide first whether it was replaced.
+        // The log would give an old candidate a new generation. So the nodes decide first whether it was
+        // replaced.
         ClusterNodes::clone(&nodes).join(nodes.epoch() + 1, candidate.clone())?;
         let process = ProcessId(u128::from_le_bytes(*Marker::random().as_bytes()));
         self.commit([NodeChange::Join { id: JoinId { process, attempt: 1 }, candidate }])?;

@@ -6,8 +6,8 @@ use crate::raft::{LogWrite, MemberId, SavedLog};
 
 /// A [`LogStore`] in memory. Each one has a new id, so a member that restarts joins the cluster as a new one.
 ///
-/// Use it for learners and tests, not for voters: a majority of voters that restart together would forget confirmed
-/// invalidations.
+/// Use it for learners and tests, not for voters: a majority of voters that restart together would forget
+/// confirmed invalidations.
 #[derive(Debug)]
 pub struct InMemoryLogStore {
     member: MemberId,

@@ -1,8 +1,8 @@
 //! Where a member keeps its log.
 //!
-//! [`Command::Save`](crate::core::Command::Save) is a write to a [`LogStore`]. A voter needs one that survives a power
-//! failure, such as `RedbLogStore` (feature `redb`): the cluster relies on what it has confirmed. A learner can keep its log
-//! [in memory](InMemoryLogStore).
+//! [`Command::Save`](crate::core::Command::Save) is a write to a [`LogStore`]. A voter needs one that
+//! survives a power failure, such as `RedbLogStore` (feature `redb`): the cluster relies on what it has
+//! confirmed. A learner can keep its log [in memory](InMemoryLogStore).
 
 mod in_memory;
 #[cfg(feature = "redb")]
@@ -22,8 +22,8 @@ use crate::raft::{LogWrite, MemberId, SavedLog};
 
 /// Keeps the log of one member.
 ///
-/// The id of the member belongs to the store, because the other members rely on what this id has confirmed. A store that has
-/// lost its data must return a new id.
+/// The id of the member belongs to the store, because the other members rely on what this id has confirmed. A
+/// store that has lost its data must return a new id.
 pub trait LogStore: fmt::Debug + Send {
     /// The id of the member. A new store chooses it at random.
     fn member(&self) -> MemberId;
@@ -37,13 +37,13 @@ pub trait LogStore: fmt::Debug + Send {
 
     /// Applies a write, completely or not at all. [`SavedLog::write`] defines what it means.
     ///
-    /// If [`LogWrite::sync`] is set, this write and all before it survive a power failure when the call returns. Otherwise, the
-    /// last writes may be lost, but none before one that survives.
+    /// If [`LogWrite::sync`] is set, this write and all before it survive a power failure when the call
+    /// returns. Otherwise, the last writes may be lost, but none before one that survives.
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Storage`](crate::ErrorKind::Storage) if the write may not have reached the disk. The process must then
-    /// stop without executing another command.
+    /// [`ErrorKind::Storage`](crate::ErrorKind::Storage) if the write may not have reached the disk. The
+    /// process must then stop without executing another command.
     fn write(&mut self, write: &LogWrite) -> Result<(), Error>;
 }
 

@@ -33,7 +33,8 @@ async fn invalidations_reach_other_processes_also_after_the_server_has_lost_the_
     let [here, there] = [(); 2].map(|()| process(&server));
     for _ in 0..3 {
         cache(&there).await;
-        // In later rounds this can fail, because an earlier message still waits for the server. The cache publishes both again.
+        // In later rounds this can fail, because an earlier message still waits for the server. The cache
+        // publishes both again.
         drop(here.invalidate_tag("users").await);
         until_gone(&there).await;
         cache(&there).await;

@@ -12,8 +12,8 @@ use crate::server::unique;
 
 const PROCESSES: usize = 3;
 
-/// On a busy machine, a process may exceed its time limit for the server or for the load of another process, and load itself. So one of
-/// these attempts must succeed.
+/// On a busy machine, a process may exceed its time limit for the server or for the load of another process,
+/// and load itself. So one of these attempts must succeed.
 const ATTEMPTS: usize = 5;
 
 /// The variable with the prefix of one test. It marks a process that the test has started.
@@ -58,7 +58,8 @@ async fn process() {
         }
     });
     join_all(callers).await;
-    // Values are stored in the background, so the process that has loaded must not end before the others have theirs.
+    // Values are stored in the background, so the process that has loaded must not end before the others have
+    // theirs.
     meet(&mut connection, &format!("{prefix}:done")).await;
 }
 

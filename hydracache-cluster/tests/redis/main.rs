@@ -1,7 +1,7 @@
 //! `RedisTier` on real servers: conformance, races with a staleness checker, and failures of the server.
 //!
-//! `cargo xtask test` installs Redis, starts a server, and sets `HYDRACACHE_TEST_REDIS`. Tests that kill, freeze or restart a server
-//! start one of their own.
+//! `cargo xtask test` installs Redis, starts a server, and sets `HYDRACACHE_TEST_REDIS`. Tests that kill,
+//! freeze or restart a server start one of their own.
 
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]
 

@@ -1,7 +1,8 @@
 //! The staleness checker on servers under pressure: full, with a small tracking table, or moving a slot.
 //!
-//! Readers keep hot rows in memory, and fill the server with cold ones. So their own loads evict the markers of the hot rows. A
-//! read is stale if it begins more than a lease after the invalidation of its version has returned.
+//! Readers keep hot rows in memory, and fill the server with cold ones. So their own loads evict the markers
+//! of the hot rows. A read is stale if it begins more than a lease after the invalidation of its version has
+//! returned.
 //!
 //! `HYDRACACHE_PRESSURE_READS` is the least number of reads of each race. The default is 25,000.
 
@@ -100,7 +101,8 @@ impl Race {
     }
 }
 
-/// Runs a race up to its first stale read. Returns whether there was one, or a sample has found a lost report.
+/// Runs a race up to its first stale read. Returns whether there was one, or a sample has found a lost
+/// report.
 fn fails(wanted: u64, tier: impl Fn() -> RedisTier, meanwhile: impl FnMut(u64)) -> bool {
     let process = || HydraCache::local().tier(tier()).tier_timeout(PATIENT).near_lease(LEASE).build();
     let race =

@@ -1,8 +1,10 @@
-//! The staleness checker on a real server: several processes read, one writes, and the server loses random keys.
+//! The staleness checker on a real server: several processes read, one writes, and the server loses random
+//! keys.
 //!
-//! Each process is a cache with a connection of its own. A writer changes a row, invalidates it, and then notes the version as
-//! acknowledged. A reader first asks the server for a key that does not exist. The answer comes after all changes that the server has
-//! reported to this process before. So from then on it must not return an older version than the one acknowledged before.
+//! Each process is a cache with a connection of its own. A writer changes a row, invalidates it, and then
+//! notes the version as acknowledged. A reader first asks the server for a key that does not exist. The
+//! answer comes after all changes that the server has reported to this process before. So from then on it
+//! must not return an older version than the one acknowledged before.
 //!
 //! Readers also delete random keys, as a server without memory does.
 //!

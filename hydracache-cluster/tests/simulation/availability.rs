@@ -51,8 +51,8 @@ fn without_faults_95_percent_of_reads_come_from_the_cache() {
     assert!(counts.hits * 100 >= counts.reads * 95, "{counts:?}");
 }
 
-/// Breaks something and writes at once on the node that `fault` returns. Returns the longest time until a write was
-/// confirmed.
+/// Breaks something and writes at once on the node that `fault` returns. Returns the longest time until a
+/// write was confirmed.
 fn longest_wait(fault: impl Fn(&mut World) -> usize) -> Time {
     let times = (0..SEEDS).map(|seed| {
         let mut world = cluster(seed);

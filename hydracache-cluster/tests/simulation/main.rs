@@ -1,4 +1,5 @@
-//! A deterministic simulator of the cluster: the real protocol core with the real raft, in a world with virtual time.
+//! A deterministic simulator of the cluster: the real protocol core with the real raft, in a world with
+//! virtual time.
 //!
 //! | module | contains |
 //! |---|---|

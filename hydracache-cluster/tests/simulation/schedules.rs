@@ -1,7 +1,7 @@
 //! Random simulations: thousands of virtual minutes with faults, each determined by its seed.
 //!
-//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 20,000 by default. `HYDRACACHE_SEED` is the first seed, 1 by
-//! default. A single simulation prints its trace, so this tells the story of seed 4711:
+//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 20,000 by default. `HYDRACACHE_SEED` is the first
+//! seed, 1 by default. A single simulation prints its trace, so this tells the story of seed 4711:
 //!
 //! ```sh
 //! HYDRACACHE_SIMULATIONS=1 HYDRACACHE_SEED=4711 cargo test -p hydracache-cluster --all-features --test simulation \

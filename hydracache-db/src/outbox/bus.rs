@@ -35,10 +35,12 @@ const LIMIT: Duration = Duration::from_secs(4);
 /// The number of received messages that wait for the cache.
 const QUEUE: usize = 256;
 
-/// An invalidation bus over the outbox table of a database, for services that share a database, but run no server for messages.
+/// An invalidation bus over the outbox table of a database, for services that share a database, but run no
+/// server for messages.
 ///
-/// It also carries the invalidations that belong to no transaction, such as `cache.invalidate_tag("users").await`. Those of
-/// transactions need no bus: an [`OutboxFollower`](super::OutboxFollower) applies them.
+/// It also carries the invalidations that belong to no transaction, such as
+/// `cache.invalidate_tag("users").await`. Those of transactions need no bus: an
+/// [`OutboxFollower`](super::OutboxFollower) applies them.
 ///
 /// ```
 /// use hydracache_db::HydraCache;
@@ -52,12 +54,13 @@ const QUEUE: usize = 256;
 /// # }
 /// ```
 ///
-/// An invalidation that was awaited is committed. Other processes apply it after half of [`poll_every`](Self::poll_every) on average.
-/// A process that was cut off continues where it has stopped. If rows were deleted meanwhile, or the database has moved to another
-/// server, its cache drops all entries.
+/// An invalidation that was awaited is committed. Other processes apply it after half of
+/// [`poll_every`](Self::poll_every) on average. A process that was cut off continues where it has stopped. If
+/// rows were deleted meanwhile, or the database has moved to another server, its cache drops all entries.
 ///
-/// Each cache on the bus has two connections of its own, outside the pool. Delete old rows with [`trim`](super::trim) from time to
-/// time. Keep the tokio runtime in which the bus was started as long as the cache.
+/// Each cache on the bus has two connections of its own, outside the pool. Delete old rows with
+/// [`trim`](super::trim) from time to time. Keep the tokio runtime in which the bus was started as long as
+/// the cache.
 pub struct OutboxBus<DB: OutboxDatabase> {
     shared: Arc<Shared<DB>>,
     runtime: Handle,
@@ -107,7 +110,8 @@ impl<DB: OutboxDatabase> OutboxBus<DB> {
     ///
     /// # Errors
     ///
-    /// [`Outbox`](crate::DbErrorKind::Outbox) if the outbox cannot be read, for example because [`migrate`](super::migrate) was not run.
+    /// [`Outbox`](crate::DbErrorKind::Outbox) if the outbox cannot be read, for example because
+    /// [`migrate`](super::migrate) was not run.
     ///
     /// # Panics
     ///

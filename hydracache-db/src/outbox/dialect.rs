@@ -55,7 +55,8 @@ impl Dialect {
     /// The statements that create the outbox tables. They can be run again: what exists is kept.
     ///
     /// Add them to the migrations of your program if you do not call `outbox::migrate`. They are also in the
-    /// folder `migrations` of this crate. Tables of an earlier release need [`upgrade_from`](Self::upgrade_from).
+    /// folder `migrations` of this crate. Tables of an earlier release need
+    /// [`upgrade_from`](Self::upgrade_from).
     ///
     /// ```
     /// use hydracache_db::outbox::Dialect;
@@ -75,8 +76,8 @@ impl Dialect {
     ///
     /// The current format is 2. Tables have format 1 if `hydracache_outbox_head` has no column `epoch`.
     ///
-    /// Add the statements to the migrations of your program if you do not call `outbox::migrate`. They must run once,
-    /// in this order. They are also in the folder `upgrades` of this crate.
+    /// Add the statements to the migrations of your program if you do not call `outbox::migrate`. They must
+    /// run once, in this order. They are also in the folder `upgrades` of this crate.
     ///
     /// ```
     /// use hydracache_db::outbox::Dialect;

@@ -1,7 +1,7 @@
 //! The rows of a message of the bus.
 //!
-//! A message that is too long for a column of MySQL has several rows, with `1/3`, `2/3` and `3/3` as their `collection`. Earlier
-//! releases cannot decode these. For them, the row `0/3` contains a flush.
+//! A message that is too long for a column of MySQL has several rows, with `1/3`, `2/3` and `3/3` as their
+//! `collection`. Earlier releases cannot decode these. For them, the row `0/3` contains a flush.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -41,7 +41,8 @@ impl Dialect {
     }
 }
 
-/// The parts of unfinished messages, by their origin. Rows of other messages can come in between, and rows can come twice.
+/// The parts of unfinished messages, by their origin. Rows of other messages can come in between, and rows
+/// can come twice.
 #[derive(Debug, Default)]
 pub(super) struct Parts(HashMap<Option<String>, BTreeMap<usize, String>>);
 

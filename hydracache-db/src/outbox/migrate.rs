@@ -5,15 +5,16 @@ use ::sqlx::{Connection as _, Pool, SqlStr};
 use super::{Dialect, MIGRATION_LOCK, OutboxDatabase};
 use crate::error::{Context, DbError, DbErrorKind, Result};
 
-/// Waits up to an hour for other upgrades in the same MySQL database, and returns 1. The lock lasts as long as the
-/// connection, because each change of a table ends the transaction.
+/// Waits up to an hour for other upgrades in the same MySQL database, and returns 1. The lock lasts as long
+/// as the connection, because each change of a table ends the transaction.
 const MYSQL_LOCK: &str =
     "select cast(coalesce(get_lock(left(concat('hydracache_outbox.', database()), 64), 3600), 0) as signed)";
 
 /// Creates the outbox tables, or brings those of an earlier release up to date. No row is lost.
 ///
-/// Several programs can do it at the same time, and processes of earlier releases keep working. In MySQL and MariaDB an
-/// upgrade copies the table `hydracache_outbox`, and writers wait for that: trim a large one first.
+/// Several programs can do it at the same time, and processes of earlier releases keep working. In MySQL and
+/// MariaDB an upgrade copies the table `hydracache_outbox`, and writers wait for that: trim a large one
+/// first.
 ///
 /// # Errors
 ///

@@ -42,7 +42,8 @@
 //! - In PostgreSQL, [`postgres`](crate::postgres) has a follower that the server notifies of new rows.
 //! - `OutboxRelay` publishes the rows on an invalidation bus. One relay is enough for all processes that
 //!   share the bus.
-//! - `OutboxBus` is such a bus itself. It carries invalidations that belong to no transaction through the same table.
+//! - `OutboxBus` is such a bus itself. It carries invalidations that belong to no transaction through the
+//!   same table.
 
 mod batch;
 #[cfg(feature = "sqlx")]

@@ -10,14 +10,15 @@ use ::sqlx::{AssertSqlSafe, Error, MySqlConnection, MySqlPool, Result};
 
 use super::statement::{ids_of_format_1_below, list};
 
-/// The number of rows that one transaction moves. Few enough that the answers fit into the socket of a frozen process.
+/// The number of rows that one transaction moves. Few enough that the answers fit into the socket of a frozen
+/// process.
 const BATCH: usize = 200;
 
 /// The error of a write with `read committed` on a server with `binlog_format=STATEMENT`.
 const NEEDS_ROW_LOGGING: u16 = 1665;
 
-/// A trim of format 1 deletes rows that have no number yet, and notes an id instead. One number that counts as trimmed stands
-/// for these rows, so each reader invalidates everything once.
+/// A trim of format 1 deletes rows that have no number yet, and notes an id instead. One number that counts
+/// as trimmed stands for these rows, so each reader invalidates everything once.
 const NOTE_GAP: &str = "update hydracache_outbox_head set trimmed = position + 1, position = position + 1 where one = 1 and trimmed > position";
 
 /// Moves and numbers all rows with an id above `floor` that were committed before this call. Returns the
@@ -35,7 +36,8 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
             return Ok(highest);
         };
         highest = highest.max(*last);
-        // Higher levels also lock the gaps of rows that another reader has moved, where writers insert theirs.
+        // Higher levels also lock the gaps of rows that another reader has moved, where writers insert
+        // theirs.
         match move_rows(&mut connection, "read committed", &ids).await {
             Err(error) if needs_row_logging(&error) => {
                 move_rows(&mut connection, "repeatable read", &ids).await?;
@@ -50,9 +52,10 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
 
 /// Moves those of the rows that no other reader has moved.
 ///
-/// The lock on the head makes other readers wait until the numbers are committed. So the whole transaction is one message: the
-/// server ends it even if this process is frozen or cut off. It deletes row by row, because for a list of ids the server
-/// would scan a small table, and wait for each row that a writer has not committed.
+/// The lock on the head makes other readers wait until the numbers are committed. So the whole transaction is
+/// one message: the server ends it even if this process is frozen or cut off. It deletes row by row, because
+/// for a list of ids the server would scan a small table, and wait for each row that a writer has not
+/// committed.
 async fn move_rows(connection: &mut MySqlConnection, isolation: &str, ids: &[i64]) -> Result<()> {
     let rows = format!("hydracache_outbox force index (primary) where id in ({})", list(ids.iter().copied()));
     let deletes = ids

@@ -130,8 +130,8 @@ impl Targets {
 
 /// The row that a trigger reports. PostgreSQL folds case by its own locale, so the spellings are found here.
 ///
-/// SeaORM names an entity after its table, which usually has the name of the collection: `users:42` and `user:42` are the
-/// same row.
+/// SeaORM names an entity after its table, which usually has the name of the collection: `users:42` and
+/// `user:42` are the same row.
 fn written(record: &OutboxRecord) -> Written {
     let id = record.name.split_once(':').map(|(_, id)| id);
     let by_table = record.collection.as_ref().zip(id).map(|(collection, id)| format!("{collection}:{id}"));

@@ -50,8 +50,8 @@ async fn trim_rows<DB: OutboxDatabase>(
         let trimmed: Vec<_> = rows.iter().filter(|(.., fate)| *fate == DELETE).collect();
         if let (Some((first, ..)), Some((last, ..))) = (trimmed.first(), trimmed.last()) {
             let ids = list(trimmed.iter().map(|(_, id, _)| *id));
-            // The note first, so that followers which have not read the rows notice it. One transaction for both would make
-            // others wait for this process, however long it is frozen.
+            // The note first, so that followers which have not read the rows notice it. One transaction for
+            // both would make others wait for this process, however long it is frozen.
             DB::execute(pool, vec![DB::DIALECT.note_trimmed(*last)]).await?;
             deleted += DB::execute(pool, vec![DB::DIALECT.delete(*first, *last, &ids)]).await?;
         }
@@ -62,7 +62,8 @@ async fn trim_rows<DB: OutboxDatabase>(
     }
 }
 
-/// Rows of future transactions were restored from a dump of another cluster. No reader would reach them for a long time.
+/// Rows of future transactions were restored from a dump of another cluster. No reader would reach them for a
+/// long time.
 const DELETE_RESTORED: &str =
     "delete from hydracache_outbox where xid >= pg_snapshot_xmax(pg_current_snapshot())";
 

@@ -35,7 +35,8 @@ impl Dialect {
         statements
     }
 
-    /// A row that the columns take, and that invalidates at least as much. A refused row would roll back the user's transaction.
+    /// A row that the columns take, and that invalidates at least as much. A refused row would roll back the
+    /// user's transaction.
     fn storable(self, mut record: OutboxRecord) -> OutboxRecord {
         if self == Self::MySql {
             record.name = first_characters(&record.name, MYSQL_NAME).to_owned();

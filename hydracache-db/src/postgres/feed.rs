@@ -29,13 +29,13 @@ const ACTIVE: Duration = Duration::from_secs(1);
 /// writers need to notify only now and then, which matters: in PostgreSQL, transactions that notify commit
 /// one after the other.
 ///
-/// It has two connections of its own, outside the pool: one listens, the other one reads. For a moment, a third one checks that
-/// notifications arrive. A change that is committed more than half a second after it was made can wait for the regular pass, once
-/// a second.
+/// It has two connections of its own, outside the pool: one listens, the other one reads. For a moment, a
+/// third one checks that notifications arrive. A change that is committed more than half a second after it
+/// was made can wait for the regular pass, once a second.
 ///
 /// Without notifications, the feed reads the outbox every 50 ms and says why in
-/// [`limitation`](crate::outbox::FollowerStatus::limitation): behind a pooler in transaction mode, on a standby, and where
-/// `max_prepared_transactions` is above 0. No change is lost.
+/// [`limitation`](crate::outbox::FollowerStatus::limitation): behind a pooler in transaction mode, on a
+/// standby, and where `max_prepared_transactions` is above 0. No change is lost.
 ///
 /// ```
 /// # async fn example(pool: sqlx::PgPool, users: hydracache_db::DbCache) -> hydracache_db::Result<()> {

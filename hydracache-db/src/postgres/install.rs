@@ -10,9 +10,11 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 const OUTBOX_SCHEMA: &str = "select nspname::text from pg_class join pg_namespace on pg_namespace.oid = relnamespace \
                              where pg_class.oid = to_regclass('hydracache_outbox')";
 
-/// Installs the [`triggers`] of an entity's table, in one transaction. They write to the outbox in the `search_path` of `pool`.
+/// Installs the [`triggers`] of an entity's table, in one transaction. They write to the outbox in the
+/// `search_path` of `pool`.
 ///
-/// Each start of a program can call it, after [`migrate`](crate::outbox::migrate). [`Triggers`] says what it checks and waits for.
+/// Each start of a program can call it, after [`migrate`](crate::outbox::migrate). [`Triggers`] says what it
+/// checks and waits for.
 ///
 /// # Errors
 ///

@@ -38,7 +38,8 @@ pub(super) enum Notified {
     No(&'static str),
 }
 
-/// Listens until the result is dropped. It changes with each notification, and whenever one may have been missed.
+/// Listens until the result is dropped. It changes with each notification, and whenever one may have been
+/// missed.
 pub(super) fn start(pool: PgPool) -> watch::Receiver<Notified> {
     let (state, receiver) = watch::channel(Notified::Unknown);
     tokio::spawn(async move {
@@ -93,8 +94,8 @@ async fn listen(pool: &PgPool, state: &watch::Sender<Notified>) -> ::sqlx::Resul
     Ok(Notified::Unknown)
 }
 
-/// Notifies from another connection: a pooler in transaction mode passes on only those of the listener itself. Returns the state
-/// that holds if the notification arrives.
+/// Notifies from another connection: a pooler in transaction mode passes on only those of the listener
+/// itself. Returns the state that holds if the notification arrives.
 async fn send_trial(pool: &PgPool, payload: &str) -> ::sqlx::Result<Notified> {
     let other = own_pool(pool, 1);
     // Not prepared, so that it passes every pooler. The payload has no quotes.

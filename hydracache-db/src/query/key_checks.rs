@@ -1,6 +1,8 @@
-//! Notices, in debug builds, that one cache key stands for two things: two statements, or the rows of two databases.
+//! Notices, in debug builds, that one cache key stands for two things: two statements, or the rows of two
+//! databases.
 //!
-//! A program with such a key returns the result of the other one, and only on a hit. Release builds check nothing.
+//! A program with such a key returns the result of the other one, and only on a hit. Release builds check
+//! nothing.
 
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;
@@ -53,7 +55,8 @@ impl Statements {
 }
 
 impl<V: CacheValue> CacheRead<V> {
-    /// Logs a warning if the key of this read was used with another statement. `sql` is `None` if the driver does not show it.
+    /// Logs a warning if the key of this read was used with another statement. `sql` is `None` if the driver
+    /// does not show it.
     pub(crate) fn check_statement(&self, sql: Option<&str>, at: Place) {
         if !cfg!(debug_assertions) {
             return;

@@ -18,8 +18,9 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 /// (negative caching). A [`RefreshPolicy`](crate::RefreshPolicy) has no effect on bulk reads.
 ///
 /// The database may return a row for an id that differs from the requested one, for example in a
-/// case-insensitive column. Such a row is cached under its own id. With [`IGNORE_CASE`](CacheEntity::IGNORE_CASE) both are one id, and
-/// the result has the row once, under the requested spelling.
+/// case-insensitive column. Such a row is cached under its own id. With
+/// [`IGNORE_CASE`](CacheEntity::IGNORE_CASE) both are one id, and the result has the row once, under the
+/// requested spelling.
 ///
 /// ```
 /// use hydracache_db::{CacheEntity, DbCache};
@@ -176,8 +177,8 @@ where
 
 /// What each id gets if no row has its key: usually `None`, for a row that does not exist.
 ///
-/// A row with another spelling may be its own or that of another id. Only the database knows. So such an id gets the row if it
-/// was asked for alone. Otherwise it is left out, and must be asked for again.
+/// A row with another spelling may be its own or that of another id. Only the database knows. So such an id
+/// gets the row if it was asked for alone. Otherwise it is left out, and must be asked for again.
 fn without_own_row<I, T: Clone>(
     missing: Vec<IdWithKey<I>>,
     rows: &[(IdWithKey<I>, Option<T>)],

@@ -73,8 +73,8 @@ impl SqliteFeed {
 
     /// Attaches the update, commit and rollback hooks to a connection, and replaces those that it has.
     ///
-    /// Call it for each connection of a pool, in `SqlitePoolOptions::after_connect`. Run migrations before that: see
-    /// [what SQLite does not report](super#what-sqlite-does-not-report).
+    /// Call it for each connection of a pool, in `SqlitePoolOptions::after_connect`. Run migrations before
+    /// that: see [what SQLite does not report](super#what-sqlite-does-not-report).
     ///
     /// # Errors
     ///

@@ -22,10 +22,12 @@
 //!
 //! The feed makes up for the following:
 //!
-//! - Changes of the schema, also by other processes. They invalidate everything that follows the feed, within 100 ms.
-//! - The former id of an updated row, and the rows of a `delete` without `where`. Temporary triggers report them, if the table
-//!   exists when the feed is attached to the connection. Otherwise each update invalidates everything, and such a `delete` is noticed
-//!   only if its transaction changes no other row. So run migrations before the pool connects.
+//! - Changes of the schema, also by other processes. They invalidate everything that follows the feed, within
+//!   100 ms.
+//! - The former id of an updated row, and the rows of a `delete` without `where`. Temporary triggers report
+//!   them, if the table exists when the feed is attached to the connection. Otherwise each update invalidates
+//!   everything, and such a `delete` is noticed only if its transaction changes no other row. So run
+//!   migrations before the pool connects.
 
 mod after_commit;
 mod builder;

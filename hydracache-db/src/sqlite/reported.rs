@@ -7,14 +7,17 @@ use ::sqlx::{AssertSqlSafe, SqliteConnection};
 
 use super::changes::{Changes, WatchedTable};
 
-/// With the index of a watched table: a temporary table whose only row gets the former id of each updated row.
+/// With the index of a watched table: a temporary table whose only row gets the former id of each updated
+/// row.
 const FORMER_ID: &str = "hydracache_former_id_";
 
-/// SQLite reports only the new id of an updated row. It reports the rows of a `delete` without `where` only if there is a trigger.
+/// SQLite reports only the new id of an updated row. It reports the rows of a `delete` without `where` only
+/// if there is a trigger.
 pub(super) async fn add_triggers(tables: &[WatchedTable], connection: &mut SqliteConnection) {
     for (index, table) in tables.iter().enumerate() {
         let (name, former) = (table.name.replace('"', "\"\""), format!("{FORMER_ID}{index}"));
-        // The first statement fails without the table or its row ids. Then the trigger would fail each update.
+        // The first statement fails without the table or its row ids. Then the trigger would fail each
+        // update.
         let triggers = format!(
             "select rowid from \"{name}\" limit 0; \
              create temp trigger if not exists hydracache_watches_{index} after delete on \"{name}\" begin select 1; end; \

@@ -10,11 +10,11 @@ use crate::error::Result;
 use crate::outbox::{OutboxBatch, OutboxRecord};
 
 impl DbCache {
-    /// As [`with_outbox`](Self::with_outbox), and also writes the invalidations outside of transactions to the outbox, such as those
-    /// of [`invalidate_entity`](Self::invalidate_entity).
+    /// As [`with_outbox`](Self::with_outbox), and also writes the invalidations outside of transactions to
+    /// the outbox, such as those of [`invalidate_entity`](Self::invalidate_entity).
     ///
-    /// Each of them is a transaction of its own on `pool`, which runs in the tokio runtime of the caller. Await the result to know
-    /// that it has succeeded.
+    /// Each of them is a transaction of its own on `pool`, which runs in the tokio runtime of the caller.
+    /// Await the result to know that it has succeeded.
     ///
     /// ```
     /// # #[cfg(feature = "sqlx-postgres")]

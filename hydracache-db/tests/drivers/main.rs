@@ -1,4 +1,5 @@
-//! What is particular to each driver and database. One program, because they share most of their compiled code.
+//! What is particular to each driver and database. One program, because they share most of their compiled
+//! code.
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 #![allow(clippy::duplicate_mod, reason = "the suite of Diesel is compiled for each type of connection")]
 

@@ -111,7 +111,8 @@ async fn trim<DB: Statements>(pool: &Pool<DB>) -> u64 {
     }
 }
 
-/// Creates each test on each database. `$tables` is the function that prepares it, and the name of the module.
+/// Creates each test on each database. `$tables` is the function that prepares it, and the name of the
+/// module.
 macro_rules! on_each_database {
     ($($tables:ident),+ => $tests:tt) => {$(
         mod $tables {

@@ -1,4 +1,5 @@
-//! Tables of earlier releases. The folders `format_1` and `format_2` have the migrations of `f0551b1` and `f41efbd`.
+//! Tables of earlier releases. The folders `format_1` and `format_2` have the migrations of `f0551b1` and
+//! `f41efbd`.
 
 use std::cell::Cell;
 use std::time::Duration;

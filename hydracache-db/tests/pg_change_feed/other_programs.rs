@@ -29,7 +29,8 @@ async fn outcome(connection: &mut PgConnection, sql: &str) -> String {
     }
 }
 
-/// Runs a program with its own role, schema and two connections on a table. Returns the outcome of each statement.
+/// Runs a program with its own role, schema and two connections on a table. Returns the outcome of each
+/// statement.
 async fn other_program(service: &Service, table: &str) -> Vec<String> {
     let role = servers::unique("other");
     let own =
@@ -97,7 +98,8 @@ async fn the_last_value_of_a_session_is_still_its_own() {
     );
 }
 
-/// The limit is wide, because the test server does not flush its commits. The benchmark `triggers` has the exact figure.
+/// The limit is wide, because the test server does not flush its commits. The benchmark `triggers` has the
+/// exact figure.
 #[tokio::test]
 async fn a_full_outbox_does_not_slow_writes_down() {
     let Some(service) = service().await else { return };

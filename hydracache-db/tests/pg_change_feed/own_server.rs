@@ -69,8 +69,8 @@ impl OwnServer {
         Some(Self::start(server, port, folder).await)
     }
 
-    /// A pooler in transaction mode in front of this server. It has one connection to it, because before version 1.21 it
-    /// does not carry prepared statements to another.
+    /// A pooler in transaction mode in front of this server. It has one connection to it, because before
+    /// version 1.21 it does not carry prepared statements to another.
     pub(crate) async fn pgbouncer(&self) -> Option<Self> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let mut in_path = std::env::split_paths(&path).map(|folder| folder.join("pgbouncer"));

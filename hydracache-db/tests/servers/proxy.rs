@@ -35,7 +35,8 @@ impl Proxy {
         proxy
     }
 
-    /// The next statement with this text runs. Its client then gets only `answer`. With an empty one, the client seems frozen.
+    /// The next statement with this text runs. Its client then gets only `answer`. With an empty one, the
+    /// client seems frozen.
     pub(crate) fn trap(&self, statement: &'static str, answer: Vec<u8>) {
         self.state.lock().unwrap().trap = Some((statement, answer));
     }

@@ -1,4 +1,5 @@
-//! Functions that return `Pin<Box<dyn Future>>` instead of being an `async fn`, as `#[async_trait]` writes them.
+//! Functions that return `Pin<Box<dyn Future>>` instead of being an `async fn`, as `#[async_trait]` writes
+//! them.
 
 use syn::{AssocType, GenericArgument, PathArguments, Type, TypeParamBound};
 

@@ -1,4 +1,5 @@
-//! Parameters with `#[cfg]`. An attribute cannot evaluate the condition, so the function is expanded with and without them.
+//! Parameters with `#[cfg]`. An attribute cannot evaluate the condition, so the function is expanded with and
+//! without them.
 
 use proc_macro2::TokenStream;
 use syn::{Attribute, FnArg, Ident, ItemFn, Pat, parse_quote};

@@ -24,7 +24,8 @@ use self::signature::Signature;
 use self::tokens::{Emitted, Expansion};
 use crate::diagnostics::{Errors, first_line};
 
-/// Expands the attribute. After an error the function stays as it was written, so that one mistake is one error.
+/// Expands the attribute. After an error the function stays as it was written, so that one mistake is one
+/// error.
 pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
     let args = Args::parse(attribute, &mut errors);
@@ -98,7 +99,8 @@ fn expand_variant(
     errors.is_empty().then(|| expansion.emit())
 }
 
-/// Whether the item is valid but not a function with a body. A function with a syntax error is not such an item.
+/// Whether the item is valid but not a function with a body. A function with a syntax error is not such an
+/// item.
 fn is_another_item(item: &TokenStream) -> bool {
     match syn::parse2::<Item>(item.clone()) {
         Ok(Item::Verbatim(_)) | Err(_) => syn::parse2::<TraitItemFn>(item.clone()).is_ok(),

@@ -52,7 +52,8 @@ impl Owner {
         self.generics.params.is_empty() && borrowed(&self.ty).is_none()
     }
 
-    /// Rewrites tokens for an `impl` block without the trait, where `Self::Error` is `<Self as Trait>::Error`.
+    /// Rewrites tokens for an `impl` block without the trait, where `Self::Error` is
+    /// `<Self as Trait>::Error`.
     pub(crate) fn beside(&self, tokens: TokenStream) -> TokenStream {
         rewritten(tokens, &|word: &str, span, next: Option<&Ident>| {
             let of_trait = self.of_trait.as_ref()?;
@@ -61,7 +62,8 @@ impl Owner {
         })
     }
 
-    /// Rewrites tokens for code outside of the type's `impl` blocks: `Self` becomes the type, and `self` an argument.
+    /// Rewrites tokens for code outside of the type's `impl` blocks: `Self` becomes the type, and `self` an
+    /// argument.
     pub(crate) fn outside(&self, tokens: TokenStream) -> TokenStream {
         let ty = &self.ty;
         rewritten(tokens, &|word: &str, span, next: Option<&Ident>| match (word, next) {
@@ -81,7 +83,8 @@ pub(crate) fn this(span: Span) -> Ident {
     Ident::new("__this", generated(span))
 }
 
-/// Replaces identifiers. `replace` gets the identifier, its span, and the identifier that follows it after a `::`.
+/// Replaces identifiers. `replace` gets the identifier, its span, and the identifier that follows it after a
+/// `::`.
 fn rewritten(
     tokens: TokenStream,
     replace: &impl Fn(&str, Span, Option<&Ident>) -> Option<TokenStream>,

@@ -53,8 +53,8 @@ impl Refresh {
         }
     }
 
-    /// A constant expression of type `RefreshOptions`; `None` without any of these options. `runtime` is the path to the
-    /// runtime.
+    /// A constant expression of type `RefreshOptions`; `None` without any of these options. `runtime` is the
+    /// path to the runtime.
     pub(crate) fn options(&self, runtime: &Ident) -> Option<TokenStream> {
         let (ahead, percent) = match self.ahead {
             Some(RefreshAhead::Duration(duration)) => (Some(duration.value), None),

@@ -107,7 +107,8 @@ impl Signature {
         self.owner.iter().map(|owner| &owner.generics).chain([own])
     }
 
-    /// Whether callers choose types or constants. Such a function has one descriptor, but values of several types.
+    /// Whether callers choose types or constants. Such a function has one descriptor, but values of several
+    /// types.
     pub(crate) fn is_generic(&self) -> bool {
         self.type_parameters().next().is_some()
             || self.const_parameters().next().is_some()
@@ -138,15 +139,15 @@ impl Signature {
         format!("there is no argument `{name}`{suggestion}\n{known}")
     }
 
-    /// Whether a load can continue after its caller has gone: the signature shows no borrowed argument, no generic type,
-    /// and no receiver that may borrow.
+    /// Whether a load can continue after its caller has gone: the signature shows no borrowed argument, no
+    /// generic type, and no receiver that may borrow.
     pub(crate) fn owns_its_arguments(&self) -> bool {
         let borrows = |argument: &Argument| borrowed(&argument.ty).is_some();
         self.owns_its_receiver() && !self.is_generic() && !self.arguments.iter().any(borrows)
     }
 
-    /// Whether the body calls the function itself. Then the compiler cannot tell whether its future is `Send`, because the
-    /// answer depends on itself.
+    /// Whether the body calls the function itself. Then the compiler cannot tell whether its future is
+    /// `Send`, because the answer depends on itself.
     pub(crate) fn calls_itself(&self) -> bool {
         calls(self.item.block.to_token_stream(), &self.item.sig.ident)
     }

@@ -1,6 +1,7 @@
 //! Makes the options of an attribute inside of `macro_rules!` look as if they were written by hand.
 //!
-//! A fragment such as `$tag:literal` arrives in an invisible group. It would be an expression, and not a template.
+//! A fragment such as `$tag:literal` arrives in an invisible group. It would be an expression, and not a
+//! template.
 
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::ToTokens;
@@ -11,7 +12,8 @@ use syn::{Expr, Lit, LitStr, Token, Type};
 
 /// Puts parentheses around the fragments that are operands. `None` if there are none.
 ///
-/// The compiler ignores invisible groups in the output of a macro: with `1 + 1` as `$sum`, `$sum * 2` would be 3.
+/// The compiler ignores invisible groups in the output of a macro: with `1 + 1` as `$sum`, `$sum * 2` would
+/// be 3.
 pub(crate) fn with_parentheses(tokens: &TokenStream) -> Option<TokenStream> {
     let mut tokens: Vec<TokenTree> = tokens.clone().into_iter().collect();
     let mut has_changed = false;

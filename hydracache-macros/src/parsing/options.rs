@@ -27,7 +27,8 @@ pub(crate) struct OptionName {
     pub(crate) example: &'static str,
 }
 
-/// The options that an attribute was given, also those whose values are invalid: a rule must not call them missing.
+/// The options that an attribute was given, also those whose values are invalid: a rule must not call them
+/// missing.
 #[derive(Debug, Default)]
 pub(crate) struct Given(Vec<Ident>);
 

@@ -1,4 +1,5 @@
-//! The cache entry that an attribute names: a cached function and the arguments of its key, `get_user(user.id)`.
+//! The cache entry that an attribute names: a cached function and the arguments of its key,
+//! `get_user(user.id)`.
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -51,8 +52,8 @@ impl Target {
         quote_spanned!(span=> #handle #function(#(#arguments,)* #also))
     }
 
-    /// The handle with the `::` or `.` before the name of its function. A free function has a struct beside it, a method
-    /// has the function `<method>_cache` beside it.
+    /// The handle with the `::` or `.` before the name of its function. A free function has a struct beside
+    /// it, a method has the function `<method>_cache` beside it.
     fn handle(&self) -> TokenStream {
         let path = &self.path;
         let segments: Vec<_> = path.segments.iter().collect();

@@ -56,9 +56,11 @@ pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     Ok(pieces)
 }
 
-/// The span of a placeholder. A stable compiler cannot point into a literal, so there it is the whole literal.
+/// The span of a placeholder. A stable compiler cannot point into a literal, so there it is the whole
+/// literal.
 fn span_inside(literal: &LitStr, at: usize, length: usize) -> Span {
-    // The opening quote is one byte. Escapes in the literal shift the rest, and then the whole literal is better.
+    // The opening quote is one byte. Escapes in the literal shift the rest, and then the whole literal is
+    // better.
     let token = literal.token();
     let has_no_escapes = token.to_string().len() == literal.value().len() + 2;
     let inside = at + 2..at + 2 + length;

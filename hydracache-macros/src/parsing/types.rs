@@ -89,8 +89,8 @@ pub(crate) fn type_argument<'a>(ty: &'a Type, name: &str) -> Option<&'a Type> {
 
 /// Whether a type, or what it refers to, is spelled as a transaction of a database driver.
 ///
-/// `Transaction` alone may be any type, such as a payment. With a lifetime, behind `&mut` or with the path of a driver it is that of a
-/// database.
+/// `Transaction` alone may be any type, such as a payment. With a lifetime, behind `&mut` or with the path of
+/// a driver it is that of a database.
 pub(crate) fn is_transaction(ty: &Type) -> bool {
     const CRATES: [&str; 5] = ["sqlx", "postgres", "tokio_postgres", "deadpool_postgres", "rusqlite"];
     const OF_DRIVERS: [&str; 7] = [

@@ -78,7 +78,8 @@ pub(crate) fn mentions(tokens: &TokenStream, word: &str) -> bool {
     words(tokens.clone(), false).iter().any(|found| found == word.trim_start_matches("r#"))
 }
 
-/// The names in some tokens, without `r#`. Inside of macros also those that a string captures, as in `format!("{id:width$}")`.
+/// The names in some tokens, without `r#`. Inside of macros also those that a string captures, as in
+/// `format!("{id:width$}")`.
 fn words(tokens: TokenStream, is_in_macro: bool) -> Vec<String> {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let of_token = |(at, token): (usize, &TokenTree)| match token {

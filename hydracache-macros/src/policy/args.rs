@@ -16,7 +16,8 @@ use crate::parsing::values::read_expression;
 
 const REPEATABLE: [&str; 3] = ["tag", "collection_tag", "global_tag"];
 
-/// The options of `query_cache_policy!`. The first three name one result, so a prepared query does not have them.
+/// The options of `query_cache_policy!`. The first three name one result, so a prepared query does not have
+/// them.
 const OPTIONS: [(&str, &str); 28] = [
     ("id", "id = user_id"),
     ("collection", "collection = \"users\""),

@@ -1,4 +1,5 @@
-//! `query_cache_policy!` and `prepared_query_policy!`: how database results are cached, written as a list of options.
+//! `query_cache_policy!` and `prepared_query_policy!`: how database results are cached, written as a list of
+//! options.
 
 mod args;
 mod check;

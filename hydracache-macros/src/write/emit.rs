@@ -1,4 +1,5 @@
-//! Code generation for `#[invalidates]` and `#[cache_put]`: statements before the body, the body, and statements after it.
+//! Code generation for `#[invalidates]` and `#[cache_put]`: statements before the body, the body, and
+//! statements after it.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
@@ -140,7 +141,8 @@ impl Wrapping {
         // The compiler infers `impl Trait` from the body.
         let output = if is_opaque { quote!(_) } else { signature.output.clone() };
         let statements = &item.block.stmts;
-        // Tells the compiler the return type, which it cannot always infer for `?` and `return` in a closure or `async` block.
+        // Tells the compiler the return type, which it cannot always infer for `?` and `return` in a closure
+        // or `async` block.
         let typed = (!is_opaque).then(|| {
             quote_spanned! {span=>
                 if let #runtime::Some(__never) = #runtime::None::<#output> {
@@ -207,7 +209,8 @@ fn facts(targets: Vec<String>, tags: Vec<String>, at: At, puts: bool) -> TokenSt
     quote!(puts: #puts, targets: &[#(#targets),*], tags: &[#(#tags),*], at: #at,)
 }
 
-/// After a write to the cache, an async function waits for the invalidation bus. A blocking function does not.
+/// After a write to the cache, an async function waits for the invalidation bus. A blocking function does
+/// not.
 fn publish(signature: &Signature) -> TokenStream {
     if signature.is_async() { quote!(.wait().await) } else { quote!(.fire()) }
 }

@@ -1,4 +1,5 @@
-//! [`Auditor`]: the audit of one cache. It limits the checks, and keeps differences during their grace period.
+//! [`Auditor`]: the audit of one cache. It limits the checks, and keeps differences during their grace
+//! period.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;

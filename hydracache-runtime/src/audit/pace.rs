@@ -15,7 +15,8 @@ pub(crate) fn count(hits: u8, one_in: u32) -> bool {
     HITS.get() >= i64::from(one_in)
 }
 
-/// Begins the next period. Its length is random, or a program that repeats its calls would have the same ones checked.
+/// Begins the next period. Its length is random, or a program that repeats its calls would have the same ones
+/// checked.
 pub(super) fn restart(one_in: u32) {
     let random = RandomState::new().hash_one(0) % u64::from(one_in);
     HITS.set(random.cast_signed() - i64::from(one_in / 2));

@@ -55,8 +55,8 @@ pub struct AuditFinding {
 }
 
 impl AuditedFunction {
-    /// The upper bounds of [`ages`](Self::ages) in seconds. An age counts from the load: nobody knows when the source
-    /// has changed.
+    /// The upper bounds of [`ages`](Self::ages) in seconds. An age counts from the load: nobody knows when
+    /// the source has changed.
     pub const AGES: [u64; 6] = [1, 10, 60, 600, 3_600, 86_400];
 
     pub(super) fn add_outdated(&mut self, answers: u32, age: Duration) {

@@ -8,8 +8,8 @@ use crate::error::{Error, ErrorKind, preview};
 
 /// How a cache checks its own answers: a hit runs the loader all the same, and compares.
 ///
-/// The variable `HYDRACACHE_AUDIT` sets it for all caches, and [`LocalBuilder::audit`](crate::LocalBuilder::audit) for
-/// one. By default it is off.
+/// The variable `HYDRACACHE_AUDIT` sets it for all caches, and
+/// [`LocalBuilder::audit`](crate::LocalBuilder::audit) for one. By default it is off.
 ///
 /// ```
 /// use hydracache_runtime::{Audit, HydraCache};

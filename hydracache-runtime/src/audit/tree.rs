@@ -10,8 +10,8 @@ use serde::ser::{self, Serialize};
 pub(super) enum Tree {
     Leaf(String),
     List(Vec<Tree>),
-    /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are sorted, so the
-    /// order of a map means nothing.
+    /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are
+    /// sorted, so the order of a map means nothing.
     Parts(&'static str, Vec<(String, Tree)>),
 }
 

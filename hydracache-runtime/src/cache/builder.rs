@@ -46,8 +46,8 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 
 /// Builds a [`HydraCache`].
 ///
-/// Defaults: 10,000 entries, no time to live, [`Eviction::Clock`], postcard encoding, the system clock, no invalidation
-/// bus.
+/// Defaults: 10,000 entries, no time to live, [`Eviction::Clock`], postcard encoding, the system clock, no
+/// invalidation bus.
 ///
 /// ```
 /// use std::time::Duration;
@@ -126,8 +126,8 @@ impl LocalBuilder {
         }
     }
 
-    /// Sets the name of the cache (default `default`). It appears in diagnostics, logs and errors, and identifies the
-    /// cache in the outbox of a database.
+    /// Sets the name of the cache (default `default`). It appears in diagnostics, logs and errors, and
+    /// identifies the cache in the outbox of a database.
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = name.into();
         self
@@ -156,14 +156,15 @@ impl LocalBuilder {
         Self { max_capacity: None, max_bytes: None, ..self }
     }
 
-    /// Switches the cache off with `false` (default `true`). Then it stores nothing: every read misses, and every load runs by
-    /// itself.
+    /// Switches the cache off with `false` (default `true`). Then it stores nothing: every read misses, and
+    /// every load runs by itself.
     pub fn enabled(mut self, enabled: bool) -> Self {
         self.enabled = enabled;
         self
     }
 
-    /// Sets the time to live of entries whose options have none (default: no limit). It starts when the load starts.
+    /// Sets the time to live of entries whose options have none (default: no limit). It starts when the load
+    /// starts.
     pub fn default_ttl(mut self, ttl: Duration) -> Self {
         self.default_ttl = Some(ttl);
         self
@@ -181,8 +182,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Shortens each time to live by a random part of up to `percent` percent, so that entries which were loaded
-    /// together do not expire together. At most 50, default 0.
+    /// Shortens each time to live by a random part of up to `percent` percent, so that entries which were
+    /// loaded together do not expire together. At most 50, default 0.
     pub fn jitter(mut self, percent: u8) -> Self {
         self.jitter = percent;
         self
@@ -194,8 +195,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the capacity in bytes instead of entries. Counts keys, tags, bookkeeping, and the encoded size of the
-    /// values or their `weight`.
+    /// Sets the capacity in bytes instead of entries. Counts keys, tags, bookkeeping, and the encoded size of
+    /// the values or their `weight`.
     pub fn max_bytes(mut self, bytes: u64) -> Self {
         self.max_bytes = Some(bytes);
         self
@@ -208,14 +209,15 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the eviction policy: which entries are removed when the cache is full (default [`Eviction::Clock`]).
+    /// Sets the eviction policy: which entries are removed when the cache is full (default
+    /// [`Eviction::Clock`]).
     pub fn eviction(mut self, eviction: Eviction) -> Self {
         self.eviction = eviction;
         self
     }
 
-    /// Sets how many unread events each subscriber can hold (default 1,024). A slower subscriber loses the oldest
-    /// events and is told how many.
+    /// Sets how many unread events each subscriber can hold (default 1,024). A slower subscriber loses the
+    /// oldest events and is told how many.
     pub fn event_buffer_capacity(mut self, events: usize) -> Self {
         self.event_capacity = events;
         self
@@ -229,28 +231,31 @@ impl LocalBuilder {
 
     /// Sets how many loads may continue in the background after their callers were cancelled (default 256).
     ///
-    /// Such a load still stores its value, and callers that wait for it get it. Above the limit, a load ends together with
-    /// its caller. With 0, all do. A bulk load counts as one. `detached_loads` of
+    /// Such a load still stores its value, and callers that wait for it get it. Above the limit, a load ends
+    /// together with its caller. With 0, all do. A bulk load counts as one. `detached_loads` of
     /// [`diagnostics`](crate::HydraCache::diagnostics) shows how many are running.
     pub fn max_detached_loads(mut self, loads: u64) -> Self {
         self.max_detached_loads = loads;
         self
     }
 
-    /// Sets how long a load may continue after its caller was cancelled (default 60 seconds). It also limits async
-    /// background refreshes, because nobody waits for them.
+    /// Sets how long a load may continue after its caller was cancelled (default 60 seconds). It also limits
+    /// async background refreshes, because nobody waits for them.
     ///
-    /// It does not apply to loads with their own [`load_timeout`](crate::RefreshOptions::load_timeout), except bulk loads.
+    /// It does not apply to loads with their own [`load_timeout`](crate::RefreshOptions::load_timeout),
+    /// except bulk loads.
     pub fn detached_load_timeout(mut self, limit: Duration) -> Self {
         self.detached_load_timeout = limit;
         self
     }
 
-    /// Sets how long a write may continue after its caller has given up (default 10 s). Use the statement timeout of your database.
+    /// Sets how long a write may continue after its caller has given up (default 10 s). Use the statement
+    /// timeout of your database.
     ///
-    /// When a function with `#[invalidates]` or `#[cache_put]` is cancelled, or a commit gets no answer, the database may commit
-    /// later. For this long, this cache stores nothing for the keys and tags of that write. Then it invalidates them again, in all
-    /// processes. After an error or a panic it only does the latter. Zero switches both off.
+    /// When a function with `#[invalidates]` or `#[cache_put]` is cancelled, or a commit gets no answer, the
+    /// database may commit later. For this long, this cache stores nothing for the keys and tags of that
+    /// write. Then it invalidates them again, in all processes. After an error or a panic it only does the
+    /// latter. Zero switches both off.
     ///
     /// ```
     /// # use std::time::Duration;
@@ -262,8 +267,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Keeps the cache out of the runtime of the process: `HYDRACACHE_ENABLED=false` does not switch it off, and the actuator does
-    /// not discover it. For values that have no source to load them from.
+    /// Keeps the cache out of the runtime of the process: `HYDRACACHE_ENABLED=false` does not switch it off,
+    /// and the actuator does not discover it. For values that have no source to load them from.
     ///
     /// ```
     /// let login_attempts = hydracache_runtime::HydraCache::local().standalone().build();
@@ -277,8 +282,8 @@ impl LocalBuilder {
     /// Connects the cache to other caches, which then apply each other's invalidations (default: no bus).
     ///
     /// See [`CacheInvalidationBus`] for the transports, and
-    /// [`InMemoryInvalidationBus`](crate::InMemoryInvalidationBus) for caches of one process. The cache starts a
-    /// thread for the bus.
+    /// [`InMemoryInvalidationBus`](crate::InMemoryInvalidationBus) for caches of one process. The cache
+    /// starts a thread for the bus.
     pub fn invalidation_bus(self, bus: impl CacheInvalidationBus) -> Self {
         self.shared_invalidation_bus(Arc::new(bus))
     }
@@ -289,27 +294,31 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the name of this cache on the bus, in events and in errors. At most 255 bytes. By default a unique name
-    /// is generated.
+    /// Sets the name of this cache on the bus, in events and in errors. At most 255 bytes. By default a
+    /// unique name is generated.
     pub fn invalidation_node_id(mut self, id: impl Into<String>) -> Self {
         self.node_id = Some(id.into());
         self
     }
 
-    /// Puts a second tier behind the memory, such as Redis, so that several processes share their values (default: none).
+    /// Puts a second tier behind the memory, such as Redis, so that several processes share their values
+    /// (default: none).
     ///
-    /// A key that is not in memory is looked up in the tier before its loader runs. One process loads it for all of them.
-    /// Invalidations reach every process that uses the same tier and the same cache [`name`](Self::name). When an awaited
-    /// invalidation has returned, the tier has accepted it, and other processes stop using the old value within
-    /// [`near_lease`](Self::near_lease), usually at once.
+    /// A key that is not in memory is looked up in the tier before its loader runs. One process loads it for
+    /// all of them. Invalidations reach every process that uses the same tier and the same cache
+    /// [`name`](Self::name). When an awaited invalidation has returned, the tier has accepted it, and other
+    /// processes stop using the old value within [`near_lease`](Self::near_lease), usually at once.
     ///
-    /// - Loaded values are shared, also those of annotated functions, and so are values of [`put`](crate::HydraCache::put). Values of
-    ///   [`fill`](crate::HydraCache::fill), and memory-only values, stay in this process.
-    /// - If the tier fails, calls use the memory for one lease, and then their loaders. Invalidations are kept and sent later.
+    /// - Loaded values are shared, also those of annotated functions, and so are values of
+    ///   [`put`](crate::HydraCache::put). Values of [`fill`](crate::HydraCache::fill), and memory-only
+    ///   values, stay in this process.
+    /// - If the tier fails, calls use the memory for one lease, and then their loaders. Invalidations are
+    ///   kept and sent later.
     /// - The future of the loader is created before the look-up, but only polled if the tier has no value.
     /// - [`tier_status`](crate::HydraCache::tier_status) shows the state of the tier.
     ///
-    /// A tier carries invalidations itself, so it cannot be combined with an [`invalidation_bus`](Self::invalidation_bus).
+    /// A tier carries invalidations itself, so it cannot be combined with an
+    /// [`invalidation_bus`](Self::invalidation_bus).
     pub fn tier(mut self, tier: impl Tier) -> Self {
         self.tier = Some(Arc::new(tier));
         self
@@ -321,24 +330,28 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets how long a copy in memory may be used without a sign of life from the second tier (default 1 second).
+    /// Sets how long a copy in memory may be used without a sign of life from the second tier (default 1
+    /// second).
     ///
-    /// This is how long other processes can return a value after it was invalidated, if their connection is interrupted. A
-    /// tier that does not report changes is asked again after each lease.
+    /// This is how long other processes can return a value after it was invalidated, if their connection is
+    /// interrupted. A tier that does not report changes is asked again after each lease.
     pub fn near_lease(mut self, lease: Duration) -> Self {
         self.near_lease = lease;
         self
     }
 
-    /// Sets the size in bytes from which values are compressed in the second tier (default 4,096). With [`usize::MAX`], none are.
+    /// Sets the size in bytes from which values are compressed in the second tier (default 4,096). With
+    /// [`usize::MAX`], none are.
     ///
-    /// The size is that of the encoded value. The compression is LZ4. Values that it does not make clearly smaller stay as they are.
+    /// The size is that of the encoded value. The compression is LZ4. Values that it does not make clearly
+    /// smaller stay as they are.
     pub fn compress_from(mut self, bytes: usize) -> Self {
         self.compress_from = bytes;
         self
     }
 
-    /// Sets your own [`Store`]. It has its own capacity, so [`max_capacity`](Self::max_capacity) cannot be set too.
+    /// Sets your own [`Store`]. It has its own capacity, so [`max_capacity`](Self::max_capacity) cannot be
+    /// set too.
     pub fn store(mut self, store: impl Store) -> Self {
         self.store = Some(Arc::new(store));
         self
@@ -356,7 +369,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Lets the cache check its own answers. Default: as `HYDRACACHE_AUDIT` or `#[hydracache::test(audit)]` says.
+    /// Lets the cache check its own answers. Default: as `HYDRACACHE_AUDIT` or `#[hydracache::test(audit)]`
+    /// says.
     pub fn audit(mut self, audit: Audit) -> Self {
         self.audit = Some(audit);
         self

@@ -4,8 +4,8 @@
 //!
 //! 1. Join or start the claims of all missing keys.
 //! 2. Run the loader for the keys that this call leads, and finish their claims.
-//! 3. Only then wait for the claims of others. If one was abandoned, start again with its key. So the loader may be
-//!    called more than once and is an `FnMut`.
+//! 3. Only then wait for the claims of others. If one was abandoned, start again with its key. So the loader
+//!    may be called more than once and is an `FnMut`.
 
 use std::collections::HashMap;
 use std::future::{Future, poll_fn};
@@ -168,8 +168,8 @@ pub(crate) fn take_checks<K: Clone, T: Clone + Send + Sync + 'static, E>(
     (!checks.is_empty()).then(|| (checks.iter().map(|(key, _)| key.clone()).collect(), checks))
 }
 
-/// Drives the calls of all missing keys. Returns the loaded values and the first failure. `run` must run the loader
-/// for all the keys that this call leads.
+/// Drives the calls of all missing keys. Returns the loaded values and the first failure. `run` must run the
+/// loader for all the keys that this call leads.
 pub(crate) async fn drive_many<K, T, E, Fut>(
     mut pending: Vec<(K, Call<T, E>)>,
     mut run: impl FnMut(Vec<(K, Leader<T, E>)>) -> Fut,
@@ -235,7 +235,8 @@ where
     leaders.iter().map(|(_, leader)| leader.claim())
 }
 
-/// Looks for all keys in the second tier at once. Moves the values that it has to `found`, and returns the others.
+/// Looks for all keys in the second tier at once. Moves the values that it has to `found`, and returns the
+/// others.
 async fn look_in_tier<K, T, E>(
     leaders: Vec<(K, Leader<T, E>)>,
     found: &mut Vec<(K, T)>,
@@ -294,7 +295,8 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
         enter(&self.first, || loader(self.leaders.iter().map(|(key, _)| key.clone()).collect()))
     }
 
-    /// Runs the loader and finishes all claims. Values of keys that were not requested are passed to `store_extra`.
+    /// Runs the loader and finishes all claims. Values of keys that were not requested are passed to
+    /// `store_extra`.
     pub(crate) async fn run(
         self,
         loading: impl Future<Output = Result<Values<K, T>, E>>,

@@ -29,12 +29,14 @@ impl HydraCache {
         self.engine.session()?.discovery_diagnostics()
     }
 
-    /// How often owners of keys were looked up in the cluster. `None` if the cache was not built for a cluster.
+    /// How often owners of keys were looked up in the cluster. `None` if the cache was not built for a
+    /// cluster.
     pub fn cluster_ownership_diagnostics(&self) -> Option<ClusterOwnershipDiagnostics> {
         Some(self.engine.session()?.membership().ownership_diagnostics())
     }
 
-    /// Subscribes to the nodes that join and leave from now on. `None` if the cache was not built for a cluster.
+    /// Subscribes to the nodes that join and leave from now on. `None` if the cache was not built for a
+    /// cluster.
     ///
     /// ```
     /// use std::sync::Arc;
@@ -54,10 +56,11 @@ impl HydraCache {
         Some(self.engine.session()?.membership().subscribe())
     }
 
-    /// Leaves the cluster. Returns the node, or `None` if the cache belongs to no cluster, has left before, or was replaced
-    /// by a newer generation.
+    /// Leaves the cluster. Returns the node, or `None` if the cache belongs to no cluster, has left before,
+    /// or was replaced by a newer generation.
     ///
-    /// The cache keeps its entries. It still exchanges invalidations with the cluster, so that they do not become stale.
+    /// The cache keeps its entries. It still exchanges invalidations with the cluster, so that they do not
+    /// become stale.
     ///
     /// # Errors
     ///

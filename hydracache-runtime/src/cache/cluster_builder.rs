@@ -56,8 +56,8 @@ impl ClusterBuilder {
         }
     }
 
-    /// Sets everything that is not about the cluster, such as the name and the codec. Replaces earlier settings of
-    /// [`near_cache_capacity`](Self::near_cache_capacity) and [`default_ttl`](Self::default_ttl).
+    /// Sets everything that is not about the cluster, such as the name and the codec. Replaces earlier
+    /// settings of [`near_cache_capacity`](Self::near_cache_capacity) and [`default_ttl`](Self::default_ttl).
     pub fn local(mut self, settings: LocalBuilder) -> Self {
         self.local = settings;
         self
@@ -75,8 +75,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Sets the longest time to live of copies whose owner is another node (default: that of their options). With zero, no copies are
-    /// kept, and each call asks the owner.
+    /// Sets the longest time to live of copies whose owner is another node (default: that of their options).
+    /// With zero, no copies are kept, and each call asks the owner.
     ///
     /// Copies share the capacity with own values. The eviction policy keeps those that are read often.
     pub fn near_ttl(mut self, limit: Duration) -> Self {
@@ -95,7 +95,8 @@ impl ClusterBuilder {
         self.control_plane(cluster)
     }
 
-    /// Sets the name that the cluster must have (default: any). Protects against joining another cluster by mistake.
+    /// Sets the name that the cluster must have (default: any). Protects against joining another cluster by
+    /// mistake.
     pub fn cluster(mut self, name: impl Into<String>) -> Self {
         self.cluster = Some(name.into());
         self
@@ -112,13 +113,15 @@ impl ClusterBuilder {
         self.discovery(discovery)
     }
 
-    /// Sets the name of this node. It must be unique in the cluster and stay the same after a restart. At most 255 bytes.
+    /// Sets the name of this node. It must be unique in the cluster and stay the same after a restart. At
+    /// most 255 bytes.
     pub fn node_id(mut self, id: impl Into<String>) -> Self {
         self.candidate = self.candidate.with_node_id(id);
         self
     }
 
-    /// Sets the generation (default: the cluster chooses one). Each start of a node needs a higher one than the last.
+    /// Sets the generation (default: the cluster chooses one). Each start of a node needs a higher one than
+    /// the last.
     pub fn generation(mut self, generation: ClusterGeneration) -> Self {
         self.candidate = self.candidate.generation(generation);
         self
@@ -131,7 +134,8 @@ impl ClusterBuilder {
     }
 
     /// Adds the address of a node through which this one finds the others. It appears in
-    /// [`ClusterDiagnostics::bootstrap`](crate::ClusterDiagnostics::bootstrap). Only discoveries with a network use it.
+    /// [`ClusterDiagnostics::bootstrap`](crate::ClusterDiagnostics::bootstrap). Only discoveries with a
+    /// network use it.
     pub fn bootstrap(mut self, address: impl Into<String>) -> Self {
         self.bootstrap.push(address.into());
         self
@@ -148,8 +152,8 @@ impl ClusterBuilder {
     /// # Errors
     ///
     /// [`Configuration`](ErrorKind::Configuration) for invalid settings, with a list of all of them.
-    /// [`NodeReplaced`](ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined. Errors of the
-    /// cluster and of the discovery.
+    /// [`NodeReplaced`](ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
+    /// Errors of the cluster and of the discovery.
     ///
     /// # Cancellation
     ///

@@ -14,11 +14,11 @@ use crate::sync::{Arc, Mutex};
 
 /// Invalidations that take effect when a transaction commits.
 ///
-/// Before the commit they would be useless: a concurrent load would read the old row again and cache it. After a
-/// rollback there is nothing to invalidate.
+/// Before the commit they would be useless: a concurrent load would read the old row again and cache it.
+/// After a rollback there is nothing to invalidate.
 ///
-/// Transactions of `hydracache-db` contain such a list, and `#[invalidates(.., at = commit(tx))]` adds to it. Clones
-/// share the same list.
+/// Transactions of `hydracache-db` contain such a list, and `#[invalidates(.., at = commit(tx))]` adds to it.
+/// Clones share the same list.
 ///
 /// ```
 /// use hydracache_runtime::{CacheInvalidation, CacheOptions, CommitList, HydraCache};
@@ -124,11 +124,11 @@ impl CommitList {
         let _items = mem::take(&mut *self.0.lock());
     }
 
-    /// Applies all invalidations and empties the list. Call it after the database has confirmed the commit, or if the
-    /// commit may have happened.
+    /// Applies all invalidations and empties the list. Call it after the database has confirmed the commit,
+    /// or if the commit may have happened.
     ///
-    /// This process is up to date when the function returns. Await the result to wait for the invalidation bus, too.
-    /// It returns the first error.
+    /// This process is up to date when the function returns. Await the result to wait for the invalidation
+    /// bus, too. It returns the first error.
     pub fn commit(&self) -> WriteReceipt {
         let items = mem::take(&mut *self.0.lock()).all;
         let mut panicked = None;
@@ -144,8 +144,9 @@ impl CommitList {
         }
     }
 
-    /// As [`commit`](Self::commit), for a commit that was sent but not answered, and may still succeed. Its keys and tags are not
-    /// cached until the [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout), and then invalidated again.
+    /// As [`commit`](Self::commit), for a commit that was sent but not answered, and may still succeed. Its
+    /// keys and tags are not cached until the
+    /// [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout), and then invalidated again.
     pub fn commit_in_doubt(&self) -> WriteReceipt {
         let items = self.0.lock().all.clone();
         for Item { engine, what, .. } in items {

@@ -6,8 +6,8 @@ use crate::event::{CacheEvent, CacheEvents, EventListener, Filter, ListenerHandl
 impl HydraCache {
     /// Subscribes to all events from now on.
     ///
-    /// Events of reads and loads are only sent if [`enable_access_events`](crate::LocalBuilder::enable_access_events)
-    /// is set.
+    /// Events of reads and loads are only sent if
+    /// [`enable_access_events`](crate::LocalBuilder::enable_access_events) is set.
     ///
     /// ```
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -35,12 +35,14 @@ impl HydraCache {
         self.events(Filter::mutations())
     }
 
-    /// Subscribes to reads and loads. Requires [`enable_access_events`](crate::LocalBuilder::enable_access_events).
+    /// Subscribes to reads and loads. Requires
+    /// [`enable_access_events`](crate::LocalBuilder::enable_access_events).
     pub fn subscribe_access(&self) -> CacheEvents {
         self.events(Filter::access())
     }
 
-    /// Subscribes to the events of one key, including invalidations of a matching namespace or prefix, and flushes.
+    /// Subscribes to the events of one key, including invalidations of a matching namespace or prefix, and
+    /// flushes.
     ///
     /// Invalidations of tags are not included, because the cache has no index from tags to keys.
     pub fn subscribe_key(&self, key: impl AsRef<str>) -> CacheEvents {

@@ -31,8 +31,8 @@ pub struct Warmed<E> {
 
 /// Calls a function for each key, at most 16 calls at a time, and goes on where one fails.
 ///
-/// With a cached function it fills the cache: keys that have a value are not loaded again. The calls run in the task that
-/// awaits this. A blocking function needs no help for it: call it in a loop.
+/// With a cached function it fills the cache: keys that have a value are not loaded again. The calls run in
+/// the task that awaits this. A blocking function needs no help for it: call it in a loop.
 ///
 /// ```
 /// # #[derive(Debug)] struct DbError;
@@ -59,12 +59,13 @@ where
     warmed
 }
 
-/// Calls a function for each key, at most 16 calls at a time, and returns the values in the order of the keys, or the first
-/// error.
+/// Calls a function for each key, at most 16 calls at a time, and returns the values in the order of the
+/// keys, or the first error.
 ///
-/// The calls run in the task that awaits this. After an error no further call begins, and those under way are dropped; what
-/// was loaded stays cached. A blocking function needs no help for it: `ids.map(get_user).collect::<Result<Vec<_>, _>>()`. For
-/// a function that returns no `Result` there is [`load_each_infallible`].
+/// The calls run in the task that awaits this. After an error no further call begins, and those under way are
+/// dropped; what was loaded stays cached. A blocking function needs no help for it:
+/// `ids.map(get_user).collect::<Result<Vec<_>, _>>()`. For a function that returns no `Result` there is
+/// [`load_each_infallible`].
 ///
 /// ```
 /// # #[derive(Debug, PartialEq)] struct DbError;

@@ -15,9 +15,9 @@ use crate::memory::ThisThread;
 impl HydraCache {
     /// Returns the cached value, or runs `loader`, stores its value and returns it (read-through).
     ///
-    /// Concurrent callers of one key share one load, so an expired popular key causes a single request to the source. If that
-    /// load takes much longer than usual, another caller starts a second one (hedging). The first value that arrives is stored.
-    /// See [`wait_timeout`](RefreshOptions::wait_timeout).
+    /// Concurrent callers of one key share one load, so an expired popular key causes a single request to the
+    /// source. If that load takes much longer than usual, another caller starts a second one (hedging). The
+    /// first value that arrives is stored. See [`wait_timeout`](RefreshOptions::wait_timeout).
     ///
     /// # Errors
     ///
@@ -28,9 +28,9 @@ impl HydraCache {
     ///
     /// # Cancel safety
     ///
-    /// If the caller is dropped inside a tokio runtime, the load continues in the background, for up to 60 seconds. Outside a
-    /// runtime the load is dropped too, and one of the waiting callers runs its own loader. The same happens if 256 such
-    /// loads are running. Both limits are settings of the cache: see
+    /// If the caller is dropped inside a tokio runtime, the load continues in the background, for up to 60
+    /// seconds. Outside a runtime the load is dropped too, and one of the waiting callers runs its own
+    /// loader. The same happens if 256 such loads are running. Both limits are settings of the cache: see
     /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout) and
     /// [`max_detached_loads`](crate::LocalBuilder::max_detached_loads).
     pub async fn get_or_load<T, E, F, Fut>(
@@ -52,8 +52,8 @@ impl HydraCache {
         started.or_load(loader).await
     }
 
-    /// As [`get_or_load`](Self::get_or_load), but creates the options only on a miss. Use it if they have tags: creating
-    /// those takes longer than a hit.
+    /// As [`get_or_load`](Self::get_or_load), but creates the options only on a miss. Use it if they have
+    /// tags: creating those takes longer than a hit.
     ///
     /// ```
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -131,7 +131,8 @@ impl HydraCache {
         self.get_or_load(key, options, view::infallible(loader)).await
     }
 
-    /// As [`get_or_load`](Self::get_or_load), with refresh-ahead, stale values and timeouts. See [`RefreshOptions`].
+    /// As [`get_or_load`](Self::get_or_load), with refresh-ahead, stale values and timeouts. See
+    /// [`RefreshOptions`].
     ///
     /// ```
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -154,9 +155,9 @@ impl HydraCache {
     ///
     /// # Errors
     ///
-    /// As [`get_or_load`](Self::get_or_load). Also [`LoadTimeout`](crate::ErrorKind::LoadTimeout) if the load exceeds
-    /// its timeout, and [`InvalidRefresh`](crate::ErrorKind::InvalidRefresh) if the refresh options contradict each
-    /// other.
+    /// As [`get_or_load`](Self::get_or_load). Also [`LoadTimeout`](crate::ErrorKind::LoadTimeout) if the load
+    /// exceeds its timeout, and [`InvalidRefresh`](crate::ErrorKind::InvalidRefresh) if the refresh options
+    /// contradict each other.
     pub async fn get_or_load_with_refresh<T, E, F, Fut>(
         &self,
         key: impl AsRef<str>,
@@ -181,8 +182,9 @@ impl HydraCache {
     /// As [`get_or_load`](Self::get_or_load), for a value that may not exist (negative caching).
     ///
     /// By default `None` is cached like any other value, but for 30 seconds if that has no time to live.
-    /// [`none_ttl`](CacheOptions::none_ttl) gives it its own time to live, [`skip_none`](CacheOptions::skip_none) does not store
-    /// it, and [`keep_none`](CacheOptions::keep_none) keeps it without an end.
+    /// [`none_ttl`](CacheOptions::none_ttl) gives it its own time to live,
+    /// [`skip_none`](CacheOptions::skip_none) does not store it, and [`keep_none`](CacheOptions::keep_none)
+    /// keeps it without an end.
     ///
     /// # Errors
     ///
@@ -203,8 +205,8 @@ impl HydraCache {
         started.or_load(loader).await
     }
 
-    /// Returns the cached values of `keys`. Keys without a value are not in the result. Each distinct key counts as
-    /// one hit or miss.
+    /// Returns the cached values of `keys`. Keys without a value are not in the result. Each distinct key
+    /// counts as one hit or miss.
     ///
     /// # Errors
     ///
@@ -218,13 +220,13 @@ impl HydraCache {
 
     /// Returns the cached values of `keys`, and loads the missing ones with one call of `loader`.
     ///
-    /// - Keys that another caller is loading are not passed to the loader. The call waits for them, and fails if they
-    ///   fail.
+    /// - Keys that another caller is loading are not passed to the loader. The call waits for them, and fails
+    ///   if they fail.
     /// - The loader can be called again, if such another load was cancelled.
-    /// - A key for which the loader returns nothing is not in the result, and nothing is stored for it. Bulk calls that
-    ///   waited for this load get the same answer and do not ask again.
-    /// - Values of other keys that the loader returns are stored too, unless those keys were written or loaded
-    ///   meanwhile, or the loader has read cached values.
+    /// - A key for which the loader returns nothing is not in the result, and nothing is stored for it. Bulk
+    ///   calls that waited for this load get the same answer and do not ask again.
+    /// - Values of other keys that the loader returns are stored too, unless those keys were written or
+    ///   loaded meanwhile, or the loader has read cached values.
     /// - If the loader returns a key twice, the last value counts.
     ///
     /// Refresh-ahead and stale values are not supported: a value that has expired is loaded.
@@ -248,12 +250,12 @@ impl HydraCache {
     ///
     /// # Errors
     ///
-    /// As [`get_or_load`](Self::get_or_load). The call returns the first error after all loads have ended. Values
-    /// that were loaded successfully are stored.
+    /// As [`get_or_load`](Self::get_or_load). The call returns the first error after all loads have ended.
+    /// Values that were loaded successfully are stored.
     ///
-    /// The loader may request keys of its own batch through the cache, if one value needs another one. The cache then loads
-    /// such a key once more. [`LoadCycle`](crate::ErrorKind::LoadCycle) means that values need each other, and is returned
-    /// at once.
+    /// The loader may request keys of its own batch through the cache, if one value needs another one. The
+    /// cache then loads such a key once more. [`LoadCycle`](crate::ErrorKind::LoadCycle) means that values
+    /// need each other, and is returned at once.
     ///
     /// # Cancel safety
     ///

@@ -38,12 +38,12 @@ use crate::tier::TierStatus;
 
 /// A cache with text keys and values of any type.
 ///
-/// Clones are cheap and share the same cache. All methods take `&self` and can be called from any thread or task,
-/// inside or outside a tokio runtime.
+/// Clones are cheap and share the same cache. All methods take `&self` and can be called from any thread or
+/// task, inside or outside a tokio runtime.
 ///
 /// Writes and invalidations take effect when the method is called, not when its result is awaited. Await the
-/// [`WriteReceipt`] to wait until the invalidation bus has accepted the change. After an invalidation has returned,
-/// no read returns a value that was loaded before it.
+/// [`WriteReceipt`] to wait until the invalidation bus has accepted the change. After an invalidation has
+/// returned, no read returns a value that was loaded before it.
 ///
 /// ```
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -103,8 +103,8 @@ impl HydraCache {
 
     /// Returns the value in an `Arc` that is shared with the cache, without a clone.
     ///
-    /// Values that need no `drop`, and those of annotated functions, are a part of their entry. They are cloned into a new
-    /// `Arc`.
+    /// Values that need no `drop`, and those of annotated functions, are a part of their entry. They are
+    /// cloned into a new `Arc`.
     ///
     /// # Errors
     ///
@@ -119,7 +119,8 @@ impl HydraCache {
 
     /// Returns a clone of the value without counting a hit or a miss.
     ///
-    /// It does not count as a use for eviction either, except with [`Eviction::TinyLfu`](crate::Eviction::TinyLfu).
+    /// It does not count as a use for eviction either, except with
+    /// [`Eviction::TinyLfu`](crate::Eviction::TinyLfu).
     ///
     /// # Errors
     ///
@@ -146,14 +147,15 @@ impl HydraCache {
     /// Use it for a value that is current now. For a value that was read from the source earlier, use
     /// [`fill_token`](Self::fill_token) and [`fill`](Self::fill).
     ///
-    /// Other caches on the invalidation bus are not informed. Use [`write_intent`](Self::write_intent) for that. With a
-    /// [second tier](LocalBuilder::tier) they are, and can read the new value there. It counts as written when the awaited
-    /// receipt returns.
+    /// Other caches on the invalidation bus are not informed. Use [`write_intent`](Self::write_intent) for
+    /// that. With a [second tier](LocalBuilder::tier) they are, and can read the new value there. It counts
+    /// as written when the awaited receipt returns.
     ///
     /// # Errors
     ///
-    /// Invalid options, [`KeyTooLong`](crate::ErrorKind::KeyTooLong), or [`TooLarge`](crate::ErrorKind::TooLarge) in
-    /// a cache bounded in bytes. After an error the key is removed, because the previous value is outdated.
+    /// Invalid options, [`KeyTooLong`](crate::ErrorKind::KeyTooLong), or
+    /// [`TooLarge`](crate::ErrorKind::TooLarge) in a cache bounded in bytes. After an error the key is
+    /// removed, because the previous value is outdated.
     pub fn put<T: Serialize + Clone + Send + Sync + 'static>(
         &self,
         key: impl AsRef<str>,
@@ -169,8 +171,8 @@ impl HydraCache {
     ///
     /// # Errors
     ///
-    /// [`NotEncodable`](crate::ErrorKind::NotEncodable) for a memory-only value. [`Encode`](crate::ErrorKind::Encode)
-    /// if the codec fails.
+    /// [`NotEncodable`](crate::ErrorKind::NotEncodable) for a memory-only value.
+    /// [`Encode`](crate::ErrorKind::Encode) if the codec fails.
     pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
         self.ops().get_encoded(key.as_ref())
     }
@@ -181,8 +183,8 @@ impl HydraCache {
     ///
     /// # Errors
     ///
-    /// [`Decode`](crate::ErrorKind::Decode) if the envelope is damaged or unknown: the previous value is still cached.
-    /// Otherwise as [`put`](Self::put).
+    /// [`Decode`](crate::ErrorKind::Decode) if the envelope is damaged or unknown: the previous value is
+    /// still cached. Otherwise as [`put`](Self::put).
     pub fn put_encoded(
         &self,
         key: impl AsRef<str>,
@@ -217,11 +219,11 @@ impl HydraCache {
     /// Stores a value that was read after `token` was taken.
     ///
     /// With a [second tier](LocalBuilder::tier) the value stays in this process, and only for one
-    /// [`near_lease`](LocalBuilder::near_lease): nobody knows whether another process has invalidated it since the token was
-    /// taken. Use [`get_or_load`](Self::get_or_load) to share it.
+    /// [`near_lease`](LocalBuilder::near_lease): nobody knows whether another process has invalidated it
+    /// since the token was taken. Use [`get_or_load`](Self::get_or_load) to share it.
     ///
-    /// Returns `false` and stores nothing if the value may be outdated: the key was written, it is being loaded, or
-    /// one of the tags was invalidated since. A write to another key can also have this effect.
+    /// Returns `false` and stores nothing if the value may be outdated: the key was written, it is being
+    /// loaded, or one of the tags was invalidated since. A write to another key can also have this effect.
     ///
     /// # Errors
     ///
@@ -250,15 +252,16 @@ impl HydraCache {
         self.ops().fill_encoded(token, bytes.into(), &options)
     }
 
-    /// Whether [`get`](Self::get) would return a value. Does not count a hit or a miss. `false` for a key that is too
-    /// long.
+    /// Whether [`get`](Self::get) would return a value. Does not count a hit or a miss. `false` for a key
+    /// that is too long.
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
         self.ops().contains(key.as_ref())
     }
 
     /// Removes a key. Returns `true` if it held a value that a read would have returned.
     ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller [gives up before it](WriteReceipt#cancellation).
+    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
+    /// [gives up before it](WriteReceipt#cancellation).
     #[track_caller]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         self.ops().remove(key.as_ref(), Initiator::here())
@@ -266,16 +269,18 @@ impl HydraCache {
 
     /// Same as [`remove`](Self::remove).
     ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller [gives up before it](WriteReceipt#cancellation).
+    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
+    /// [gives up before it](WriteReceipt#cancellation).
     #[track_caller]
     pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         self.remove(key)
     }
 
-    /// Ends the time to live of a key now. Returns `true` if the key held a value that a read would have returned.
+    /// Ends the time to live of a key now. Returns `true` if the key held a value that a read would have
+    /// returned.
     ///
-    /// Reads find nothing, and the next load runs. Unlike after [`remove`](Self::remove), calls with a stale window
-    /// (see [`RefreshOptions`](crate::RefreshOptions)) may still return the value.
+    /// Reads find nothing, and the next load runs. Unlike after [`remove`](Self::remove), calls with a stale
+    /// window (see [`RefreshOptions`](crate::RefreshOptions)) may still return the value.
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         self.ops().expire(key.as_ref(), Initiator::here())
@@ -283,11 +288,12 @@ impl HydraCache {
 
     /// Invalidates every entry with this tag, in constant time.
     ///
-    /// Running loads with this tag will not be stored. The memory of the entries is freed later in the background.
+    /// Running loads with this tag will not be stored. The memory of the entries is freed later in the
+    /// background.
     ///
     /// If a part of the tag is a text that may contain `:` or `%`, create the tag with
-    /// [`Tag::entity`](crate::Tag::entity). An attribute with `tags = ["user:{name}"]` escapes these characters in the name,
-    /// and `format!` does not.
+    /// [`Tag::entity`](crate::Tag::entity). An attribute with `tags = ["user:{name}"]` escapes these
+    /// characters in the name, and `format!` does not.
     ///
     /// ```
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -301,7 +307,8 @@ impl HydraCache {
     ///
     /// Fails with [`TagTooLong`](crate::ErrorKind::TagTooLong) if the tag is too long.
     ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller [gives up before it](WriteReceipt#cancellation).
+    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
+    /// [gives up before it](WriteReceipt#cancellation).
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
         self.invalidate_tag_by(tag.as_ref(), Initiator::here())
@@ -330,8 +337,8 @@ impl HydraCache {
 
     /// Invalidates every entry of the typed view of `namespace`, in constant time.
     ///
-    /// An entry that was stored through the raw key `namespace:..` disappears from the view too, but raw reads still
-    /// return it. To remove those as well, use [`invalidate_prefix`](Self::invalidate_prefix).
+    /// An entry that was stored through the raw key `namespace:..` disappears from the view too, but raw
+    /// reads still return it. To remove those as well, use [`invalidate_prefix`](Self::invalidate_prefix).
     #[track_caller]
     pub fn invalidate_namespace(&self, namespace: impl AsRef<str>) -> WriteReceipt {
         let mut escaped = KeyBuf::new();
@@ -341,9 +348,9 @@ impl HydraCache {
 
     /// Removes every key that begins with the segments of `prefix`. Returns the number of removed entries.
     ///
-    /// Segments are the parts of a key between `:`. A prefix consists of whole segments: `user:1` removes `user:1` and
-    /// `user:1:posts`, but not `user:10`. A `:` at the end changes nothing: `user:` means the same as `user`. Running
-    /// loads of such keys will not be stored.
+    /// Segments are the parts of a key between `:`. A prefix consists of whole segments: `user:1` removes
+    /// `user:1` and `user:1:posts`, but not `user:10`. A `:` at the end changes nothing: `user:` means the
+    /// same as `user`. Running loads of such keys will not be stored.
     ///
     /// Visits every entry: O(entries + loads). To invalidate in constant time, use a tag or a namespace.
     #[track_caller]
@@ -382,7 +389,8 @@ impl HydraCache {
         TypedCache::new(self.clone(), namespace.as_ref(), ValueFormat::shared())
     }
 
-    /// As [`typed`](Self::typed), for values that are only kept in memory and do not implement serde's traits.
+    /// As [`typed`](Self::typed), for values that are only kept in memory and do not implement serde's
+    /// traits.
     pub fn typed_memory_only<T: MemoryValue>(&self, namespace: impl AsRef<str>) -> TypedCache<T> {
         TypedCache::new(self.clone(), namespace.as_ref(), ValueFormat::shared_in_memory())
     }
@@ -392,7 +400,8 @@ impl HydraCache {
         self.engine.tier_status()
     }
 
-    /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after its grace period.
+    /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after
+    /// its grace period.
     pub fn audit_report(&self) -> Option<AuditReport> {
         self.engine.audit_report()
     }

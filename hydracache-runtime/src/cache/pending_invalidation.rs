@@ -52,8 +52,8 @@ impl PendingInvalidation {
         self.0
     }
 
-    /// Invalidates now, here and in the other caches on the bus. `place` is the attribute that asks for it. Returns a receipt
-    /// for each cache.
+    /// Invalidates now, here and in the other caches on the bus. `place` is the attribute that asks for it.
+    /// Returns a receipt for each cache.
     pub(crate) fn apply(self, place: &'static Location<'static>) -> Vec<WriteReceipt> {
         let request = |(engine, what): (Arc<Engine>, _)| engine.request(what, Initiator::At(place));
         match self.0 {

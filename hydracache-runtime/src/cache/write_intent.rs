@@ -13,15 +13,15 @@ use crate::invalidation::receipt::WriteReceipt;
 /// A write to the source that is about to happen. Its result will be cached.
 ///
 /// Two callers may write the same row and reach the cache in the opposite order. So take an intent with
-/// [`HydraCache::write_intent`] **before** the write, and pass the written value to [`put`](Self::put) afterwards. If
-/// another intent, write, load or invalidation of the key came in between, the cache cannot know which value is the
-/// latest. It then removes the key instead of storing the value.
+/// [`HydraCache::write_intent`] **before** the write, and pass the written value to [`put`](Self::put)
+/// afterwards. If another intent, write, load or invalidation of the key came in between, the cache cannot
+/// know which value is the latest. It then removes the key instead of storing the value.
 ///
 /// Other caches on the invalidation bus are told to remove the key in any case.
 ///
 /// Dropping the intent removes the key, because the write may have happened, and again after the
-/// [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout). Use [`cancel`](Self::cancel) if it has
-/// not.
+/// [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout). Use [`cancel`](Self::cancel) if
+/// it has not.
 ///
 /// ```
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -49,7 +49,8 @@ impl WriteIntent {
         Ok(Self { cache: cache.clone(), intent: Some(intent) })
     }
 
-    /// Stores the written value. Returns `false` if the key was removed instead, because of a concurrent change.
+    /// Stores the written value. Returns `false` if the key was removed instead, because of a concurrent
+    /// change.
     ///
     /// # Errors
     ///
@@ -61,8 +62,8 @@ impl WriteIntent {
     ) -> WriteReceipt<bool> {
         let ops = KeyOps::raw(&self.cache.engine);
         let Some(intent) = &self.intent else { unreachable!("only methods that end it take it") };
-        // Building the entry runs user code (`Serialize`). If that panics, the intent is still in `self`, and its
-        // drop removes the key.
+        // Building the entry runs user code (`Serialize`). If that panics, the intent is still in `self`, and
+        // its drop removes the key.
         let entry = ops.outcome(intent, value, &ValueFormat::write_only(), &options);
         let Some(intent) = self.intent.take() else { unreachable!("it was there just now") };
         ops.close_intent(&intent, entry)

@@ -24,7 +24,8 @@ impl fmt::Display for ClusterRole {
 
 /// The number of one start of a node. Each restart gets a higher one.
 ///
-/// So the cluster can tell a restarted process from the one that it replaces, even if the old process still runs.
+/// So the cluster can tell a restarted process from the one that it replaces, even if the old process still
+/// runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClusterGeneration(u64);
 

@@ -23,15 +23,16 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
-    /// [`Backend`](crate::ErrorKind::Backend) if the cluster cannot decide now.
+    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has
+    /// joined. [`Backend`](crate::ErrorKind::Backend) if the cluster cannot decide now.
     ///
     /// # Cancellation
     ///
     /// If the future is dropped early, the node may or may not have joined.
     async fn join(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode>;
 
-    /// Removes a node, and returns it. Returns `None` if it is not there, or was replaced by a newer generation.
+    /// Removes a node, and returns it. Returns `None` if it is not there, or was replaced by a newer
+    /// generation.
     ///
     /// # Errors
     ///
@@ -50,8 +51,8 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
 
     /// The lease without which a cache of this node may not answer. Called once, when the cache is built.
     ///
-    /// The default implementation returns `None`: the cache always answers. An invalidation by another node then takes effect
-    /// when its message arrives.
+    /// The default implementation returns `None`: the cache always answers. An invalidation by another node
+    /// then takes effect when its message arrives.
     fn lease(&self) -> Option<Arc<dyn ClusterLease>> {
         None
     }
@@ -63,8 +64,8 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// This process can run these functions for other nodes from now on. [`Runtime::serve_peers`](crate::Runtime::serve_peers)
-    /// calls it.
+    /// This process can run these functions for other nodes from now on.
+    /// [`Runtime::serve_peers`](crate::Runtime::serve_peers) calls it.
     ///
     /// The default implementation does nothing.
     fn serve(&self, functions: Arc<dyn PeerFunctions>) {
@@ -78,7 +79,8 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// Why this node cannot work until somebody acts, with the cure. The default implementation returns `None`.
+    /// Why this node cannot work until somebody acts, with the cure. The default implementation returns
+    /// `None`.
     fn failure(&self) -> Option<String> {
         None
     }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use super::candidate::{ClusterCandidate, ClusterGeneration, ClusterRole};
 
-/// A cache as a node of its cluster, from [`HydraCache::cluster_diagnostics`](crate::HydraCache::cluster_diagnostics).
+/// A cache as a node of its cluster, from
+/// [`HydraCache::cluster_diagnostics`](crate::HydraCache::cluster_diagnostics).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClusterDiagnostics {
@@ -95,8 +96,8 @@ pub enum ClusterLifecycle {
     Running,
     /// It has left, or was removed.
     Stopped,
-    /// A newer generation with the same node id has joined instead. Other caches no longer get the invalidations of this
-    /// one.
+    /// A newer generation with the same node id has joined instead. Other caches no longer get the
+    /// invalidations of this one.
     Replaced,
 }
 

@@ -11,7 +11,8 @@ use crate::sync::PlainMutex;
 
 /// Finds the nodes that want to belong to a cluster.
 ///
-/// What it finds are hints. Only the [`ClusterControlPlane`](crate::ClusterControlPlane) decides who belongs to the cluster.
+/// What it finds are hints. Only the [`ClusterControlPlane`](crate::ClusterControlPlane) decides who belongs
+/// to the cluster.
 #[async_trait]
 pub trait ClusterDiscovery: fmt::Debug + Send + Sync + 'static {
     /// Makes a node known to others. A newer generation replaces an older one.

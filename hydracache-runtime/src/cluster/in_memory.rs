@@ -13,8 +13,8 @@ use crate::sync::Arc;
 
 /// A cluster of caches in one process, for tests and for programs with several caches.
 ///
-/// A node that is dropped without [`leave_cluster`](crate::HydraCache::leave_cluster) stays in the list, as if its process
-/// had crashed. Remove it with [`leave`](Self::leave).
+/// A node that is dropped without [`leave_cluster`](crate::HydraCache::leave_cluster) stays in the list, as
+/// if its process had crashed. Remove it with [`leave`](Self::leave).
 ///
 /// ```
 /// use hydracache_runtime::{ClusterCandidate, InMemoryCluster};
@@ -42,16 +42,19 @@ impl InMemoryCluster {
         Self { membership: ClusterMembership::new(name), bus: Arc::default() }
     }
 
-    /// Admits a node without a cache, such as a member of another process. See [`ClusterNodes::join`](crate::ClusterNodes::join).
+    /// Admits a node without a cache, such as a member of another process. See
+    /// [`ClusterNodes::join`](crate::ClusterNodes::join).
     ///
     /// # Errors
     ///
-    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
+    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has
+    /// joined.
     pub fn join_member(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
         self.membership.join(candidate)
     }
 
-    /// Removes a node, and returns it. Returns `None` if it is not there, or was replaced by a newer generation.
+    /// Removes a node, and returns it. Returns `None` if it is not there, or was replaced by a newer
+    /// generation.
     pub fn leave(&self, node_id: &str, generation: ClusterGeneration) -> Option<ClusterNode> {
         self.membership.leave(node_id, generation)
     }

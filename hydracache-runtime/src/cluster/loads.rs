@@ -11,17 +11,18 @@ use crate::error::CacheResult;
 
 /// Calls annotated functions at the nodes that own their keys, so that the whole cluster shares one load.
 ///
-/// A [`ClusterControlPlane`](crate::ClusterControlPlane) returns it from [`loads`](crate::ClusterControlPlane::loads). A cache asks
-/// it after a miss of a function with `loader`. The owner runs the function through its [`PeerFunctions`].
+/// A [`ClusterControlPlane`](crate::ClusterControlPlane) returns it from
+/// [`loads`](crate::ClusterControlPlane::loads). A cache asks it after a miss of a function with `loader`.
+/// The owner runs the function through its [`PeerFunctions`].
 ///
 /// # Rules
 ///
-/// The result must not be older than any invalidation that was final when `load` was called, or that this node had applied
-/// then. Otherwise the cache would keep a value that it has already invalidated.
+/// The result must not be older than any invalidation that was final when `load` was called, or that this
+/// node had applied then. Otherwise the cache would keep a value that it has already invalidated.
 #[async_trait]
 pub trait ClusterLoads: fmt::Debug + Send + Sync + 'static {
-    /// The node id of the owner of `key`, if that is another node which can run `function`. `None` sends the call to its own
-    /// loader. Must not block.
+    /// The node id of the owner of `key`, if that is another node which can run `function`. `None` sends the
+    /// call to its own loader. Must not block.
     fn owner(&self, key: &str, function: &str) -> Option<String>;
 
     /// Asks a node for the result of a call. The node returns its cached value, or runs the function.
@@ -30,7 +31,8 @@ pub trait ClusterLoads: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// After any error, the call runs its own loader. So callers get the errors of the function in their own type.
+    /// After any error, the call runs its own loader. So callers get the errors of the function in their own
+    /// type.
     async fn load(&self, call: PeerCall) -> CacheResult<PeerValue>;
 }
 
@@ -42,13 +44,13 @@ pub trait PeerFunctions: Send + Sync + 'static {
     /// The names of the functions.
     fn names(&self) -> BTreeSet<String>;
 
-    /// Calls a function for another node. It returns the cached value, or shares one load with other callers. It never asks another
-    /// node itself, so requests do not go round in circles.
+    /// Calls a function for another node. It returns the cached value, or shares one load with other callers.
+    /// It never asks another node itself, so requests do not go round in circles.
     ///
     /// # Errors
     ///
-    /// [`NoLoader`](crate::ErrorKind::NoLoader) for an unknown name or version, [`Decode`](crate::ErrorKind::Decode) for wrong
-    /// arguments, and the errors of the function.
+    /// [`NoLoader`](crate::ErrorKind::NoLoader) for an unknown name or version,
+    /// [`Decode`](crate::ErrorKind::Decode) for wrong arguments, and the errors of the function.
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue>;
 }
 
@@ -102,8 +104,8 @@ impl PeerValue {
         Self { dependencies, ..self }
     }
 
-    /// Names the cached values that this one was made of. A transport passes the bytes on as they are. Without them,
-    /// the invalidation of such a value does not reach the copy of the node that asked.
+    /// Names the cached values that this one was made of. A transport passes the bytes on as they are.
+    /// Without them, the invalidation of such a value does not reach the copy of the node that asked.
     pub fn dependencies(&self) -> &Bytes {
         &self.dependencies
     }

@@ -14,11 +14,11 @@ use crate::sync::{Arc, PlainMutex};
 /// How many changes a subscriber may be behind.
 const KEPT_EVENTS: usize = 256;
 
-/// The nodes of a running cluster: the part of a [`ClusterControlPlane`](crate::ClusterControlPlane) that every
-/// implementation needs.
+/// The nodes of a running cluster: the part of a [`ClusterControlPlane`](crate::ClusterControlPlane) that
+/// every implementation needs.
 ///
-/// It applies changes, tells subscribers about them, finds the owners of keys and counts these look-ups. A control plane
-/// owns one, and decides when a change is made.
+/// It applies changes, tells subscribers about them, finds the owners of keys and counts these look-ups. A
+/// control plane owns one, and decides when a change is made.
 ///
 /// ```
 /// use hydracache_runtime::{ClusterCandidate, ClusterMembership};
@@ -71,7 +71,8 @@ impl ClusterMembership {
     ///
     /// # Errors
     ///
-    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
+    /// [`NodeReplaced`](crate::ErrorKind::NodeReplaced) if a node with this id and a higher generation has
+    /// joined.
     pub fn join(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
         self.change(ClusterChange::Joined, |nodes, epoch| {
             let joined = nodes.join(epoch, candidate)?;
@@ -87,8 +88,8 @@ impl ClusterMembership {
             .ok()
     }
 
-    /// Replaces all nodes by those of a later epoch, and tells the subscribers who has joined and left. For control planes that
-    /// get the nodes from elsewhere. Does nothing if `nodes` are not newer.
+    /// Replaces all nodes by those of a later epoch, and tells the subscribers who has joined and left. For
+    /// control planes that get the nodes from elsewhere. Does nothing if `nodes` are not newer.
     pub fn replace(&self, nodes: ClusterNodes) {
         let mut current = self.nodes.lock();
         let epoch = nodes.epoch();

@@ -36,8 +36,9 @@ pub enum ClusterChange {
 
 /// A subscription to the changes in a cluster, in the order of their epochs.
 ///
-/// The cluster never waits for a subscriber. It keeps the last 256 changes. A slower subscriber is told how many it has
-/// missed. It can then read all nodes from [`ClusterMembership::nodes`](crate::ClusterMembership::nodes).
+/// The cluster never waits for a subscriber. It keeps the last 256 changes. A slower subscriber is told how
+/// many it has missed. It can then read all nodes from
+/// [`ClusterMembership::nodes`](crate::ClusterMembership::nodes).
 pub struct ClusterMembershipEvents(pub(super) Tail<ClusterMembershipEvent>);
 
 impl ClusterMembershipEvents {
@@ -47,8 +48,9 @@ impl ClusterMembershipEvents {
     ///
     /// # Errors
     ///
-    /// [`Lagged`](CacheEventRecvError::Lagged) if changes were missed. The next call returns the oldest change that is
-    /// left. [`Closed`](CacheEventRecvError::Closed) if the cluster was dropped and all changes were read.
+    /// [`Lagged`](CacheEventRecvError::Lagged) if changes were missed. The next call returns the oldest
+    /// change that is left. [`Closed`](CacheEventRecvError::Closed) if the cluster was dropped and all
+    /// changes were read.
     pub async fn recv(&mut self) -> Result<ClusterMembershipEvent, CacheEventRecvError> {
         match self.0.next().await {
             Next::Record(event) => Ok(event),

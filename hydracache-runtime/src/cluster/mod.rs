@@ -1,7 +1,7 @@
 //! Clusters: caches in several processes that share their invalidations, and agree on who owns a key.
 //!
-//! This module contains the traits that a cluster implements, and implementations within one process. It opens no
-//! socket.
+//! This module contains the traits that a cluster implements, and implementations within one process. It
+//! opens no socket.
 //!
 //! | file | contains |
 //! |---|---|

@@ -146,7 +146,8 @@ impl ClusterNodes {
 
     /// Adds a node, which is not ready yet. `epoch` is the number of this change, and higher than all before.
     ///
-    /// A node with the same id and a lower generation is replaced. Joining again with the same generation changes nothing.
+    /// A node with the same id and a lower generation is replaced. Joining again with the same generation
+    /// changes nothing.
     ///
     /// # Errors
     ///
@@ -168,7 +169,8 @@ impl ClusterNodes {
         Ok(&self.nodes[&node_id])
     }
 
-    /// Makes a node ready, so that it owns keys if it is a member. Does nothing if it is ready, has left or was replaced.
+    /// Makes a node ready, so that it owns keys if it is a member. Does nothing if it is ready, has left or
+    /// was replaced.
     pub fn set_ready(&mut self, epoch: u64, node_id: &str, generation: ClusterGeneration) {
         if let Some(node) = self.current(node_id, generation).filter(|node| !node.is_ready) {
             node.is_ready = true;
@@ -176,7 +178,8 @@ impl ClusterNodes {
         }
     }
 
-    /// Replaces the [loaders](ClusterNode::loaders) of a node. Does nothing if it has them, has left or was replaced.
+    /// Replaces the [loaders](ClusterNode::loaders) of a node. Does nothing if it has them, has left or was
+    /// replaced.
     pub fn set_loaders(
         &mut self,
         epoch: u64,

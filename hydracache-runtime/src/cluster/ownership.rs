@@ -1,9 +1,10 @@
 //! Rendezvous hashing: each member has a score for a key, and the highest score owns it.
 //!
-//! All processes with the same members find the same owner. When a member leaves, only its own keys move. When one joins,
-//! it takes its share and no other key moves.
+//! All processes with the same members find the same owner. When a member leaves, only its own keys move.
+//! When one joins, it takes its share and no other key moves.
 //!
-//! Algorithm: weighted rendezvous hashing (Thaler and Ravishankar 1998, Schindelhauer and Schomaker 2005) with 64-bit XXH3.
+//! Algorithm: weighted rendezvous hashing (Thaler and Ravishankar 1998, Schindelhauer and Schomaker 2005)
+//! with 64-bit XXH3.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -28,7 +29,8 @@ pub fn owner<'a, M: Rank>(key: &str, members: impl IntoIterator<Item = &'a M>) -
     highest.map(|(_, member)| member)
 }
 
-/// The score of a member for a key: `-weight / ln(u)` with a uniform `u`. It gives each member its weighted share.
+/// The score of a member for a key: `-weight / ln(u)` with a uniform `u`. It gives each member its weighted
+/// share.
 fn score(key: &str, member: &impl Rank) -> f64 {
     let seed = xxh3_64_with_seed(member.name().as_bytes(), 0);
     // The added half keeps the number strictly between 0 and 1.

@@ -11,8 +11,9 @@ pub fn commit_list<T: AtCommit + ?Sized>(transaction: &T) -> &CommitList {
     transaction.commit_list()
 }
 
-/// Adds the invalidations of a write to the commit list of its transaction. If the guard is dropped without an outcome, it
-/// adds them too: the function may have written before it panicked, and the transaction may still be committed.
+/// Adds the invalidations of a write to the commit list of its transaction. If the guard is dropped without
+/// an outcome, it adds them too: the function may have written before it panicked, and the transaction may
+/// still be committed.
 #[derive(Debug)]
 #[must_use = "it adds what it holds when it is dropped"]
 pub struct CommitGuard {
@@ -23,7 +24,8 @@ pub struct CommitGuard {
 }
 
 impl CommitGuard {
-    /// For invalidations that are known before the write. They are added now and take effect only after a commit.
+    /// For invalidations that are known before the write. They are added now and take effect only after a
+    /// commit.
     #[track_caller]
     pub fn adding<const N: usize>(list: &CommitList, pending: [PendingInvalidation; N]) -> Self {
         let place = Location::caller();

@@ -103,7 +103,8 @@ impl<T: ToOwned + ?Sized> GivenArgument for T {
 
 /// The owned form of an argument, for a background load.
 pub fn own<T: GivenArgument + ?Sized>(borrowed: &T) -> impl Borrow<T> + use<T> {
-    // The return type is opaque, so that an argument without an owned form causes only the error of the trait.
+    // The return type is opaque, so that an argument without an owned form causes only the error of the
+    // trait.
     borrowed.own()
 }
 

@@ -22,8 +22,8 @@ use crate::load::{Check, Verdict, decide, look_up};
 use crate::sync::block_on;
 use crate::validity::ReadStamp;
 
-/// The entry of one key in a bulk call: its value, or what a load of it needs. `Mode` is [`Awaited`] or [`Blocking`], like the
-/// function that owns the entries.
+/// The entry of one key in a bulk call: its value, or what a load of it needs. `Mode` is [`Awaited`] or
+/// [`Blocking`], like the function that owns the entries.
 #[derive(Debug)]
 pub struct BulkEntry<V, Mode> {
     mode: PhantomData<fn() -> Mode>,
@@ -52,7 +52,8 @@ pub trait CanBlock {}
 impl CanBlock for Blocking {}
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// Finds the entry of a key, and its value if `looks` is true. A key that cannot be cached is counted as a bypass.
+    /// Finds the entry of a key, and its value if `looks` is true. A key that cannot be cached is counted as
+    /// a bypass.
     pub fn in_bulk<K, Mode>(
         self,
         looks: bool,

@@ -5,8 +5,8 @@ use futures_util::FutureExt as _;
 use super::return_type::Returned;
 use crate::cache::fan_out::{self, Warmed};
 
-/// `Living<fn(&'a ()) -> T>` is `T` with `'a` for each elided lifetime. Bounds need named ones, and a macro cannot see the
-/// one in `Cow<str>`.
+/// `Living<fn(&'a ()) -> T>` is `T` with `'a` for each elided lifetime. Bounds need named ones, and a macro
+/// cannot see the one in `Cow<str>`.
 pub type Living<F> = <F as Pointer>::Output;
 
 /// A pointer to a function with one argument.

@@ -1,5 +1,5 @@
-//! One entry of an annotated function: `key`, `peek`, `put`, `invalidate` and `expire` of its handle, and what
-//! `#[invalidates]` and `#[cache_put]` do with it.
+//! One entry of an annotated function: `key`, `peek`, `put`, `invalidate` and `expire` of its handle, and
+//! what `#[invalidates]` and `#[cache_put]` do with it.
 
 use super::all_entries::pending_of;
 use super::locate::{no_cache, with};

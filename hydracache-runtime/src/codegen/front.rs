@@ -35,8 +35,8 @@ pub struct FrontHit<'t, F: CachedFn> {
 impl<F: CachedFn> FrontHit<'_, F> {
     /// The return value of the call.
     ///
-    /// Generated code returns it at once. So the compiler copies the value to the place of the return value, and not to places in
-    /// between.
+    /// Generated code returns it at once. So the compiler copies the value to the place of the return value,
+    /// and not to places in between.
     #[inline(always)]
     pub fn output(self) -> OutputOf<F> {
         F::Returned::join(Ok(self.value.clone()), || origin(self.site, self.entry))
@@ -51,7 +51,8 @@ fn origin(site: &'static CallSite, entry: &Entry) -> Origin {
 }
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// Looks for the value of a call in the front of this thread. If it is not there, the call must ask the store, which also counts it.
+    /// Looks for the value of a call in the front of this thread. If it is not there, the call must ask the
+    /// store, which also counts it.
     ///
     /// `write_key` is a closure that nothing else calls, so the compiler always inlines it.
     #[inline(always)]
@@ -63,8 +64,8 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find_in_front::<false>(thread, write_key)
     }
 
-    /// Like [`look_in_front`](Self::look_in_front), for functions with refresh windows: their load policy decides whether a value is
-    /// a hit.
+    /// Like [`look_in_front`](Self::look_in_front), for functions with refresh windows: their load policy
+    /// decides whether a value is a hit.
     #[inline(always)]
     pub fn look_in_front_and_windows<'t>(
         &self,
@@ -96,14 +97,15 @@ impl<F: CachedFn> Entries<'_, F> {
             None => find_long::<WINDOWS>(front, site, key),
         };
         let entry = found?;
-        // Only types with the same name could fail here. `offer` has checked that the entry contains its value.
+        // Only types with the same name could fail here. `offer` has checked that the entry contains its
+        // value.
         let value = entry.stored.value_in_entry(&format)?;
         Some(FrontHit { value, entry, site })
     }
 }
 
-/// Finds the entry of a short key in a program whose runtime may have a scope. All arguments fit into registers, so that an ordinary
-/// hit does not write them to memory.
+/// Finds the entry of a short key in a program whose runtime may have a scope. All arguments fit into
+/// registers, so that an ordinary hit does not write them to memory.
 #[inline(never)]
 fn find_in_scope<'t, const WINDOWS: bool>(
     front: &'t Front,
@@ -155,8 +157,8 @@ fn find<'t, const WINDOWS: bool>(
     Some(found.entry)
 }
 
-/// Offers the entry of a hit to the front. Hits there do not ask whether the function is bypassed, nor whether an entry
-/// without a namespace was cleared.
+/// Offers the entry of a hit to the front. Hits there do not ask whether the function is bypassed, nor
+/// whether an entry without a namespace was cleared.
 #[inline]
 pub(super) fn offer<V: 'static>(
     located: &Located<'_>,

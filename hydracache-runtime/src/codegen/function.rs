@@ -97,7 +97,8 @@ impl<R: Returned> Description<R> {
     }
 }
 
-/// A cached function. The handle of a function implements it; methods and generic functions describe themselves in a closure.
+/// A cached function. The handle of a function implements it; methods and generic functions describe
+/// themselves in a closure.
 pub trait CachedFn {
     /// The type of the cached value.
     type Value: MemoryValue;
@@ -105,7 +106,8 @@ pub trait CachedFn {
     /// The return type of the function.
     type Returned: Returned<Value = Self::Value>;
 
-    /// The description of the function. Created for each call, so that the compiler removes the parts that a hit does not use.
+    /// The description of the function. Created for each call, so that the compiler removes the parts that a
+    /// hit does not use.
     fn describe(&self) -> Description<Self::Returned>;
 }
 
@@ -121,8 +123,8 @@ impl<R: Returned<Value: MemoryValue>> CachedFn for Description<R> {
 
 /// How the values of a function are stored.
 ///
-/// Only its implementations have bounds on the value. So for a function that a closure describes, a value that cannot be cached is
-/// one compiler error.
+/// Only its implementations have bounds on the value. So for a function that a closure describes, a value
+/// that cannot be cached is one compiler error.
 pub trait Storage {
     /// The type of the cached value.
     type Value: MemoryValue;
@@ -177,7 +179,8 @@ pub type OutputOf<F> = <<F as CachedFn>::Returned as Returned>::Output;
 /// The error type of a function.
 pub type ErrorOf<F> = <<F as CachedFn>::Returned as Returned>::Error;
 
-/// The entries of a cached function. The methods take functions that write the key and create the options of a call.
+/// The entries of a cached function. The methods take functions that write the key and create the options of
+/// a call.
 #[derive(Debug, Clone, Copy)]
 pub struct Entries<'c, F> {
     pub(super) function: F,

@@ -160,8 +160,8 @@ pub(super) fn split<R: Returned>(_: &StoreKey, output: R::Output) -> Result<R::V
 ///
 /// # Panics
 ///
-/// If the error type cannot hold it. This happens only for a load that waits for itself, which would recurse forever without
-/// the cache.
+/// If the error type cannot hold it. This happens only for a load that waits for itself, which would recurse
+/// forever without the cache.
 pub(super) fn surfaced<E>(failure: Failure<E>, sharing: Sharing<E>) -> E {
     match failure {
         Failure::Loader(error) => error,
@@ -210,8 +210,8 @@ impl InPlace {
 }
 
 impl<F: CachedFn, R> Load<F, R> {
-    /// Lets the owner of the key run the function, if that is another node of the cluster. `write` adds the arguments that are
-    /// part of the key.
+    /// Lets the owner of the key run the function, if that is another node of the cluster. `write` adds the
+    /// arguments that are part of the key.
     #[inline]
     #[must_use]
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
@@ -284,8 +284,8 @@ fn mode(request: Option<Request>) -> LoadMode {
     if request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared }
 }
 
-/// A load that ends with its caller. If all callers are less patient than the source, the cache is never filled. So the first such
-/// end is logged.
+/// A load that ends with its caller. If all callers are less patient than the source, the cache is never
+/// filled. So the first such end is logged.
 struct WithCaller<Run> {
     load: Pin<Box<Run>>,
     site: &'static CallSite,

@@ -3,7 +3,8 @@
 use std::future::Future;
 use std::marker::PhantomData;
 
-/// Selects at compile time how a loader runs. Method resolution prefers the trait with more references, if its bounds hold.
+/// Selects at compile time how a loader runs. Method resolution prefers the trait with more references, if
+/// its bounds hold.
 #[derive(Debug)]
 pub struct LoaderProbe<Fut>(PhantomData<fn() -> Fut>);
 

@@ -42,7 +42,8 @@ pub(super) struct Missed {
 }
 
 impl Missed {
-    /// Finds the owner of the key, if the cache belongs to a cluster. With a second tier, that one shares the loads.
+    /// Finds the owner of the key, if the cache belongs to a cluster. With a second tier, that one shares the
+    /// loads.
     pub(super) fn find_owner(&mut self, site: &'static CallSite, write: impl FnOnce(&mut ArgumentsToSend)) {
         let Some(loads) = self.engine.session().and_then(Session::loads) else { return };
         if self.engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_namesake() {
@@ -111,8 +112,8 @@ pub(super) fn with<R>(
     })
 }
 
-/// The cache and the key of a call. Without a cache, with a key that is too long, or if an operator asked for it, the call
-/// bypasses the cache and is counted as such.
+/// The cache and the key of a call. Without a cache, with a key that is too long, or if an operator asked for
+/// it, the call bypasses the cache and is counted as such.
 #[inline]
 pub(super) fn reach<'a, 'k>(
     site: &'static CallSite,

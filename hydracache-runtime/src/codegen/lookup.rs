@@ -71,8 +71,8 @@ impl<F: CachedFn> Answer<F> for LookupInWindows<F> {
 }
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// Looks up the value of a call in the front of the thread and in the store. `write_key` writes its key from `of_key`, for each
-    /// of them.
+    /// Looks up the value of a call in the front of the thread and in the store. `write_key` writes its key
+    /// from `of_key`, for each of them.
     #[inline]
     pub fn look<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf) + Copy, of_key: K) -> Lookup<F> {
         let found = self.look_in_front(&this_thread(), |key| write_key(of_key, key)).map(FrontHit::output);
@@ -82,8 +82,8 @@ impl<F: CachedFn> Entries<'_, F> {
         }
     }
 
-    /// Like [`look`](Self::look), with refresh windows. Async functions refresh only inside a tokio runtime; blocking
-    /// ones always can.
+    /// Like [`look`](Self::look), with refresh windows. Async functions refresh only inside a tokio runtime;
+    /// blocking ones always can.
     #[inline]
     pub fn look_in_windows<K: Copy>(
         self,

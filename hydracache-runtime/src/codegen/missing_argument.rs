@@ -1,8 +1,9 @@
-//! Finds arguments that an explicit `key` forgets, so that calls with different results would share one entry.
+//! Finds arguments that an explicit `key` forgets, so that calls with different results would share one
+//! entry.
 //!
-//! Generated code calls `check` on a [`LeftOut`] for each argument that is neither in the key nor in `skip(..)`. Method resolution
-//! tries the implementations in the order in which they stand here. An inherent method comes first, but only if the bound of its
-//! block holds.
+//! Generated code calls `check` on a [`LeftOut`] for each argument that is neither in the key nor in
+//! `skip(..)`. Method resolution tries the implementations in the order in which they stand here. An inherent
+//! method comes first, but only if the bound of its block holds.
 
 use std::marker::PhantomData;
 

@@ -1,5 +1,5 @@
-//! The traits with which generated code asks what a type can do. They are exported without names, so that a glob import
-//! hides no name of the user's code.
+//! The traits with which generated code asks what a type can do. They are exported without names, so that a
+//! glob import hides no name of the user's code.
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};

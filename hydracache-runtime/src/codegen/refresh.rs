@@ -65,7 +65,8 @@ impl<F: CachedFn> Refresh<F> {
     {
         let Description { values, sharing } = self.function.describe();
         let (missed, entry, scope) = (self.missed, self.entry, TaskScope::current());
-        // The load begins on its own thread. If it began here, other callers would join a load that may wait for a free thread.
+        // The load begins on its own thread. If it began here, other callers would join a load that may wait
+        // for a free thread.
         let refresh = move || {
             let call = values.call(Ok(missed), options, sharing, LoadMode::Shared).ok();
             if let Some(mut lead) = call.and_then(|call| call.begin_refresh(entry)) {

@@ -1,8 +1,8 @@
 //! `fetch` and `refresh`: calls of the annotated function that ask its look-up for something special.
 //!
-//! The body of an annotated function contains the only look-up. `fetch` and `refresh` call that function and pass their
-//! request to the look-up in a thread-local. It is set only while the function runs or its future is polled, and it names the
-//! function, so no other call can take it.
+//! The body of an annotated function contains the only look-up. `fetch` and `refresh` call that function and
+//! pass their request to the look-up in a thread-local. It is set only while the function runs or its future
+//! is polled, and it names the function, so no other call can take it.
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
@@ -65,8 +65,8 @@ impl Pending {
         Self { site, request: Some(request), reported: None }
     }
 
-    /// Runs the function, or polls its future once, with the request in place until the look-up has taken it. Another
-    /// attribute of the function may wait before the look-up.
+    /// Runs the function, or polls its future once, with the request in place until the look-up has taken it.
+    /// Another attribute of the function may wait before the look-up.
     fn run<T>(&mut self, work: impl FnOnce() -> T) -> T {
         struct Restore(Option<(&'static CallSite, Request)>);
         impl Drop for Restore {

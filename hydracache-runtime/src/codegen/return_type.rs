@@ -162,7 +162,8 @@ impl<V, E> ReturnType<RESULT_OF_CACHED> for Result<Cached<V>, E> {
     }
 }
 
-/// Finds the shape of a concrete return type, also through aliases. Inherent constants take precedence over those of traits.
+/// Finds the shape of a concrete return type, also through aliases. Inherent constants take precedence over
+/// those of traits.
 #[derive(Debug)]
 pub struct ShapeProbe<R>(PhantomData<R>);
 

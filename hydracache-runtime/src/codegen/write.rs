@@ -18,8 +18,8 @@ use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::Arc;
 use crate::tag::Tag;
 
-/// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant time for each, and no
-/// cache with functions that have such a tag is missed.
+/// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
+/// time for each, and no cache with functions that have such a tag is missed.
 pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -> PendingInvalidation {
     let what = CacheInvalidation::Tag(tag.as_str().to_owned());
     let runtime = Runtime::current();
@@ -41,8 +41,8 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
     pending.and(|engine| db_tags::in_namespaces(engine, tag.as_str()))
 }
 
-/// Invalidates after a write. If the guard is dropped without an outcome, it invalidates too, because the function may have
-/// written before it panicked.
+/// Invalidates after a write. If the guard is dropped without an outcome, it invalidates too, because the
+/// function may have written before it panicked.
 #[derive(Debug)]
 #[must_use = "it invalidates when it is dropped"]
 pub struct Guard {
@@ -69,7 +69,8 @@ impl Guard {
         self.apply([])
     }
 
-    /// Invalidates after the write, with the invalidations that are known only now. The result waits for other processes.
+    /// Invalidates after the write, with the invalidations that are known only now. The result waits for
+    /// other processes.
     pub fn apply<const N: usize>(mut self, more: [PendingInvalidation; N]) -> Published {
         let (pending, place) = (mem::take(&mut self.pending), self.place);
         let mut panicked = None;
@@ -125,7 +126,8 @@ pub struct Writing<V> {
     of: CacheResult<(Arc<Engine>, Option<Intent>)>,
     values: Values<V>,
     options: CacheOptions,
-    /// For a key with other spellings. They may or may not be the same row, so all are invalidated and none is stored.
+    /// For a key with other spellings. They may or may not be the same row, so all are invalidated and none
+    /// is stored.
     all_spellings: Option<Guard>,
 }
 
@@ -157,7 +159,8 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
             intent.take().inspect(|intent| engine.cancel_intent(intent));
             return all.apply([]);
         }
-        // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the key.
+        // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
+        // key.
         let options = self.values.with_value(mem::take(&mut self.options), &value);
         let site = self.values.site;
         let (namespace, version) = (Namespace::Of(site), site.version());

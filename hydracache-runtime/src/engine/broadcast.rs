@@ -6,12 +6,12 @@ use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
 
 impl Engine {
-    /// Adds the publication of `what` to the result of an invalidation that was applied here. Without a bus, or after
-    /// an error, nothing is published.
+    /// Adds the publication of `what` to the result of an invalidation that was applied here. Without a bus,
+    /// or after an error, nothing is published.
     ///
-    /// Call it after the invalidation was applied. The message gets its number here, and messages are published in
-    /// this order. If dropping an invalidated value panics in the caller, this function is not reached and the
-    /// invalidation is not published.
+    /// Call it after the invalidation was applied. The message gets its number here, and messages are
+    /// published in this order. If dropping an invalidated value panics in the caller, this function is not
+    /// reached and the invalidation is not published.
     pub(crate) fn announced<T>(
         &self,
         local: CacheResult<T>,
@@ -32,7 +32,8 @@ impl Engine {
         self.announced(Ok(()), || CacheInvalidation::Namespace(namespace.to_owned()))
     }
 
-    /// Closes an intent whose write may or may not have happened. Removes the key here and in the other caches.
+    /// Closes an intent whose write may or may not have happened. Removes the key here and in the other
+    /// caches.
     pub(crate) fn give_up(&self, intent: &Intent) -> WriteReceipt {
         let _unqueued = self.begin_invalidation();
         self.close_intent(intent, None);
@@ -60,8 +61,8 @@ impl Engine {
         }
     }
 
-    /// Applies an invalidation of another process that did not come from the bus, for example from a database outbox.
-    /// Does not publish it, except to a second tier: what is read there next must not be older.
+    /// Applies an invalidation of another process that did not come from the bus, for example from a database
+    /// outbox. Does not publish it, except to a second tier: what is read there next must not be older.
     pub(crate) fn apply_from(&self, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
         let _unqueued = self.begin_invalidation();
         self.carry_out(what, Initiator::Node(publisher))?;

@@ -29,7 +29,8 @@ pub(crate) struct Missing {
     /// Those of the function that loads. `None` for a load without one.
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
-    /// The version of the key before a look-up that found nothing. While it lasts, the store is not asked again.
+    /// The version of the key before a look-up that found nothing. While it lasts, the store is not asked
+    /// again.
     pub(crate) absent_since: Option<Noted>,
 }
 
@@ -51,7 +52,8 @@ pub(crate) struct Claim {
     pub(crate) read_stamp: ReadStamp,
     /// The epoch of the key at the start. See [`Flights`](crate::flights::Flights).
     pub(super) epoch: u64,
-    /// Other loads of the key were running when this one began. Its waiters take their value if they end first.
+    /// Other loads of the key were running when this one began. Its waiters take their value if they end
+    /// first.
     pub(crate) has_rivals: bool,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,

@@ -29,12 +29,15 @@ impl<'a> Ending<'a> {
     /// Gives up the claim, and stores its entry. Returns `false` instead in three cases:
     ///
     /// - The key was written, or a later load was refused, since the load began.
-    /// - The entry is already invalid, because one of its tags was invalidated since the load began. Nobody could
-    ///   read it, but it could displace a valid entry. Or an abandoned write may still change its value.
-    /// - The store holds a valid entry that was read from the source later. Otherwise a slow load could undo a refresh.
+    /// - The entry is already invalid, because one of its tags was invalidated since the load began. Nobody
+    ///   could read it, but it could displace a valid entry. Or an abandoned write may still change its
+    ///   value.
+    /// - The store holds a valid entry that was read from the source later. Otherwise a slow load could undo
+    ///   a refresh.
     ///
-    /// Without an entry, a value in the result was refused: it is too large, or a setting such as `skip_none` excludes
-    /// it. Or a bulk loader returned nothing for the key. Both are newer than the stored value, which is removed.
+    /// Without an entry, a value in the result was refused: it is too large, or a setting such as `skip_none`
+    /// excludes it. Or a bulk loader returned nothing for the key. Both are newer than the stored value,
+    /// which is removed.
     pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, by: StoredBy) -> bool {
         let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
         let is_refused =
@@ -87,7 +90,8 @@ impl<'a> Ending<'a> {
         }
     }
 
-    /// Counts the evictions. The displaced values are dropped with `self`, so no waiter waits for their destructors.
+    /// Counts the evictions. The displaced values are dropped with `self`, so no waiter waits for their
+    /// destructors.
     #[inline]
     pub(crate) fn release(&mut self) {
         self.claim.engine.note_evictions(&mut self.displaced);

@@ -1,18 +1,21 @@
 //! Deadlock detection: a load that would wait for itself returns an error.
 //!
-//! A thread-local holds the claim whose loader is being polled. If that loader calls a cache, it waits for another
-//! claim, as leader or as waiter. These waits are the edges of a graph, whose nodes are the loaders. Before a call joins a
-//! claim, it checks that the edge would not close a cycle, so the graph never has one.
+//! A thread-local holds the claim whose loader is being polled. If that loader calls a cache, it waits for
+//! another claim, as leader or as waiter. These waits are the edges of a graph, whose nodes are the loaders.
+//! Before a call joins a claim, it checks that the edge would not close a cycle, so the graph never has one.
 //!
-//! A bulk load is one loader for several keys. If it requests one of these keys, it cannot wait for it, but the rows need
-//! not form a cycle: one row may need another one. Nobody knows which row the loader is working on. So the call loads the
-//! key once more, beside the bulk load ([`Blocked::ByBulkLoad`]). A real cycle then comes back to a key that only this
-//! inner load is for, or to a complete bulk load ([`repeated_bulk_load`]), and is an error.
+//! A bulk load is one loader for several keys. If it requests one of these keys, it cannot wait for it, but
+//! the rows need not form a cycle: one row may need another one. Nobody knows which row the loader is working
+//! on. So the call loads the key once more, beside the bulk load ([`Blocked::ByBulkLoad`]). A real cycle then
+//! comes back to a key that only this inner load is for, or to a complete bulk load ([`repeated_bulk_load`]),
+//! and is an error.
 //!
-//! Each claim holds its own edges. Only joins and bulk loads take the lock of the whole graph. An edge that is added
-//! without it leads to a new load, which has joined nothing. So a search finds only paths that existed when it began.
+//! Each claim holds its own edges. Only joins and bulk loads take the lock of the whole graph. An edge that
+//! is added without it leads to a new load, which has joined nothing. So a search finds only paths that
+//! existed when it began.
 //!
-//! Limit: a load that waits for itself through a task it has spawned is not detected. The wait timeout ends it.
+//! Limit: a load that waits for itself through a task it has spawned is not detected. The wait timeout ends
+//! it.
 
 use std::collections::{HashMap, HashSet};
 
@@ -54,8 +57,8 @@ pub(crate) struct Edge {
 pub(crate) struct BulkKeys(u64);
 
 impl Edge {
-    /// The edge from the calling loader to a claim that it leads, or to the first one of a bulk load. `None` outside a
-    /// loader. A new claim does not wait for anything yet, so this cannot close a cycle.
+    /// The edge from the calling loader to a claim that it leads, or to the first one of a bulk load. `None`
+    /// outside a loader. A new claim does not wait for anything yet, so this cannot close a cycle.
     pub(crate) fn lead(claim: &Arc<Claim>) -> Option<Self> {
         let caller = polled()?;
         let is_loader = caller.loader() == caller.id();
@@ -68,8 +71,8 @@ impl Edge {
         Self { loader, claim: Arc::clone(claim) }
     }
 
-    /// The edge from the calling loader to a claim that it joins. `None` outside a loader. An error if the loader
-    /// would wait for itself.
+    /// The edge from the calling loader to a claim that it joins. `None` outside a loader. An error if the
+    /// loader would wait for itself.
     pub(crate) fn join(claim: &Arc<Claim>) -> Result<Option<Self>, Blocked> {
         let Some(caller) = polled() else { return Ok(None) };
         let mut seen = Seen::new();
@@ -120,8 +123,8 @@ impl Drop for BulkKeys {
 /// An error if the loads of `claims` would repeat a whole load that waits for them. `beside` are the
 /// loads of their keys that could not be joined.
 ///
-/// Each of these keys is needed by a row of that load. If all its keys are among them, some rows need each other. Rows
-/// without a cycle never get here, because at least one row of each load is needed by no other.
+/// Each of these keys is needed by a row of that load. If all its keys are among them, some rows need each
+/// other. Rows without a cycle never get here, because at least one row of each load is needed by no other.
 pub(crate) fn repeated_bulk_load<'a>(
     claims: impl Iterator<Item = &'a Arc<Claim>>,
     beside: &[Arc<Claim>],
@@ -157,8 +160,8 @@ enum Through {
 
 /// The claims that searches have met, each with the position of the one that waits for it.
 ///
-/// Dropped after the lock is released: the last reference to a claim may be the last one to its cache, whose values run
-/// user code when they are dropped.
+/// Dropped after the lock is released: the last reference to a claim may be the last one to its cache, whose
+/// values run user code when they are dropped.
 type Seen = Vec<(Arc<Claim>, Option<usize>)>;
 
 impl Graph {
@@ -167,7 +170,8 @@ impl Graph {
         Arc::clone(self.bulk_loads.get(&claim.loader()).map_or(claim, |(first, _)| first))
     }
 
-    /// The keys through which `from` waits for the loader of `goal`, the last one first. `None` if it does not.
+    /// The keys through which `from` waits for the loader of `goal`, the last one first. `None` if it does
+    /// not.
     fn path(
         &self,
         from: &Arc<Claim>,

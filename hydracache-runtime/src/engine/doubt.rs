@@ -1,7 +1,7 @@
 //! Writes that may still happen after their invalidation.
 //!
-//! A caller that gives up does not stop its statement: the database commits it later. A read in between would cache the old
-//! row. So the invalidation is repeated after a time limit, here and in all other processes.
+//! A caller that gives up does not stop its statement: the database commits it later. A read in between would
+//! cache the old row. So the invalidation is repeated after a time limit, here and in all other processes.
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,7 +18,8 @@ use crate::time::clock::Tick;
 pub(crate) enum Doubt {
     /// It was running when its caller gave up. Until the limit, reads load from the source and store nothing.
     Abandoned,
-    /// It ended with an error or a panic, which may have been a timeout. Most are not, so reads are cached as usual.
+    /// It ended with an error or a panic, which may have been a timeout. Most are not, so reads are cached as
+    /// usual.
     Failed,
 }
 
@@ -50,7 +51,8 @@ struct State {
 }
 
 impl Engine {
-    /// Notes that a write may still happen. Call it before the invalidation, which catches the loads that have not seen the doubt.
+    /// Notes that a write may still happen. Call it before the invalidation, which catches the loads that
+    /// have not seen the doubt.
     pub(crate) fn doubt(&self, what: &CacheInvalidation, doubt: Doubt) {
         if self.config.abandoned_write_timeout == 0 {
             return;

@@ -1,11 +1,12 @@
-//! Hedging: if a load takes much longer than usual, one of the waiting callers starts a second load of the same key.
+//! Hedging: if a load takes much longer than usual, one of the waiting callers starts a second load of the
+//! same key.
 //!
-//! A load can hang, for example on a dead connection. Without hedging, all callers of the key would wait for it until their
-//! wait timeout expires. The value of the load that ends first is stored.
+//! A load can hang, for example on a dead connection. Without hedging, all callers of the key would wait for
+//! it until their wait timeout expires. The value of the load that ends first is stored.
 //!
-//! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the exception: the
-//! newest one is ended to make room. So each new caller gets a load of its own, while the oldest ones continue, and a
-//! source that is slow but works still fills the cache.
+//! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the
+//! exception: the newest one is ended to make room. So each new caller gets a load of its own, while the
+//! oldest ones continue, and a source that is slow but works still fills the cache.
 
 use super::Engine;
 use super::Slot;
@@ -37,11 +38,12 @@ pub(crate) struct Patience {
 }
 
 impl Patience {
-    /// `usual` is the usual time of a load, if it is known. Nobody waits for a load that is older than `wait_timeout`.
+    /// `usual` is the usual time of a load, if it is known. Nobody waits for a load that is older than
+    /// `wait_timeout`.
     ///
-    /// If the caller of a load was cancelled, it has probably given up. The next caller may be as impatient, so it waits
-    /// only if the load is still within its usual time. Until that is known, it waits for a second: otherwise impatient
-    /// clients would multiply the loads of a cold start.
+    /// If the caller of a load was cancelled, it has probably given up. The next caller may be as impatient,
+    /// so it waits only if the load is still within its usual time. Until that is known, it waits for a
+    /// second: otherwise impatient clients would multiply the loads of a cold start.
     pub(crate) fn new(usual: Option<u64>, wait_timeout: u64) -> Self {
         let long = usual.map_or(u64::MAX, |usual| usual.saturating_mul(MUCH_LONGER).max(LEAST));
         let short = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
@@ -76,8 +78,8 @@ impl Claim {
 
     /// When callers stop waiting for this claim.
     ///
-    /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a second load
-    /// at the moment in which the first one fails.
+    /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a
+    /// second load at the moment in which the first one fails.
     pub(crate) fn overdue_at(&self, patience: Patience) -> Tick {
         let caller_left = self.dismissal().is_some_and(|dismissal| dismissal.caller_left);
         let limit = if caller_left { patience.caller_left } else { patience.usual };
@@ -104,8 +106,8 @@ impl Slot {
 }
 
 impl Engine {
-    /// Whether a caller should stop waiting for `claim`, which is overdue: it may start another load, or another caller has
-    /// already started one, which it can join.
+    /// Whether a caller should stop waiting for `claim`, which is overdue: it may start another load, or
+    /// another caller has already started one, which it can join.
     pub(crate) fn can_leave(&self, claim: &Claim) -> bool {
         let key = claim.key.as_ref();
         self.locked(key, |shard, _| {

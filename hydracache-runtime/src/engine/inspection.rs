@@ -66,8 +66,8 @@ impl Engine {
         self.flights.detached.0.load(Ordering::Relaxed)
     }
 
-    /// The size of an entry in bytes. In a cache bounded by entries it is estimated by encoding the value, which runs user
-    /// code. A `memory_only` value without a byte form counts as empty.
+    /// The size of an entry in bytes. In a cache bounded by entries it is estimated by encoding the value,
+    /// which runs user code. A `memory_only` value without a byte form counts as empty.
     pub(crate) fn size_of(&self, key: &str, entry: &Entry) -> u64 {
         if self.config.in_bytes {
             return u64::from(entry.weight());

@@ -67,8 +67,8 @@ impl Engine {
         there
     }
 
-    /// Removes the entry of a key if its source was read before `read_stamp`. Fills that began before this call are
-    /// refused, because their values are older too. Call it under the lock of the key.
+    /// Removes the entry of a key if its source was read before `read_stamp`. Fills that began before this
+    /// call are refused, because their values are older too. Call it under the lock of the key.
     pub(super) fn take_out_older(
         &self,
         shard: &mut Shard,
@@ -84,14 +84,15 @@ impl Engine {
                 displaced.take(removed);
             }
         }
-        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the lock.
+        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
+        // lock.
         if let Some(stored) = stored {
             displaced.take(stored);
         }
     }
 
-    /// Ends the freshness of a key but keeps its entry for calls with a stale window. Returns the entry if it was
-    /// valid and fresh.
+    /// Ends the freshness of a key but keeps its entry for calls with a stale window. Returns the entry if it
+    /// was valid and fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let _writing = self.writing(Written::Key(key.as_str()));
         self.tally.direct.raise(Count::KeyInvalidation);
@@ -157,14 +158,14 @@ impl Engine {
         }
     }
 
-    /// Removes every key that equals `prefix` or starts with `prefix:`. Returns the number of removed entries. Ignores a
-    /// `:` at the end of the prefix. O(entries).
+    /// Removes every key that equals `prefix` or starts with `prefix:`. Returns the number of removed
+    /// entries. Ignores a `:` at the end of the prefix. O(entries).
     ///
-    /// A prefix without `:` is also invalidated as a namespace. That alone is not enough, because entries stored
-    /// under raw keys carry no namespace.
+    /// A prefix without `:` is also invalidated as a namespace. That alone is not enough, because entries
+    /// stored under raw keys carry no namespace.
     ///
-    /// The flight table is updated before the store is searched. So a load that was stored before that is found in
-    /// the store, and a load that ends later is not stored.
+    /// The flight table is updated before the store is searched. So a load that was stored before that is
+    /// found in the store, and a load that ends later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = whole_segments(prefix);
         let _writing = self.writing(Written::Prefix(prefix));
@@ -228,8 +229,8 @@ impl Engine {
         self.remove_if_same(key, entry, Some(MissReason::Invalidated), || None)
     }
 
-    /// As [`remove_entry`](Self::remove_entry), for an expired entry. Emits `Expired` unless that event was emitted
-    /// before.
+    /// As [`remove_entry`](Self::remove_entry), for an expired entry. Emits `Expired` unless that event was
+    /// emitted before.
     pub(super) fn remove_expired(&self, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
         self.remove_if_same(key, entry, None, || {
             entry.tell_expiry_once().then_some(Change { kind: CacheEventKind::Expired, by: Initiator::Sweep })
@@ -271,7 +272,8 @@ impl Engine {
     }
 }
 
-/// Drops all entries, and then resumes the first panic. A second panic during unwinding would abort the process.
+/// Drops all entries, and then resumes the first panic. A second panic during unwinding would abort the
+/// process.
 pub(super) fn drop_each(entries: Vec<Arc<Entry>>) {
     let dropped = entries.into_iter().map(|entry| catch_unwind(AssertUnwindSafe(|| drop(entry))));
     // `collect` first: all entries must be dropped, not only those before the first panic.

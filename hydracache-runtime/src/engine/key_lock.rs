@@ -1,11 +1,11 @@
 //! The lock of a key. Every write of an entry to the store happens under it.
 //!
-//! So the writes of one key happen one after the other, and a check of the store under the lock stays true until the
-//! lock is released.
+//! So the writes of one key happen one after the other, and a check of the store under the lock stays true
+//! until the lock is released.
 //!
-//! No user code runs under the lock: it could block, panic or call the cache. Entries that leave the store are
-//! collected in [`Displaced`] and dropped after the lock, because dropping a value is user code too. The same applies
-//! to the wakers of event subscribers ([`Wakes`]).
+//! No user code runs under the lock: it could block, panic or call the cache. Entries that leave the store
+//! are collected in [`Displaced`] and dropped after the lock, because dropping a value is user code too. The
+//! same applies to the wakers of event subscribers ([`Wakes`]).
 
 use std::mem;
 
@@ -27,14 +27,15 @@ impl Engine {
         result
     }
 
-    /// Whether the store holds a valid entry that was read from the source later than `entry`. A later error does not count if
-    /// `entry` has a value. Call it under the lock of the key.
+    /// Whether the store holds a valid entry that was read from the source later than `entry`. A later error
+    /// does not count if `entry` has a value. Call it under the lock of the key.
     pub(super) fn is_superseded(&self, key: KeyRef<'_>, entry: &Entry, displaced: &mut Displaced) -> bool {
         let Some(stored) = self.memory.store().peek(key) else { return false };
         let is_only_an_error = stored.stored.is_failure() && !entry.stored.is_failure();
         let superseded =
             stored.reading > entry.reading && !is_only_an_error && self.validity.is_valid(&stored);
-        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the lock.
+        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
+        // lock.
         displaced.take(stored);
         superseded
     }
@@ -63,9 +64,9 @@ impl Engine {
 
     /// Emits the event of an eviction, under the lock of the evicted key.
     ///
-    /// The store evicted the entry under the lock of another key. Without the lock of its own key, this event could
-    /// come before the event that the entry was stored. If the key holds a new value by now, no event is emitted: it
-    /// would come after the event of the new value.
+    /// The store evicted the entry under the lock of another key. Without the lock of its own key, this event
+    /// could come before the event that the entry was stored. If the key holds a new value by now, no event
+    /// is emitted: it would come after the event of the new value.
     fn emit_eviction(&self, key: KeyRef<'_>, entry: &Entry, displaced: &mut Displaced) {
         if entry.stored.is_failure() || !self.events.wants(CacheEventKind::Evicted) {
             return;
@@ -92,7 +93,8 @@ impl Engine {
         change: Change<'_>,
         displaced: &mut Displaced,
     ) {
-        // Built before `insert`, which may reject and drop the entry. Cached errors are not visible to subscribers.
+        // Built before `insert`, which may reject and drop the entry. Cached errors are not visible to
+        // subscribers.
         let wanted = self.events.wants(change.kind) && !entry.stored.is_failure();
         let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.cells));
         self.record_storing(&key, &entry);
@@ -108,8 +110,8 @@ impl Engine {
         self.events.publish(change.kind, change.by.origin(), wakes, || change.by.add_publisher(parts()));
     }
 
-    /// Emits an event about a key that was not changed, such as a started load. Do not call it under a lock. For reads use
-    /// [`report_read`](Self::report_read).
+    /// Emits an event about a key that was not changed, such as a started load. Do not call it under a lock.
+    /// For reads use [`report_read`](Self::report_read).
     #[inline]
     pub(crate) fn emit(
         &self,

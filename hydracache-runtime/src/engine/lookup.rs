@@ -1,8 +1,8 @@
 //! Look-ups: which entries a read may return.
 //!
-//! *Valid* means not invalidated. *Fresh* means that neither the time to live nor the time to idle has ended. A
-//! normal read returns entries that are both. Calls with a stale window also return valid entries that are no longer
-//! fresh.
+//! *Valid* means not invalidated. *Fresh* means that neither the time to live nor the time to idle has ended.
+//! A normal read returns entries that are both. Calls with a stale window also return valid entries that are
+//! no longer fresh.
 
 use super::Engine;
 use crate::entry::Entry;
@@ -36,16 +36,17 @@ impl Engine {
 
     /// When the entry becomes useless to every call.
     ///
-    /// The time to live belongs to the entry, but the stale window belongs to the call: a call gets a stale value
-    /// only if it asked for one, no matter who stored it. So entries are kept for the longest stale window that any
-    /// call has used.
+    /// The time to live belongs to the entry, but the stale window belongs to the call: a call gets a stale
+    /// value only if it asked for one, no matter who stored it. So entries are kept for the longest stale
+    /// window that any call has used.
     pub(crate) fn kept_until(&self, entry: &Entry) -> Tick {
         entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed))
     }
 
     /// The entry of `key` if it is valid and fresh. Counts as a use for eviction and the time to idle.
     ///
-    /// This is the hit path: it takes no lock of the engine, and reads the clock only if the entry can expire.
+    /// This is the hit path: it takes no lock of the engine, and reads the clock only if the entry can
+    /// expire.
     #[inline]
     pub(crate) fn get_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let entry = self.memory.store().get(key)?;
@@ -64,8 +65,8 @@ impl Engine {
         self.memory.store().peek(key).filter(|entry| self.is_usable_now(entry))
     }
 
-    /// The entry of `key`, and whether the policy of the call allows it fresh, stale or with a refresh. `None` if the
-    /// call must load. Counts as a use.
+    /// The entry of `key`, and whether the policy of the call allows it fresh, stale or with a refresh.
+    /// `None` if the call must load. Counts as a use.
     pub(crate) fn get_usable(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, Decision)> {
         if policy.keep() > self.sweep.longest_stale_window.0.load(Ordering::Relaxed) {
             self.sweep.longest_stale_window.0.fetch_max(policy.keep(), Ordering::Relaxed);
@@ -97,8 +98,8 @@ impl Engine {
             .filter(|entry| entry.is_usable(now) && may_serve_stale(entry.times(), policy, now))
     }
 
-    /// The entry of `key` if it is valid, no matter how old. Ignores cached errors. Not for values that are returned, because
-    /// it does not ask for the lease.
+    /// The entry of `key` if it is valid, no matter how old. Ignores cached errors. Not for values that are
+    /// returned, because it does not ask for the lease.
     pub(crate) fn peek_valid(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.memory
             .store()

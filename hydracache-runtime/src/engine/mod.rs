@@ -1,5 +1,5 @@
-//! The engine of one cache. Its main rule: **after an invalidation has returned, no read returns a value that was read
-//! from the source before it.**
+//! The engine of one cache. Its main rule: **after an invalidation has returned, no read returns a value that
+//! was read from the source before it.**
 //!
 //! It joins three parts that know nothing of it:
 //!
@@ -235,7 +235,8 @@ pub(crate) struct Arrival {
 }
 
 impl Engine {
-    /// Whether a read may use what the cache knows. Ask it after the read has begun and before it looks for anything.
+    /// Whether a read may use what the cache knows. Ask it after the read has begun and before it looks for
+    /// anything.
     #[inline]
     pub(crate) fn may_answer(&self) -> bool {
         self.config.lease.as_ref().is_none_or(|lease| lease.is_valid())
@@ -243,8 +244,9 @@ impl Engine {
 
     /// Notes the arrival of a call that found no value.
     ///
-    /// Without a lease, the cache may have missed invalidations. So their number proves nothing about the loads of others, and
-    /// the call must load by itself. The number is read after the lease was checked, when all of them are counted.
+    /// Without a lease, the cache may have missed invalidations. So their number proves nothing about the
+    /// loads of others, and the call must load by itself. The number is read after the lease was checked,
+    /// when all of them are counted.
     #[inline]
     pub(crate) fn arrive(&self) -> Arrival {
         if planted(PlantedBug::ArrivalBeforeLease) {
@@ -322,8 +324,8 @@ impl Engine {
         Tick::of(&*self.config.clock)
     }
 
-    /// A time that is cheaper to read than [`now`](Self::now) and not earlier. Use it only to prove that an entry has not
-    /// expired yet.
+    /// A time that is cheaper to read than [`now`](Self::now) and not earlier. Use it only to prove that an
+    /// entry has not expired yet.
     #[inline]
     pub(crate) fn coarse_now(&self) -> Tick {
         Tick::of_coarse(&*self.config.clock)
@@ -331,8 +333,8 @@ impl Engine {
 
     /// The read stamp of a source that is about to be read.
     ///
-    /// Take it after the cells of the entry and before reading the source. Then every later invalidation of the tags
-    /// has a higher number than the stamp, and is found in the cells.
+    /// Take it after the cells of the entry and before reading the source. Then every later invalidation of
+    /// the tags has a higher number than the stamp, and is found in the cells.
     #[inline]
     pub(crate) fn read_stamp(&self) -> ReadStamp {
         ReadStamp { stamp: self.validity.seq(), reading: next_id(), at: self.now() }

@@ -190,8 +190,8 @@ impl Engine {
     }
 }
 
-/// The end of a time to live that starts at `at`. Jitter only shortens it. `number` differs for each entry and
-/// selects how much.
+/// The end of a time to live that starts at `at`. Jitter only shortens it. `number` differs for each entry
+/// and selects how much.
 fn end_of_life(at: Tick, ttl: Duration, jitter: u8, number: u64) -> Tick {
     let ttl = nanos(ttl);
     // Knuth's multiplicative hash spreads consecutive numbers evenly.

@@ -77,7 +77,8 @@ impl Engine {
         }
     }
 
-    /// Reports a read to those who watch: event subscribers, and the sample of accesses. Do not call it under a lock.
+    /// Reports a read to those who watch: event subscribers, and the sample of accesses. Do not call it under
+    /// a lock.
     ///
     /// If nobody watches, this is a single load.
     #[inline]
@@ -214,8 +215,8 @@ impl Engine {
         }
     }
 
-    /// Records that an entry left the cache. Without a `reason` it was removed because it was of no use any more, or
-    /// evicted.
+    /// Records that an entry left the cache. Without a `reason` it was removed because it was of no use any
+    /// more, or evicted.
     pub(super) fn record_removal(&self, key: KeyRef<'_>, entry: &Entry, reason: Option<MissReason>) {
         let Some(recorder) = self.recorder() else { return };
         let now = self.now();

@@ -9,8 +9,8 @@ use crate::key::StoreKey;
 use crate::nested::Written;
 use crate::sync::Arc;
 
-/// Marks the moment before a source is read, so that [`fill`](crate::HydraCache::fill) can store the value later
-/// without overwriting a newer one.
+/// Marks the moment before a source is read, so that [`fill`](crate::HydraCache::fill) can store the value
+/// later without overwriting a newer one.
 ///
 /// Take it with [`HydraCache::fill_token`](crate::HydraCache::fill_token) **before** reading the source.
 #[derive(Debug, Clone)]
@@ -65,18 +65,19 @@ impl Engine {
         Ok((&token.key, read_stamp))
     }
 
-    /// Removes the entry of a key whose new value cannot be stored. Keeps an entry whose source was read after
-    /// `read_stamp`.
+    /// Removes the entry of a key whose new value cannot be stored. Keeps an entry whose source was read
+    /// after `read_stamp`.
     pub(crate) fn refuse_fill(&self, key: &StoreKey, read_stamp: ReadStamp) {
         self.locked(key.as_ref(), |shard, displaced| {
             self.take_out_older(shard, key.as_ref(), read_stamp, displaced);
         });
     }
 
-    /// Stores a value that was read under a token. Returns `false` if the key was written or is being loaded, or if
-    /// one of its tags was invalidated since the token was taken.
+    /// Stores a value that was read under a token. Returns `false` if the key was written or is being loaded,
+    /// or if one of its tags was invalidated since the token was taken.
     ///
-    /// Writes are recorded per shard and not per key. So a write to another key of the shard can refuse a valid fill.
+    /// Writes are recorded per shard and not per key. So a write to another key of the shard can refuse a
+    /// valid fill.
     pub(crate) fn fill(&self, key: &StoreKey, entry: Arc<Entry>) -> bool {
         self.note_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {

@@ -1,8 +1,8 @@
 //! Loads that still queue for a connection. They end when no caller waits for them any more.
 //!
-//! A load that has begun its work continues without a caller, because its value will be cached. A load without a
-//! connection has done nothing yet. If it continued, the queue of a busy pool would consist of loads that nobody needs,
-//! and new callers would time out behind them.
+//! A load that has begun its work continues without a caller, because its value will be cached. A load
+//! without a connection has done nothing yet. If it continued, the queue of a busy pool would consist of
+//! loads that nobody needs, and new callers would time out behind them.
 
 use std::future::{Future, poll_fn};
 
@@ -46,7 +46,8 @@ impl Claim {
 ///
 /// `is_queued` is asked each time the part has to wait.
 pub(crate) fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Future<Output = F::Output> {
-    // Boxed, because the futures of connection pools are large, and each future around this one would copy it.
+    // Boxed, because the futures of connection pools are large, and each future around this one would copy
+    // it.
     let mut part = Box::pin(part);
     poll_fn(move |context| {
         let polled_part = part.as_mut().poll(context);

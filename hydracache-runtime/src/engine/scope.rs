@@ -1,4 +1,5 @@
-//! Whose loader a thread runs. Cached calls inside it need that to detect deadlocks, and to note what it reads.
+//! Whose loader a thread runs. Cached calls inside it need that to detect deadlocks, and to note what it
+//! reads.
 
 use std::cell::{Cell, RefCell};
 

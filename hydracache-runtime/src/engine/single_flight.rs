@@ -1,6 +1,7 @@
 //! Single-flight: concurrent callers of one key share one load.
 //!
-//! [`Engine::claim`] begins the load of a key that nobody else wants. [`Engine::begin`] decides all other cases.
+//! [`Engine::claim`] begins the load of a key that nobody else wants. [`Engine::begin`] decides all other
+//! cases.
 
 use std::mem;
 
@@ -30,8 +31,8 @@ pub(crate) struct FlightRequest {
     /// A claim that the caller does not join again, because it has waited for it long enough.
     pub(crate) timed_out: Option<Arc<Claim>>,
     pub(crate) patience: Patience,
-    /// The caller answers another node of the cluster. It does not join a load that asks other nodes, because that node may be
-    /// waiting for this answer.
+    /// The caller answers another node of the cluster. It does not join a load that asks other nodes, because
+    /// that node may be waiting for this answer.
     pub(crate) answers_peer: bool,
 }
 
@@ -40,16 +41,17 @@ pub(crate) struct FlightRequest {
 pub(crate) enum LoadMode {
     /// Join a claim, or take a value that was stored meanwhile. Otherwise start a load that others may join.
     Shared,
-    /// Start a load beside those of other callers, as long as the key has fewer than [`MAX_SEPARATE_LOADS`]. Others may
-    /// join it. For callers that need a result of their own.
+    /// Start a load beside those of other callers, as long as the key has fewer than [`MAX_SEPARATE_LOADS`].
+    /// Others may join it. For callers that need a result of their own.
     Separate,
-    /// Take a value that was stored meanwhile. Otherwise start a load beside those of other callers, however many
-    /// there are. Others may join it. For callers with a database connection of their own, because another load may be
-    /// waiting for just this connection.
+    /// Take a value that was stored meanwhile. Otherwise start a load beside those of other callers, however
+    /// many there are. Others may join it. For callers with a database connection of their own, because
+    /// another load may be waiting for just this connection.
     WithoutWaiting,
     /// Always start a new load. Others may join it.
     ForceReload,
-    /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of the key.
+    /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of
+    /// the key.
     FromSource,
     /// Always start a new load. Nobody joins it.
     Unshared,
@@ -73,7 +75,8 @@ pub(crate) enum FlightStart {
     Leads,
 }
 
-/// Ends a claim that has begun, if its call panics before it becomes the leader: the destructor of a displaced value may.
+/// Ends a claim that has begun, if its call panics before it becomes the leader: the destructor of a
+/// displaced value may.
 struct WithoutLeader<'a>(&'a Arc<Claim>);
 
 impl Drop for WithoutLeader<'_> {
@@ -101,7 +104,8 @@ impl Engine {
 
     /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
     ///
-    /// The cells of `own` must be taken before this call, because it takes the read stamp. See [`read_stamp`](Self::read_stamp).
+    /// The cells of `own` must be taken before this call, because it takes the read stamp. See
+    /// [`read_stamp`](Self::read_stamp).
     ///
     /// # Panics
     ///
@@ -143,7 +147,8 @@ impl Engine {
 
     /// The current claim of the key, unless its value would be too old for this caller.
     ///
-    /// Both the tags of the claim and those of `own` are checked, because callers of one key may declare different tags.
+    /// Both the tags of the claim and those of `own` are checked, because callers of one key may declare
+    /// different tags.
     fn joinable(
         &self,
         shard: &mut Shard,
@@ -186,7 +191,8 @@ impl Engine {
         if !rejected && self.is_usable(&entry, || now) && own.cells.hold_since(entry.stamp) {
             return Some(entry);
         }
-        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the lock.
+        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
+        // lock.
         displaced.take(entry);
         None
     }

@@ -106,8 +106,8 @@ impl Engine {
     }
 
     pub(crate) fn diagnostics(&self) -> CacheDiagnostics {
-        // First, because it makes the store finish delayed evictions. The numbers below then describe the same
-        // moment.
+        // First, because it makes the store finish delayed evictions. The numbers below then describe the
+        // same moment.
         self.stats();
         let (mut live, mut stale, mut dead) = (0, 0, 0);
         self.visit(|_, _, state| match state {

@@ -1,11 +1,12 @@
-//! The sweeper: removes expired and invalidated entries, so that their memory is freed even if nobody reads them.
+//! The sweeper: removes expired and invalidated entries, so that their memory is freed even if nobody reads
+//! them.
 //!
-//! One thread serves all caches of the process and holds them weakly. It only visits caches in which an entry may
-//! have died. To limit its cost it locks one key at a time, and pauses after each pass for twenty times as long as
-//! the pass took. Until an entry is removed, the capacity of the cache bounds its memory.
+//! One thread serves all caches of the process and holds them weakly. It only visits caches in which an entry
+//! may have died. To limit its cost it locks one key at a time, and pauses after each pass for twenty times
+//! as long as the pass took. Until an entry is removed, the capacity of the cache bounds its memory.
 //!
-//! Reads do not remove dead entries, because that would need the lock of the key. Writes do not sweep either: the
-//! stores can only be iterated from the start, so a small step per write would cost a full pass.
+//! Reads do not remove dead entries, because that would need the lock of the key. Writes do not sweep either:
+//! the stores can only be iterated from the start, so a small step per write would cost a full pass.
 //!
 //! Removed values are dropped on this thread, and so is a cache whose last handle is dropped during a pass.
 
@@ -58,8 +59,8 @@ impl State {
         self.dead.store(true, Ordering::Release);
     }
 
-    /// Records when an entry expires. Loads the value before writing it, so that concurrent writers rarely compete
-    /// for the cache line.
+    /// Records when an entry expires. Loads the value before writing it, so that concurrent writers rarely
+    /// compete for the cache line.
     pub(super) fn note_expiring(&self, end: Tick) {
         continue_after_fork();
         if end.raw() < self.first_end.load(Ordering::Relaxed) {
@@ -77,7 +78,8 @@ impl State {
 }
 
 impl Engine {
-    /// Removes all dead entries and unused tag cells. Returns the number of removed entries. O(entries + tags).
+    /// Removes all dead entries and unused tag cells. Returns the number of removed entries. O(entries +
+    /// tags).
     pub(crate) fn sweep(&self) -> u64 {
         self.end_doubts();
         // Reset before the pass: what dies during the pass is found by the next one.
@@ -146,7 +148,8 @@ fn start() -> bool {
     true
 }
 
-/// In the child of a `fork`: starts the thread again, and switches off the caches whose connections stayed in the parent.
+/// In the child of a `fork`: starts the thread again, and switches off the caches whose connections stayed in
+/// the parent.
 fn continue_after_fork() {
     if [0, process_id()].contains(&RUNS_IN.load(Ordering::Relaxed)) {
         return;

@@ -1,8 +1,8 @@
 //! Write intents: storing a value after writing it to the source, while others may write it too.
 //!
-//! Two callers may write a row at the same time and reach the cache in the opposite order. So each caller opens an
-//! intent before it writes. If another intent, write, load or invalidation of the key came in between, the cache
-//! cannot know which value is the latest, and removes the key instead.
+//! Two callers may write a row at the same time and reach the cache in the opposite order. So each caller
+//! opens an intent before it writes. If another intent, write, load or invalidation of the key came in
+//! between, the cache cannot know which value is the latest, and removes the key instead.
 
 use super::{Change, Engine, Initiator, ReadStamp, next_id};
 use crate::entry::Entry;
@@ -11,7 +11,8 @@ use crate::key::StoreKey;
 use crate::nested::Written;
 use crate::sync::Arc;
 
-/// An open write intent. End it with [`Engine::close_intent`], [`Engine::cancel_intent`] or [`Engine::give_up`].
+/// An open write intent. End it with [`Engine::close_intent`], [`Engine::cancel_intent`] or
+/// [`Engine::give_up`].
 #[derive(Debug)]
 pub(crate) struct Intent {
     pub(crate) key: StoreKey,
@@ -22,8 +23,8 @@ pub(crate) struct Intent {
 impl Intent {
     /// The read stamp of the written value. Call it after the write.
     ///
-    /// Invalidations count from before the write. But the value is newer than that of a load which began during the
-    /// write, so it has a later `reading`.
+    /// Invalidations count from before the write. But the value is newer than that of a load which began
+    /// during the write, so it has a later `reading`.
     pub(crate) fn written(&self) -> ReadStamp {
         ReadStamp { reading: next_id(), ..self.read_stamp }
     }
@@ -36,8 +37,8 @@ impl Engine {
         Intent { read_stamp: self.read_stamp(), key, epoch }
     }
 
-    /// Closes an intent after the write. Stores the entry if nothing came in between, and removes the key otherwise.
-    /// Returns whether the entry was stored.
+    /// Closes an intent after the write. Stores the entry if nothing came in between, and removes the key
+    /// otherwise. Returns whether the entry was stored.
     pub(crate) fn close_intent(&self, intent: &Intent, outcome: Option<Arc<Entry>>) -> bool {
         let key = intent.key.as_ref();
         let _writing =
@@ -58,8 +59,8 @@ impl Engine {
             }
             self.tally.direct.raise(Count::KeyInvalidation);
             if let Some(there) = self.take_out(key, Initiator::Caller, displaced) {
-                // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
-                // lock.
+                // This may be the last reference, if the entry is evicted right now. It must not be dropped
+                // under the lock.
                 displaced.take(there);
             }
             false

@@ -12,11 +12,13 @@ pub enum Source {
     Loaded,
     /// Another call was already running the loader, and this call waited for it.
     Joined,
-    /// Another process had stored the value in the second tier, see [`LocalBuilder::tier`](crate::LocalBuilder::tier).
+    /// Another process had stored the value in the second tier, see
+    /// [`LocalBuilder::tier`](crate::LocalBuilder::tier).
     Tier,
     /// The owner of the key, another node of the cluster, had the value or loaded it.
     Owner,
-    /// An expired value from the cache, allowed by the [`RefreshOptions`](crate::RefreshOptions) of this call.
+    /// An expired value from the cache, allowed by the [`RefreshOptions`](crate::RefreshOptions) of this
+    /// call.
     Stale,
     /// The loader ran without the cache.
     Uncached,

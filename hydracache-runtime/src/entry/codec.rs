@@ -11,8 +11,9 @@ use crate::error::{Error, ErrorKind};
 
 /// Encodes values as bytes and decodes them.
 ///
-/// A codec is used only when bytes are needed, for example in a cache limited by bytes. A normal hit does not use
-/// it. An implementation must read exactly the bytes it wrote: bytes that remain after a value are an error.
+/// A codec is used only when bytes are needed, for example in a cache limited by bytes. A normal hit does not
+/// use it. An implementation must read exactly the bytes it wrote: bytes that remain after a value are an
+/// error.
 pub trait CacheCodec: fmt::Debug + Send + Sync + 'static {
     /// The id of the format. It is stored with the bytes. Ids below 128 are reserved.
     fn id(&self) -> u8;
@@ -22,8 +23,8 @@ pub trait CacheCodec: fmt::Debug + Send + Sync + 'static {
 
     /// Calls `read` with a deserializer over `bytes`. Returns an error if bytes remain.
     ///
-    /// If the bytes may come from others, the deserializer must limit how deeply values are nested, and how many elements
-    /// a list without content may have. [`PostcardCodec`] does both.
+    /// If the bytes may come from others, the deserializer must limit how deeply values are nested, and how
+    /// many elements a list without content may have. [`PostcardCodec`] does both.
     fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError>;
 
     /// The number of bytes that [`encode`](Self::encode) would append. The default implementation encodes the
@@ -60,8 +61,9 @@ impl std::error::Error for CodecError {}
 
 /// The default codec: [postcard](https://postcard.jamesmunns.com/), a compact format without field names.
 ///
-/// Decoding is safe for untrusted bytes. It refuses two kinds of values, which then count as a miss: those nested more than
-/// 256 levels deep, and those with more than a million list elements that have no content, as in a `Vec<()>`.
+/// Decoding is safe for untrusted bytes. It refuses two kinds of values, which then count as a miss: those
+/// nested more than 256 levels deep, and those with more than a million list elements that have no content,
+/// as in a `Vec<()>`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct PostcardCodec;
 
@@ -110,8 +112,8 @@ pub(crate) fn fingerprint(type_name: &str, version: u32) -> u64 {
 
 /// Adds the header to the payload that `write` appends.
 ///
-/// Layout: magic `HC`, format, codec id, fingerprint, checksum, payload. Numbers are little-endian. The checksum
-/// covers all other bytes.
+/// Layout: magic `HC`, format, codec id, fingerprint, checksum, payload. Numbers are little-endian. The
+/// checksum covers all other bytes.
 pub(crate) fn seal(
     codec: u8,
     fingerprint: u64,

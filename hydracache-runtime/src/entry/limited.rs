@@ -1,14 +1,16 @@
-//! Limits for the decoding of bytes from elsewhere, so that a few bytes cannot overflow the stack or keep a thread busy.
+//! Limits for the decoding of bytes from elsewhere, so that a few bytes cannot overflow the stack or keep a
+//! thread busy.
 //!
 //! Two attacks are possible on a compact format:
 //!
-//! - **Nesting.** A recursive type is decoded by recursion. Bytes that nest deeply enough overflow the stack, which aborts
-//!   the process. So the depth is limited to [`MAX_DEPTH`].
-//! - **Elements without bytes.** A `Vec<()>` is encoded as its length alone. Nine bytes can announce 2^63 elements. Every
-//!   other element has at least one byte of its own. So a value of `n` bytes has at most `n` elements in all its lists
-//!   and maps together, and [`MAX_EMPTY_ELEMENTS`] more.
+//! - **Nesting.** A recursive type is decoded by recursion. Bytes that nest deeply enough overflow the stack,
+//!   which aborts the process. So the depth is limited to [`MAX_DEPTH`].
+//! - **Elements without bytes.** A `Vec<()>` is encoded as its length alone. Nine bytes can announce 2^63
+//!   elements. Every other element has at least one byte of its own. So a value of `n` bytes has at most `n`
+//!   elements in all its lists and maps together, and [`MAX_EMPTY_ELEMENTS`] more.
 //!
-//! [`Limited`] wraps a deserializer and everything that it passes on: visitors, seeds, and the access to elements.
+//! [`Limited`] wraps a deserializer and everything that it passes on: visitors, seeds, and the access to
+//! elements.
 
 use std::cell::Cell;
 use std::fmt;
@@ -85,7 +87,8 @@ pub(super) struct Limited<'l, T> {
     inner: T,
     limits: &'l Limits,
     depth: u32,
-    /// Whether the length of this list or map is part of the bytes. That of a tuple or struct is part of its type.
+    /// Whether the length of this list or map is part of the bytes. That of a tuple or struct is part of its
+    /// type.
     is_open: bool,
 }
 

@@ -1,9 +1,11 @@
 //! Which values the fronts of threads may keep. An idle thread keeps them after the cache has removed them.
 //!
-//! Small values are bounded by the number of slots. Large ones share a budget, which they return when they are dropped.
+//! Small values are bounded by the number of slots. Large ones share a budget, which they return when they
+//! are dropped.
 //!
-//! Only `Serialize` knows the size of a value. It is user code, and may take a lock that the caller of a hit holds. So a
-//! hit only asks for the size, and a thread of its own measures it. Until then, hits go to the store.
+//! Only `Serialize` knows the size of a value. It is user code, and may take a lock that the caller of a hit
+//! holds. So a hit only asks for the size, and a thread of its own measures it. Until then, hits go to the
+//! store.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -16,8 +16,8 @@ const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How much longer a waiter waits for a load that is about to end by its own timeout.
 ///
-/// Callers that began together have the same timeout. Without this margin the waiters would start a second load
-/// at the moment the first one fails.
+/// Callers that began together have the same timeout. Without this margin the waiters would start a second
+/// load at the moment the first one fails.
 pub(crate) const GRACE: u64 = nanos(Duration::from_millis(100));
 
 /// The load policy of one call: windows and timeouts in nanoseconds; 0 is off.
@@ -199,8 +199,8 @@ pub(crate) fn may_serve_stale(times: Times, policy: &LoadPolicy, now: Tick) -> b
     now < times.fresh_until || now.nanos_since(times.fresh_until) < policy.keep()
 }
 
-/// When refresh-ahead starts. If the entry lives shorter than the window, because of jitter or a TTL derived from
-/// the value, the refresh starts after half of its life.
+/// When refresh-ahead starts. If the entry lives shorter than the window, because of jitter or a TTL derived
+/// from the value, the refresh starts after half of its life.
 fn refresh_from(times: Times, policy: &LoadPolicy) -> Tick {
     let percent = u64::from(policy.refresh_ahead_percent);
     if (policy.refresh_ahead == 0 && percent == 0) || times.fresh_until == Tick::NEVER {

@@ -30,9 +30,9 @@ use crate::time::clock::Tick;
 
 /// A cache entry, as a [`Store`](crate::Store) keeps it. Only its [weight](Self::weight) is public.
 ///
-/// The fields are in this order because a hit reads the last ones and the content, which are then in the same cache lines. Hits
-/// also write to the first ones, and to the reference count before them. These are at least 64 bytes away, so that threads which
-/// read the same entry do not slow each other down.
+/// The fields are in this order because a hit reads the last ones and the content, which are then in the same
+/// cache lines. Hits also write to the first ones, and to the reference count before them. These are at least
+/// 64 bytes away, so that threads which read the same entry do not slow each other down.
 #[repr(C)]
 pub struct Entry<C: ?Sized = dyn Content> {
     /// The number of hits. Two at the same time may count as one.
@@ -40,8 +40,8 @@ pub struct Entry<C: ?Sized = dyn Content> {
     weight: u32,
     /// The sequence number of the cache when the load began. A later invalidation has a higher number.
     pub(crate) stamp: u64,
-    /// The number of this read of the source. A later read has a higher number, even if nothing was invalidated
-    /// in between.
+    /// The number of this read of the source. A later read has a higher number, even if nothing was
+    /// invalidated in between.
     ///
     /// Neither a load nor a fill replaces a valid entry of a later read. The `stamp` cannot order two reads
     /// without an invalidation between them, and a slow load would undo a refresh.
@@ -76,8 +76,8 @@ struct Links {
     key: OnceLock<Arc<TagCell>>,
 }
 
-/// State that only some entries need: those with a time to idle, those refreshed in the background, and copies of values in a
-/// second tier.
+/// State that only some entries need: those with a time to idle, those refreshed in the background, and
+/// copies of values in a second tier.
 #[derive(Debug, Default)]
 struct Rare {
     /// A [`Pause`] in one number: the time it ends. The lowest bit is set if a load failed.
@@ -202,8 +202,8 @@ impl Entry {
         self.is_in_front_by_text.store(true, Ordering::Relaxed);
     }
 
-    /// The share of the capacity that the entry uses: 1 in a cache limited by entries, bytes in a cache limited
-    /// by bytes.
+    /// The share of the capacity that the entry uses: 1 in a cache limited by entries, bytes in a cache
+    /// limited by bytes.
     pub fn weight(&self) -> u32 {
         self.weight
     }
@@ -216,7 +216,8 @@ impl Entry {
     /// Counts hits. The fronts of threads report theirs in groups.
     #[inline]
     pub(crate) fn note_hits(&self, count: u32) {
-        // Not an atomic addition, which would cost more than the rest of a hit if many threads read the entry.
+        // Not an atomic addition, which would cost more than the rest of a hit if many threads read the
+        // entry.
         self.hits.store(self.hits.load(Ordering::Relaxed).wrapping_add(count), Ordering::Relaxed);
     }
 
@@ -312,7 +313,8 @@ impl Entry {
     pub(crate) fn key_cell(&self, find: impl FnOnce() -> Arc<TagCell>) -> &Arc<TagCell> {
         let known = &self.links.get_or_init(Box::default).key;
         known.get().unwrap_or_else(|| {
-            // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
+            // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
+            // `std`.
             let cell = find();
             known.get_or_init(|| cell)
         })
@@ -358,8 +360,8 @@ impl Entry {
         Times { created: self.created, fresh_until: self.fresh_until(), pause: self.pause() }
     }
 
-    /// Whether a call may use the value, fresh or stale: the time to idle has not passed, and no other process can have
-    /// invalidated the value unnoticed.
+    /// Whether a call may use the value, fresh or stale: the time to idle has not passed, and no other
+    /// process can have invalidated the value unnoticed.
     #[inline]
     pub(crate) fn is_usable(&self, now: Tick) -> bool {
         now < self.unlimited_until() || self.is_usable_within_limits(now)
@@ -412,8 +414,8 @@ impl Entry {
     /// Claims the background refresh of this entry. Returns `false` if another caller claimed it, or a load
     /// failed, less than `pause` ago.
     ///
-    /// The claim is a pause on the entry, as long as the back-off after a failed load. So one atomic number tells
-    /// other callers that a refresh is running, that it failed, and when to try again.
+    /// The claim is a pause on the entry, as long as the back-off after a failed load. So one atomic number
+    /// tells other callers that a refresh is running, that it failed, and when to try again.
     pub(crate) fn claim_refresh(&self, now: Tick, pause: u64) -> bool {
         let until = &self.rare.get_or_init(Box::default).pause;
         let known = until.load(Ordering::Acquire);

@@ -23,7 +23,8 @@ pub(crate) enum Ttl {
     Limited(Duration),
 }
 
-/// The time to live of a loaded `None` if no other is set. Without it, a row that is created later would stay missing.
+/// The time to live of a loaded `None` if no other is set. Without it, a row that is created later would stay
+/// missing.
 pub(crate) const NONE_TTL: Duration = Duration::from_secs(30);
 
 /// How a loaded `None` is cached.
@@ -42,8 +43,8 @@ pub(crate) enum Absent {
 
 /// The settings of one entry: time to live, time to idle, tags, weight.
 ///
-/// They are checked when an operation uses them. If they are invalid, the operation returns an error and stores
-/// nothing.
+/// They are checked when an operation uses them. If they are invalid, the operation returns an error and
+/// stores nothing.
 ///
 /// ```
 /// use std::time::Duration;
@@ -84,8 +85,8 @@ impl CacheOptions {
         self
     }
 
-    /// Disables expiry, even if the cache has a default time to live. The entry stays until it is invalidated or
-    /// evicted.
+    /// Disables expiry, even if the cache has a default time to live. The entry stays until it is invalidated
+    /// or evicted.
     #[inline]
     pub fn no_ttl(mut self) -> Self {
         self.ttl = Ttl::Unlimited;
@@ -108,27 +109,27 @@ impl CacheOptions {
         self
     }
 
-    /// Shortens the time to live of each entry by a random part, at most `percent`. So entries that were loaded
-    /// together do not expire together. More than 50 percent is an error.
+    /// Shortens the time to live of each entry by a random part, at most `percent`. So entries that were
+    /// loaded together do not expire together. More than 50 percent is an error.
     #[inline]
     pub fn jitter(mut self, percent: u8) -> Self {
         self.jitter = Some(percent);
         self
     }
 
-    /// Sets the time to live of a loaded `None` (negative caching). By default it is that of other values, or 30 seconds if these
-    /// do not expire.
+    /// Sets the time to live of a loaded `None` (negative caching). By default it is that of other values, or
+    /// 30 seconds if these do not expire.
     ///
-    /// Applies to [`get_or_load_optional`](crate::HydraCache::get_or_load_optional) and to annotated functions
-    /// that return an `Option`.
+    /// Applies to [`get_or_load_optional`](crate::HydraCache::get_or_load_optional) and to annotated
+    /// functions that return an `Option`.
     #[inline]
     pub fn none_ttl(mut self, ttl: Duration) -> Self {
         self.absent = Absent::KeptFor(ttl);
         self
     }
 
-    /// Caches a loaded `None` like any other value, also if that means without an end. Applies to the same calls as
-    /// [`none_ttl`](Self::none_ttl).
+    /// Caches a loaded `None` like any other value, also if that means without an end. Applies to the same
+    /// calls as [`none_ttl`](Self::none_ttl).
     #[inline]
     pub fn keep_none(mut self) -> Self {
         self.absent = Absent::Kept;
@@ -145,15 +146,16 @@ impl CacheOptions {
 
     /// Caches the error of a failed load for this long. Calls in that time return the error and do not load.
     ///
-    /// The error is kept in memory only, and reads that do not load ignore it. If the call may use a stale value,
-    /// it gets that value instead.
+    /// The error is kept in memory only, and reads that do not load ignore it. If the call may use a stale
+    /// value, it gets that value instead.
     #[inline]
     pub fn cache_errors(mut self, ttl: Duration) -> Self {
         self.errors = Some(ttl);
         self
     }
 
-    /// Keeps loaded values in the second tier only, for large values that are rarely read. Each read then asks the tier.
+    /// Keeps loaded values in the second tier only, for large values that are rarely read. Each read then
+    /// asks the tier.
     ///
     /// Without a second tier, and while it does not answer, values are kept in memory as usual.
     #[inline]
@@ -162,8 +164,8 @@ impl CacheOptions {
         self
     }
 
-    /// Keeps the entry when cached values that its loader has read are invalidated. Only its own key, tags and time to
-    /// live end it. For a report that may lag behind busy data, and for pure recursion.
+    /// Keeps the entry when cached values that its loader has read are invalidated. Only its own key, tags
+    /// and time to live end it. For a report that may lag behind busy data, and for pure recursion.
     ///
     /// ```
     /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
@@ -181,8 +183,8 @@ impl CacheOptions {
         self
     }
 
-    /// Lets the entry expire with the first cached value that its loader has read, if that is before its own time to
-    /// live ends. Otherwise the two add up. An entry without any time to live does this by default.
+    /// Lets the entry expire with the first cached value that its loader has read, if that is before its own
+    /// time to live ends. Otherwise the two add up. An entry without any time to live does this by default.
     ///
     /// ```
     /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
@@ -234,12 +236,13 @@ impl CacheOptions {
 
 /// The load policy of one call: background refresh, stale values and timeouts.
 ///
-/// Stale values are served only to calls that allow it, no matter which call stored the value. So a cache keeps
-/// expired entries as long as the longest window that any of its calls has used, and as long as there is space.
-/// The windows for stale values start when the entry expires. An invalidated value is never returned.
+/// Stale values are served only to calls that allow it, no matter which call stored the value. So a cache
+/// keeps expired entries as long as the longest window that any of its calls has used, and as long as there
+/// is space. The windows for stale values start when the entry expires. An invalidated value is never
+/// returned.
 ///
-/// The options are checked when an operation uses them. If they contradict each other, the operation returns an
-/// error.
+/// The options are checked when an operation uses them. If they contradict each other, the operation returns
+/// an error.
 ///
 /// ```
 /// use std::time::Duration;
@@ -282,8 +285,8 @@ impl RefreshOptions {
         }
     }
 
-    /// Refresh-ahead: a read this long before the time to live ends starts a load in the background. So a value
-    /// that is in use does not expire. Must be shorter than the time to live.
+    /// Refresh-ahead: a read this long before the time to live ends starts a load in the background. So a
+    /// value that is in use does not expire. Must be shorter than the time to live.
     ///
     /// Without a tokio runtime there is no refresh-ahead.
     pub const fn refresh_ahead(mut self, window: Duration) -> Self {
@@ -303,14 +306,15 @@ impl RefreshOptions {
         Self { refresh_ahead: None, refresh_ahead_percent: 0, ..self }
     }
 
-    /// Like [`refresh_ahead`](Self::refresh_ahead), with a window in percent of the time to live of each entry: 1 to 99.
+    /// Like [`refresh_ahead`](Self::refresh_ahead), with a window in percent of the time to live of each
+    /// entry: 1 to 99.
     pub const fn refresh_ahead_percent(mut self, percent: u8) -> Self {
         self.refresh_ahead_percent = percent;
         self
     }
 
-    /// Stale-while-revalidate: for this long after the time to live has ended, reads return the old value and a
-    /// load runs in the background.
+    /// Stale-while-revalidate: for this long after the time to live has ended, reads return the old value and
+    /// a load runs in the background.
     ///
     /// Without a tokio runtime the call runs the loader itself, and returns the old value if that fails.
     pub const fn stale_while_revalidate(mut self, window: Duration) -> Self {
@@ -318,15 +322,15 @@ impl RefreshOptions {
         self
     }
 
-    /// Stale-on-error: if a load fails up to this long after the time to live has ended, the call returns the old
-    /// value.
+    /// Stale-on-error: if a load fails up to this long after the time to live has ended, the call returns the
+    /// old value.
     pub const fn stale_on_loader_error(mut self, window: Duration) -> Self {
         self.stale_on_loader_error = Some(window);
         self
     }
 
-    /// Back-off after a failed load (default 1 s). During this time calls return a stale value, if they may, and
-    /// do not load.
+    /// Back-off after a failed load (default 1 s). During this time calls return a stale value, if they may,
+    /// and do not load.
     pub const fn retry_after(mut self, pause: Duration) -> Self {
         self.retry_after = Some(pause);
         self
@@ -342,7 +346,8 @@ impl RefreshOptions {
     }
 
     /// Ends a load that takes longer than this. The caller and all waiters get an error of kind
-    /// [`LoadTimeout`](crate::ErrorKind::LoadTimeout), or a stale value if they may use one. Default: no limit.
+    /// [`LoadTimeout`](crate::ErrorKind::LoadTimeout), or a stale value if they may use one. Default: no
+    /// limit.
     pub const fn load_timeout(mut self, limit: Duration) -> Self {
         self.load_timeout = Some(limit);
         self
@@ -351,12 +356,14 @@ impl RefreshOptions {
     /// Waits at most this long for another caller's load, and then runs the loader itself. Default: the load
     /// timeout, or 30 seconds if there is none.
     ///
-    /// If the other load has a timeout that ends first, the call waits 0.1 seconds longer, to receive its result.
+    /// If the other load has a timeout that ends first, the call waits 0.1 seconds longer, to receive its
+    /// result.
     ///
-    /// The call waits less long for a load that takes much longer than loads of the same function usually take: 8 times as
-    /// long, and at least one second. If the caller of that load was cancelled, twice the usual time is enough, and at least
-    /// 20 milliseconds; one second until a load has ended. A load that is older than this limit is not joined at all. For these reasons, at most 4 loads of one
-    /// key run at a time.
+    /// The call waits less long for a load that takes much longer than loads of the same function usually
+    /// take: 8 times as long, and at least one second. If the caller of that load was cancelled, twice the
+    /// usual time is enough, and at least 20 milliseconds; one second until a load has ended. A load that is
+    /// older than this limit is not joined at all. For these reasons, at most 4 loads of one key run at a
+    /// time.
     pub const fn wait_timeout(mut self, limit: Duration) -> Self {
         self.wait_timeout = Some(limit);
         self

@@ -24,7 +24,8 @@ impl TypeInfo {
         self.serialize.is_some()
     }
 
-    /// The value as something that can be serialized. An error if the type has no byte form; `done` says what was tried.
+    /// The value as something that can be serialized. An error if the type has no byte form; `done` says what
+    /// was tried.
     pub(super) fn serializable<'a>(
         &self,
         value: &'a (dyn Any + Send + Sync),
@@ -71,8 +72,8 @@ pub(super) fn not_encodable(name: &str, done: &str) -> Error {
     )
 }
 
-/// Whether values of `T` have a byte form. The type information of a value is part of its type, so that no entry needs a
-/// field for it.
+/// Whether values of `T` have a byte form. The type information of a value is part of its type, so that no
+/// entry needs a field for it.
 pub(super) trait Mode<T>: Send + Sync + 'static {
     const INFO: &'static TypeInfo;
 }

@@ -27,7 +27,8 @@ pub trait CacheValue: Serialize + DeserializeOwned + Clone + Send + Sync + 'stat
 #[diagnostic::do_not_recommend]
 impl<T: Serialize + DeserializeOwned + Clone + Send + Sync + 'static> CacheValue for T {}
 
-/// A value that is kept in memory only and needs no serde traits. See [`CacheValue`] for values with a byte form.
+/// A value that is kept in memory only and needs no serde traits. See [`CacheValue`] for values with a byte
+/// form.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be cached, not even in memory",
     label = "a `memory_only` value must be `Clone + Send + Sync + 'static`",
@@ -40,7 +41,8 @@ impl<T: Clone + Send + Sync + 'static> MemoryValue for T {}
 
 type Decode<T> = fn(&[u8], &dyn CacheCodec) -> Result<T, CodecError>;
 
-/// How values of `T` are stored: with a byte form or in memory only, and in the entry or in an `Arc` of their own.
+/// How values of `T` are stored: with a byte form or in memory only, and in the entry or in an `Arc` of their
+/// own.
 pub struct ValueFormat<T> {
     info: &'static TypeInfo,
     decode: Option<Decode<T>>,
@@ -141,8 +143,8 @@ impl<T> ValueFormat<T> {
         (self.enter)(value)
     }
 
-    /// Identifies the type of the values, and the version of their function, in a second tier. `None` for values without a byte
-    /// form.
+    /// Identifies the type of the values, and the version of their function, in a second tier. `None` for
+    /// values without a byte form.
     pub(crate) fn fingerprint(&self, version: u32) -> Option<u64> {
         self.may_be_encoded().then(|| fingerprint(self.info.name(), version))
     }
@@ -153,8 +155,8 @@ impl<T> ValueFormat<T> {
         self.info.is_encodable()
     }
 
-    /// Whether a value may stay in memory for a while after the cache has removed it. Not if it could be something that is
-    /// open until it is dropped, such as a connection.
+    /// Whether a value may stay in memory for a while after the cache has removed it. Not if it could be
+    /// something that is open until it is dropped, such as a connection.
     #[inline]
     pub(crate) fn may_linger(&self) -> bool {
         !std::mem::needs_drop::<T>() || self.may_be_encoded()

@@ -95,12 +95,12 @@ impl CacheEvent {
         self.inner.parts.source.as_deref()
     }
 
-    /// The position of the event in the cache's order of events. Numbers increase, with gaps for events that the
-    /// subscriber's filter excludes.
+    /// The position of the event in the cache's order of events. Numbers increase, with gaps for events that
+    /// the subscriber's filter excludes.
     ///
     /// Events of one key arrive in the order in which the key was changed. One event can be missing: an
-    /// [`Evicted`](CacheEventKind::Evicted) is left out if its key was stored again before the eviction could be
-    /// reported.
+    /// [`Evicted`](CacheEventKind::Evicted) is left out if its key was stored again before the eviction could
+    /// be reported.
     pub fn sequence(&self) -> u64 {
         self.sequence
     }

@@ -124,7 +124,8 @@ impl Stripe {
 
 /// A set of counters, striped over threads and summed when read.
 ///
-/// Each thread has its own stripe and updates it without a locked instruction. Threads that are ending share one.
+/// Each thread has its own stripe and updates it without a locked instruction. Threads that are ending share
+/// one.
 #[derive(Debug)]
 pub(crate) struct Counters {
     own: Stripes,
@@ -221,7 +222,8 @@ impl Counters {
     }
 }
 
-/// A small number of the current thread, unique among running threads. 0 is shared by threads that are ending.
+/// A small number of the current thread, unique among running threads. 0 is shared by threads that are
+/// ending.
 #[inline]
 pub(crate) fn thread_number() -> usize {
     number::of_this_thread()

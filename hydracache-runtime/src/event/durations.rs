@@ -78,7 +78,8 @@ impl Histogram {
         self.0[..bucket(1 << exponent)].iter().sum()
     }
 
-    /// The duration in nanoseconds that `share` of all durations do not exceed. `None` if the histogram is empty.
+    /// The duration in nanoseconds that `share` of all durations do not exceed. `None` if the histogram is
+    /// empty.
     pub(crate) fn percentile(&self, share: f64) -> Option<f64> {
         let all = self.count();
         if all == 0 {

@@ -13,8 +13,8 @@ use crate::sync::{Arc, Mutex};
 /// Default number of unread events per subscriber.
 pub(crate) const DEFAULT_EVENT_CAPACITY: usize = 1_024;
 
-/// The events of one cache. When it is dropped, subscribers can still read their unread events and then receive
-/// `Closed`.
+/// The events of one cache. When it is dropped, subscribers can still read their unread events and then
+/// receive `Closed`.
 #[derive(Debug)]
 pub(crate) struct EventHub {
     /// The kinds that this cache publishes.
@@ -49,8 +49,8 @@ impl EventHub {
         }
     }
 
-    /// Whether a subscriber wants events of this kind. Always `false` for reads and loads if the cache does not
-    /// publish them.
+    /// Whether a subscriber wants events of this kind. Always `false` for reads and loads if the cache does
+    /// not publish them.
     #[inline]
     pub(crate) fn wants(&self, kind: CacheEventKind) -> bool {
         self.watched().wants(kind)
@@ -62,7 +62,8 @@ impl EventHub {
         self.shared.watch.get()
     }
 
-    /// Asks for records of the accesses to all keys whose hash has an upper half below `threshold`. 0 ends this.
+    /// Asks for records of the accesses to all keys whose hash has an upper half below `threshold`. 0 ends
+    /// this.
     pub(crate) fn sample_below(&self, threshold: u32) {
         let mut state = self.shared.state.lock();
         state.threshold = threshold;
@@ -71,9 +72,9 @@ impl EventHub {
 
     /// Publishes an event. `build` is called only if a subscriber wants this kind.
     ///
-    /// May be called under a lock of the engine: it does not block, and it runs no user code. Drop `wakes` after
-    /// releasing that lock. Update the counter of the event before this call, so that no subscriber receives an
-    /// event that is not counted yet.
+    /// May be called under a lock of the engine: it does not block, and it runs no user code. Drop `wakes`
+    /// after releasing that lock. Update the counter of the event before this call, so that no subscriber
+    /// receives an event that is not counted yet.
     #[inline]
     pub(crate) fn publish(
         &self,
@@ -131,7 +132,8 @@ impl Shared {
     /// Numbers an event and delivers it to the subscribers whose filter accepts it.
     fn publish(&self, event: CacheEvent, wakes: &mut Wakes) {
         let mut state = self.state.lock();
-        // The last subscriber for this kind may have left since the check. No other can leave under this lock.
+        // The last subscriber for this kind may have left since the check. No other can leave under this
+        // lock.
         if !self.watch.get().wants(event.kind()) {
             return;
         }

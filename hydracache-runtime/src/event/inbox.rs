@@ -12,8 +12,8 @@ use crate::sync::Mutex;
 
 /// The bounded queue of one subscriber. When it is full, the oldest event is overwritten.
 ///
-/// Each subscriber has its own queue. So events that it did not subscribe to cannot push out others, and `Lagged`
-/// counts only events that it would have received. The events themselves are shared.
+/// Each subscriber has its own queue. So events that it did not subscribe to cannot push out others, and
+/// `Lagged` counts only events that it would have received. The events themselves are shared.
 #[derive(Debug)]
 pub(super) struct Inbox {
     filter: Filter,
@@ -80,7 +80,8 @@ impl Inbox {
                 return next;
             }
         }
-        // Cloning or dropping a waker runs code of the caller's executor, which must not happen under the lock.
+        // Cloning or dropping a waker runs code of the caller's executor, which must not happen under the
+        // lock.
         let waker = cx.waker().clone();
         let mut state = self.state.lock();
         let next = state.next();

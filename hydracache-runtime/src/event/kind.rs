@@ -33,8 +33,8 @@ pub enum CacheEventKind {
     Expired,
     /// An entry was removed because the cache is full, or it was not admitted to the cache.
     ///
-    /// The event is left out if another thread stored the same key again before the eviction could be reported.
-    /// The eviction is counted in either case.
+    /// The event is left out if another thread stored the same key again before the eviction could be
+    /// reported. The eviction is counted in either case.
     Evicted,
     /// All entries with a tag were invalidated.
     TagInvalidated,

@@ -32,9 +32,9 @@ use crate::sync::block_on;
 pub trait EventListener: Send + 'static {
     /// Handles one event.
     ///
-    /// The method runs on a thread of its own, one event at a time. It may block and may use the cache; events of
-    /// that use are delivered too. Events that it is too slow for are lost and counted. A panic is logged, and
-    /// the listener continues with the next event.
+    /// The method runs on a thread of its own, one event at a time. It may block and may use the cache;
+    /// events of that use are delivered too. Events that it is too slow for are lost and counted. A panic is
+    /// logged, and the listener continues with the next event.
     fn on_event(&mut self, event: &CacheEvent);
 }
 
@@ -46,9 +46,9 @@ impl<F: FnMut(&CacheEvent) + Send + 'static> EventListener for F {
 
 /// Keeps a listener subscribed. Dropping the handle unsubscribes it.
 ///
-/// Unsubscribing does not wait. The listener still receives the events published before, and is then dropped on
-/// its thread. The same happens when the cache is dropped. A listener that holds a handle of the cache keeps the
-/// cache alive until it is unsubscribed.
+/// Unsubscribing does not wait. The listener still receives the events published before, and is then dropped
+/// on its thread. The same happens when the cache is dropped. A listener that holds a handle of the cache
+/// keeps the cache alive until it is unsubscribed.
 #[must_use = "dropping the handle unsubscribes the listener"]
 pub struct ListenerHandle {
     subscription: Subscription,
@@ -90,7 +90,8 @@ async fn run(mut events: CacheEvents, mut listener: impl EventListener) {
     loop {
         match events.recv().await {
             Ok(event) => {
-                // The listener's own state may be inconsistent after a panic. No state of the cache is involved.
+                // The listener's own state may be inconsistent after a panic. No state of the cache is
+                // involved.
                 let result = panic::catch_unwind(AssertUnwindSafe(|| listener.on_event(&event)));
                 if let Err(panic) = result {
                     tracing::error!(

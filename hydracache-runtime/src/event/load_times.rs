@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// An estimate of the time that only about one load in a hundred exceeds.
 ///
-/// It is updated once per successful load, without a lock. Two updates at the same time may lose one, which does no harm.
-/// It has its own cache line, so that loads do not slow down hits, which read its neighbours.
+/// It is updated once per successful load, without a lock. Two updates at the same time may lose one, which
+/// does no harm. It has its own cache line, so that loads do not slow down hits, which read its neighbours.
 #[derive(Debug, Default)]
 #[repr(align(128))]
 pub(crate) struct LoadTimes(AtomicU64);
@@ -13,8 +13,9 @@ pub(crate) struct LoadTimes(AtomicU64);
 impl LoadTimes {
     /// Adds a load that took `nanos` nanoseconds.
     ///
-    /// A longer load raises the estimate to at most its double, so that a single one has little effect. A shorter load
-    /// lowers it by less than one percent. The two balance when about one load in a hundred is longer.
+    /// A longer load raises the estimate to at most its double, so that a single one has little effect. A
+    /// shorter load lowers it by less than one percent. The two balance when about one load in a hundred is
+    /// longer.
     pub(crate) fn add(&self, nanos: u64) {
         let known = self.0.load(Ordering::Relaxed);
         let next = match (known, nanos) {

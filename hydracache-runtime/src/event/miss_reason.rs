@@ -15,10 +15,11 @@ pub(crate) enum MissReason {
     Invalidated,
     /// The value was invalidated while it was loaded, so it was not stored.
     Overtaken,
-    /// The call did not use the cached value: it asked for a new one, the cache was switched off for it, or the
-    /// node had no lease of its cluster.
+    /// The call did not use the cached value: it asked for a new one, the cache was switched off for it, or
+    /// the node had no lease of its cluster.
     Bypassed,
-    /// The result of the last load was not stored: it was too large, or the options exclude it, such as `skip_none`.
+    /// The result of the last load was not stored: it was too large, or the options exclude it, such as
+    /// `skip_none`.
     NotStored,
     /// The last load failed.
     Error,
@@ -50,7 +51,8 @@ impl MissReason {
         }
     }
 
-    /// Whether the reason is the outcome of the last load. It then applies even if the store still holds an older entry.
+    /// Whether the reason is the outcome of the last load. It then applies even if the store still holds an
+    /// older entry.
     pub(crate) fn is_outcome_of_a_load(self) -> bool {
         matches!(self, Self::Overtaken | Self::NotStored | Self::Error)
     }

@@ -1,7 +1,7 @@
 //! Events and statistics of a cache.
 //!
-//! [`EventHub::publish`](hub::EventHub::publish) puts an event into the queues of the subscribers that want it.
-//! It may run under a lock of the engine; waiting subscribers are woken after the lock is released. Each
+//! [`EventHub::publish`](hub::EventHub::publish) puts an event into the queues of the subscribers that want
+//! it. It may run under a lock of the engine; waiting subscribers are woken after the lock is released. Each
 //! subscriber has its own bounded queue.
 
 mod cache_event;

@@ -8,7 +8,8 @@ use super::durations::Durations;
 use super::miss_reason::{MissReason, Misses};
 use crate::sync::{Arc, PlainMutex};
 
-/// What the misses and loads of a function are like. Recorded only while the cache is observed, and never by a hit.
+/// What the misses and loads of a function are like. Recorded only while the cache is observed, and never by
+/// a hit.
 #[derive(Debug, Default)]
 pub(crate) struct Profile {
     misses: Misses,

@@ -2,8 +2,8 @@
 
 /// Counters of a cache or an annotated function since its creation.
 ///
-/// Each read counts as exactly one of hit, miss, join or stale. [`requests`](Self::requests) is their sum. The
-/// counters are not read atomically: under load a snapshot can be off by the calls that are running.
+/// Each read counts as exactly one of hit, miss, join or stale. [`requests`](Self::requests) is their sum.
+/// The counters are not read atomically: under load a snapshot can be off by the calls that are running.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct CacheStats {
@@ -33,15 +33,17 @@ pub struct CacheStats {
     pub wait_timeouts: u64,
     /// Loads started beside a running load of the same key, because that one took too long (hedging).
     pub hedges: u64,
-    /// Values that came from the owner of their key, another node of the cluster. Such calls are misses without a load.
+    /// Values that came from the owner of their key, another node of the cluster. Such calls are misses
+    /// without a load.
     pub loaded_by_owner: u64,
-    /// Runs of a loader with which the [`Audit`](crate::Audit) has checked a hit. They are not counted as loads.
+    /// Runs of a loader with which the [`Audit`](crate::Audit) has checked a hit. They are not counted as
+    /// loads.
     pub audit_loads: u64,
-    /// Loaded values that were not stored, because they were invalidated during the load or a later read of the
-    /// source was stored first.
+    /// Loaded values that were not stored, because they were invalidated during the load or a later read of
+    /// the source was stored first.
     pub stale_discards: u64,
-    /// Loads that took longer than the time to live of their value. Such a value has expired before anyone can read it
-    /// from the cache, so every call loads again. Raise the `ttl` or make the load faster.
+    /// Loads that took longer than the time to live of their value. Such a value has expired before anyone
+    /// can read it from the cache, so every call loads again. Raise the `ttl` or make the load faster.
     pub expired_loads: u64,
     /// Callers that waited for a load and rejected its value, because it may be older than their call.
     pub rejoins: u64,
@@ -51,9 +53,8 @@ pub struct CacheStats {
     pub cancelled: u64,
     /// Loads that continued in the background after their caller was cancelled.
     pub adopted: u64,
-    /// Loads without a caller that the cache ended: there were too many, they took too long, or they still queued for a
-    /// connection. See
-    /// [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
+    /// Loads without a caller that the cache ended: there were too many, they took too long, or they still
+    /// queued for a connection. See [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
     /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout). They count as `cancelled` too.
     pub adopted_ended: u64,
     /// Loads rejected because they would have waited for themselves.
@@ -62,11 +63,11 @@ pub struct CacheStats {
     pub type_mismatches: u64,
     /// Reads that found bytes which could not be decoded as the requested type.
     pub decode_failures: u64,
-    /// Calls of annotated functions that ran without the cache, because the key or the options were invalid, or
-    /// because no cache is configured for them.
+    /// Calls of annotated functions that ran without the cache, because the key or the options were invalid,
+    /// or because no cache is configured for them.
     pub bypassed: u64,
-    /// Loaded values that were returned but not stored: too large, of unknown size, or with invalid tags or an
-    /// invalid time to live.
+    /// Loaded values that were returned but not stored: too large, of unknown size, or with invalid tags or
+    /// an invalid time to live.
     pub not_stored: u64,
     /// Values stored by a put or a fill.
     pub puts: u64,
@@ -90,8 +91,8 @@ pub struct CacheStats {
     pub event_subscriber_lag: u64,
     /// Invalidations of this cache that the bus accepted.
     pub distributed_invalidations_published: u64,
-    /// Invalidations of this cache that were replaced by a flush, because the queue was full or the bus could not
-    /// carry them.
+    /// Invalidations of this cache that were replaced by a flush, because the queue was full or the bus could
+    /// not carry them.
     pub distributed_invalidations_replaced: u64,
     /// Invalidations received from other caches, including duplicates.
     pub distributed_invalidations_received: u64,

@@ -12,13 +12,13 @@ use crate::sync::block_on;
 
 /// A subscription to the events of a cache, in the order in which they happened.
 ///
-/// The cache never waits for a subscriber. Each subscriber has a queue of 1,024 unread events, unless the cache
-/// was built with another capacity. When the queue is full, the oldest events are lost, and the subscriber
-/// receives [`Lagged`](CacheEventRecvError::Lagged) with their number.
+/// The cache never waits for a subscriber. Each subscriber has a queue of 1,024 unread events, unless the
+/// cache was built with another capacity. When the queue is full, the oldest events are lost, and the
+/// subscriber receives [`Lagged`](CacheEventRecvError::Lagged) with their number.
 ///
-/// A subscription does not keep the cache alive. After the cache is dropped, the subscriber receives its unread
-/// events and then [`Closed`](CacheEventRecvError::Closed). Dropping the subscription unsubscribes. No async
-/// runtime is needed.
+/// A subscription does not keep the cache alive. After the cache is dropped, the subscriber receives its
+/// unread events and then [`Closed`](CacheEventRecvError::Closed). Dropping the subscription unsubscribes. No
+/// async runtime is needed.
 ///
 /// Cost: without subscribers, no event is created. Otherwise each event copies its key and tags, and each
 /// subscriber adds one filter check.
@@ -45,9 +45,9 @@ impl CacheEvents {
     ///
     /// # Errors
     ///
-    /// [`Lagged`](CacheEventRecvError::Lagged) if events were lost since the last call. The next call returns the
-    /// oldest event that is left. [`Closed`](CacheEventRecvError::Closed) if the cache was dropped and all events
-    /// were read.
+    /// [`Lagged`](CacheEventRecvError::Lagged) if events were lost since the last call. The next call returns
+    /// the oldest event that is left. [`Closed`](CacheEventRecvError::Closed) if the cache was dropped and
+    /// all events were read.
     pub async fn recv(&mut self) -> Result<CacheEvent, CacheEventRecvError> {
         poll_fn(|context| self.subscription.inbox().poll_next(context)).await
     }

@@ -8,8 +8,8 @@ use crate::time::timer::wake_all;
 
 /// The wakers of subscribers that wait for a published event. Dropping this wakes them.
 ///
-/// A waker runs code of the caller's executor, which must not happen under a lock of the cache. So a publisher
-/// that holds a lock drops this after releasing the lock.
+/// A waker runs code of the caller's executor, which must not happen under a lock of the cache. So a
+/// publisher that holds a lock drops this after releasing the lock.
 #[derive(Debug, Default)]
 #[must_use = "drop it after releasing the lock: that wakes the waiting subscribers"]
 pub(crate) struct Wakes(SmallVec<[Waker; 2]>);

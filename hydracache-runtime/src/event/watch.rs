@@ -5,8 +5,9 @@ use crate::sync::{AtomicU64, Ordering};
 
 /// What is watched, in one number that is 0 if nothing is.
 ///
-/// The lower half contains the kinds of events that subscribers want. The upper half is the sampling threshold: accesses of
-/// keys whose hash is below it are recorded. On its own cache line, because its neighbours are written often.
+/// The lower half contains the kinds of events that subscribers want. The upper half is the sampling
+/// threshold: accesses of keys whose hash is below it are recorded. On its own cache line, because its
+/// neighbours are written often.
 #[derive(Debug, Default)]
 #[repr(align(128))]
 pub(super) struct Watch(AtomicU64);
@@ -16,7 +17,8 @@ pub(super) struct Watch(AtomicU64);
 pub(crate) struct Watched(u64);
 
 impl Watch {
-    /// A relaxed load is sufficient: an operation is seen by every subscriber whose subscription happened before it.
+    /// A relaxed load is sufficient: an operation is seen by every subscriber whose subscription happened
+    /// before it.
     #[inline]
     pub(super) fn get(&self) -> Watched {
         Watched(self.0.load(Ordering::Relaxed))

@@ -1,7 +1,7 @@
 //! Deliberate bugs that can be switched on, to prove that the tests notice them.
 //!
-//! Each switch breaks one rule of the engine, and a test suite must then fail. Without the feature `planted-bugs`
-//! the switches are a constant `false` and cost nothing.
+//! Each switch breaks one rule of the engine, and a test suite must then fail. Without the feature
+//! `planted-bugs` the switches are a constant `false` and cost nothing.
 
 mod switches;
 
@@ -55,12 +55,13 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
-    /// A call asks whether its hit must be seen by others before it notes the version of its key. It may then put the entry into the
-    /// front of its thread although a subscriber wants to know each hit.
+    /// A call asks whether its hit must be seen by others before it notes the version of its key. It may then
+    /// put the entry into the front of its thread although a subscriber wants to know each hit.
     WatchedBeforeNoted,
     /// A call claims its key although a value was stored since its look-up.
     ClaimAfterWrite,
-    /// A load asks whether it has a flight before it ends its claim. A caller that joins in between is never woken.
+    /// A load asks whether it has a flight before it ends its claim. A caller that joins in between is never
+    /// woken.
     FlightBeforeEnd,
     /// A hit of a typed view in the front of a thread does not ask whether the view was cleared.
     FrontIgnoresView,

@@ -72,7 +72,8 @@ impl FlightResult {
         matches!(self, Self::Value(_) | Self::Failed(_) | Self::Absent)
     }
 
-    /// Why the key is absent after a load with this result, if nothing was stored. `has_entry`: there was something to store.
+    /// Why the key is absent after a load with this result, if nothing was stored. `has_entry`: there was
+    /// something to store.
     pub(crate) fn absence(&self, has_entry: bool) -> Option<MissReason> {
         match self {
             Self::Value(_) if has_entry => Some(MissReason::Overtaken),

@@ -1,8 +1,8 @@
 //! The flight table: which keys are being loaded, and since when loads must not be stored any more.
 //!
-//! A write to a key (put, remove, expire) must win over a load that read the source earlier. So every key that is
-//! being loaded has a [`Slot`] with an epoch. A write raises the epoch, and a load is stored only if the epoch is
-//! still the one in which it began.
+//! A write to a key (put, remove, expire) must win over a load that read the source earlier. So every key
+//! that is being loaded has a [`Slot`] with an epoch. A write raises the epoch, and a load is stored only if
+//! the epoch is still the one in which it began.
 
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
@@ -36,7 +36,8 @@ pub(crate) struct Slot<C> {
     pub(crate) epoch: u64,
     /// Loads and write intents.
     users: u32,
-    /// The latest load whose value was refused, as a [`reading`](crate::validity::ReadStamp::reading). Earlier loads are outdated.
+    /// The latest load whose value was refused, as a [`reading`](crate::validity::ReadStamp::reading).
+    /// Earlier loads are outdated.
     refused: u64,
     /// The load that new callers join.
     pub(crate) current: Option<C>,
@@ -56,7 +57,8 @@ impl<C> Flights<C> {
     }
 
     pub(crate) fn shard(&self, key: KeyRef<'_>) -> &Mutex<Shard<C>> {
-        // `HashTable` uses the lowest and the highest bits of the hash, so the shard is chosen by those in the middle.
+        // `HashTable` uses the lowest and the highest bits of the hash, so the shard is chosen by those in
+        // the middle.
         &self.shards[(key.hash() >> 32) as usize % SHARDS]
     }
 }
@@ -71,8 +73,8 @@ impl<C> Slot<C> {
         Self { key, epoch: 0, refused: 0, users: 0, current: None, intents: 0, contested: false }
     }
 
-    /// Whether the value of a load may still be stored: the key was not written since its epoch, and no later load was
-    /// refused.
+    /// Whether the value of a load may still be stored: the key was not written since its epoch, and no later
+    /// load was refused.
     pub(crate) fn allows(&self, epoch: u64, reading: u64) -> bool {
         epoch == self.epoch && reading >= self.refused
     }
@@ -139,17 +141,17 @@ impl<C> Shard<C> {
         }
     }
 
-    /// Records that a load of `key` was stored. If a write intent is open, nobody knows whether the load read the
-    /// source before or after that write, so the intent must not store its value.
+    /// Records that a load of `key` was stored. If a write intent is open, nobody knows whether the load read
+    /// the source before or after that write, so the intent must not store its value.
     pub(crate) fn note_load(&mut self, key: KeyRef<'_>) {
         if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
             slot.epoch += 1;
         }
     }
 
-    /// Records that the value of a load must not be stored. Loads of the key that read the source earlier will not be
-    /// stored either, because their values are older. The same applies to open write intents, as in
-    /// [`note_load`](Self::note_load).
+    /// Records that the value of a load must not be stored. Loads of the key that read the source earlier
+    /// will not be stored either, because their values are older. The same applies to open write intents, as
+    /// in [`note_load`](Self::note_load).
     pub(crate) fn note_refusal(&mut self, key: KeyRef<'_>, reading: u64) {
         if let Some(slot) = self.slot(key) {
             slot.refused = slot.refused.max(reading);

@@ -1,4 +1,5 @@
-//! Which audit a cache gets if its builder sets none: that of its test, of the runtime, or of the environment.
+//! Which audit a cache gets if its builder sets none: that of its test, of the runtime, or of the
+//! environment.
 
 use std::cell::RefCell;
 use std::sync::{LazyLock, OnceLock};

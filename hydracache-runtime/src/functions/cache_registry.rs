@@ -6,7 +6,8 @@ use crate::cache::HydraCache;
 use crate::event::CacheDiagnostics;
 use crate::functions::runtime::Runtime;
 
-/// A list of named caches for operators: the actuator shows them, and [`snapshot`](Self::snapshot) returns their state.
+/// A list of named caches for operators: the actuator shows them, and [`snapshot`](Self::snapshot) returns
+/// their state.
 ///
 /// `HydraCacheRegistry::from(runtime)` contains the caches of a [`Runtime`] and its annotated functions.
 ///
@@ -82,7 +83,8 @@ impl HydraCacheRegistry {
         self.runtime.as_ref()
     }
 
-    /// Adds the caches of the process that were passed to no runtime. One without a name is called after its query results.
+    /// Adds the caches of the process that were passed to no runtime. One without a name is called after its
+    /// query results.
     pub(crate) fn with_other_caches(mut self) -> Self {
         for cache in self.runtime().map(Runtime::other_caches).unwrap_or_default() {
             if self.caches().any(|(_, known)| known.engine.id() == cache.engine.id()) {
@@ -101,7 +103,8 @@ impl HydraCacheRegistry {
 }
 
 impl From<Runtime> for HydraCacheRegistry {
-    /// The caches of the runtime. The default cache has its own name, or `default` if a named cache has that name.
+    /// The caches of the runtime. The default cache has its own name, or `default` if a named cache has that
+    /// name.
     fn from(runtime: Runtime) -> Self {
         let default = runtime.default_cache();
         let is_free = |name: &&str| runtime.cache(name).is_none();

@@ -11,8 +11,8 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::module_defaults::{self, Defaults};
 use crate::functions::source_location::source_location;
 
-/// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code is a
-/// single literal of the facts that differ from [`Facts::of`].
+/// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code
+/// is a single literal of the facts that differ from [`Facts::of`].
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 #[allow(clippy::struct_excessive_bools, reason = "each is an option of the attribute")]
@@ -89,8 +89,8 @@ pub enum CacheChoice {
 
 /// Describes one annotated function.
 ///
-/// The attribute creates it at compile time and adds it to the [`Registry`](crate::Registry). So a function is listed
-/// even if it was never called.
+/// The attribute creates it at compile time and adds it to the [`Registry`](crate::Registry). So a function
+/// is listed even if it was never called.
 pub struct CallSite {
     pub(super) facts: Facts,
     load_policy: LoadPolicy,
@@ -131,8 +131,8 @@ impl CallSite {
         self.facts.function
     }
 
-    /// The `version` of the attribute. Cached values of other versions are ignored, but invalidations apply to all
-    /// versions.
+    /// The `version` of the attribute. Cached values of other versions are ignored, but invalidations apply
+    /// to all versions.
     pub fn version(&self) -> u32 {
         self.facts.version
     }

@@ -8,8 +8,8 @@ use crate::tag::{Tag, TagSet};
 
 /// A type whose values are cached by an id, such as the rows of a table.
 ///
-/// Use `#[derive(HydraCacheEntity)]` to implement it. By hand you only need `Id` and `ENTITY`. The key and the tag of
-/// a value are `entity:id`, for example `user:42`.
+/// Use `#[derive(HydraCacheEntity)]` to implement it. By hand you only need `Id` and `ENTITY`. The key and
+/// the tag of a value are `entity:id`, for example `user:42`.
 ///
 /// ```
 /// use hydracache_runtime::CacheEntity;
@@ -52,8 +52,8 @@ pub trait CacheEntity {
     /// The tenant column of the table.
     const TENANT_COLUMN: Option<&'static str> = None;
 
-    /// Whether ids that differ only in upper and lower case are the same, as in a case-insensitive column. See
-    /// [`IgnoreCase`](crate::IgnoreCase).
+    /// Whether ids that differ only in upper and lower case are the same, as in a case-insensitive column.
+    /// See [`IgnoreCase`](crate::IgnoreCase).
     const IGNORE_CASE: bool = false;
 
     /// The key of the value with this id.

@@ -13,11 +13,11 @@ use crate::load::task_scope::InScope;
 use crate::sync::Arc;
 
 impl Runtime {
-    /// Lets the clusters of all caches call the functions with `loader` in this runtime, for other nodes. The node then owns keys of
-    /// these functions.
+    /// Lets the clusters of all caches call the functions with `loader` in this runtime, for other nodes. The
+    /// node then owns keys of these functions.
     ///
-    /// [`install`](crate::RuntimeBuilder::install) calls it. Call it yourself for a runtime that is not installed. Functions whose
-    /// instances were not [provided](crate::RuntimeBuilder::provide) are left out.
+    /// [`install`](crate::RuntimeBuilder::install) calls it. Call it yourself for a runtime that is not
+    /// installed. Functions whose instances were not [provided](crate::RuntimeBuilder::provide) are left out.
     pub fn serve_peers(&self) {
         for session in self.caches().filter_map(|cache| cache.engine.session()) {
             session.serve(Arc::new(self.registry()));

@@ -15,12 +15,13 @@ impl RuntimeBuilder {
     ///
     /// # Errors
     ///
-    /// - As [`build`](Self::build). Also if a loader needs an instance that was not [provided](Self::provide).
-    ///   `build` does not check that, because a test or a tenant may not use that loader.
-    /// - Also if `#[invalidates]` names a tag that nothing carries, such as `teams:{id}` instead of `team:{id}`. See
-    ///   [`expect_tag`](Self::expect_tag).
-    /// - [`AlreadyInstalled`](ErrorKind::AlreadyInstalled) if the process has a runtime. The message says where it
-    ///   was created.
+    /// - As [`build`](Self::build). Also if a loader needs an instance that was not
+    ///   [provided](Self::provide). `build` does not check that, because a test or a tenant may not use that
+    ///   loader.
+    /// - Also if `#[invalidates]` names a tag that nothing carries, such as `teams:{id}` instead of
+    ///   `team:{id}`. See [`expect_tag`](Self::expect_tag).
+    /// - [`AlreadyInstalled`](ErrorKind::AlreadyInstalled) if the process has a runtime. The message says
+    ///   where it was created.
     #[track_caller]
     pub fn install(self) -> Result<Runtime, Error> {
         let caller = Location::caller();

@@ -1,5 +1,5 @@
-//! Annotated functions: the descriptor that each attribute registers, and the [`Runtime`](crate::Runtime) with the
-//! caches that their calls use.
+//! Annotated functions: the descriptor that each attribute registers, and the [`Runtime`](crate::Runtime)
+//! with the caches that their calls use.
 //!
 //! | file | contains |
 //! |---|---|

@@ -1,8 +1,8 @@
 //! `cached_defaults!`: the default time to live, tags and cache of all annotated functions in a module.
 //!
-//! A macro cannot see the tokens of another one. So the defaults are looked up at run time, by module path, and the
-//! compiler does not know them. Settings that depend on the time to live at compile time need a `ttl` in the
-//! attribute itself.
+//! A macro cannot see the tokens of another one. So the defaults are looked up at run time, by module path,
+//! and the compiler does not know them. Settings that depend on the time to live at compile time need a `ttl`
+//! in the attribute itself.
 
 use std::sync::LazyLock;
 use std::time::Duration;

@@ -1,7 +1,9 @@
-//! Functions with the same name and version, such as helpers inside of two functions. They must not share values.
+//! Functions with the same name and version, such as helpers inside of two functions. They must not share
+//! values.
 //!
-//! Each gets a label that replaces the version in its keys. So every release takes them for versions of one function, and
-//! invalidates them together. A label begins with a zero, which the number of a real version does not.
+//! Each gets a label that replaces the version in its keys. So every release takes them for versions of one
+//! function, and invalidates them together. A label begins with a zero, which the number of a real version
+//! does not.
 
 use std::collections::HashMap;
 
@@ -62,7 +64,8 @@ fn shared_labels(group: &[&'static CallSite]) -> Vec<Option<String>> {
     group.iter().map(|site| hash(site)).map(|hash| (uses[&hash] == 1).then(|| format!("0{hash}"))).collect()
 }
 
-/// The problems of unrelated functions of one package with the same `name`, which is usually a copied attribute.
+/// The problems of unrelated functions of one package with the same `name`, which is usually a copied
+/// attribute.
 pub(super) fn problems(functions: &[&'static CallSite]) -> impl Iterator<Item = String> {
     let is_copied = |pair: &&[&'static CallSite]| {
         let (one, other) = (&pair[0].facts, &pair[1].facts);

@@ -1,5 +1,5 @@
-//! Every cache belongs to the runtime of its process, also if nobody has passed it there: `enabled = false` switches it off, and
-//! the actuator shows it.
+//! Every cache belongs to the runtime of its process, also if nobody has passed it there: `enabled = false`
+//! switches it off, and the actuator shows it.
 
 use std::sync::LazyLock;
 
@@ -26,8 +26,8 @@ impl LocalBuilder {
     ///
     /// # Errors
     ///
-    /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings. [`Backend`](crate::ErrorKind::Backend) if the
-    /// thread for the invalidation bus cannot be started.
+    /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
+    /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
         let cache = self.start()?;
         let is_enabled = || {

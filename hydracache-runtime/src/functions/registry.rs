@@ -12,8 +12,8 @@ use super::runtime::Runtime;
 use super::submitted;
 use crate::error::{CacheResult, Error, ErrorKind};
 
-/// Lists everything that is annotated in this program, including linked library crates. Nothing needs to be called
-/// first.
+/// Lists everything that is annotated in this program, including linked library crates. Nothing needs to be
+/// called first.
 ///
 /// ```
 /// use hydracache_runtime::Registry;
@@ -68,18 +68,18 @@ impl Registry {
         self.loaders().filter(|loader| loader.name() == name).last()
     }
 
-    /// Calls a function with `loader` by its name. Behaves like a direct call: it returns the cached value, or shares
-    /// one load with other callers.
+    /// Calls a function with `loader` by its name. Behaves like a direct call: it returns the cached value,
+    /// or shares one load with other callers.
     ///
-    /// `arguments` is a tuple of the arguments that are part of the key, in their order. A single argument needs no
-    /// tuple. Arguments and value are serialized with postcard. All other arguments come from
+    /// `arguments` is a tuple of the arguments that are part of the key, in their order. A single argument
+    /// needs no tuple. Arguments and value are serialized with postcard. All other arguments come from
     /// [`provide`](crate::RuntimeBuilder::provide).
     ///
     /// # Errors
     ///
     /// - [`NoLoader`](ErrorKind::NoLoader) if there is no loader with this name.
-    /// - [`Encode`](ErrorKind::Encode) or [`Decode`](ErrorKind::Decode) if the types of the arguments or of the value
-    ///   are wrong.
+    /// - [`Encode`](ErrorKind::Encode) or [`Decode`](ErrorKind::Decode) if the types of the arguments or of
+    ///   the value are wrong.
     /// - [`Configuration`](ErrorKind::Configuration) if an instance was not provided.
     /// - [`Load`](ErrorKind::Load) if the function fails. Its error is the source.
     ///
@@ -93,8 +93,8 @@ impl Registry {
         decode(name, "the value", &value)
     }
 
-    /// As [`load`](Self::load), with serialized arguments of this version of the function. Returns the serialized
-    /// value.
+    /// As [`load`](Self::load), with serialized arguments of this version of the function. Returns the
+    /// serialized value.
     ///
     /// # Errors
     ///

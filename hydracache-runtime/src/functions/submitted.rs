@@ -121,8 +121,8 @@ impl Function for CallSite {
 
 /// Whether a target such as `users::get_user(user.id)` or `all(list_users)` is this function.
 ///
-/// The attribute names the function by its path, and the registry knows its identifier. If several functions have it, the one in
-/// the module of the write is meant.
+/// The attribute names the function by its path, and the registry knows its identifier. If several functions
+/// have it, the one in the module of the write is meant.
 pub(crate) fn means(writer: &Invalidator, target: &str, site: &CallSite) -> bool {
     let path = target.strip_prefix("all(").unwrap_or(target);
     let path = path.split(['(', ')']).next().unwrap_or_default();

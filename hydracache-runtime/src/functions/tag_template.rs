@@ -44,8 +44,8 @@ impl TagTemplate {
         Self(text.chars().map(Piece::Char).collect())
     }
 
-    /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can create any tag,
-    /// and probably those whose texts it contains.
+    /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can
+    /// create any tag, and probably those whose texts it contains.
     pub(crate) fn all_of(written: &str) -> Vec<Self> {
         let whole = Self::new(written);
         if !whole.is_unknown() {
@@ -62,7 +62,8 @@ impl TagTemplate {
 
     /// Whether some tag fits both templates.
     pub(crate) fn meets(&self, other: &Self) -> bool {
-        // `reached[at]`: the part of `self` that was read so far can be equal to the first `at` pieces of `other`.
+        // `reached[at]`: the part of `self` that was read so far can be equal to the first `at` pieces of
+        // `other`.
         let mut reached = vec![false; other.0.len() + 1];
         reached[0] = true;
         skip_placeholders(&mut reached, &other.0);

@@ -5,10 +5,11 @@ use super::submitted;
 use super::suggestion::did_you_mean;
 use super::tag_template::TagTemplate;
 
-/// The problems with tags that `#[invalidates]` names and nothing carries. `by_hand` are tags of code without attributes.
+/// The problems with tags that `#[invalidates]` names and nothing carries. `by_hand` are tags of code without
+/// attributes.
 ///
-/// Only tags that are similar to a known one are reported if others may exist: if an expression creates tags, or if the tags of
-/// other processes are invalidated over a bus (`has_bus`).
+/// Only tags that are similar to a known one are reported if others may exist: if an expression creates tags,
+/// or if the tags of other processes are invalidated over a bus (`has_bus`).
 pub(super) fn problems(by_hand: &[String], has_bus: bool) -> Vec<String> {
     let functions = submitted::functions();
     let of_functions =

@@ -10,7 +10,8 @@ use tower_service::Service;
 use super::runtime::Runtime;
 use crate::load::task_scope::InScope;
 
-/// Runs each request in the [`Runtime`] that a closure chooses for it. Annotated functions then use the caches of that runtime.
+/// Runs each request in the [`Runtime`] that a closure chooses for it. Annotated functions then use the
+/// caches of that runtime.
 ///
 /// Tasks that a request spawns do not use it; wrap them in [`Runtime::scope`].
 ///

@@ -45,8 +45,9 @@ pub(super) struct Bypass {
 }
 
 impl Insight {
-    /// Invalidates entries of a cache, here and on the other nodes of its bus. `who` is recorded as the author. A dry run only
-    /// counts them. `None` if there is no cache with this name. Visits every entry: O(entries).
+    /// Invalidates entries of a cache, here and on the other nodes of its bus. `who` is recorded as the
+    /// author. A dry run only counts them. `None` if there is no cache with this name. Visits every entry:
+    /// O(entries).
     pub fn invalidate(&self, cache: &str, what: &What, who: &str, dry_run: bool) -> Option<Invalidating> {
         let known = self.cache(cache)?;
         let (entries, all) = self.meant_by(known, what);
@@ -112,8 +113,8 @@ impl Insight {
         vec![escaped.as_str().to_owned()]
     }
 
-    /// Ends the time to live of all entries of a function, so that they are loaded again. `None` if there is no such function.
-    /// Visits every entry: O(entries).
+    /// Ends the time to live of all entries of a function, so that they are loaded again. `None` if there is
+    /// no such function. Visits every entry: O(entries).
     pub fn refresh(&self, function: &str, who: &str, dry_run: bool) -> Option<Changed> {
         let subject = &self.subjects[self.position(function)?];
         let site = subject.site()?;
@@ -133,7 +134,8 @@ impl Insight {
         Some(Changed { entries: keys.len() as u64, background: Some(refreshes_in_background(site)) })
     }
 
-    /// Makes a function run without its cache for a while, or use it again. `None` if there is no such function.
+    /// Makes a function run without its cache for a while, or use it again. `None` if there is no such
+    /// function.
     pub fn bypass(
         &self,
         function: &str,

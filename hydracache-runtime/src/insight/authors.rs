@@ -93,7 +93,8 @@ pub(super) fn scope_name(scope: Scope) -> &'static str {
 }
 
 impl Insight {
-    /// The attributes that invalidate entries of a function, and the calls that did so recently. The most frequent first.
+    /// The attributes that invalidate entries of a function, and the calls that did so recently. The most
+    /// frequent first.
     pub(super) fn invalidated_by(&self, site: &'static CallSite) -> Vec<InvalidatedBy> {
         let recent = journal::after(0);
         let now = SystemTime::now();

@@ -99,7 +99,8 @@ impl Insight {
         Some(self.cache(name)?.cache.stats())
     }
 
-    /// A cache with its content. `None` if there is none with this name. Visits every entry once in a while: O(entries).
+    /// A cache with its content. `None` if there is none with this name. Visits every entry once in a while:
+    /// O(entries).
     pub fn cache_report(&self, name: &str) -> Option<CacheReport> {
         let known = self.cache(name)?;
         let engine = &known.cache.engine;

@@ -34,7 +34,8 @@ pub(crate) struct Contents {
     pub(crate) stale: u64,
     pub(crate) dead: u64,
     pub(crate) bytes: u64,
-    /// The entries of each function and typed view, by their escaped namespace. Entries without one are under an empty text.
+    /// The entries of each function and typed view, by their escaped namespace. Entries without one are under
+    /// an empty text.
     pub(crate) by_namespace: HashMap<SmolStr, Share>,
     /// The largest first.
     pub(crate) largest: Vec<Largest>,

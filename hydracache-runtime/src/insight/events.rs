@@ -36,7 +36,8 @@ impl Insight {
         journal::after(id).iter().filter_map(|event| self.event(event)).collect()
     }
 
-    /// Completes after the next event. Create it before a call of [`events_after`](Self::events_after), so that none is missed.
+    /// Completes after the next event. Create it before a call of [`events_after`](Self::events_after), so
+    /// that none is missed.
     pub fn next_event() -> impl Future<Output = ()> + Send + 'static {
         journal::listen()
     }

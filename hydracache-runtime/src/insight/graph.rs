@@ -1,4 +1,5 @@
-//! The graph of writes and reads: which `#[invalidates]` concerns which cached functions. Known before the first call.
+//! The graph of writes and reads: which `#[invalidates]` concerns which cached functions. Known before the
+//! first call.
 
 use serde::Serialize;
 

@@ -1,7 +1,7 @@
 //! [`History`]: the numbers of the last 15 minutes.
 //!
-//! A thread takes a snapshot of all totals every 10 seconds, so calls pay nothing for it. In the first 90 seconds it takes one
-//! each second, so that the page shows a new service at work.
+//! A thread takes a snapshot of all totals every 10 seconds, so calls pay nothing for it. In the first 90
+//! seconds it takes one each second, so that the page shows a new service at work.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -138,7 +138,8 @@ mod tests {
         }
     }
 
-    /// A history of two rows after this many seconds. The first has a call per second, the second begins after `start`.
+    /// A history of two rows after this many seconds. The first has a call per second, the second begins
+    /// after `start`.
     fn after(seconds: u64, start: u64) -> History {
         let mut history = History::new([Some(calls(0)), None].into_iter());
         for second in 1..=seconds {

@@ -1,7 +1,8 @@
 //! [`KeyNames`]: keys as people know them.
 //!
-//! The cache stores the result of `get_user(42)` under `users.get@0:user:42`. Its attribute says `key = "user:{id}"`, so people
-//! look for `user:42`. That text is shown if no other function can have the same one, otherwise the stored key is.
+//! The cache stores the result of `get_user(42)` under `users.get@0:user:42`. Its attribute says
+//! `key = "user:{id}"`, so people look for `user:42`. That text is shown if no other function can have the
+//! same one, otherwise the stored key is.
 
 use std::collections::HashMap;
 use std::sync::OnceLock;

@@ -1,6 +1,7 @@
 //! The numbers of all caches and functions for monitoring systems: counters, gauges and histograms.
 //!
-//! The names and labels are fixed. Labels contain names of caches and functions, which are known at start-up, and never keys.
+//! The names and labels are fixed. Labels contain names of caches and functions, which are known at start-up,
+//! and never keys.
 
 use super::numbers::float;
 use super::subject::Subject;
@@ -39,7 +40,8 @@ pub struct Sample {
     pub labels: Vec<(&'static str, String)>,
     /// The number. For a histogram the sum.
     pub value: f64,
-    /// For a histogram: upper limits in seconds and the number of values up to them. The last limit is infinite.
+    /// For a histogram: upper limits in seconds and the number of values up to them. The last limit is
+    /// infinite.
     pub buckets: Vec<(f64, u64)>,
 }
 
@@ -62,7 +64,8 @@ pub struct Activity {
     pub count: u64,
 }
 
-/// The limits of the buckets of load times, as powers of two in nanoseconds: from 8 microseconds to 34 seconds.
+/// The limits of the buckets of load times, as powers of two in nanoseconds: from 8 microseconds to 34
+/// seconds.
 const LIMITS: [u32; 12] = [13, 15, 17, 19, 21, 23, 25, 27, 29, 31, 33, 35];
 
 type Labels = Vec<(&'static str, String)>;

@@ -1,7 +1,8 @@
-//! Reports for the people who operate the caches. The actuator of the `hydracache` crate serves them over HTTP.
+//! Reports for the people who operate the caches. The actuator of the `hydracache` crate serves them over
+//! HTTP.
 //!
-//! [`Insight`] watches the caches of a [`HydraCacheRegistry`]: it starts their records (see `observe`) and takes a snapshot of all
-//! counters every few seconds. Nothing here runs on the path of a hit.
+//! [`Insight`] watches the caches of a [`HydraCacheRegistry`]: it starts their records (see `observe`) and
+//! takes a snapshot of all counters every few seconds. Nothing here runs on the path of a hit.
 //!
 //! | file | contains |
 //! |---|---|

@@ -1,4 +1,5 @@
-//! [`ReloadCheck`]: how often a reload brings the same value again. That tells whether a time to live is too short.
+//! [`ReloadCheck`]: how often a reload brings the same value again. That tells whether a time to live is too
+//! short.
 //!
 //! Somebody must look: values are compared from the first request on, until ten minutes after the last one.
 
@@ -46,8 +47,8 @@ pub(super) struct ReloadReport {
 }
 
 impl ReloadCheck {
-    /// The result for a namespace. The first call starts the comparison. `gap` is the median time between two uses of a key, in
-    /// nanoseconds.
+    /// The result for a namespace. The first call starts the comparison. `gap` is the median time between two
+    /// uses of a key, in nanoseconds.
     pub(super) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
         let mut comparison = self.0.lock();
         let comparison = comparison.get_or_insert_with(|| {

@@ -1,6 +1,7 @@
 //! Warnings: functions that waste time or do not work, with the reason and a cure.
 //!
-//! Each rule is a function from the numbers of one cached function to a warning. Backticks in the texts mark code.
+//! Each rule is a function from the numbers of one cached function to a warning. Backticks in the texts mark
+//! code.
 
 use std::collections::HashSet;
 use std::sync::atomic::Ordering;
@@ -68,7 +69,8 @@ pub(super) struct Facts<'a> {
     pub(super) watched_for: f64,
 }
 
-/// The warnings of one function. If it wastes time for several reasons, the first rule that applies names the cause.
+/// The warnings of one function. If it wastes time for several reasons, the first rule that applies names the
+/// cause.
 pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
     let waste =
         [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];

@@ -1,8 +1,9 @@
-//! [`WhatIf`]: how many calls would hit if the cache were smaller or larger, simulated from a sample of the traffic.
+//! [`WhatIf`]: how many calls would hit if the cache were smaller or larger, simulated from a sample of the
+//! traffic.
 //!
-//! Four small caches stand for half, once, twice and four times the capacity. They see only keys whose hash lies below a
-//! threshold, and their capacity is smaller in the same proportion. Somebody must look: the simulation begins with the first
-//! request and stops ten minutes after the last one.
+//! Four small caches stand for half, once, twice and four times the capacity. They see only keys whose hash
+//! lies below a threshold, and their capacity is smaller in the same proportion. Somebody must look: the
+//! simulation begins with the first request and stops ten minutes after the last one.
 
 use std::time::{Duration, Instant};
 
@@ -112,7 +113,8 @@ impl Capacity {
 }
 
 impl WhatIf {
-    /// The result. The first call starts the simulation. `None` with a custom store, whose capacity is unknown.
+    /// The result. The first call starts the simulation. `None` with a custom store, whose capacity is
+    /// unknown.
     pub(super) fn report(&self, engine: &Engine) -> Option<WhatIfReport> {
         Capacity::of(engine, 1.0)?;
         let mut simulation = self.0.lock();
@@ -238,8 +240,8 @@ impl Simulation {
 
     /// The hit ratio of a simulated size, if the real cache had this many reads meanwhile.
     ///
-    /// The sample may contain too many or too few accesses, because some keys are much more frequent than others. Such keys hit
-    /// in every size, so the difference to the expected number counts as hits.
+    /// The sample may contain too many or too few accesses, because some keys are much more frequent than
+    /// others. Such keys hit in every size, so the difference to the expected number counts as hits.
     fn hit_ratio(&self, size: &Size, reads: u64) -> f64 {
         let expected = (float(reads) * self.share).max(1.0);
         // Accesses that were lost would have hit as often as the others.

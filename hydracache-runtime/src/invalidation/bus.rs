@@ -14,12 +14,12 @@ use crate::position::CachePosition;
 /// Implement [`publish`](Self::publish) and [`subscribe`](Self::subscribe); the other methods are optional.
 /// `bus_suite!` (feature `test-util`) tests an implementation.
 ///
-/// The bus should deliver the messages of one cache in their order. It does not have to be reliable. Receivers
-/// detect missing messages by their numbers and request them with [`replay`](Self::replay). If the replay fails,
-/// the receiver flushes its cache. Duplicates are allowed.
+/// The bus should deliver the messages of one cache in their order. It does not have to be reliable.
+/// Receivers detect missing messages by their numbers and request them with [`replay`](Self::replay). If the
+/// replay fails, the receiver flushes its cache. Duplicates are allowed.
 ///
-/// The methods are called from any thread, also outside an async runtime. A bus that needs a runtime must bring
-/// its own or keep a handle of one.
+/// The methods are called from any thread, also outside an async runtime. A bus that needs a runtime must
+/// bring its own or keep a handle of one.
 ///
 /// ```
 /// use async_trait::async_trait;
@@ -57,23 +57,24 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`Backend`](crate::ErrorKind::Backend) or another fitting kind, if the message was not accepted or if this
-    /// is unknown. The cache publishes the same message again until it succeeds, and no later message before it.
-    /// If too many messages wait, a flush replaces them.
+    /// [`Backend`](crate::ErrorKind::Backend) or another fitting kind, if the message was not accepted or if
+    /// this is unknown. The cache publishes the same message again until it succeeds, and no later message
+    /// before it. If too many messages wait, a flush replaces them.
     ///
     /// [`Encode`](crate::ErrorKind::Encode), if the transport can never carry this message. The cache then
     /// publishes a flush with the same number instead.
     ///
     /// # Cancellation
     ///
-    /// If the future is dropped early, the message may or may not have been published. The cache treats this as a
-    /// failure.
+    /// If the future is dropped early, the message may or may not have been published. The cache treats this
+    /// as a failure.
     ///
     /// # Cost
     ///
-    /// Set a timeout. A cache publishes its messages one at a time, so a slow call delays all later messages, and
-    /// callers that await an invalidation wait as long. The time must not depend on the speed of the subscribers.
-    /// After the cache is dropped, its last messages are published until none is accepted for ten seconds.
+    /// Set a timeout. A cache publishes its messages one at a time, so a slow call delays all later messages,
+    /// and callers that await an invalidation wait as long. The time must not depend on the speed of the
+    /// subscribers. After the cache is dropped, its last messages are published until none is accepted for
+    /// ten seconds.
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()>;
 
     /// Starts a subscription. Every message published after this call returns is received, or its loss is
@@ -87,19 +88,19 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     /// Returns earlier messages of one publisher again: all that exist in the range, in order. Returns `None`
     /// unless all of them are available.
     ///
-    /// - The range may end after the last published message, usually at [`u64::MAX`]. It then means all messages
-    ///   from its start on. If there are none yet, the result is an empty list, not `None`.
+    /// - The range may end after the last published message, usually at [`u64::MAX`]. It then means all
+    ///   messages from its start on. If there are none yet, the result is an empty list, not `None`.
     /// - The cost must depend on the number of stored messages, not on the length of the range.
-    /// - A [`Flush`](crate::CacheInvalidation::Flush) covers all earlier messages of its publisher. So numbers
-    ///   that were never published and are followed by a flush are not missing.
+    /// - A [`Flush`](crate::CacheInvalidation::Flush) covers all earlier messages of its publisher. So
+    ///   numbers that were never published and are followed by a flush are not missing.
     /// - [`Position`](crate::CacheInvalidation::Position) messages and unsequenced messages are not returned.
     ///
     /// The default implementation stores nothing and returns `None`.
     ///
     /// # Errors
     ///
-    /// If the transport cannot be reached. The cache treats this like `None`, and also a replay that takes longer than
-    /// ten seconds.
+    /// If the transport cannot be reached. The cache treats this like `None`, and also a replay that takes
+    /// longer than ten seconds.
     ///
     /// # Cancellation
     ///
@@ -134,7 +135,8 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
 /// One subscription to a [`CacheInvalidationBus`].
 #[async_trait]
 pub trait CacheInvalidationReceiver: Send {
-    /// Waits for the next message or status. The cache calls it again only when it has executed the previous message.
+    /// Waits for the next message or status. The cache calls it again only when it has executed the previous
+    /// message.
     ///
     /// # Cancellation
     ///
@@ -145,9 +147,9 @@ pub trait CacheInvalidationReceiver: Send {
     /// receives all later ones.
     ///
     /// Return the positions of all publishers, or an empty list if the bus does not know them all. With
-    /// positions, a cache that subscribes again requests exactly the messages it missed. Without them it flushes,
-    /// and the first message of each publisher may cause another flush. The default implementation returns an
-    /// empty list.
+    /// positions, a cache that subscribes again requests exactly the messages it missed. Without them it
+    /// flushes, and the first message of each publisher may cause another flush. The default implementation
+    /// returns an empty list.
     fn positions(&self) -> Vec<CachePosition> {
         Vec::new()
     }

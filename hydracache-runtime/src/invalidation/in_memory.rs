@@ -17,11 +17,11 @@ const DEFAULT_CAPACITY: usize = 4_096;
 /// A [`CacheInvalidationBus`] between caches of one process.
 ///
 /// It keeps the last `capacity` messages, shared by all subscribers and by
-/// [`replay`](CacheInvalidationBus::replay). Publishing never waits for a subscriber. A subscriber that is too
-/// slow is told how many messages it missed. Subscriptions end when the bus is dropped.
+/// [`replay`](CacheInvalidationBus::replay). Publishing never waits for a subscriber. A subscriber that is
+/// too slow is told how many messages it missed. Subscriptions end when the bus is dropped.
 ///
-/// Cost: publishing takes a mutex for one insertion. Each subscriber copies the message outside the mutex. Memory
-/// is used for the kept messages and for the positions of up to 4,096 publishers.
+/// Cost: publishing takes a mutex for one insertion. Each subscriber copies the message outside the mutex.
+/// Memory is used for the kept messages and for the positions of up to 4,096 publishers.
 ///
 /// ```
 /// use hydracache_runtime::{

@@ -1,7 +1,7 @@
 //! The bounded log behind the in-process buses, and behind the stream of cluster members.
 //!
-//! Subscribers read it at their own pace, and replays read it too. Publishers never wait: a subscriber that is
-//! overtaken continues with the oldest message and is told how many it missed.
+//! Subscribers read it at their own pace, and replays read it too. Publishers never wait: a subscriber that
+//! is overtaken continues with the oldest message and is told how many it missed.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -15,7 +15,8 @@ use super::message::CacheInvalidationMessage;
 use crate::position::CachePosition;
 use crate::sync::{Arc, PlainMutex};
 
-/// A log of messages in the form `F`. After it is dropped, subscribers read the rest and then receive `Closed`.
+/// A log of messages in the form `F`. After it is dropped, subscribers read the rest and then receive
+/// `Closed`.
 pub(crate) struct Log<F>(Arc<Shared<F>>);
 
 struct Shared<F> {
@@ -45,7 +46,8 @@ impl<F: Clone> Log<F> {
         Self(Arc::new(Shared { capacity, state: PlainMutex::new(state), changed: Event::new() }))
     }
 
-    /// Appends a record and wakes the readers. `message` is its content, unless it is undecodable or of another cluster.
+    /// Appends a record and wakes the readers. `message` is its content, unless it is undecodable or of
+    /// another cluster.
     pub(super) fn publish(&self, message: Option<&CacheInvalidationMessage>, form: F) {
         let displaced = self.append(message, form);
         self.wake_readers();

@@ -6,9 +6,9 @@ use crate::position::CachePosition;
 
 /// What a message invalidates in every cache that receives it.
 ///
-/// Keys of annotated functions begin with the name and the `version` of the function. Receivers invalidate the same key,
-/// namespace or prefix in every version of the function that they contain. So nodes with the old and the new version can
-/// run side by side during a deployment.
+/// Keys of annotated functions begin with the name and the `version` of the function. Receivers invalidate
+/// the same key, namespace or prefix in every version of the function that they contain. So nodes with the
+/// old and the new version can run side by side during a deployment.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum CacheInvalidation {
@@ -20,16 +20,17 @@ pub enum CacheInvalidation {
     Tag(String),
     /// Invalidates all entries of this namespace.
     Namespace(String),
-    /// Removes all entries whose key equals this prefix or continues it with further segments. A `:` at the end is
-    /// ignored.
+    /// Removes all entries whose key equals this prefix or continues it with further segments. A `:` at the
+    /// end is ignored.
     Prefix(String),
     /// Invalidates all entries. Also replaces all earlier messages of the same publisher.
     Flush,
-    /// Several invalidations in one message, in their order. Contains neither `Flush` nor `Position` nor another batch.
+    /// Several invalidations in one message, in their order. Contains neither `Flush` nor `Position` nor
+    /// another batch.
     ///
-    /// Caches send batches when many invalidations wait. The texts of a batch have at most 5 KiB. If a transport cannot
-    /// carry batches, its `publish` returns [`ErrorKind::Encode`](crate::ErrorKind::Encode), and the cache publishes a flush
-    /// instead.
+    /// Caches send batches when many invalidations wait. The texts of a batch have at most 5 KiB. If a
+    /// transport cannot carry batches, its `publish` returns [`ErrorKind::Encode`](crate::ErrorKind::Encode),
+    /// and the cache publishes a flush instead.
     Batch(Vec<CacheInvalidation>),
     /// Invalidates nothing. Contains the number of the last message of its publisher, or 0 if there was none.
     ///
@@ -67,7 +68,8 @@ impl CacheInvalidation {
 /// An invalidation as a [`CacheInvalidationBus`](crate::CacheInvalidationBus) transports it.
 ///
 /// A bus delivers messages unchanged. It may read [`publisher`](Self::publisher),
-/// [`generation`](Self::generation) and [`sequence`](Self::sequence), for example to store messages for a replay.
+/// [`generation`](Self::generation) and [`sequence`](Self::sequence), for example to store messages for a
+/// replay.
 ///
 /// ```
 /// use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage};
@@ -97,8 +99,8 @@ impl CacheInvalidationMessage {
         Self { position: CachePosition::new(publisher, generation, sequence), invalidation }
     }
 
-    /// A message of a source that does not number its messages. Every cache that receives it applies it, but its
-    /// loss is not detected.
+    /// A message of a source that does not number its messages. Every cache that receives it applies it, but
+    /// its loss is not detected.
     ///
     /// ```
     /// use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage};
@@ -120,8 +122,8 @@ impl CacheInvalidationMessage {
         self.position.generation()
     }
 
-    /// The number of the message, or 0 if it is unsequenced. For [`CacheInvalidation::Position`]: the number of
-    /// the last published message.
+    /// The number of the message, or 0 if it is unsequenced. For [`CacheInvalidation::Position`]: the number
+    /// of the last published message.
     pub fn sequence(&self) -> u64 {
         self.position.sequence()
     }

@@ -11,8 +11,8 @@ use crate::sync::Handle;
 
 /// The result of a write or an invalidation, which is already done in this process.
 ///
-/// - `.await` it to get the result and to wait until the invalidation bus has accepted the message. It does not
-///   wait until other caches have applied it.
+/// - `.await` it to get the result and to wait until the invalidation bus has accepted the message. It does
+///   not wait until other caches have applied it.
 /// - Call [`fire`](Self::fire) to ignore the result.
 /// - Call [`local`](Self::local) to get the local result in code that is not async.
 ///
@@ -20,16 +20,17 @@ use crate::sync::Handle;
 ///
 /// # Errors
 ///
-/// The error of the write itself. [`NotConfirmed`](crate::ErrorKind::NotConfirmed) if the bus did not accept the
-/// invalidation: it is done in this process, and publishing is retried until it succeeds.
+/// The error of the write itself. [`NotConfirmed`](crate::ErrorKind::NotConfirmed) if the bus did not accept
+/// the invalidation: it is done in this process, and publishing is retried until it succeeds.
 /// [`Error::position`](crate::Error::position) names the message.
 ///
 /// # Cancellation
 ///
 /// Dropping the future only ends the wait.
 ///
-/// An invalidation that stands after a write in your own code **never runs if the caller gives up before it**, as when a client
-/// disconnects. The database may still commit. `#[invalidates]` on the writing function covers that case.
+/// An invalidation that stands after a write in your own code **never runs if the caller gives up before
+/// it**, as when a client disconnects. The database may still commit. `#[invalidates]` on the writing
+/// function covers that case.
 #[derive(Debug)]
 #[must_use = "the write is done in this process; `.await` it to learn whether it was published, or call `.fire()` to ignore the result"]
 pub struct WriteReceipt<T = ()> {

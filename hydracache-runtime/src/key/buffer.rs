@@ -7,14 +7,14 @@ use arrayvec::ArrayString;
 use super::compact::{CompactKey, Kind};
 use super::{CacheKey, MAX_KEY_BYTES, spelling};
 
-/// Bytes kept on the stack: the maximum length of a valid key. A longer key moves to the heap, so that the error
-/// message can report its length.
+/// Bytes kept on the stack: the maximum length of a valid key. A longer key moves to the heap, so that the
+/// error message can report its length.
 const INLINE: usize = MAX_KEY_BYTES;
 
 /// A key under construction.
 ///
-/// Generated code writes the key of a call into it and looks up the entry with the borrowed text. An owned key is
-/// created only on a miss.
+/// Generated code writes the key of a call into it and looks up the entry with the borrowed text. An owned
+/// key is created only on a miss.
 #[derive(Debug, Default)]
 pub struct KeyBuf {
     form: Form,
@@ -73,7 +73,8 @@ impl KeyBuf {
         &self.compact
     }
 
-    /// Appends text without escaping. It is the same in all keys of a function, so the compact form does not contain it.
+    /// Appends text without escaping. It is the same in all keys of a function, so the compact form does not
+    /// contain it.
     #[inline(always)]
     pub fn push_raw(&mut self, text: &str) {
         if self.form == Form::Compact {

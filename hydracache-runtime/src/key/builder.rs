@@ -3,8 +3,8 @@
 use super::spelling::HasSpellings;
 use super::{CacheKey, KeySegment, SegmentWriter};
 
-/// Builds a [`CacheKey`] from segments. Each segment is escaped, so two different lists of segments never give
-/// the same key.
+/// Builds a [`CacheKey`] from segments. Each segment is escaped, so two different lists of segments never
+/// give the same key.
 ///
 /// ```
 /// use hydracache_runtime::CacheKeyBuilder;

@@ -1,8 +1,8 @@
 //! The compact form of a key: its values as numbers, which are compared without writing text.
 //!
-//! A hit in the front of a thread (`memory/front`) needs no text key. It compares the values of a call with those of an
-//! earlier one. Each value has a kind, and texts also have a length. So the same compact key always means the same text
-//! key, whatever the types of the values are.
+//! A hit in the front of a thread (`memory/front`) needs no text key. It compares the values of a call with
+//! those of an earlier one. Each value has a kind, and texts also have a length. So the same compact key
+//! always means the same text key, whatever the types of the values are.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
@@ -18,7 +18,8 @@ const VALUES: u32 = 8;
 /// The longest text in a compact key, in bytes.
 const MAX_TEXT: usize = 8 * WORDS;
 
-/// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own begin.
+/// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own
+/// begin.
 const TOO_LONG: u64 = u64::MAX;
 
 /// What a value is. Two values of different kinds are different, even if their words are equal.
@@ -59,8 +60,8 @@ impl Kind {
     /// A text without bytes. Longer ones follow, up to [`MAX_TEXT`].
     const TEXT: u8 = 32;
 
-    /// The bit of the last value of a segment. Without it, `("a", "bc")` and `("ab", "c")` could be equal for types that
-    /// write a varying number of values.
+    /// The bit of the last value of a segment. Without it, `("a", "bc")` and `("ab", "c")` could be equal for
+    /// types that write a varying number of values.
     const LAST: u64 = 0x80;
 }
 
@@ -69,8 +70,8 @@ const _: () = assert!((WORDS - HEAD).is_multiple_of(2), "the hash takes the word
 const _: () =
     assert!(MAX_TEXT + (Kind::TEXT as usize) < 128, "each length has its own kind, and the bit is free");
 
-/// The values of a key. Only those of the same function in the same runtime can be compared, because the constant parts
-/// of a key are left out.
+/// The values of a key. Only those of the same function in the same runtime can be compared, because the
+/// constant parts of a key are left out.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct CompactKey {
     /// The kinds of the values, the first one in the lowest byte.
@@ -130,8 +131,8 @@ impl KeyHead {
         KeyParts { hash: head.hash(), head, rest: None }
     }
 
-    /// Whether both are equal. Compares word by word: the CPU would have to wait for a vector of words that were just
-    /// written.
+    /// Whether both are equal. Compares word by word: the CPU would have to wait for a vector of words that
+    /// were just written.
     #[inline(always)]
     pub(crate) fn is(&self, other: &Self) -> bool {
         let [first, second, third] = self.words;
@@ -185,7 +186,8 @@ impl CompactKey {
             *word = u64::from_le_bytes(*bytes);
         }
         if let ([_, ..], [last, ..]) = (rest, after) {
-            // The last eight bytes. Some of them are in the word before as well, which is faster than cutting them off.
+            // The last eight bytes. Some of them are in the word before as well, which is faster than cutting
+            // them off.
             *last = bytes.last_chunk().map_or_else(|| short_text(bytes), |bytes| u64::from_le_bytes(*bytes));
         }
     }
@@ -269,7 +271,8 @@ impl CompactKey {
     }
 }
 
-/// A text of one to seven bytes in a word. Bytes may be in it twice: texts of one length still give different words.
+/// A text of one to seven bytes in a word. Bytes may be in it twice: texts of one length still give different
+/// words.
 #[inline]
 fn short_text(bytes: &[u8]) -> u64 {
     if let (Some(first), Some(last)) = (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {

@@ -1,6 +1,7 @@
 //! Key segments for IP addresses, and for types of the crates `uuid`, `chrono` and `time`.
 //!
-//! Date-times with an offset are written in UTC. So equal points in time give the same key in every time zone.
+//! Date-times with an offset are written in UTC. So equal points in time give the same key in every time
+//! zone.
 
 use std::fmt::{self, Display, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -9,8 +10,8 @@ use super::compact::Kind;
 use super::segment::halves;
 use super::{KeySegment, SegmentWriter};
 
-/// Writes the `Display` form of a value, escaped. Only for types whose different values have different `Display`
-/// forms.
+/// Writes the `Display` form of a value, escaped. Only for types whose different values have different
+/// `Display` forms.
 fn write_display(value: &impl Display, out: &mut SegmentWriter<'_>) {
     struct Escaping<'o, 's>(&'o mut SegmentWriter<'s>);
     impl fmt::Write for Escaping<'_, '_> {

@@ -4,15 +4,17 @@ use super::{KeySegment, SegmentWriter, spelling};
 
 /// A part of a key whose upper and lower case letters are the same, for ids in a case-insensitive column.
 ///
-/// Such a column finds one row for `Bob` and `bob`. Without this type the two have different keys, so a write of one
-/// does not invalidate the other. For entities there is an option: `#[hydracache(ignore_case)]`.
+/// Such a column finds one row for `Bob` and `bob`. Without this type the two have different keys, so a write
+/// of one does not invalidate the other. For entities there is an option: `#[hydracache(ignore_case)]`.
 ///
-/// - In a **key**, only `A` to `Z` equal their small letters, because databases disagree about the others: `Émile` and `émile`
-///   are two people in SQLite. In a Turkish collation `I` and `i` differ too; there, use the option of entities.
-/// - In a **tag**, case, accents and spaces at the end do not count at all, so a write reaches every spelling.
+/// - In a **key**, only `A` to `Z` equal their small letters, because databases disagree about the others:
+///   `Émile` and `émile` are two people in SQLite. In a Turkish collation `I` and `i` differ too; there, use
+///   the option of entities.
+/// - In a **tag**, case, accents and spaces at the end do not count at all, so a write reaches every
+///   spelling.
 ///
-/// Annotated functions and `hydracache-db` invalidate all spellings of such a key. If you build the key by hand, give its entry
-/// the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
+/// Annotated functions and `hydracache-db` invalidate all spellings of such a key. If you build the key by
+/// hand, give its entry the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
 ///
 /// ```
 /// use hydracache_runtime::{CacheKeyBuilder, IgnoreCase};

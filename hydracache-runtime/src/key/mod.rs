@@ -33,8 +33,8 @@ use crate::error::{Error, ErrorKind, preview};
 /// The maximum length of a key in bytes.
 pub const MAX_KEY_BYTES: usize = 1024;
 
-/// The key of a cache entry: segments joined by `:`. Segments are escaped, so different lists of segments give
-/// different keys.
+/// The key of a cache entry: segments joined by `:`. Segments are escaped, so different lists of segments
+/// give different keys.
 ///
 /// Create one with [`CacheKeyBuilder`], or with the `key` function of an annotated function
 /// (`get_user::key(42)`). Methods of [`HydraCache`](crate::HydraCache) also accept plain text as a key.

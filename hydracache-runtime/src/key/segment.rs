@@ -6,8 +6,8 @@
 //! - `%+` precedes a list element, and a `Some` whose text could start with a marker.
 //! - `%,` separates or ends the values inside one segment.
 //!
-//! The text of each type can be parsed from left to right without looking back. So no two values have the same
-//! text.
+//! The text of each type can be parsed from left to right without looking back. So no two values have the
+//! same text.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
@@ -21,12 +21,12 @@ use super::compact::Kind;
 
 /// A value that can be a segment of a key or a tag.
 ///
-/// Implemented for integers, `bool`, `char`, strings, IP addresses, `Option`, tuples, slices, `Vec`, references
-/// and smart pointers. The features `uuid`, `chrono` and `time` add the ids, dates and times of these crates. Use
-/// `#[derive(KeySegment)]` for your own types.
+/// Implemented for integers, `bool`, `char`, strings, IP addresses, `Option`, tuples, slices, `Vec`,
+/// references and smart pointers. The features `uuid`, `chrono` and `time` add the ids, dates and times of
+/// these crates. Use `#[derive(KeySegment)]` for your own types.
 ///
-/// Floating-point numbers are not supported: `0.0` and `-0.0` are equal but print differently, and `NaN` is not
-/// equal to itself. Convert them first, for example `(price * 100.0) as i64`.
+/// Floating-point numbers are not supported: `0.0` and `-0.0` are equal but print differently, and `NaN` is
+/// not equal to itself. Convert them first, for example `(price * 100.0) as i64`.
 ///
 /// ```
 /// use hydracache_runtime::{CacheKeyBuilder, KeySegment, SegmentWriter};
@@ -126,8 +126,8 @@ impl<'a> SegmentWriter<'a> {
         self.raw(text);
     }
 
-    /// Writes a value that `words` determine among all values of its `kind`. `text` writes its text with [`raw`](Self::raw)
-    /// and [`escaped`](Self::escaped), if the text is wanted.
+    /// Writes a value that `words` determine among all values of its `kind`. `text` writes its text with
+    /// [`raw`](Self::raw) and [`escaped`](Self::escaped), if the text is wanted.
     #[inline(always)]
     pub(super) fn value<const N: usize>(
         &mut self,

@@ -1,7 +1,8 @@
 //! Spellings of an id that a database may take for the same one.
 //!
-//! Collations disagree. So a key equates only what all of them equate, or one person would get the row of another. A tag equates
-//! whatever any of them equates, or a write would miss a spelling. All texts here are escaped, as in keys.
+//! Collations disagree. So a key equates only what all of them equate, or one person would get the row of
+//! another. A tag equates whatever any of them equates, or a write would miss a spelling. All texts here are
+//! escaped, as in keys.
 
 use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
@@ -38,7 +39,8 @@ impl Hash for HasSpellings {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// The id in a key, with small ASCII letters. With `keeps_i` not for `I`, whose small letter is `ı` in Turkish.
+/// The id in a key, with small ASCII letters. With `keeps_i` not for `I`, whose small letter is `ı` in
+/// Turkish.
 pub(super) fn in_key(id: &str, keeps_i: bool) -> String {
     let small = id.chars().map(|c| if keeps_i && c == 'I' { c } else { c.to_ascii_lowercase() });
     with_escapes(&small.collect::<String>())
@@ -59,8 +61,9 @@ pub(super) fn in_tag(id: &str) -> String {
     with_escapes(&plain.trim_end_matches(' ').nfc().collect::<String>())
 }
 
-/// All forms of the id in tags, first that of [`in_tag`]. One cannot serve all: `ß` is `ss` in MySQL and `s` in MariaDB, and
-/// German phone books write `ü` as `ue`. The last form is that of `f41efbd`, whose processes may still be running.
+/// All forms of the id in tags, first that of [`in_tag`]. One cannot serve all: `ß` is `ss` in MySQL and `s`
+/// in MariaDB, and German phone books write `ü` as `ue`. The last form is that of `f41efbd`, whose processes
+/// may still be running.
 pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
     let small = with_escapes(&id.to_lowercase());
     let in_phone_book = small.replace('ä', "ae").replace('ö', "oe").replace('ü', "ue");

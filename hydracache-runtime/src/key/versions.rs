@@ -1,8 +1,8 @@
 //! The versions of annotated functions: an invalidation of one version applies to all.
 //!
-//! Keys of a function begin with its name and version, such as `users.get@1:user:42`. During a rolling deployment some
-//! nodes run version 0 and others version 1. A write on one of them must also invalidate the entries of the others. So
-//! each node translates an invalidation into the versions that it contains.
+//! Keys of a function begin with its name and version, such as `users.get@1:user:42`. During a rolling
+//! deployment some nodes run version 0 and others version 1. A write on one of them must also invalidate the
+//! entries of the others. So each node translates an invalidation into the versions that it contains.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -23,15 +23,16 @@ pub(crate) fn register(namespaces: impl Iterator<Item = &'static str>) {
     let _ = NAMESPACES.set(by_name);
 }
 
-/// The name and the version of the function to which a key, prefix or namespace belongs, and the rest of the text.
+/// The name and the version of the function to which a key, prefix or namespace belongs, and the rest of the
+/// text.
 fn split(text: &str) -> Option<(&str, &str, &str)> {
     let (namespace, rest) = text.split_at(text.find(':').unwrap_or(text.len()));
     let (name, version) = namespace.rsplit_once('@')?;
     version.parse::<u32>().is_ok().then_some((name, namespace, rest))
 }
 
-/// The same key, prefix or namespace for each other version of its function in this process. Empty for a text that does
-/// not belong to a function.
+/// The same key, prefix or namespace for each other version of its function in this process. Empty for a text
+/// that does not belong to a function.
 pub(crate) fn in_other_versions(text: &str) -> impl Iterator<Item = String> {
     let (name, namespace, rest) = split(text).unwrap_or_default();
     let known = NAMESPACES.get().and_then(|all| all.get(name)).into_iter().flatten();
@@ -54,8 +55,8 @@ pub(crate) fn without_version(text: &str) -> Cow<'_, str> {
     split(text).map_or(Cow::Borrowed(text), |(name, _, rest)| Cow::Owned(format!("{name}{rest}")))
 }
 
-/// What [`without_version`] turns into `text`, as far as this process can have it: the text itself, and the same for each
-/// version of the function with this name.
+/// What [`without_version`] turns into `text`, as far as this process can have it: the text itself, and the
+/// same for each version of the function with this name.
 pub(crate) fn in_all_versions(text: &str) -> impl Iterator<Item = String> {
     let (name, rest) = text.split_at(text.find(':').unwrap_or(text.len()));
     let known = NAMESPACES.get().and_then(|all| all.get(name)).into_iter().flatten();

@@ -16,8 +16,8 @@ pub struct Bypass {
 }
 
 impl Bypass {
-    /// Notes the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the read uses.
-    /// `None` outside a loader.
+    /// Notes the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the read
+    /// uses. `None` outside a loader.
     pub(crate) fn begin(ops: &KeyOps<'_>, key: Option<&str>, since: Option<u64>) -> Option<Box<Self>> {
         let (engine, now) = (ops.engine, ops.engine.begin_read()?);
         let (stamp, cells) = (since.unwrap_or(now), Cells::new(ops.namespace_cell()));

@@ -92,7 +92,8 @@ impl Future for Waiting {
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// A call whose look-up missed.
     ///
-    /// `arrival` may be noted after the look-up: a later number only makes the check of joined values stricter.
+    /// `arrival` may be noted after the look-up: a later number only makes the check of joined values
+    /// stricter.
     #[inline]
     pub(crate) fn new(own: Arc<Claim>, arrival: Arrival, mut params: LoadParams<T, E>) -> Self {
         own.note_miss();
@@ -151,7 +152,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         self.on_found(entry)
     }
 
-    /// Claims the key if this is the first step and nobody else wants it. Then go on as after [`Step::Leads`].
+    /// Claims the key if this is the first step and nobody else wants it. Then go on as after
+    /// [`Step::Leads`].
     #[inline]
     pub(crate) fn claim_free_key(&mut self) -> bool {
         let leads = !self.counted && !self.own.policy.alone && self.own.engine.claim(&self.own);
@@ -176,8 +178,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// As [`next`](Self::next), for one key of a bulk call. `None` ends the call without a value: the bulk load of another
-    /// caller has found none for this key.
+    /// As [`next`](Self::next), for one key of a bulk call. `None` ends the call without a value: the bulk
+    /// load of another caller has found none for this key.
     pub(crate) fn next_in_bulk(&mut self) -> Option<Step<T, E>> {
         loop {
             if let Some(joined) = &self.joined {
@@ -216,8 +218,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// Waits for a flight, or returns a stale value after the soft timeout. `None` if the flight takes too long: the
-    /// call then loads itself.
+    /// Waits for a flight, or returns a stale value after the soft timeout. `None` if the flight takes too
+    /// long: the call then loads itself.
     fn wait_for(&mut self, claim: Arc<Claim>, finished: EventListener) -> Option<Step<T, E>> {
         let now = self.own.engine.now();
         let soft_timeout_expired = self.soft_deadline.is_some_and(|deadline| now >= deadline);
@@ -335,7 +337,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use it.
+    /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use
+    /// it.
     fn on_found(&mut self, entry: Arc<Entry>) -> Option<Result<Loaded<T>, Failure<E>>> {
         match self.read(&entry) {
             Ok(()) => {
@@ -359,14 +362,15 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// When the call stops waiting for `claim`: after the wait timeout.
     ///
-    /// If the load timeout of the flight expires by then, the call waits a little longer than that. Otherwise all
-    /// waiters would start loads of their own at the moment in which the flight reports its timeout.
+    /// If the load timeout of the flight expires by then, the call waits a little longer than that. Otherwise
+    /// all waiters would start loads of their own at the moment in which the flight reports its timeout.
     fn wait_deadline(&self, claim: &Claim, since: Tick) -> Tick {
         let deadline = since.plus(self.own.policy.wait_timeout);
         if claim.deadline() <= deadline { deadline.max(claim.deadline().plus(GRACE)) } else { deadline }
     }
 
-    /// Turns the result of a joined flight into the result of this call. `None` if the call must join or lead again.
+    /// Turns the result of a joined flight into the result of this call. `None` if the call must join or lead
+    /// again.
     fn on_flight_result(
         &mut self,
         claim: &Claim,
@@ -407,8 +411,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    /// Lets the call load itself after the second flight without a result for it. Otherwise the waiters of a source that
-    /// always fails would wait for each other, one after the other.
+    /// Lets the call load itself after the second flight without a result for it. Otherwise the waiters of a
+    /// source that always fails would wait for each other, one after the other.
     fn after_unshared_failure(&mut self) {
         self.unshared_failures = self.unshared_failures.saturating_add(1);
         if self.unshared_failures == 2 {
@@ -419,8 +423,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// Whether `claim`, which found no value, reflects every invalidation from before this call.
     ///
-    /// A missing value has no tags, so any invalidation between the start of the flight and this call may have been about
-    /// it. In that case the call then joins only flights that began after it.
+    /// A missing value has no tags, so any invalidation between the start of the flight and this call may
+    /// have been about it. In that case the call then joins only flights that began after it.
     fn knows_absence(&mut self, claim: &Claim) -> bool {
         let recent = self.since.is_some()
             || claim.read_stamp.stamp >= self.arrival
@@ -434,12 +438,12 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// Whether the value of a joined flight reflects every invalidation from before this call.
     ///
-    /// That is so if the flight began after the call arrived. An older flight qualifies if nothing that its value
-    /// depends on was invalidated since the flight began. This includes tags that were derived from the value, and
-    /// the tags of this call, because callers of one key may declare different tags.
+    /// That is so if the flight began after the call arrived. An older flight qualifies if nothing that its
+    /// value depends on was invalidated since the flight began. This includes tags that were derived from the
+    /// value, and the tags of this call, because callers of one key may declare different tags.
     ///
-    /// It would be wrong to check only for invalidations between the start of the flight and the arrival of the call: a
-    /// tag remembers its latest invalidation only, so a later one hides an earlier one.
+    /// It would be wrong to check only for invalidations between the start of the flight and the arrival of
+    /// the call: a tag remembers its latest invalidation only, so a later one hides an earlier one.
     fn is_recent_enough(&self, claim: &Claim, entry: &Entry) -> bool {
         if planted(PlantedBug::JoinerChecksArrival) {
             return !entry.cells.last_raised_within(claim.read_stamp.stamp, self.arrival);
@@ -462,8 +466,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         Loaded::new(Arc::clone(entry), source, self.own.engine.now().since(entry.created))
     }
 
-    /// Counts the call as a hit, a miss or a join and emits the event. `entry` is the entry of a hit. Does nothing from the
-    /// second time on, so that a call which joins several flights is counted once.
+    /// Counts the call as a hit, a miss or a join and emits the event. `entry` is the entry of a hit. Does
+    /// nothing from the second time on, so that a call which joins several flights is counted once.
     #[inline]
     fn count_call(&mut self, count: Count, entry: Option<&Entry>) {
         if !self.counted {

@@ -1,6 +1,7 @@
 //! One check of the [audit](crate::audit): runs the loader for an answer that the cache has, and compares.
 //!
-//! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under suspicion.
+//! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under
+//! suspicion.
 
 use std::any::Any;
 use std::future::{Future, poll_fn};

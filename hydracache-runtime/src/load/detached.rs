@@ -17,12 +17,12 @@ use crate::time::sleep::Sleep;
 
 /// A load that the caller polls, and that moves to the tokio runtime if the caller is dropped.
 ///
-/// So the work done is not lost, and callers that wait for the load still get its value. Outside a tokio runtime, and if
-/// the cache already has too many such loads, the load is dropped, and one of the waiters loads again. A load that
-/// panicked is not moved.
+/// So the work done is not lost, and callers that wait for the load still get its value. Outside a tokio
+/// runtime, and if the cache already has too many such loads, the load is dropped, and one of the waiters
+/// loads again. A load that panicked is not moved.
 ///
-/// The load keeps the [`TaskScope`] of its caller, but not the caller's own task-locals. A current-thread runtime
-/// that is no longer polled never finishes the load. Other callers then start a second load.
+/// The load keeps the [`TaskScope`] of its caller, but not the caller's own task-locals. A current-thread
+/// runtime that is no longer polled never finishes the load. Other callers then start a second load.
 pub(crate) struct Adoptable<F: Future + Send + 'static> {
     load: Option<Pin<Box<F>>>,
     in_poll: bool,
@@ -39,7 +39,8 @@ impl<F: Future + Send + 'static> Adoptable<F> {
         Self { load: Some(Box::pin(load)), in_poll: false, scope: TaskScope::current(), claims }
     }
 
-    /// Work other than a load, such as a transaction. It is detached in the same way, but neither counted nor limited.
+    /// Work other than a load, such as a transaction. It is detached in the same way, but neither counted nor
+    /// limited.
     pub(crate) fn uncounted(work: F) -> Self {
         Self::new(work, Claims::new())
     }
@@ -79,8 +80,8 @@ impl<F: Future + Send + 'static> Drop for Adoptable<F> {
     }
 }
 
-/// Marks a load as one without a caller. `None` if it must end instead: it still queues and nobody waits for it, or the
-/// cache has too many such loads.
+/// Marks a load as one without a caller. `None` if it must end instead: it still queues and nobody waits for
+/// it, or the cache has too many such loads.
 fn detach(claims: &[Arc<Claim>]) -> Option<DetachedPlace> {
     let first = &claims[0];
     // If it has a dismissal, its caller has left earlier, with a stale value. Then the load is a refresh.
@@ -110,8 +111,8 @@ fn queues_for_nobody(first: &Claim, has_waiters: impl FnOnce() -> bool) -> bool 
     first.is_queued() && !has_waiters()
 }
 
-/// Ends a load that no longer has a caller: after the time limit of the cache, when it is dismissed, or when its last
-/// waiter leaves while it still queues for a connection.
+/// Ends a load that no longer has a caller: after the time limit of the cache, when it is dismissed, or when
+/// its last waiter leaves while it still queues for a connection.
 #[derive(Default)]
 pub(crate) struct DetachedLimit(Option<Box<Running>>);
 
@@ -141,7 +142,8 @@ impl DetachedLimit {
             Box::new(Running { dismissal: Arc::clone(dismissal), woken: dismissal.listen(), timer })
         });
         loop {
-            // A load whose caller left with a stale value, or never had one, is a refresh. It needs no waiters.
+            // A load whose caller left with a stale value, or never had one, is a refresh. It needs no
+            // waiters.
             let needs_waiters = running.dismissal.caller_left;
             if running.dismissal.is_dismissed() || (needs_waiters && queues_for_nobody(claim, &has_waiters)) {
                 return Poll::Ready(());

@@ -16,18 +16,19 @@ use crate::sync::Handle;
 enum Rest<T, E, L, F> {
     /// It waits for another caller, and may still need its loader.
     Waits(Step<T, E>, L),
-    /// Its own load waits. The call holds the edge, because it does not wait for a load that continues without it.
+    /// Its own load waits. The call holds the edge, because it does not wait for a load that continues
+    /// without it.
     Leads(Leader<T, E>, Loading<F>, Option<Edge>),
     /// It is a hit that the audit checks, perhaps with a copy of the loader.
     Checks(Check<T>, Option<L>, L),
 }
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// Steps 3 to 6. `split` separates what the loader returns into value and error. `run` wraps [`Leader::run`] for a
-    /// load that waits, and so decides what happens to it if the caller gives up.
+    /// Steps 3 to 6. `split` separates what the loader returns into value and error. `run` wraps
+    /// [`Leader::run`] for a load that waits, and so decides what happens to it if the caller gives up.
     ///
-    /// A load that ends in its first poll stays on the stack. Everything that waits is boxed, so that the future of the
-    /// caller stays small.
+    /// A load that ends in its first poll stays on the stack. Everything that waits is boxed, so that the
+    /// future of the caller stays small.
     #[inline]
     pub(crate) fn drive<L: FnOnce() -> F, F: Future, R: Future<Output = Result<Loaded<T>, Failure<E>>>>(
         self,
@@ -94,9 +95,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         self.run_with_fallback(pin!(load)).await
     }
 
-    /// Waits for the call's own load. Returns a stale value instead if the load fails or exceeds the soft timeout.
+    /// Waits for the call's own load. Returns a stale value instead if the load fails or exceeds the soft
+    /// timeout.
     ///
-    /// After a soft timeout the caller drops `load`. It then continues detached, see [`detached`](super::detached).
+    /// After a soft timeout the caller drops `load`. It then continues detached, see
+    /// [`detached`](super::detached).
     async fn run_with_fallback<F>(&mut self, mut load: Pin<&mut F>) -> Result<Loaded<T>, Failure<E>>
     where
         F: Future<Output = Result<Loaded<T>, Failure<E>>>,
@@ -114,7 +117,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             }
             match self.stale_after_soft_timeout(expired) {
                 Some(stale) => {
-                    // The caller has a value and does not give up, so others wait for the load as long as usual.
+                    // The caller has a value and does not give up, so others wait for the load as long as
+                    // usual.
                     self.own.detach(&Dismissal::new(false));
                     Poll::Ready(Ok(stale))
                 }

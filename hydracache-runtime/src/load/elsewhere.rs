@@ -21,7 +21,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 
     /// Looks for the value in the second tier, if there is one. `None`: the loader must run.
     ///
-    /// `alone`: the load serves no other key. Loads of several keys do not wait for other processes, which may wait for them.
+    /// `alone`: the load serves no other key. Loads of several keys do not wait for other processes, which
+    /// may wait for them.
     pub(crate) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
         let engine = self.engine();
         let tier = engine.second_tier()?;
@@ -62,7 +63,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 
     /// Asks the owner of the key for the value. `None`: the loader must run.
     ///
-    /// The claim has begun before, so an invalidation that arrives meanwhile keeps the value out of the cache.
+    /// The claim has begun before, so an invalidation that arrives meanwhile keeps the value out of the
+    /// cache.
     async fn ask_owner(&mut self, call: PeerCall) -> Option<Loaded<T>> {
         let engine = self.engine();
         let loads = engine.session().and_then(Session::loads);

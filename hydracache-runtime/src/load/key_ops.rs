@@ -29,7 +29,8 @@ pub(crate) enum Namespace<'a> {
     Of(&'static dyn Function),
 }
 
-/// An annotated function, as the layers below `functions` see it. It is shown with its place in the source code.
+/// An annotated function, as the layers below `functions` see it. It is shown with its place in the source
+/// code.
 pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     /// The escaped namespace, as in keys.
     fn namespace_name(&self) -> &str;
@@ -81,8 +82,8 @@ impl<'a> KeyOps<'a> {
 
     /// Whether the entry is older than the last invalidation of this namespace.
     ///
-    /// Normally the entry checks that itself. But an entry that was stored under its raw key does not carry the
-    /// namespace, so it is checked here.
+    /// Normally the entry checks that itself. But an entry that was stored under its raw key does not carry
+    /// the namespace, so it is checked here.
     #[inline]
     pub(crate) fn is_cleared(&self, entry: &Entry) -> bool {
         match self.namespace {
@@ -103,8 +104,8 @@ impl<'a> KeyOps<'a> {
         }
     }
 
-    /// The entry of `key` if it is valid and fresh, except a cached error. Does not count as a use, if the store
-    /// supports that.
+    /// The entry of `key` if it is valid and fresh, except a cached error. Does not count as a use, if the
+    /// store supports that.
     pub(crate) fn peek_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let in_loader = self.engine.begin_read();
         let entry = self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry));
@@ -174,8 +175,8 @@ impl<'a> KeyOps<'a> {
             entry.note_hits(1);
             self.engine.report_read(CacheEventKind::StaleServed, key, Some(entry));
         }
-        // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the refresh
-        // fails.
+        // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the
+        // refresh fails.
         if refreshes && entry.claim_refresh(self.engine.now(), policy.retry_after) {
             HitAction::ServeAndRefresh(source)
         } else {

@@ -28,8 +28,8 @@ const FAILURE_WEIGHT: u32 = 64;
 
 /// The caller that must run the loader of a claim.
 ///
-/// If it is dropped before the claim is finished, the claim counts as abandoned or panicked, and one of the waiters
-/// becomes the leader of a new one.
+/// If it is dropped before the claim is finished, the claim counts as abandoned or panicked, and one of the
+/// waiters becomes the leader of a new one.
 pub(crate) struct Leader<T, E> {
     pub(super) claim: OpenClaim,
     pub(super) params: LoadParams<T, E>,
@@ -39,7 +39,8 @@ pub(crate) struct Leader<T, E> {
     pub(super) tier_write: TierWrite,
 }
 
-/// The future of a loader. It is on the heap, because it cannot move after a poll, but its load may move to another task.
+/// The future of a loader. It is on the heap, because it cannot move after a poll, but its load may move to
+/// another task.
 pub(crate) struct Loading<F> {
     future: Pin<Box<F>>,
     /// The span of the load, if the future was just polled.
@@ -47,8 +48,8 @@ pub(crate) struct Loading<F> {
 }
 
 impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
-    /// The leader of a claim that has just begun. `refreshes` is the entry that callers get during a background
-    /// refresh.
+    /// The leader of a claim that has just begun. `refreshes` is the entry that callers get during a
+    /// background refresh.
     #[inline]
     pub(super) fn new(
         claim: Arc<Claim>,
@@ -63,8 +64,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         Self { claim, params, reloads, tier_write: TierWrite::default() }
     }
 
-    /// Creates the future of the loader and polls it once. `Err` if it waits: pass that to [`run`](Self::run), and poll
-    /// the result at once.
+    /// Creates the future of the loader and polls it once. `Err` if it waits: pass that to
+    /// [`run`](Self::run), and poll the result at once.
     #[inline]
     pub(super) fn poll_first<F: Future>(
         &mut self,
@@ -86,7 +87,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
     }
 
-    /// Finds the value elsewhere, or runs the loader. `split` separates what the loader returns into value and error.
+    /// Finds the value elsewhere, or runs the loader. `split` separates what the loader returns into value
+    /// and error.
     pub(crate) async fn run<F: Future>(
         mut self,
         mut loading: Loading<F>,
@@ -111,7 +113,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
     }
 
-    /// Polls the loader in the current task. Stops it at the load timeout, and at the limits for loads without a caller.
+    /// Polls the loader in the current task. Stops it at the load timeout, and at the limits for loads
+    /// without a caller.
     async fn run_loader<F: Future>(
         &self,
         mut loader: Pin<&mut F>,
@@ -120,7 +123,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         span: &Span,
     ) -> Result<Result<T, E>, Ended> {
         if self.claim.refreshes.is_some() {
-            // The callers already have a value, so the cache must end a refresh that hangs. It cannot end blocking ones.
+            // The callers already have a value, so the cache must end a refresh that hangs. It cannot end
+            // blocking ones.
             self.claim.detach(&Dismissal::new(false));
         }
         let deadline = self.claim.deadline();
@@ -146,7 +150,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         .await
     }
 
-    /// Counts a load that the cache ends because it has no caller. Dropping the leader then finishes the claim.
+    /// Counts a load that the cache ends because it has no caller. Dropping the leader then finishes the
+    /// claim.
     pub(crate) fn end_without_caller(&self) -> Error {
         self.claim.count(Count::AdoptedEnded);
         let message =
@@ -154,7 +159,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         Error::new(ErrorKind::LoadTimeout, message)
     }
 
-    /// Calls the closure that creates the loader's future. Like the loader itself it is covered by deadlock detection.
+    /// Calls the closure that creates the loader's future. Like the loader itself it is covered by deadlock
+    /// detection.
     pub(crate) fn begin_loader<F>(&self, loader: impl FnOnce() -> F) -> Loading<F> {
         Loading { future: Box::pin(enter(&self.claim, loader)), polled_in: None }
     }
@@ -239,8 +245,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         Err(Failure::Cache(error))
     }
 
-    /// The entry that caches the error. `None` if errors are not cached, or if the store holds a value that this call
-    /// may return instead.
+    /// The entry that caches the error. `None` if errors are not cached, or if the store holds a value that
+    /// this call may return instead.
     fn error_entry(&self, error: &SharedError) -> Option<Arc<Entry>> {
         let claim = self.claim();
         let Claim { engine, settings, policy, .. } = &**claim;

@@ -33,8 +33,8 @@ impl Looked {
 
     /// The entry of a hit, if the call should offer it to the front of its thread.
     ///
-    /// Hits there do not ask whether somebody watches them. So nothing is offered while that is the case, and the
-    /// fronts are voided when it begins.
+    /// Hits there do not ask whether somebody watches them. So nothing is offered while that is the case, and
+    /// the fronts are voided when it begins.
     #[inline]
     pub(crate) fn for_front<T>(
         &self,

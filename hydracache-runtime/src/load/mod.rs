@@ -1,8 +1,8 @@
 //! A whole call in six steps: [`look_up`], [`decide`], [`claim`], [`load`], [`commit`], [`notify`].
 //!
-//! A call first asks the front of its thread (`memory/front`), where most hits end. Annotated functions then come here
-//! from `codegen/lookup.rs`, calls by hand from `cache/key_ops`. [`run_blocking`] shows the last four steps in their
-//! order. `drive.rs` does the same for async callers, so both kinds share loads.
+//! A call first asks the front of its thread (`memory/front`), where most hits end. Annotated functions then
+//! come here from `codegen/lookup.rs`, calls by hand from `cache/key_ops`. [`run_blocking`] shows the last
+//! four steps in their order. `drive.rs` does the same for async callers, so both kinds share loads.
 //!
 //! | if | read |
 //! |---|---|
@@ -61,7 +61,8 @@ pub(crate) use loaded::Loaded;
 pub(crate) use looked::{Looked, Verdict};
 pub(crate) use params::{Body, Failure, LoadParams};
 
-/// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows others.
+/// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows
+/// others.
 #[inline]
 pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Looked {
     let engine = ops.engine;
@@ -81,7 +82,8 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     Looked { found, noted, watched, is_nested: in_loader.is_some() }
 }
 
-/// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is possible.
+/// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is
+/// possible.
 #[inline]
 pub(crate) fn decide<'e, T: MemoryValue>(
     ops: &KeyOps<'_>,
@@ -159,8 +161,8 @@ pub(crate) fn lead_blocking<T: MemoryValue, E>(
     finish(leader, &span, result)
 }
 
-/// Step 3. Claims the key, which makes the call the *leader* of its load. If another caller has claimed it, joins the
-/// flight of that load and waits (single-flight). Never blocks.
+/// Step 3. Claims the key, which makes the call the *leader* of its load. If another caller has claimed it,
+/// joins the flight of that load and waits (single-flight). Never blocks.
 #[inline]
 fn claim<T: MemoryValue, E>(call: &mut Call<T, E>) -> Step<T, E> {
     if let Some(kept) = call.kept_by_recursion() {
@@ -188,8 +190,8 @@ pub(crate) fn finish<T: MemoryValue, E>(
     }
 }
 
-/// Step 5. Builds the entry and stores it, unless its key was written or one of its tags invalidated since the claim.
-/// The caller and the waiters get the value in any case.
+/// Step 5. Builds the entry and stores it, unless its key was written or one of its tags invalidated since
+/// the claim. The caller and the waiters get the value in any case.
 fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) -> Loaded<T> {
     let Built { entry, source, place } = leader.build(value, found);
     let by = leader.claim.close();

@@ -93,8 +93,8 @@ impl OpenClaim {
         self.engine.record_failure(self.counters.as_ref(), &self.key, error);
     }
 
-    /// Starts the back-off after a failed load, if its callers may get a stale value instead. Until it ends, they do not load the
-    /// key.
+    /// Starts the back-off after a failed load, if its callers may get a stale value instead. Until it ends,
+    /// they do not load the key.
     pub(super) fn back_off(&self) {
         if self.refreshes.is_none() && self.policy.keep() == 0 {
             return;
@@ -113,7 +113,8 @@ impl Drop for OpenClaim {
             if panicked {
                 self.record_failure(|| Some("the loader panicked".to_owned()));
             }
-            // A panic says that the source may have a problem. A dropped caller says nothing about the source.
+            // A panic says that the source may have a problem. A dropped caller says nothing about the
+            // source.
             if self.refreshes.is_some() || panicked {
                 self.back_off();
             }

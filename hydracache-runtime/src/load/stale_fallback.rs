@@ -12,7 +12,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         result.or_else(|failure| self.stale_fallback().ok_or(failure))
     }
 
-    /// The stale value, if the soft timeout has `expired` and the store holds one. The soft timeout acts once.
+    /// The stale value, if the soft timeout has `expired` and the store holds one. The soft timeout acts
+    /// once.
     pub(super) fn stale_after_soft_timeout(&mut self, expired: bool) -> Option<Loaded<T>> {
         if !expired {
             return None;
@@ -25,8 +26,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
 
     /// The value in the store, if it is valid and not too old for the policy of the call.
     ///
-    /// It is read from the store at this moment. A call never keeps an old value itself, because that value could have
-    /// been invalidated meanwhile.
+    /// It is read from the store at this moment. A call never keeps an old value itself, because that value
+    /// could have been invalidated meanwhile.
     pub(super) fn stale_fallback(&self) -> Option<Loaded<T>> {
         let policy = &self.own.policy;
         if policy.keep() == 0 || self.own.engine.auditor().is_some_and(|auditor| auditor.is_dry_run()) {

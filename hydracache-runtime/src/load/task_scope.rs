@@ -85,7 +85,8 @@ impl TaskScope {
             }
         }
         IN_USE.store(true, Ordering::Relaxed);
-        // While a thread ends, destructors of values may still call cached functions. Then the scope has no effect.
+        // While a thread ends, destructors of values may still call cached functions. Then the scope has no
+        // effect.
         let _restore = Restore(CURRENT.try_with(|scope| scope.replace(self)).unwrap_or_default());
         work()
     }

@@ -52,9 +52,11 @@ impl<T> fmt::Debug for ValueHook<T> {
     }
 }
 
-/// Entry settings that depend on the value. They override or extend the settings that were known before the load.
+/// Entry settings that depend on the value. They override or extend the settings that were known before the
+/// load.
 ///
-/// Tags added here count from the start of the load: if one of them was invalidated since, the value is not stored.
+/// Tags added here count from the start of the load: if one of them was invalidated since, the value is not
+/// stored.
 #[derive(Debug, Default)]
 pub struct EntryOverrides {
     ttl: Option<Ttl>,
@@ -119,7 +121,8 @@ impl EntryOverrides {
 
     /// Applies the overrides to the entry of a load. Returns `false` if the value must not be stored.
     pub(crate) fn apply(self, engine: &Engine, spec: &mut EntrySpec) -> Result<bool, Error> {
-        // First, even if something below fails: waiters use the tags to check whether the value is recent enough.
+        // First, even if something below fails: waiters use the tags to check whether the value is recent
+        // enough.
         let tags = engine.validity.take_cells(&mut spec.cells, &self.tags);
         if let Some(ttl) = self.ttl {
             spec.settings.ttl = engine.resolve_ttl(ttl)?;

@@ -1,4 +1,5 @@
-//! [`Memory`]: the entries of one cache. A store holds them, and the front of each thread those that it reads most.
+//! [`Memory`]: the entries of one cache. A store holds them, and the front of each thread those that it reads
+//! most.
 
 mod front;
 
@@ -12,7 +13,8 @@ pub(crate) use front::{
     FoundInFront, Front, HiddenFront, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due,
 };
 
-/// A store with its fronts. Write only through this type and under the lock of the key, so that the fronts notice.
+/// A store with its fronts. Write only through this type and under the lock of the key, so that the fronts
+/// notice.
 #[derive(Debug)]
 pub(crate) struct Memory {
     store: Arc<dyn Store>,
@@ -23,7 +25,8 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// `needs_each_read`: calls by hand always ask the store, for example because it counts how often a key is read.
+    /// `needs_each_read`: calls by hand always ask the store, for example because it counts how often a key
+    /// is read.
     pub(crate) fn new(store: Arc<dyn Store>, capacity: u64, in_bytes: bool, needs_each_read: bool) -> Self {
         let texts = if needs_each_read { KeySpace::NONE } else { KeySpace::new() };
         Self {
@@ -81,8 +84,8 @@ impl Memory {
 
     /// Makes each later call ask the store, until it has found its entry there.
     ///
-    /// Call it after entries of unknown keys were removed, or something was switched on that hits in a front do not
-    /// ask for.
+    /// Call it after entries of unknown keys were removed, or something was switched on that hits in a front
+    /// do not ask for.
     pub(crate) fn void_fronts(&self) {
         self.versions.change_all();
     }

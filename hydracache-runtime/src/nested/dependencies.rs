@@ -144,8 +144,8 @@ impl Dependencies {
             && self.caches[1..].iter().any(|other| other.ledger.lease.is_some() || !other.copies.is_empty())
     }
 
-    /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves only that
-    /// the invalidations before it have arrived.
+    /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves
+    /// only that the invalidations before it have arrived.
     pub(crate) fn hold_under_leases(&self) -> bool {
         let may_answer = |OfCache { ledger, copies, .. }: &OfCache| {
             ledger.lease.as_ref().is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))

@@ -98,7 +98,8 @@ impl OfCache {
         }
     }
 
-    /// Removes duplicates, and replaces the largest families by one dependency each until the rest is few enough.
+    /// Removes duplicates, and replaces the largest families by one dependency each until the rest is few
+    /// enough.
     #[inline(never)]
     pub(super) fn compact(&mut self) {
         let is_wide = |one: &Dependency| one.kind >= Kind::KeyFamily;
@@ -130,7 +131,8 @@ impl OfCache {
             .map(|(family, _)| family)
     }
 
-    /// Replaces the parts of `wider` by it. It does not know of changes before its stamp, so one broken part stays.
+    /// Replaces the parts of `wider` by it. It does not know of changes before its stamp, so one broken part
+    /// stays.
     fn widen(&mut self, wider: Dependency) {
         let mut has_broken = planted(PlantedBug::FamilyForgetsChanges);
         self.cells.retain(|one| {

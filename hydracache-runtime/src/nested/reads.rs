@@ -52,7 +52,8 @@ impl Reads {
         self.note(|all| of_key(all, ledger, key).next().is_some()) == Some(true)
     }
 
-    /// Call it before the loader stores a key that it has read. It knows that value, so the write breaks nothing.
+    /// Call it before the loader stores a key that it has read. It knows that value, so the write breaks
+    /// nothing.
     pub(crate) fn rewrite(&self, ledger: &Ledger, key: &str) {
         self.note(|all| {
             for one in of_key(all, ledger, key) {
@@ -69,10 +70,11 @@ impl Reads {
         self.note(|all| of_cache(all, ledger).all(|one| one.holds())) == Some(true)
     }
 
-    /// Call it after a write of the loader, if everything held before, and the cache had no other write up to `stamp`.
+    /// Call it after a write of the loader, if everything held before, and the cache had no other write up to
+    /// `stamp`.
     ///
-    /// The first time that this breaks a dependency, the value is not stored: the next load will read the new one. But
-    /// a loader that does so each time would never be stored.
+    /// The first time that this breaks a dependency, the value is not stored: the next load will read the new
+    /// one. But a loader that does so each time would never be stored.
     pub(crate) fn spare_habit(&self, ledger: &Ledger, stamp: u64) {
         let State { open: Some(all), key, has_invalidated, .. } = &mut *self.0.lock() else { return };
         *has_invalidated |= !of_cache(all, ledger).all(|one| one.holds());

@@ -1,8 +1,9 @@
 //! Recursions over something that changes faster than they end.
 //!
-//! Their values are outdated before they can be stored, so a recursion that branches would take exponential time. But
-//! these values were loaded after its outermost call began, which makes them recent enough for that call. So the
-//! recursion keeps them for itself. What it makes of them is neither stored nor given to other callers.
+//! Their values are outdated before they can be stored, so a recursion that branches would take exponential
+//! time. But these values were loaded after its outermost call began, which makes them recent enough for that
+//! call. So the recursion keeps them for itself. What it makes of them is neither stored nor given to other
+//! callers.
 
 use std::collections::HashMap;
 
@@ -12,8 +13,8 @@ use smol_str::SmolStr;
 use crate::key::StoreKey;
 use crate::sync::{Arc, PlainMutex};
 
-/// A load is a part of a recursion if this many loads of its function are around it. Fewer may be a coincidence: keys
-/// that are written by hand count as one function if their first segment is the same.
+/// A load is a part of a recursion if this many loads of its function are around it. Fewer may be a
+/// coincidence: keys that are written by hand count as one function if their first segment is the same.
 const DEEP: u8 = 3;
 
 /// The most values that a recursion keeps.

@@ -18,8 +18,8 @@ const SECOND_BITS: u32 = 28;
 
 /// A table of keys that left the cache, or whose last load stored nothing.
 ///
-/// Each key has one slot, chosen by its hash, which it shares with other keys. The latest one wins. A forgotten key counts as
-/// never requested.
+/// Each key has one slot, chosen by its hash, which it shares with other keys. The latest one wins. A
+/// forgotten key counts as never requested.
 #[derive(Debug)]
 pub(crate) struct Absences {
     /// A slot contains the upper half of the hash, the reason plus one, and the time in seconds. 0 is empty.
@@ -30,7 +30,8 @@ pub(crate) struct Absences {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Absence {
     pub(crate) reason: MissReason,
-    /// For an expired value the start of its load, otherwise the moment in which the key became absent. In whole seconds.
+    /// For an expired value the start of its load, otherwise the moment in which the key became absent. In
+    /// whole seconds.
     pub(crate) at: Tick,
 }
 

@@ -1,7 +1,7 @@
 //! [`AccessLog`]: a sample of the accesses to a cache, to simulate other cache sizes.
 //!
-//! Hits of sampled keys write here, so it takes no lock: each thread writes to its own ring. The simulation reads the rings a
-//! few times per second and is told how many accesses were overwritten before.
+//! Hits of sampled keys write here, so it takes no lock: each thread writes to its own ring. The simulation
+//! reads the rings a few times per second and is told how many accesses were overwritten before.
 
 use std::array;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -73,7 +73,8 @@ impl AccessLog {
         }
     }
 
-    /// Calls `each` with the accesses since the last call. Returns how many were overwritten before they could be read.
+    /// Calls `each` with the accesses since the last call. Returns how many were overwritten before they
+    /// could be read.
     pub(crate) fn take(&self, mut each: impl FnMut(Access)) -> u64 {
         let mut read = self.read.lock();
         let mut lost = 0;
@@ -100,14 +101,15 @@ impl AccessLog {
     }
 }
 
-/// Puts the key into the upper 48 bits, and the weight into the lower 16 as a number with 5 bits of exponent and 11 of
-/// mantissa. It is rounded down by less than 0.1 %.
+/// Puts the key into the upper 48 bits, and the weight into the lower 16 as a number with 5 bits of exponent
+/// and 11 of mantissa. It is rounded down by less than 0.1 %.
 fn pack(hash: u64, weight: Option<u32>) -> u64 {
     let weight = weight.map_or(0, |weight| {
         let weight = u64::from(weight.max(1));
         let exponent = u64::from(weight.ilog2());
         let mantissa = (weight << 11 >> exponent) - (1 << 11);
-        // The smallest weight must differ from no weight, so the mantissa of 1 is raised by the smallest step.
+        // The smallest weight must differ from no weight, so the mantissa of 1 is raised by the smallest
+        // step.
         (exponent << 11 | mantissa).max(1)
     });
     hash >> 16 << 16 | weight

@@ -1,7 +1,8 @@
 //! What a cache records for the people who operate it. The layer `insight` turns it into reports.
 //!
-//! A cache records only after [`Engine::observe`](crate::engine::Engine::observe) was called, which the actuator does. Hits
-//! never write to these records, except to the sample of accesses while somebody looks at it.
+//! A cache records only after [`Engine::observe`](crate::engine::Engine::observe) was called, which the
+//! actuator does. Hits never write to these records, except to the sample of accesses while somebody looks at
+//! it.
 //!
 //! | file | records |
 //! |---|---|

@@ -18,7 +18,8 @@ impl<T> Recent<T> {
         Self { items: PlainMutex::default(), limit }
     }
 
-    /// Adds an item. It must not contain values of the user, because the oldest item is dropped under the lock.
+    /// Adds an item. It must not contain values of the user, because the oldest item is dropped under the
+    /// lock.
     pub(crate) fn push(&self, item: impl FnOnce() -> T) {
         let Some(mut items) = self.items.try_lock() else { return };
         if items.len() == self.limit {

@@ -7,8 +7,9 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, StoreKey};
 use crate::sync::Arc;
 
-/// Asks for the lease before each [`get`](Store::get), the look-up of a hit. So a cache without a cluster has no check to
-/// pay for. Everything else goes to the store as it is; the engine asks for the lease itself where a read uses `peek`.
+/// Asks for the lease before each [`get`](Store::get), the look-up of a hit. So a cache without a cluster has
+/// no check to pay for. Everything else goes to the store as it is; the engine asks for the lease itself
+/// where a read uses `peek`.
 #[derive(Debug)]
 pub(crate) struct LeasedStore {
     store: Arc<dyn Store>,

@@ -1,7 +1,7 @@
 //! Stores: the maps that hold the entries of a cache and evict some of them when it is full.
 //!
-//! A store knows nothing of expiry or invalidation; the engine does that. The crate has three stores, see [`Eviction`].
-//! To test your own store, use `store_suite!` (feature `test-util`).
+//! A store knows nothing of expiry or invalidation; the engine does that. The crate has three stores, see
+//! [`Eviction`]. To test your own store, use `store_suite!` (feature `test-util`).
 
 mod clock;
 mod leased;
@@ -27,8 +27,8 @@ pub(crate) use tiny_lfu::TinyLfuStore;
 /// Rules for implementations:
 ///
 /// - Do not call the cache from these methods.
-/// - Do not drop entries that leave the store. Add them to [`Displaced`] instead. Dropping an entry runs user code,
-///   which must not happen while the engine holds a lock.
+/// - Do not drop entries that leave the store. Add them to [`Displaced`] instead. Dropping an entry runs user
+///   code, which must not happen while the engine holds a lock.
 pub trait Store: fmt::Debug + Send + Sync + 'static {
     /// Returns the entry of `key`. Counts as a use for the eviction policy.
     fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>>;
@@ -36,8 +36,8 @@ pub trait Store: fmt::Debug + Send + Sync + 'static {
     /// Returns the entry of `key`. Does not count as a use, if the policy allows that.
     fn peek(&self, key: KeyRef<'_>) -> Option<Arc<Entry>>;
 
-    /// Stores an entry and adds the displaced ones to `displaced`. If the policy rejects `entry`, it counts as
-    /// evicted itself.
+    /// Stores an entry and adds the displaced ones to `displaced`. If the policy rejects `entry`, it counts
+    /// as evicted itself.
     fn insert(&self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced);
 
     /// Removes the entry of `key`.
@@ -57,8 +57,8 @@ pub trait Store: fmt::Debug + Send + Sync + 'static {
     /// The maximum weight of one entry.
     fn max_entry_weight(&self) -> u64;
 
-    /// Calls `each` for every entry, in any order. Do not hold a lock during that call. Entries that are stored or
-    /// removed at the same time may be included or not.
+    /// Calls `each` for every entry, in any order. Do not hold a lock during that call. Entries that are
+    /// stored or removed at the same time may be included or not.
     fn visit(&self, each: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>));
 
     /// The name of the eviction policy, for operators.
@@ -122,11 +122,11 @@ impl Displaced {
 pub enum Eviction {
     /// [S3-FIFO](https://s3fifo.com/), implemented as a clock with a ghost list. Resistant to scans.
     S3Fifo,
-    /// [W-TinyLFU](https://arxiv.org/abs/1512.00727): keeps the entries that are used most often. A better hit ratio
-    /// for some workloads, but hits cost several times as much.
+    /// [W-TinyLFU](https://arxiv.org/abs/1512.00727): keeps the entries that are used most often. A better
+    /// hit ratio for some workloads, but hits cost several times as much.
     TinyLfu,
-    /// A window for new entries and a clock for the others. A key that returns soon after its eviction skips the
-    /// window, as in LIRS. Resistant to scans and loops, and has no setting.
+    /// A window for new entries and a clock for the others. A key that returns soon after its eviction skips
+    /// the window, as in LIRS. Resistant to scans and loops, and has no setting.
     #[default]
     Clock,
 }
@@ -143,8 +143,8 @@ pub(crate) struct Capacity {
 }
 
 impl Capacity {
-    /// The number of shards of a store bounded in bytes: a power of two. Small stores have one, so that large entries
-    /// fit.
+    /// The number of shards of a store bounded in bytes: a power of two. Small stores have one, so that large
+    /// entries fit.
     fn shards_for_bytes(&self) -> Option<usize> {
         const SMALLEST_SHARD: u64 = 8 << 20;
         let shard = SMALLEST_SHARD.max(self.min_entry_weight.saturating_add(self.min_entry_weight / 16));

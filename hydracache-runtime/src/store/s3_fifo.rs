@@ -1,6 +1,7 @@
 //! The store for [`Eviction::S3Fifo`](crate::Eviction::S3Fifo), based on quick_cache.
 //!
-//! It is divided into shards, each with its part of the capacity. So an entry can be at most as large as a shard.
+//! It is divided into shards, each with its part of the capacity. So an entry can be at most as large as a
+//! shard.
 
 use std::fmt;
 use std::sync::Arc;
@@ -32,7 +33,8 @@ impl S3FifoStore {
         }
         let options = options.build().expect("capacity and estimate are always given");
         let cache = Cache::with_options(options, ByWeight, KeyHash, CollectEvicted);
-        // 4 % below the size of a shard: the hot part is 97 % of it, and quick_cache computes that in floating point.
+        // 4 % below the size of a shard: the hot part is 97 % of it, and quick_cache computes that in
+        // floating point.
         let max_entry_weight = (cache.shard_capacity() - cache.shard_capacity() / 25).max(1);
         Self { cache, max_entry_weight }
     }
@@ -55,7 +57,8 @@ impl Store for S3FifoStore {
     }
 
     fn insert(&self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
-        // quick_cache reports a replaced entry as evicted. Compare with the previous entry to tell the two apart.
+        // quick_cache reports a replaced entry as evicted. Compare with the previous entry to tell the two
+        // apart.
         let replaced = self.cache.peek(&key.as_ref());
         let mut left = Evicted::default();
         self.cache.insert_with_lifecycle(key, entry, &mut left);

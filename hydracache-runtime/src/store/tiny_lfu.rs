@@ -1,9 +1,9 @@
 //! The store for [`Eviction::TinyLfu`](crate::Eviction::TinyLfu), based on mini-moka.
 //!
-//! mini-moka does not report evictions. So each entry is wrapped in a [`Slot`] whose drop reports that it has left.
-//! mini-moka does all its work on the calling threads. A slot that is dropped there moves its entry into a
-//! thread-local list, and the calling method takes it from there. So no user value is dropped inside mini-moka, where
-//! locks are held.
+//! mini-moka does not report evictions. So each entry is wrapped in a [`Slot`] whose drop reports that it has
+//! left. mini-moka does all its work on the calling threads. A slot that is dropped there moves its entry
+//! into a thread-local list, and the calling method takes it from there. So no user value is dropped inside
+//! mini-moka, where locks are held.
 
 use std::borrow::Borrow;
 use std::cell::RefCell;
@@ -24,8 +24,9 @@ pub(crate) struct TinyLfuStore {
     #[allow(dead_code, reason = "it acts when it is dropped")]
     clear_dropped: ClearDropped,
     capacity: u64,
-    /// Held during a write and the maintenance after it (`sync`), so that mini-moka never has two pending writes of one
-    /// key. If it evicts a key in that state, it miscounts and reserves capacity for entries that do not exist.
+    /// Held during a write and the maintenance after it (`sync`), so that mini-moka never has two pending
+    /// writes of one key. If it evicts a key in that state, it miscounts and reserves capacity for entries
+    /// that do not exist.
     writes: Mutex<()>,
     /// Entries that left during a read, which cannot report them. The next write does.
     left_during_reads: Mutex<Vec<Left>>,
@@ -49,8 +50,9 @@ struct Left {
 thread_local! {
     /// Entries whose slots were dropped during the current call into mini-moka.
     ///
-    /// `ManuallyDrop`, because a thread-local without a destructor stays usable until the thread has ended. So the cache
-    /// works in destructors of other thread-locals. Nothing leaks: each call takes out what it has put in.
+    /// `ManuallyDrop`, because a thread-local without a destructor stays usable until the thread has ended.
+    /// So the cache works in destructors of other thread-locals. Nothing leaks: each call takes out what it
+    /// has put in.
     static DROPPED: RefCell<ManuallyDrop<Vec<Left>>> = const { RefCell::new(ManuallyDrop::new(Vec::new())) };
 }
 
@@ -127,8 +129,8 @@ impl TinyLfuStore {
             .is_some()
     }
 
-    /// The slot of `key`. `get` counts as a use even if the key is missing, and would make a rarely used key look
-    /// popular. So `contains_key` is called first.
+    /// The slot of `key`. `get` counts as a use even if the key is missing, and would make a rarely used key
+    /// look popular. So `contains_key` is called first.
     fn existing_slot(&self, key: KeyRef<'_>) -> Option<Arc<Slot>> {
         let key = &key as &dyn Keyed;
         if self.cache.contains_key(key) { self.cache.get(key) } else { None }

@@ -8,8 +8,8 @@
 //! - Statics. They live longer than one run of a model, and models that run in parallel share them
 //!   ([`PlainMutex`], [`StaticU64`]).
 //! - `Arc` and `OnceLock`. Their order relative to other steps makes no difference.
-//! - Locks of other crates: those inside stores and wait lists. No step that shuttle schedules happens under one
-//!   of them. A task stopped there would block all others for ever, because all run on one thread.
+//! - Locks of other crates: those inside stores and wait lists. No step that shuttle schedules happens under
+//!   one of them. A task stopped there would block all others for ever, because all run on one thread.
 //!
 //! [shuttle]: https://docs.rs/shuttle
 
@@ -42,8 +42,8 @@ mod steps {
 
 pub(crate) use steps::{AtomicBool, AtomicU64, Event, Handle, Mutex, StaticU64, block_on, thread_local};
 
-/// The number of shards of a table: `usual`, or 1 in a model. Which keys share a shard depends on a random hash,
-/// and a schedule that depends on it could not be replayed.
+/// The number of shards of a table: `usual`, or 1 in a model. Which keys share a shard depends on a random
+/// hash, and a schedule that depends on it could not be replayed.
 pub(crate) const fn shards(usual: usize) -> usize {
     if cfg!(hydracache_shuttle) { 1 } else { usual }
 }
@@ -58,11 +58,11 @@ pub(crate) fn cores() -> u64 {
     *CORES.get_or_init(|| std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64))
 }
 
-/// A mutex without poisoning that the model checker does not control. Use [`Mutex`] unless the lock is static or
-/// irrelevant for models.
+/// A mutex without poisoning that the model checker does not control. Use [`Mutex`] unless the lock is static
+/// or irrelevant for models.
 ///
-/// A panic cannot leave the guarded data half changed: no user code runs under the lock except the store, and its
-/// call is the last step.
+/// A panic cannot leave the guarded data half changed: no user code runs under the lock except the store, and
+/// its call is the last step.
 #[derive(Debug, Default)]
 pub(crate) struct PlainMutex<T>(std::sync::Mutex<T>);
 

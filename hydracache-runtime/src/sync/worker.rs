@@ -1,7 +1,8 @@
-//! A blocking caller that waits on a worker of tokio lets the worker go. The load that it waits for may need it.
+//! A blocking caller that waits on a worker of tokio lets the worker go. The load that it waits for may need
+//! it.
 //!
-//! `block_in_place` does that, but panics in a `LocalSet`, and tokio does not say where a task runs. So it is called only if the
-//! thread has the name of a worker, or if the runtime has stopped running tasks.
+//! `block_in_place` does that, but panics in a `LocalSet`, and tokio does not say where a task runs. So it is
+//! called only if the thread has the name of a worker, or if the runtime has stopped running tasks.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -43,8 +43,8 @@ impl TagCell {
 
     /// Records an invalidation. Call it under a lock that all invalidations of the cell take.
     ///
-    /// All entries with the cell are invalid while `number` runs. Otherwise a load with the new number could read one
-    /// of them, and its own entry would count as newer than the invalidation.
+    /// All entries with the cell are invalid while `number` runs. Otherwise a load with the new number could
+    /// read one of them, and its own entry would count as newer than the invalidation.
     pub(crate) fn invalidate(&self, number: impl FnOnce() -> u64) {
         let before = self.last_invalidated();
         if !planted(PlantedBug::NumberBeforeCell) {

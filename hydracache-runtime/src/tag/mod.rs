@@ -38,8 +38,8 @@ pub const MAX_TAGS: usize = 64;
 pub struct Tag(SmolStr);
 
 impl Tag {
-    /// The tag `name:id`, with both parts escaped like segments of a key. An attribute with `tags = ["user:{id}"]` creates
-    /// the same tag as `Tag::entity("user", id)`.
+    /// The tag `name:id`, with both parts escaped like segments of a key. An attribute with
+    /// `tags = ["user:{id}"]` creates the same tag as `Tag::entity("user", id)`.
     ///
     /// ```
     /// use hydracache_runtime::Tag;
@@ -55,7 +55,8 @@ impl Tag {
         Self::from(text.as_str())
     }
 
-    /// The tag of [`entity`](Self::entity). For an id that ignores case, also the tags of its other spellings.
+    /// The tag of [`entity`](Self::entity). For an id that ignores case, also the tags of its other
+    /// spellings.
     #[doc(hidden)]
     pub fn all_of_entity(name: &str, id: impl KeySegment) -> Vec<Self> {
         let mut key = KeyBuf::new();

@@ -13,7 +13,8 @@ use crate::tier::{Marker, NearCopies, NearLease, Tier, TierRead};
 
 /// A [`Tier`] for tests of several caches in one process.
 ///
-/// Clones are connections to the same data: pass one to each cache. Each connection can be interrupted on its own.
+/// Clones are connections to the same data: pass one to each cache. Each connection can be interrupted on its
+/// own.
 ///
 /// ```
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -79,8 +80,8 @@ impl InMemoryTier {
         Self { data: Arc::clone(&self.data), connection: Arc::clone(&self.connection) }
     }
 
-    /// Makes this connection report no changes, so that copies in memory are used for one lease only. Call it before a cache
-    /// takes the connection.
+    /// Makes this connection report no changes, so that copies in memory are used for one lease only. Call it
+    /// before a cache takes the connection.
     #[must_use]
     pub fn without_reports(self) -> Self {
         lock(&self.connection).is_silent = true;
@@ -92,7 +93,8 @@ impl InMemoryTier {
         lock(&self.connection).state = State::Closed;
     }
 
-    /// Makes the calls of this connection wait for ever. It reports no changes until it is [resumed](Self::resume).
+    /// Makes the calls of this connection wait for ever. It reports no changes until it is
+    /// [resumed](Self::resume).
     pub fn freeze(&self) {
         lock(&self.connection).state = State::Frozen;
     }

@@ -1,4 +1,5 @@
-//! Test tools: a manual clock, a bus with faults, a second tier in memory, and conformance tests for stores, buses and tiers.
+//! Test tools: a manual clock, a bus with faults, a second tier in memory, and conformance tests for stores,
+//! buses and tiers.
 
 #[doc(hidden)]
 pub mod bus_suite;

@@ -1,9 +1,9 @@
 //! Runs models with the model checker shuttle: small programs over a cache, each in thousands of schedules.
 //!
-//! At each step of a lock or an atomic, the schedule chooses which task continues. In one half of the schedules
-//! the choice is random. In the other half the task with the highest priority continues, and priorities change at
-//! a few random steps ("PCT"). That finds bugs that need few but well-placed interruptions. A model fails if it
-//! panics or if all tasks wait.
+//! At each step of a lock or an atomic, the schedule chooses which task continues. In one half of the
+//! schedules the choice is random. In the other half the task with the highest priority continues, and
+//! priorities change at a few random steps ("PCT"). That finds bugs that need few but well-placed
+//! interruptions. A model fails if it panics or if all tasks wait.
 //!
 //! All atomic orderings behave as sequentially consistent. So bugs that need a weaker ordering are not found.
 
@@ -129,8 +129,8 @@ fn play(
 
 /// Ends the process if a schedule takes longer than [`STUCK_AFTER`]. Dropping the result ends the watch.
 ///
-/// All tasks of a model run on one thread. If one waits for a lock that shuttle does not schedule, that thread sleeps for
-/// ever, and nothing else would notice.
+/// All tasks of a model run on one thread. If one waits for a lock that shuttle does not schedule, that
+/// thread sleeps for ever, and nothing else would notice.
 fn watch(schedules: Arc<AtomicUsize>) -> Sender<()> {
     let (watched, ended) = channel();
     let test = std::thread::current().name().unwrap_or("a model").to_owned();

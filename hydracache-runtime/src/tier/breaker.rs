@@ -13,7 +13,8 @@ const LONGEST_PAUSE: u64 = nanos(Duration::from_secs(1));
 
 /// Decides which calls reach the tier.
 ///
-/// After several failures in a row no call does for a while. Then one does, and its result decides how it goes on.
+/// After several failures in a row no call does for a while. Then one does, and its result decides how it
+/// goes on.
 #[derive(Debug, Default)]
 pub(crate) struct Breaker {
     /// Failures since the last success.
@@ -25,8 +26,8 @@ pub(crate) struct Breaker {
 }
 
 impl Breaker {
-    /// Whether a call may reach the tier now. If the breaker is open, the call is the only one until the next pause has ended,
-    /// whether or not it reports a result.
+    /// Whether a call may reach the tier now. If the breaker is open, the call is the only one until the next
+    /// pause has ended, whether or not it reports a result.
     pub(crate) fn lets_pass(&mut self, now: Tick) -> bool {
         if !self.is_open() {
             return true;

@@ -1,7 +1,7 @@
 //! Leases: until when a copy in memory may be used without asking the tier.
 //!
-//! A tier reports changed markers, but a report can be late or lost. So a copy is used only while a lease lasts. The tier
-//! renews the lease with each proof that all reports up to some moment have arrived.
+//! A tier reports changed markers, but a report can be late or lost. So a copy is used only while a lease
+//! lasts. The tier renews the lease with each proof that all reports up to some moment have arrived.
 
 use std::fmt;
 use std::time::Duration;
@@ -27,8 +27,8 @@ impl NearCopies {
         Self { clock, length, report }
     }
 
-    /// A new lease. It has ended until it is renewed. Begin a new one with each connection: changes between two connections
-    /// are not reported.
+    /// A new lease. It has ended until it is renewed. Begin a new one with each connection: changes between
+    /// two connections are not reported.
     pub fn lease(&self) -> NearLease {
         NearLease { until: Arc::new(AtomicU64::new(0)), clock: Arc::clone(&self.clock), length: self.length }
     }
@@ -40,8 +40,8 @@ impl NearCopies {
 
     /// Whether a marker should be stored without a time to live, if the tier can do that.
     ///
-    /// These are the markers of the cache and of its annotated functions. They are few, and when one ends, all its values end
-    /// at the same moment.
+    /// These are the markers of the cache and of its annotated functions. They are few, and when one ends,
+    /// all its values end at the same moment.
     pub fn is_lasting(&self, marker: &str) -> bool {
         super::Names::is_lasting(marker)
     }
@@ -105,8 +105,8 @@ pub struct Renewal {
 }
 
 impl Renewal {
-    /// Renews the lease. Call it when the server has answered and all changes that it reported before that answer were passed
-    /// to [`NearCopies::changed`]. The lease counts from the begin of the renewal.
+    /// Renews the lease. Call it when the server has answered and all changes that it reported before that
+    /// answer were passed to [`NearCopies::changed`]. The lease counts from the begin of the renewal.
     pub fn confirm(self) {
         self.lease.until.fetch_max(self.until.raw(), Ordering::Release);
     }

@@ -5,8 +5,9 @@ use std::hash::{BuildHasher, RandomState};
 
 /// A random number that stands for one state of a tag, a key or another group of values.
 ///
-/// A value is stored together with its markers, and is valid as long as the tier still holds the same ones. So changing one
-/// marker invalidates all its values at once, and losing one costs a load, but never returns a stale value.
+/// A value is stored together with its markers, and is valid as long as the tier still holds the same ones.
+/// So changing one marker invalidates all its values at once, and losing one costs a load, but never returns
+/// a stale value.
 ///
 /// ```
 /// use hydracache_runtime::Marker;

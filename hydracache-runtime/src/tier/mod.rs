@@ -1,7 +1,7 @@
 //! The second tier: a store behind the memory that several processes share, such as Redis.
 //!
-//! [`Tier`] is the trait that a server's client implements. It stores bytes and markers and knows nothing of caches. The
-//! protocol above it is in `engine/second_tier`.
+//! [`Tier`] is the trait that a server's client implements. It stores bytes and markers and knows nothing of
+//! caches. The protocol above it is in `engine/second_tier`.
 //!
 //! | file | contains |
 //! |---|---|
@@ -46,18 +46,21 @@ pub(crate) use status::Counts;
 
 /// A store behind the memory of a cache that several processes share (second tier, L2).
 ///
-/// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `RedisTier` in `hydracache-cluster` is the implementation for
-/// Redis and Valkey. `tier_suite!` (feature `test-util`) tests your own.
+/// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `RedisTier` in `hydracache-cluster` is the
+/// implementation for Redis and Valkey. `tier_suite!` (feature `test-util`) tests your own.
 ///
-/// The cache keeps values and markers here, and checks the markers on each read. The tier may lose any of them at any time:
-/// that costs a load and never returns a stale value. It must never return an old state after a newer one.
+/// The cache keeps values and markers here, and checks the markers on each read. The tier may lose any of
+/// them at any time: that costs a load and never returns a stale value. It must never return an old state
+/// after a newer one.
 ///
 /// # Rules
 ///
-/// - The methods are called from any thread, also outside an async runtime. A tier that needs a runtime brings its own.
-/// - The cache ends calls that take too long, by dropping their futures. A dropped call may or may not have taken effect.
-/// - A cache is told of the changes that others make, but not of its own: it has applied them before. After a change
-///   of its own, it must still be told of the next one.
+/// - The methods are called from any thread, also outside an async runtime. A tier that needs a runtime
+///   brings its own.
+/// - The cache ends calls that take too long, by dropping their futures. A dropped call may or may not have
+///   taken effect.
+/// - A cache is told of the changes that others make, but not of its own: it has applied them before. After a
+///   change of its own, it must still be told of the next one.
 /// - A marker may live longer than its `ttl`. See [`NearCopies::is_lasting`].
 /// - Names are at most 4 KiB long and contain any character.
 #[async_trait]
@@ -72,28 +75,32 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`Configuration`](crate::ErrorKind::Configuration), with a cure. The default implementation accepts everything.
+    /// [`Configuration`](crate::ErrorKind::Configuration), with a cure. The default implementation accepts
+    /// everything.
     fn check(&self) -> CacheResult<()> {
         Ok(())
     }
 
-    /// Receives the connection to the memory of the cache. Called once, before all other methods. Must not block.
+    /// Receives the connection to the memory of the cache. Called once, before all other methods. Must not
+    /// block.
     ///
     /// A tier that ignores it works as well. Copies in memory are then used for one lease only.
     ///
     /// # Errors
     ///
-    /// If the tier can never work, for example because no thread can be started. [`try_build`](crate::LocalBuilder::try_build)
-    /// returns it. A server that cannot be reached is no error here: connect in the background.
+    /// If the tier can never work, for example because no thread can be started.
+    /// [`try_build`](crate::LocalBuilder::try_build) returns it. A server that cannot be reached is no error
+    /// here: connect in the background.
     fn start(&self, near: NearCopies) -> CacheResult<()>;
 
-    /// What the server cannot do at the moment, each as a sentence with the consequence and the cure (default: nothing).
-    /// Operators see it in [`TierStatus::limitations`].
+    /// What the server cannot do at the moment, each as a sentence with the consequence and the cure
+    /// (default: nothing). Operators see it in [`TierStatus::limitations`].
     fn limitations(&self) -> Vec<String> {
         Vec::new()
     }
 
-    /// Returns a value and markers, each as it was at one moment. The value must not be read after the markers.
+    /// Returns a value and markers, each as it was at one moment. The value must not be read after the
+    /// markers.
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead>;
 
     /// Creates the missing markers with random values that live for `ttl`, and returns all of them like
@@ -103,8 +110,9 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
     /// Gives each marker a new random value that lives for `ttl`, in this order.
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
 
-    /// Replaces a value in one atomic step if the present one begins with `expected`; an empty `expected` means that there
-    /// must be none. `new` is the value and its time to live; `None` removes it. Returns whether it was replaced.
+    /// Replaces a value in one atomic step if the present one begins with `expected`; an empty `expected`
+    /// means that there must be none. `new` is the value and its time to live; `None` removes it. Returns
+    /// whether it was replaced.
     async fn replace(&self, name: &str, expected: &[u8], new: Option<(Bytes, Duration)>)
     -> CacheResult<bool>;
 }
@@ -116,6 +124,7 @@ pub struct TierRead {
     pub value: Option<(Bytes, Duration)>,
     /// The markers in the order of their names; `None` for a missing one.
     pub markers: Vec<Option<Marker>>,
-    /// The lease under which the tier reports changes of these markers to [`NearCopies::changed`]. `None` if it does not.
+    /// The lease under which the tier reports changes of these markers to [`NearCopies::changed`]. `None` if
+    /// it does not.
     pub lease: Option<NearLease>,
 }

@@ -62,9 +62,10 @@ impl Names {
 
     /// The epochs. An invalidation of a tag changes the epoch of the tag before its marker.
     ///
-    /// A load may learn of a tag only from the loaded value. The marker of that tag was not read before the load, so it says
-    /// nothing about invalidations during the load. The epoch does: it was read before the load, whatever the tag. There are
-    /// several, so that an invalidation disturbs few of the loads that it does not concern.
+    /// A load may learn of a tag only from the loaded value. The marker of that tag was not read before the
+    /// load, so it says nothing about invalidations during the load. The epoch does: it was read before the
+    /// load, whatever the tag. There are several, so that an invalidation disturbs few of the loads that it
+    /// does not concern.
     pub(crate) fn epochs(&self) -> Vec<String> {
         (0..EPOCHS).map(|number| self.name('e', &number.to_string())).collect()
     }
@@ -87,8 +88,8 @@ impl Names {
             CacheInvalidation::Tag(tag) => {
                 vec![self.name('e', &Self::epoch_of(tag).to_string()), self.tag(tag)]
             }
-            // A prefix also invalidates other keys with the same first segment, which costs loads. Exact prefixes would need a
-            // marker for each segment of each key.
+            // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
+            // prefixes would need a marker for each segment of each key.
             CacheInvalidation::Namespace(prefix) | CacheInvalidation::Prefix(prefix) => {
                 vec![self.namespace(prefix)]
             }
@@ -114,7 +115,8 @@ impl Names {
         }
     }
 
-    /// Whether a marker is that of a cache or of an annotated function. A key written by hand can have a segment of its own.
+    /// Whether a marker is that of a cache or of an annotated function. A key written by hand can have a
+    /// segment of its own.
     pub(crate) fn is_lasting(marker: &str) -> bool {
         let is_function = |segment| in_all_versions(segment).nth(1).is_some();
         marker

@@ -11,7 +11,8 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
 use crate::time::clock::Tick;
 
-/// The markers under which a value was read, by the hashes of their names. A value that is made of it needs them too.
+/// The markers under which a value was read, by the hashes of their names. A value that is made of it needs
+/// them too.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SeenMarkers(Arc<[(u64, Marker)]>);
 
@@ -40,8 +41,8 @@ impl SeenMarkers {
     }
 }
 
-/// Until when an entry of a cache with a second tier may be used without asking the tier: other processes may have
-/// invalidated the value there.
+/// Until when an entry of a cache with a second tier may be used without asking the tier: other processes may
+/// have invalidated the value there.
 #[derive(Debug)]
 pub(crate) struct Near {
     /// The end without a lease.

@@ -1,9 +1,11 @@
-//! The bytes under the name of a value: the value with its markers, or the claim of a process that is loading it.
+//! The bytes under the name of a value: the value with its markers, or the claim of a process that is loading
+//! it.
 //!
-//! Both begin with a [`Token`], a letter and a random number. It names this record among all that the name ever had, so a
-//! process can replace exactly the record that it has seen.
+//! Both begin with a [`Token`], a letter and a random number. It names this record among all that the name
+//! ever had, so a process can replace exactly the record that it has seen.
 //!
-//! Large payloads are compressed with LZ4. It is faster than a network, also for data that does not become much smaller.
+//! Large payloads are compressed with LZ4. It is faster than a network, also for data that does not become
+//! much smaller.
 
 use bytes::Bytes;
 use lz4_flex::block::{compress_prepend_size, decompress, uncompressed_size};
@@ -104,7 +106,8 @@ fn begin(letter: u8, capacity: usize) -> Vec<u8> {
 }
 
 impl Value {
-    /// A new record of the value. A payload of at least `compress_from` bytes is compressed, if that saves an eighth of it.
+    /// A new record of the value. A payload of at least `compress_from` bytes is compressed, if that saves an
+    /// eighth of it.
     pub(crate) fn write(&self, compress_from: usize) -> Bytes {
         let length = self.payload.len();
         let compressed = (length >= compress_from).then(|| compress_prepend_size(&self.payload));

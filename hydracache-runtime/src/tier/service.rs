@@ -79,9 +79,10 @@ impl Service<TierRequest> for TierService {
 ///
 /// The cache calls clones of the service. Put one that is not `Clone` into tower's `Buffer`.
 ///
-/// A layer may repeat a call that has failed. If a repeated `Replace` has taken effect before, the value counts as not stored, which
-/// costs a load later. The cache also limits each call itself, see [`tier_timeout`](crate::LocalBuilder::tier_timeout), and no
-/// longer calls a tier that has failed several times.
+/// A layer may repeat a call that has failed. If a repeated `Replace` has taken effect before, the value
+/// counts as not stored, which costs a load later. The cache also limits each call itself, see
+/// [`tier_timeout`](crate::LocalBuilder::tier_timeout), and no longer calls a tier that has failed several
+/// times.
 pub struct ServiceTier<S> {
     service: PlainMutex<S>,
     /// The tier behind the layers. It reports changes to the memory.
@@ -91,12 +92,14 @@ pub struct ServiceTier<S> {
 impl<S> ServiceTier<S> {
     /// Uses a service as the second tier. It must keep the rules of [`Tier`].
     ///
-    /// The service reports no changes, so copies in memory are used for one [`near_lease`](crate::LocalBuilder::near_lease).
+    /// The service reports no changes, so copies in memory are used for one
+    /// [`near_lease`](crate::LocalBuilder::near_lease).
     pub fn new(service: S) -> Self {
         Self { service: PlainMutex::new(service), tier: None }
     }
 
-    /// Puts layers around a tier, for example one of tower's `ServiceBuilder` with a limit, retries and metrics.
+    /// Puts layers around a tier, for example one of tower's `ServiceBuilder` with a limit, retries and
+    /// metrics.
     pub fn layered(tier: impl Tier, layer: impl Layer<TierService, Service = S>) -> Self {
         let tier: Arc<dyn Tier> = Arc::new(tier);
         let service = layer.layer(TierService(Arc::clone(&tier)));

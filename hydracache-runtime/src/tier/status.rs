@@ -5,18 +5,20 @@ use std::time::{Duration, SystemTime};
 
 use crate::event::Durations;
 
-/// The state and the counters of the second tier of a cache. See [`HydraCache::tier_status`](crate::HydraCache::tier_status).
+/// The state and the counters of the second tier of a cache. See
+/// [`HydraCache::tier_status`](crate::HydraCache::tier_status).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TierStatus {
     /// The name of the tier, such as `Redis`.
     pub name: String,
-    /// Whether calls reach the tier. `false` while the circuit breaker is open, or while invalidations wait that the tier has
-    /// not accepted. Reads then go to the source.
+    /// Whether calls reach the tier. `false` while the circuit breaker is open, or while invalidations wait
+    /// that the tier has not accepted. Reads then go to the source.
     pub available: bool,
     /// The last error of the tier, since the start of the cache.
     pub last_error: Option<String>,
-    /// What the server cannot do, such as reporting changes, each with the consequence and the cure. Usually empty.
+    /// What the server cannot do, such as reporting changes, each with the consequence and the cure. Usually
+    /// empty.
     pub limitations: Vec<String>,
     /// Invalidations that the tier has not accepted yet.
     pub waiting_invalidations: u64,
@@ -28,7 +30,8 @@ pub struct TierStatus {
     pub waits: u64,
     /// Values stored in the tier.
     pub stores: u64,
-    /// Values that were loaded but not stored, because another process has written or invalidated them meanwhile.
+    /// Values that were loaded but not stored, because another process has written or invalidated them
+    /// meanwhile.
     pub refused_stores: u64,
     /// Calls that failed or took too long.
     pub failures: u64,

@@ -18,26 +18,27 @@ pub trait Clock: fmt::Debug + Send + Sync + 'static {
     /// A time that is cheaper to read than [`now`](Self::now): not earlier, and at most 50 ms later.
     ///
     /// Hits use it to prove that an entry has not expired yet. Where it proves nothing, the cache reads
-    /// [`now`](Self::now) as well. So entries expire exactly. The default implementation returns [`now`](Self::now).
+    /// [`now`](Self::now) as well. So entries expire exactly. The default implementation returns
+    /// [`now`](Self::now).
     ///
-    /// Do not use it for the leases of a cluster, which must be exact. If the timer of the kernel is more than 50 ms late, the value
-    /// is too old.
+    /// Do not use it for the leases of a cluster, which must be exact. If the timer of the kernel is more
+    /// than 50 ms late, the value is too old.
     fn coarse_now(&self) -> Duration {
         self.now()
     }
 
     /// Wakes `waker` when [`now`](Self::now) has reached `at`, unless the returned alarm is dropped first.
     ///
-    /// Load timeouts and wait timeouts use this. The default implementation uses the operating system's clock, on
-    /// one timer thread for the whole process. A clock that is advanced by hand must wake its wakers when it
-    /// advances.
+    /// Load timeouts and wait timeouts use this. The default implementation uses the operating system's
+    /// clock, on one timer thread for the whole process. A clock that is advanced by hand must wake its
+    /// wakers when it advances.
     fn wake_at(&self, at: Duration, waker: Waker) -> Alarm {
         Alarm::after(at.saturating_sub(self.now()), waker)
     }
 }
 
-/// The operating system's monotonic clock. It also counts the time for which the computer was suspended, from about 0.2 s after
-/// it has resumed.
+/// The operating system's monotonic clock. It also counts the time for which the computer was suspended, from
+/// about 0.2 s after it has resumed.
 #[derive(Debug, Clone)]
 pub struct SystemClock {
     /// Before `origin`, so that its readings are not earlier than the exact ones.

@@ -1,4 +1,5 @@
-//! A monotonic clock that is cheap to read, because the kernel only updates it with its timer tick: every 1 to 10 ms.
+//! A monotonic clock that is cheap to read, because the kernel only updates it with its timer tick: every 1
+//! to 10 ms.
 
 use std::time::Duration;
 
@@ -6,7 +7,8 @@ use rustix::time::{ClockId, Timespec, clock_gettime};
 
 /// How far readings are ahead of the kernel's coarse clock.
 ///
-/// A tick can be late, for example while the host of a virtual machine is busy. The kernel repairs that after a few ticks.
+/// A tick can be late, for example while the host of a virtual machine is busy. The kernel repairs that after
+/// a few ticks.
 const MARGIN: Duration = Duration::from_millis(50);
 
 /// Reads `CLOCK_MONOTONIC_COARSE`, which takes a third of the time of `Instant::now`.

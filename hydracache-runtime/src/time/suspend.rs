@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 static SECONDS: AtomicU64 = AtomicU64::new(0);
 
-/// The clocks are read in this order here and in the opposite one later, so that a pause of the thread is no suspension.
+/// The clocks are read in this order here and in the opposite one later, so that a pause of the thread is no
+/// suspension.
 static ORIGINS: LazyLock<(Instant, boot_time::Instant)> =
     LazyLock::new(|| (Instant::now(), boot_time::Instant::now()));
 

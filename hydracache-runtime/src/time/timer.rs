@@ -1,7 +1,7 @@
 //! The timer thread: one thread per process that wakes tasks at a given time.
 //!
-//! The crate works without an async runtime, so it cannot use the timer of one. The thread starts with the first
-//! alarm and ends after ten seconds without alarms.
+//! The crate works without an async runtime, so it cannot use the timer of one. The thread starts with the
+//! first alarm and ends after ten seconds without alarms.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -52,7 +52,8 @@ struct Alarms {
     due: BTreeMap<(Instant, u64), Waker>,
     last_id: u64,
     running: bool,
-    /// When the thread wakes by itself. `None` while it is awake: before it sleeps, it looks for the earliest alarm.
+    /// When the thread wakes by itself. `None` while it is awake: before it sleeps, it looks for the earliest
+    /// alarm.
     sleeps_until: Option<Instant>,
 }
 

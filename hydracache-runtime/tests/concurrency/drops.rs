@@ -1,5 +1,5 @@
-//! User code never runs under a lock of the cache: a value may call the cache when it is dropped, however it was
-//! removed.
+//! User code never runs under a lock of the cache: a value may call the cache when it is dropped, however it
+//! was removed.
 
 use std::future::Future;
 use std::pin::pin;

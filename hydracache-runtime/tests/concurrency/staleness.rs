@@ -1,5 +1,5 @@
-//! Concurrent reads and writes on real threads: no read returns a version older than the one acknowledged before
-//! it.
+//! Concurrent reads and writes on real threads: no read returns a version older than the one acknowledged
+//! before it.
 //!
 //! `HYDRACACHE_ROUNDS` is the total number of rounds of these tests. The default is 100,000.
 
@@ -27,8 +27,8 @@ const TYPED_ASKS: &[Ask] = &[
 
 const FUNCTION_ASKS: &[Ask] = &[Ask::Get, Ask::Get, Ask::Load, Ask::Load, Ask::Load, Ask::Abandon, Ask::Fill];
 
-/// Invalidations of one key are more frequent than those of the whole cache. Otherwise there would be few running
-/// loads to invalidate.
+/// Invalidations of one key are more frequent than those of the whole cache. Otherwise there would be few
+/// running loads to invalidate.
 const TYPED: &[Upset] = &[
     Upset::Key,
     Upset::Key,

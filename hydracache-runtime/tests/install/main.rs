@@ -1,4 +1,5 @@
-//! Installing a runtime for the process. Each test runs alone in a process of its own, because a process has one.
+//! Installing a runtime for the process. Each test runs alone in a process of its own, because a process has
+//! one.
 
 #![allow(clippy::unwrap_used, reason = "clippy knows the functions with `#[test]`, not what they share")]
 

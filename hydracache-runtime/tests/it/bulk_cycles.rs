@@ -1,5 +1,5 @@
-//! Bulk loaders that use the cache. One row may need another row of the same batch. Only keys that really need each
-//! other are a load cycle, and the error names them.
+//! Bulk loaders that use the cache. One row may need another row of the same batch. Only keys that really
+//! need each other are a load cycle, and the error names them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -56,8 +56,8 @@ async fn a_bulk_loader_may_request_keys_of_its_batch_in_bulk(eviction: Eviction)
     assert_eq!(cache.stats().load_cycles, 0);
 }
 
-/// Loads nodes in bulk. The value of a node is one more than the sum of the nodes that it needs, which are loaded
-/// through the cache: one at a time or in bulk.
+/// Loads nodes in bulk. The value of a node is one more than the sum of the nodes that it needs, which are
+/// loaded through the cache: one at a time or in bulk.
 fn nodes(
     cache: HydraCache,
     keys: Vec<u32>,

@@ -1,4 +1,5 @@
-//! Bulk loads that overlap with writes and invalidations: each key has its own fence, and no old row is stored.
+//! Bulk loads that overlap with writes and invalidations: each key has its own fence, and no old row is
+//! stored.
 
 use std::collections::HashMap;
 use std::pin::pin;

@@ -165,8 +165,8 @@ async fn a_key_without_a_row_has_none_for_all_waiting_bulk_calls(eviction: Evict
     assert!(singles.await.into_iter().all(|value| value.unwrap() == 2));
 }
 
-/// The row is inserted after the load has read the source, and its tag is invalidated. A call that begins after that
-/// must find the row, although it waits for the load that did not.
+/// The row is inserted after the load has read the source, and its tag is invalidated. A call that begins
+/// after that must find the row, although it waits for the load that did not.
 async fn a_missing_row_is_requested_again_by_calls_that_began_after_an_invalidation(eviction: Eviction) {
     let (cache, bulk) = (cache(eviction), ManualBulkSource::default());
     let mut first = pin!(bulk.call(&cache, &["a"]));

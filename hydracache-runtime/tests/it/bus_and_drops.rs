@@ -1,5 +1,5 @@
-//! Values that are dropped on the thread of the bus, because another cache invalidated them or because the last
-//! handle of their cache was dropped. A panic in such a drop does not stop the thread.
+//! Values that are dropped on the thread of the bus, because another cache invalidated them or because the
+//! last handle of their cache was dropped. A panic in such a drop does not stop the thread.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, mpsc};

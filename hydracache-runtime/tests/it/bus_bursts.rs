@@ -1,7 +1,8 @@
-//! Bursts of invalidations: other caches apply them one by one. They do not lose their other entries to a flush.
+//! Bursts of invalidations: other caches apply them one by one. They do not lose their other entries to a
+//! flush.
 //!
-//! `cargo test --release -p hydracache-runtime --all-features --test it bursts -- --nocapture` prints the rates.
-//! `BURST` sets the number of invalidations.
+//! `cargo test --release -p hydracache-runtime --all-features --test it bursts -- --nocapture` prints the
+//! rates. `BURST` sets the number of invalidations.
 
 use std::sync::Arc;
 use std::time::Instant;

@@ -1,5 +1,5 @@
-//! Random programs on three caches over a bus with random faults. After all messages have arrived, no cache holds
-//! a value that differs from the source.
+//! Random programs on three caches over a bus with random faults. After all messages have arrived, no cache
+//! holds a value that differs from the source.
 
 mod steps;
 

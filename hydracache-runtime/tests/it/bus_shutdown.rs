@@ -72,8 +72,8 @@ async fn a_replay_that_never_returns_does_not_keep_the_thread_alive() {
     fate.gone().await;
 }
 
-/// The remaining messages are retried for ten seconds. Then their callers get an error. One test only, because it
-/// takes that long.
+/// The remaining messages are retried for ten seconds. Then their callers get an error. One test only,
+/// because it takes that long.
 #[tokio::test]
 async fn a_bus_that_rejects_everything_does_not_keep_the_thread_alive() {
     let fails = async {

@@ -1,5 +1,5 @@
-//! Shared by the tests of the invalidation bus: caches with a common bus and clock, and functions that wait for
-//! messages.
+//! Shared by the tests of the invalidation bus: caches with a common bus and clock, and functions that wait
+//! for messages.
 
 use std::future::{Future, poll_fn};
 use std::pin::pin;
@@ -148,8 +148,8 @@ impl Node {
         self.until(|event| event.origin() == CacheEventOrigin::DistributedBus && event.kind() == kind).await
     }
 
-    /// Like `remote_of`, but the clock stands still. So no position messages are sent, which on a slow machine
-    /// could push unread messages out of the bus.
+    /// Like `remote_of`, but the clock stands still. So no position messages are sent, which on a slow
+    /// machine could push unread messages out of the bus.
     pub(crate) async fn remote_by_itself(&mut self, kind: CacheEventKind) -> CacheEvent {
         loop {
             let event = soon(self.events.recv()).await.unwrap();
@@ -190,8 +190,8 @@ impl Node {
         before
     }
 
-    /// Makes `other` publish a fence, and waits until it has arrived here and `other` has counted it. If a flush replaces the fence,
-    /// it is published again.
+    /// Makes `other` publish a fence, and waits until it has arrived here and `other` has counted it. If a
+    /// flush replaces the fence, it is published again.
     async fn hear_of(&mut self, other: &Node) -> Vec<CacheEvent> {
         static FENCES: AtomicU64 = AtomicU64::new(0);
         let mut before = Vec::new();

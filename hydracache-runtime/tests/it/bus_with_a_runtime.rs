@@ -122,7 +122,8 @@ fn building_a_cache_is_an_error_if_its_bus_thread_cannot_be_started() {
         });
         return assert_says(rejected, ErrorKind::Backend, &["`sessions`", "no thread"]);
     }
-    // A thread with a stack larger than the memory cannot be started. With one test thread, tests run on the main thread.
+    // A thread with a stack larger than the memory cannot be started. With one test thread, tests run on the
+    // main thread.
     let this = "bus_with_a_runtime::building_a_cache_is_an_error_if_its_bus_thread_cannot_be_started";
     let mut alone = Command::new(env::current_exe().unwrap());
     alone.args([this, "--exact", "--nocapture", "--test-threads=1"]);

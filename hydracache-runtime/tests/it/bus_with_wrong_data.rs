@@ -1,4 +1,5 @@
-//! Buses with wrong numbers, names, positions or replays. No cache keeps an entry that was invalidated elsewhere.
+//! Buses with wrong numbers, names, positions or replays. No cache keeps an entry that was invalidated
+//! elsewhere.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

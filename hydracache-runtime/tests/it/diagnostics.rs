@@ -49,8 +49,8 @@ async fn the_weight_of_a_cache_limited_by_bytes_is_in_bytes(eviction: Eviction) 
     assert!((10_000..11_000).contains(&diagnostics.weight), "{} bytes", diagnostics.weight);
 }
 
-/// The background sweeper also removes invalidated entries. So this looks for them in several caches, one after
-/// the other; the sweeper cannot be faster every time.
+/// The background sweeper also removes invalidated entries. So this looks for them in several caches, one
+/// after the other; the sweeper cannot be faster every time.
 async fn dead_entries_are_counted_separately_until_they_are_swept(eviction: Eviction) {
     let mut seen = false;
     for _ in 0..50 {

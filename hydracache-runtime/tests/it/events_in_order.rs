@@ -82,8 +82,8 @@ async fn events_of_a_key_arrive_in_the_order_of_its_changes(eviction: Eviction) 
     }
 }
 
-/// An expired entry is swept while its key is stored again. In either order, the last event must match the final
-/// state.
+/// An expired entry is swept while its key is stored again. In either order, the last event must match the
+/// final state.
 async fn an_expiry_event_does_not_follow_the_put_of_a_new_value(eviction: Eviction) {
     const ROUNDS: u32 = 20_000;
     let (cache, clock) = timed(eviction);
@@ -111,7 +111,8 @@ async fn an_expiry_event_does_not_follow_the_put_of_a_new_value(eviction: Evicti
     assert_eq!(wrong, 0, "the last event of a cached key was its expiry");
 }
 
-/// Two threads store more keys than fit. Afterwards, the last event of each key must say whether it is cached.
+/// Two threads store more keys than fit. Afterwards, the last event of each key must say whether it is
+/// cached.
 async fn an_eviction_event_does_not_follow_the_put_of_a_new_value(eviction: Eviction) {
     const ROUNDS: u32 = 300;
     let builder = HydraCache::local().eviction(eviction).max_capacity(4);

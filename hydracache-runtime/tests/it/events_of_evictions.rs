@@ -164,7 +164,8 @@ fn an_eviction_event_does_not_precede_the_put_of_the_evicted_value() {
         scope.spawn(|| cache.put("k", 1_u8, tagged("t")).fire());
         held.wait();
         let evicting = scope.spawn(|| cache.put(SPACE, 1_u8, plain()).fire());
-        // Evicts the key before its event is published. Without the lock, the eviction would be reported too early.
+        // Evicts the key before its event is published. Without the lock, the eviction would be reported too
+        // early.
         for _ in 0..100_000 {
             if evicting.is_finished() {
                 break;

@@ -85,7 +85,8 @@ async fn the_event_of_a_flush_contains_no_name(eviction: Eviction) {
     assert_eq!((event.tag(), event.namespace(), event.prefix()), (None, None, None));
 }
 
-/// One event covers all invalidated entries. Neither a later read nor the sweeper publishes another one for them.
+/// One event covers all invalidated entries. Neither a later read nor the sweeper publishes another one for
+/// them.
 async fn invalidated_entries_have_no_events_of_their_own(eviction: Eviction) {
     let cache = cache(eviction);
     let view = cache.typed::<u8>("v");

@@ -1,4 +1,5 @@
-//! Hedging: a load that takes much longer than usual does not block its key, because another caller starts a second one.
+//! Hedging: a load that takes much longer than usual does not block its key, because another caller starts a
+//! second one.
 
 use std::pin::pin;
 use std::task::Poll;

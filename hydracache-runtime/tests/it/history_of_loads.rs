@@ -1,5 +1,5 @@
-//! Random sequences of failing loads, stale values, cached errors and absent values. Each result is compared with
-//! that of a model. Without an async runtime, nothing happens in the background.
+//! Random sequences of failing loads, stale values, cached errors and absent values. Each result is compared
+//! with that of a model. Without an async runtime, nothing happens in the background.
 
 mod model;
 

@@ -1,5 +1,5 @@
-//! Buses for tests: one with a hook for every method, one that accepts messages only on request, and one whose
-//! calls never return.
+//! Buses for tests: one with a hook for every method, one that accepts messages only on request, and one
+//! whose calls never return.
 
 use std::fmt;
 use std::ops::RangeInclusive;

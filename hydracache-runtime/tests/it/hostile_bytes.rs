@@ -1,4 +1,5 @@
-//! Bytes that would overflow the stack or keep a thread busy are refused. Values of any usual size are decoded.
+//! Bytes that would overflow the stack or keep a thread busy are refused. Values of any usual size are
+//! decoded.
 
 use std::collections::BTreeMap;
 use std::time::Instant;

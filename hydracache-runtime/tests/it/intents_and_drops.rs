@@ -47,7 +47,8 @@ fn assert_completes(cache: HydraCache, scenario: impl FnOnce(&Callers) + Send + 
     end.recv_timeout(seconds(20)).expect("the scenario neither blocks nor panics");
 }
 
-/// A store in which another thread evicts an entry and drops it, while the cache removes the entry or looks at it.
+/// A store in which another thread evicts an entry and drops it, while the cache removes the entry or looks
+/// at it.
 #[derive(Debug, Default)]
 pub(crate) struct EvictsMeanwhile {
     pub(crate) store: MapStore,

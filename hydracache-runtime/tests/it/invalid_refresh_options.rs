@@ -133,8 +133,8 @@ async fn zero_durations_are_an_error(eviction: Eviction) {
     }
 }
 
-/// A duration longer than the clock can count is an error or means "no limit". It must not overflow to a short
-/// one.
+/// A duration longer than the clock can count is an error or means "no limit". It must not overflow to a
+/// short one.
 async fn very_long_durations_do_not_overflow(eviction: Eviction) {
     for span in [Duration::MAX, Duration::from_nanos(u64::MAX)] {
         let windows = [

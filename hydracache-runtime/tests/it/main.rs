@@ -1,4 +1,5 @@
-//! Tests of the public behaviour of the runtime crate, one file per topic. Most run over both built-in stores.
+//! Tests of the public behaviour of the runtime crate, one file per topic. Most run over both built-in
+//! stores.
 
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]
 

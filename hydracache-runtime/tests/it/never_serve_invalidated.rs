@@ -1,5 +1,5 @@
-//! A value that was invalidated, removed or overwritten is never returned again, even to calls that accept stale
-//! values.
+//! A value that was invalidated, removed or overwritten is never returned again, even to calls that accept
+//! stale values.
 
 use std::pin::pin;
 use std::task::Poll;

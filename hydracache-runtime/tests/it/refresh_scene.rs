@@ -1,5 +1,5 @@
-//! Shared by the tests of refreshes and timeouts: a manual data source, a cached value that becomes stale, and
-//! all ways to invalidate it.
+//! Shared by the tests of refreshes and timeouts: a manual data source, a cached value that becomes stale,
+//! and all ways to invalidate it.
 
 use std::collections::VecDeque;
 use std::io;

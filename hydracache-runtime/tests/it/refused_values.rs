@@ -1,4 +1,5 @@
-//! A new value that cannot be stored still shows that the cached one is outdated: no later read returns the old value.
+//! A new value that cannot be stored still shows that the cached one is outdated: no later read returns the
+//! old value.
 
 use std::convert::Infallible;
 use std::future::ready;

@@ -1,4 +1,5 @@
-//! Values that are rejected: of another type, too large, or of unknown size. And fill tokens of another cache.
+//! Values that are rejected: of another type, too large, or of unknown size. And fill tokens of another
+//! cache.
 
 use std::sync::Arc;
 

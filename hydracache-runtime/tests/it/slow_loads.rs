@@ -1,4 +1,5 @@
-//! Loads that take longer than the time to live of their value: the value is never a hit, and the cache says so.
+//! Loads that take longer than the time to live of their value: the value is never a hit, and the cache says
+//! so.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -81,8 +81,8 @@ async fn a_loaded_value_that_was_invalidated_is_counted_as_discarded(eviction: E
     assert!(cache.stats().has_stale_load_discards());
 }
 
-/// An unrelated tag was invalidated before the waiter called. So the discarded value may be older than its call,
-/// and the waiter joins a later load.
+/// An unrelated tag was invalidated before the waiter called. So the discarded value may be older than its
+/// call, and the waiter joins a later load.
 async fn a_waiter_that_rejects_the_loaded_value_is_counted(eviction: Eviction) {
     let cache = cache(eviction);
     let (sender, receiver) = oneshot::channel::<u8>();

@@ -1,5 +1,5 @@
-//! Wait timeouts: a leader that is not polled does not block its waiters for ever, and its late result does not
-//! replace newer values.
+//! Wait timeouts: a leader that is not polled does not block its waiters for ever, and its late result does
+//! not replace newer values.
 
 use std::pin::pin;
 use std::time::Duration;

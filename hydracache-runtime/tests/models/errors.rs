@@ -24,7 +24,8 @@ fn cache() -> HydraCache {
     HydraCache::local().max_capacity(64).build()
 }
 
-/// Loads of which the first `failing` fail. Whoever is told of a failure is told of one that happened in its time.
+/// Loads of which the first `failing` fail. Whoever is told of a failure is told of one that happened in its
+/// time.
 fn shared(failing: u64) -> impl Fn() + Send + Sync + 'static {
     move || {
         let (cache, begun) = (cache(), Arc::new(AtomicU64::new(0)));

@@ -1,5 +1,5 @@
-//! Models of the commit fence: after an invalidation has returned, no caller gets a value that was loaded before
-//! it.
+//! Models of the commit fence: after an invalidation has returned, no caller gets a value that was loaded
+//! before it.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Models of fills and of extra rows of bulk loads: they are stored only if nothing was invalidated since before
-//! the source was read.
+//! Models of fills and of extra rows of bulk loads: they are stored only if nothing was invalidated since
+//! before the source was read.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -50,8 +50,8 @@ fn race(upset: Upset, filling: fn(&Arc<World>)) -> impl Fn() + Send + Sync + 'st
     }
 }
 
-/// Two callers request the same rows in opposite order. Each loads what the other does not. Neither waits before
-/// its own load is complete.
+/// Two callers request the same rows in opposite order. Each loads what the other does not. Neither waits
+/// before its own load is complete.
 fn bulk_callers() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
     let tasks = [["a", "b"], ["b", "a"]].map(|keys| {

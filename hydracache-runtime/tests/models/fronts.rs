@@ -9,8 +9,8 @@ use crate::world::{Entrance, Upset, World, join};
 
 /// A function whose row is cached.
 ///
-/// This store has a lock that the model checker knows. So other tasks can run between the first change of a version and the
-/// change of the store.
+/// This store has a lock that the model checker knows. So other tasks can run between the first change of a
+/// version and the change of the store.
 fn world() -> Arc<World> {
     let world = World::new(Entrance::Blocking, Eviction::TinyLfu);
     world.load();
@@ -34,8 +34,8 @@ fn write(upset: Upset) -> impl Fn() + Send + Sync + 'static {
     }
 }
 
-/// A reader that gets the new row tells another one of it, before the write has returned. The other one must not get the old
-/// row any more.
+/// A reader that gets the new row tells another one of it, before the write has returned. The other one must
+/// not get the old row any more.
 fn tell() {
     let world = world();
     let told = Arc::new(AtomicU64::new(0));
@@ -54,7 +54,8 @@ fn tell() {
     join(tasks);
 }
 
-/// A thread reads while another one subscribes to the hits. The subscriber learns of each hit that begins after it has subscribed.
+/// A thread reads while another one subscribes to the hits. The subscriber learns of each hit that begins
+/// after it has subscribed.
 fn watch() {
     let world = world();
     let (is_watched, seen) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));

@@ -1,8 +1,9 @@
-//! Models of the engine's guarantees under concurrency, run in thousands of schedules by `cargo xtask models`.
+//! Models of the engine's guarantees under concurrency, run in thousands of schedules by
+//! `cargo xtask models`.
 //!
 //! Each model is a program with a few tasks, small enough that every combination of steps occurs. It checks
-//! conditions that must hold in every schedule. With a deliberate bug that breaks the tested rule, the model must
-//! fail. A deadlock needs no check: shuttle fails if all tasks wait.
+//! conditions that must hold in every schedule. With a deliberate bug that breaks the tested rule, the model
+//! must fail. A deadlock needs no check: shuttle fails if all tasks wait.
 
 #![cfg(all(hydracache_shuttle, feature = "test-util", feature = "planted-bugs"))]
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]

@@ -1,5 +1,5 @@
-//! Models of background loads: the commit fence applies to them, and an invalidated value is not even served as a
-//! stale value.
+//! Models of background loads: the commit fence applies to them, and an invalidated value is not even served
+//! as a stale value.
 
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Models of wait timeouts: another caller loads after the timeout, and the late result of the first load does
-//! not replace newer values.
+//! Models of wait timeouts: another caller loads after the timeout, and the late result of the first load
+//! does not replace newer values.
 
 use std::convert::Infallible;
 use std::pin::pin;
@@ -68,9 +68,9 @@ fn stalled_leader() {
     assert!((2..=3).contains(&stats.loads), "no caller loads twice: {stats:?}");
 }
 
-/// The first caller is cancelled, but its load continues. The second caller starts a second load and is no longer polled. The
-/// third caller waits for the second load, and must get the value of the first. The clock stands still, so no timeout ends
-/// the wait.
+/// The first caller is cancelled, but its load continues. The second caller starts a second load and is no
+/// longer polled. The third caller waits for the second load, and must get the value of the first. The clock
+/// stands still, so no timeout ends the wait.
 fn first_of_two_loads() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
     in_runtime(|| {

@@ -29,7 +29,8 @@ fn stale(schedule: impl AsyncFn(HydraCache) -> bool) -> u64 {
     EVICTIONS.into_iter().map(|eviction| u64::from(runtime.block_on(schedule(roomy(eviction))))).sum()
 }
 
-/// A load reads, `meanwhile` happens to its row, and the load returns. True if a later read returns the old row.
+/// A load reads, `meanwhile` happens to its row, and the load returns. True if a later read returns the old
+/// row.
 async fn overtaken(cache: HydraCache, meanwhile: impl AsyncFnOnce(&Function)) -> bool {
     let (function, source) = (Function::new(cache), Source::new(1));
     let (gate, load) = source.gated();

@@ -1,4 +1,5 @@
-//! A store that evicts on request. So a test can tell an entry in the front of a thread from one in the store.
+//! A store that evicts on request. So a test can tell an entry in the front of a thread from one in the
+//! store.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};

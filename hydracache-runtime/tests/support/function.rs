@@ -1,6 +1,7 @@
 //! An annotated function, written out as its attribute would write it.
 //!
-//! Tags that are known only once the value is known exist for annotated functions alone, so this is the way to them.
+//! Tags that are known only once the value is known exist for annotated functions alone, so this is the way
+//! to them.
 
 use std::convert::Infallible;
 use std::future::Future;

@@ -85,8 +85,8 @@ struct Counted {
     references: Arc<()>,
 }
 
-/// Lets many threads read the same entries, each of them often, and then removes all entries. Returns how many of them the
-/// threads still keep.
+/// Lets many threads read the same entries, each of them often, and then removes all entries. Returns how
+/// many of them the threads still keep.
 pub(crate) fn kept_by_threads() -> u64 {
     kept(ValueFormat::encodable())
 }
@@ -96,7 +96,8 @@ pub(crate) fn kept_in_memory_only() -> u64 {
     kept(ValueFormat::memory_only())
 }
 
-/// Lets a thread read entries often, waits until it has ended, and removes all entries. Returns how many of them are still kept.
+/// Lets a thread read entries often, waits until it has ended, and removes all entries. Returns how many of
+/// them are still kept.
 pub(crate) fn kept_by_an_ended_thread() -> u64 {
     let reader = Reader::of(CAPACITY, ValueFormat::encodable());
     let value = Counted { references: Arc::default() };

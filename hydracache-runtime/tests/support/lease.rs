@@ -1,4 +1,5 @@
-//! A cluster whose nodes need a lease, and schedules in which a read without one must not be answered from the cache.
+//! A cluster whose nodes need a lease, and schedules in which a read without one must not be answered from
+//! the cache.
 
 use std::fmt;
 use std::pin::pin;
@@ -31,7 +32,8 @@ impl Lease {
         self.is_valid.store(is_valid, Ordering::SeqCst);
     }
 
-    /// The node gets its lease during a check, right after `event`. Until then it has none. `checks` come before it.
+    /// The node gets its lease during a check, right after `event`. Until then it has none. `checks` come
+    /// before it.
     pub(crate) fn begins_after(&self, checks: u32, event: impl FnOnce() + Send + 'static) {
         self.set(false);
         *self.event.lock().unwrap() = Some((checks, Box::new(event)));
@@ -99,8 +101,8 @@ pub(crate) async fn leased(eviction: Eviction) -> (HydraCache, Arc<Lease>) {
     (builder.node_id("a").start().await.unwrap(), lease)
 }
 
-/// A node without a lease has missed an invalidation. During a read it hears of it and gets a lease. True if the read returns
-/// the old value.
+/// A node without a lease has missed an invalidation. During a read it hears of it and gets a lease. True if
+/// the read returns the old value.
 pub(crate) async fn lease_begins_during_a_read(eviction: Eviction) -> bool {
     let (cache, lease) = leased(eviction).await;
     cache.put("k", "old".to_owned(), CacheOptions::new()).await.unwrap();
@@ -109,7 +111,8 @@ pub(crate) async fn lease_begins_during_a_read(eviction: Eviction) -> bool {
     cache.get::<String>("k").await.unwrap().is_some()
 }
 
-/// A node loses its lease while it loads, and misses an invalidation. True if a new call returns what was read before.
+/// A node loses its lease while it loads, and misses an invalidation. True if a new call returns what was
+/// read before.
 pub(crate) async fn load_of_a_node_without_a_lease(eviction: Eviction) -> bool {
     let (cache, lease) = leased(eviction).await;
     let (function, source) = (Function::new(cache), Source::new(1));
@@ -129,8 +132,8 @@ pub(crate) async fn load_of_a_node_without_a_lease(eviction: Eviction) -> bool {
     row.version < acknowledged
 }
 
-/// As [`load_of_a_node_without_a_lease`], but the node hears of the invalidation and gets a lease while the call arrives. The
-/// invalidated tag is known only when the load has ended.
+/// As [`load_of_a_node_without_a_lease`], but the node hears of the invalidation and gets a lease while the
+/// call arrives. The invalidated tag is known only when the load has ended.
 pub(crate) async fn lease_begins_while_a_call_arrives(eviction: Eviction) -> bool {
     let (cache, lease) = leased(eviction).await;
     let (function, source) = (Function::new(cache.clone()), Source::new(1));

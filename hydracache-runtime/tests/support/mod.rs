@@ -1,5 +1,5 @@
-//! Shared by the concurrency tests: loaders that pause, an annotated function written by hand, and the staleness
-//! checker.
+//! Shared by the concurrency tests: loaders that pause, an annotated function written by hand, and the
+//! staleness checker.
 
 #![allow(dead_code, reason = "each test binary uses some of the items")]
 

@@ -8,8 +8,8 @@ use subtle::ConstantTimeEq;
 
 /// Decides who may change caches through the actuator.
 ///
-/// [`BearerToken`] is the simplest form. To use the accounts of your application, pass a closure that returns the name of the
-/// caller:
+/// [`BearerToken`] is the simplest form. To use the accounts of your application, pass a closure that returns
+/// the name of the caller:
 ///
 /// ```
 /// use axum::http::request::Parts;
@@ -63,7 +63,8 @@ impl BearerToken {
     ///
     /// # Panics
     ///
-    /// If the token has fewer than 12 bytes, because it could be guessed. An empty variable would otherwise let everybody in.
+    /// If the token has fewer than 12 bytes, because it could be guessed. An empty variable would otherwise
+    /// let everybody in.
     pub fn new(token: impl Into<String>) -> Self {
         let token = token.into();
         assert!(

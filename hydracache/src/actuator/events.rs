@@ -49,7 +49,8 @@ impl Reader {
     }
 }
 
-/// `GET /events`. A reader that connects again continues after the header `Last-Event-ID`, which browsers send.
+/// `GET /events`. A reader that connects again continues after the header `Last-Event-ID`, which browsers
+/// send.
 pub(super) async fn stream(
     State(shared): State<Arc<Shared>>,
     headers: HeaderMap,

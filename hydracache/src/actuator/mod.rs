@@ -1,4 +1,5 @@
-//! HTTP endpoints for operators: what the caches do, why calls miss, and a live page. Needs the feature `actuator`.
+//! HTTP endpoints for operators: what the caches do, why calls miss, and a live page. Needs the feature
+//! `actuator`.
 //!
 //! Two lines add them to an existing [axum] application. Everything annotated is listed, called or not:
 //!
@@ -13,8 +14,8 @@
 //! # let _ = application;
 //! ```
 //!
-//! Then open `/actuator/hydracache/ui`. The page answers three questions: is the cache earning its keep, what is wrong, and which
-//! functions cost the most time. Its numbers cover the last 15 minutes.
+//! Then open `/actuator/hydracache/ui`. The page answers three questions: is the cache earning its keep, what
+//! is wrong, and which functions cost the most time. Its numbers cover the last 15 minutes.
 //!
 //! Reads of `hydracache-db` are listed like functions, as `query <name> of <namespace>`: by the name of the
 //! query, or else by its entity or collection. A cache lists 256 of them. Others count as its direct calls.
@@ -45,18 +46,20 @@
 //! | `POST /functions/{name}/refresh` | ends the time to live of all entries of a function |
 //! | `POST /functions/{name}/bypass?for_s=600` | runs a function without its cache; `on=false` ends that |
 //!
-//! Parameters are in the query or in a JSON object. `dry_run=true` only counts the entries. Requests need the header
-//! `x-hydracache`, which other web sites cannot send. Each write is logged with the name of its author.
+//! Parameters are in the query or in a JSON object. `dry_run=true` only counts the entries. Requests need the
+//! header `x-hydracache`, which other web sites cannot send. Each write is logged with the name of its
+//! author.
 //!
 //! An error is a JSON object as in [RFC 9457], with a `detail` that says what to do.
 //!
 //! # In production
 //!
-//! - **Protect it.** Keys can contain personal data, and anybody who reaches the routes can read them. Put them behind the
-//!   authentication of your application, or serve them on a port of their own with [`serve`].
-//! - **Limits.** At most 64 reports are created at a time, and 64 event streams are open. Further requests get the status 503.
-//! - **Cost.** A hit costs the same with and without an actuator. Counters are summed when somebody reads them. The cache is only
-//!   searched when somebody asks for its content, and at most 2 % of the time.
+//! - **Protect it.** Keys can contain personal data, and anybody who reaches the routes can read them. Put
+//!   them behind the authentication of your application, or serve them on a port of their own with [`serve`].
+//! - **Limits.** At most 64 reports are created at a time, and 64 event streams are open. Further requests
+//!   get the status 503.
+//! - **Cost.** A hit costs the same with and without an actuator. Counters are summed when somebody reads
+//!   them. The cache is only searched when somebody asks for its content, and at most 2 % of the time.
 //!
 //! [axum]: https://docs.rs/axum
 //! [RFC 9457]: https://www.rfc-editor.org/rfc/rfc9457
@@ -129,10 +132,12 @@ impl Shared {
 impl HydraCacheActuator {
     /// Shows the caches and annotated functions of the current [`Runtime`].
     ///
-    /// With the installed runtime, these are all caches that exist when [`routes`](Self::routes) is called, also those of a
-    /// `DbCache`, unless they are [`standalone`](crate::LocalBuilder::standalone). So build the routes last.
+    /// With the installed runtime, these are all caches that exist when [`routes`](Self::routes) is called,
+    /// also those of a `DbCache`, unless they are [`standalone`](crate::LocalBuilder::standalone). So build
+    /// the routes last.
     ///
-    /// Install the runtime before. Otherwise this creates the default runtime, and a later `install` fails and names this place.
+    /// Install the runtime before. Otherwise this creates the default runtime, and a later `install` fails
+    /// and names this place.
     #[track_caller]
     pub fn discover() -> Self {
         Self::new(HydraCacheRegistry::from(Runtime::current()))

@@ -27,8 +27,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Serves routes over HTTP/1.1 until `until` completes. Then running requests get 5 seconds.
 ///
-/// `axum::serve` waits for slow clients without a limit. Here a connection is closed if it does not send the headers of a request
-/// within 10 seconds, so idle and malicious clients cannot use up the connections, of which there are at most 4,096.
+/// `axum::serve` waits for slow clients without a limit. Here a connection is closed if it does not send the
+/// headers of a request within 10 seconds, so idle and malicious clients cannot use up the connections, of
+/// which there are at most 4,096.
 ///
 /// ```
 /// use axum::Router;

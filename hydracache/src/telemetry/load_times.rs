@@ -9,8 +9,8 @@ use hydracache_runtime::insight::{Insight, LoadTimes};
 pub(super) struct Exported(HashMap<(String, String), Vec<u64>>);
 
 impl Exported {
-    /// Calls `record` with the cache, the function, a load time in seconds and how many new loads took about that long. The time is
-    /// off by at most an eighth.
+    /// Calls `record` with the cache, the function, a load time in seconds and how many new loads took about
+    /// that long. The time is off by at most an eighth.
     pub(super) fn new_loads(&mut self, insight: &Insight, mut record: impl FnMut(&str, &str, f64, u64)) {
         for LoadTimes { cache, function, times } in insight.load_times_of_all() {
             let before =

@@ -9,7 +9,8 @@ use metrics::Label;
 use super::Export;
 use super::load_times::Exported;
 
-/// Passes all numbers on to the recorder of the crate [metrics](https://docs.rs/metrics), and so to its exporters.
+/// Passes all numbers on to the recorder of the crate [metrics](https://docs.rs/metrics), and so to its
+/// exporters.
 ///
 /// Names and labels are those of the [actuator](crate::actuator)'s route `/metrics`.
 ///

@@ -11,8 +11,9 @@
 //!
 //! # Spans
 //!
-//! Each load runs in a span named `cache.load`, at the level `INFO`. Its fields are `cache.name` and `cache.namespace`, and after a
-//! failure `otel.status_code`. With the crate `tracing-opentelemetry` they become OpenTelemetry spans. A hit has no span.
+//! Each load runs in a span named `cache.load`, at the level `INFO`. Its fields are `cache.name` and
+//! `cache.namespace`, and after a failure `otel.status_code`. With the crate `tracing-opentelemetry` they
+//! become OpenTelemetry spans. A hit has no span.
 //!
 //! [metrics]: https://docs.rs/metrics
 //! [OpenTelemetry]: https://docs.rs/opentelemetry

@@ -21,8 +21,9 @@ const MOST_VALUES: u64 = 1_000;
 /// | `cache.operation.duration` | histogram | s | `cache.name`, `cache.function`, `cache.operation` = `cache.load` |
 /// | `cache.size` | gauge | entry | `cache.name` |
 ///
-/// Activities of the operation `cache.get`: `cache.hit`, `cache.miss`, `cache.stale`. Of `cache.load`: `cache.ok`, `cache.error`. Of
-/// `cache.invalidate`: `cache.invalidated`. The durations are off by at most an eighth.
+/// Activities of the operation `cache.get`: `cache.hit`, `cache.miss`, `cache.stale`. Of `cache.load`:
+/// `cache.ok`, `cache.error`. Of `cache.invalidate`: `cache.invalidated`. The durations are off by at most an
+/// eighth.
 ///
 /// ```
 /// use hydracache::{Runtime, telemetry};

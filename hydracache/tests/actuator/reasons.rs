@@ -64,7 +64,8 @@ async fn evicted_keys() {
             }
             let missed = client.missed().await;
             let (first, again) = (missed["first"].as_u64().unwrap(), missed["evicted"].as_u64().unwrap());
-            // The second round evicts entries that it would have found. The reason of the oldest is no longer known.
+            // The second round evicts entries that it would have found. The reason of the oldest is no longer
+            // known.
             assert!(first + again >= 200 + evicted as u64, "{missed}, {evicted} were evicted");
             assert!(first < 220, "{missed}");
         })

@@ -4,11 +4,13 @@ use serde_json::Value;
 
 use super::client::{Shelf, Shop, change_price, price};
 
-/// Fields of the samples that only a cluster, a second tier, a cache bounded by bytes or a completed simulation has.
+/// Fields of the samples that only a cluster, a second tier, a cache bounded by bytes or a completed
+/// simulation has.
 const ELSEWHERE: [&str; 8] =
     ["owner", "tier", "since", "lost_ms", "node", "capacity_bytes", "sampled", "sizes"];
 
-/// Checks that `real` has every field of `sample`, with a value of the same type. `null` is allowed where the page expects it.
+/// Checks that `real` has every field of `sample`, with a value of the same type. `null` is allowed where the
+/// page expects it.
 fn compare(path: &str, sample: &Value, real: &Value) {
     match (sample, real) {
         (Value::Object(sample), Value::Object(real)) => {

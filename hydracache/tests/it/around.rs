@@ -1,4 +1,5 @@
-//! Edge cases: unlimited capacity, values of other types, escaped names, and counters after a runtime is dropped.
+//! Edge cases: unlimited capacity, values of other types, escaped names, and counters after a runtime is
+//! dropped.
 
 use std::sync::Arc;
 

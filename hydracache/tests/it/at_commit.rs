@@ -1,5 +1,5 @@
-//! Writes inside a transaction: their invalidations take effect when the transaction is committed, and not after
-//! a rollback.
+//! Writes inside a transaction: their invalidations take effect when the transaction is committed, and not
+//! after a rollback.
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;

@@ -1,4 +1,5 @@
-//! Methods in blocks with `#[cached_impl]`: their handles, instances, generics and traits, and detached loads.
+//! Methods in blocks with `#[cached_impl]`: their handles, instances, generics and traits, and detached
+//! loads.
 
 use std::marker::PhantomData;
 use std::sync::Arc;

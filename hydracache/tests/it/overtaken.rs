@@ -1,4 +1,5 @@
-//! Loads whose value is outdated when they end: because of a refresh, an invalidation of a late tag, or a panic.
+//! Loads whose value is outdated when they end: because of a refresh, an invalidation of a late tag, or a
+//! panic.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

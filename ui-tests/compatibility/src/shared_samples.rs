@@ -67,7 +67,8 @@ async fn redis_records(url: &str) -> Result<Vec<(String, Vec<u8>)>> {
     Ok(records)
 }
 
-/// A stored marker is mixed with the id of its server. This removes the id for a sample, and adds it for a server.
+/// A stored marker is mixed with the id of its server. This removes the id for a sample, and adds it for a
+/// server.
 pub fn toggle_server_id(server: &mut redis::Connection, stored: Vec<u8>) -> Result<Vec<u8>> {
     let Ok(marker) = <[u8; 16]>::try_from(&stored[..]) else { return Ok(stored) };
     let info: redis::InfoDict = redis::cmd("INFO").arg("replication").query(server)?;

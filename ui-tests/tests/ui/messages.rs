@@ -1,4 +1,5 @@
-//! Removes from the compiler's output what differs between machines, and where in its files the library's code is.
+//! Removes from the compiler's output what differs between machines, and where in its files the library's
+//! code is.
 
 /// The output as an `.stderr` file has it.
 pub(crate) fn normalize(output: &str) -> String {
@@ -24,8 +25,9 @@ enum Owner {
 
 /// Normalizes one error with its notes.
 ///
-/// Lines below a heading begin with a column for line numbers. Its width is that of the longest number, which may be a
-/// line number of the library. So those numbers are removed, and the column gets the width that the others need.
+/// Lines below a heading begin with a column for line numbers. Its width is that of the longest number, which
+/// may be a line number of the library. So those numbers are removed, and the column gets the width that the
+/// others need.
 fn normalize_message(message: &str) -> String {
     let Some(width) = message.lines().find_map(|line| line.find("--> ")) else {
         return message.to_owned();
@@ -65,7 +67,8 @@ fn split_number(line: &str, width: usize) -> Option<(&str, &str)> {
     number.bytes().all(|byte| byte.is_ascii_digit()).then_some((number, text))
 }
 
-/// `hydracache/src/lib.rs:3:14` becomes `$WORKSPACE/hydracache/src/lib.rs`. Places in the program itself stay.
+/// `hydracache/src/lib.rs:3:14` becomes `$WORKSPACE/hydracache/src/lib.rs`. Places in the program itself
+/// stay.
 fn normalize_place(place: &str) -> (Owner, String) {
     if place.starts_with("tests/") || place.starts_with(env!("CARGO_TARGET_TMPDIR")) {
         return (Owner::Program, place.to_owned());

@@ -55,7 +55,8 @@ fn expect_success(output: &Output, failure: &str) -> io::Result<()> {
     Err(io::Error::other(format!("{failure}\n{}", String::from_utf8_lossy(&output.stderr))))
 }
 
-/// Compares the errors of a program with its `.stderr` file. With `update`, other errors are written to the file.
+/// Compares the errors of a program with its `.stderr` file. With `update`, other errors are written to the
+/// file.
 pub(crate) fn is_refused(compiler: &Compiler, program: &Path, update: bool) -> io::Result<()> {
     let output = compiler.check(program)?;
     if output.status.success() {

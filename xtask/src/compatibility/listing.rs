@@ -47,7 +47,8 @@ impl Index<'_> {
         &self.0[id.to_string()]
     }
 
-    /// Leaves out that a trait is *not* implemented, and the methods of an implementation, which its trait decides.
+    /// Leaves out that a trait is *not* implemented, and the methods of an implementation, which its trait
+    /// decides.
     fn is_promised(&self, item: &PublicItem) -> bool {
         let inner = &self.item(&item.id().0)["inner"];
         let is_in_trait_impl =
@@ -55,8 +56,8 @@ impl Index<'_> {
         inner["impl"]["is_negative"] != true && !(is_in_trait_impl && inner["function"].is_object())
     }
 
-    /// The parts that a program must name completely: variants in a `match`, fields in a literal, required items of a trait.
-    /// One more of them breaks it.
+    /// The parts that a program must name completely: variants in a `match`, fields in a literal, required
+    /// items of a trait. One more of them breaks it.
     fn closed_list(&self, item: &PublicItem) -> Option<BTreeSet<&str>> {
         if item.to_string().contains("#[non_exhaustive]") {
             return None;

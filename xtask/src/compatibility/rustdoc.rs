@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use crate::workspace;
 
-/// JSON is an unstable output of rustdoc. Only rustdoc gets the variable that allows it: build scripts watch it, so cargo would
-/// compile all dependencies again.
+/// JSON is an unstable output of rustdoc. Only rustdoc gets the variable that allows it: build scripts watch
+/// it, so cargo would compile all dependencies again.
 const WRAPPER: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n";
 
 /// The features of the described crates.

@@ -26,7 +26,8 @@ impl Package {
         Some(self.folder().join("bin").join(self.program)).filter(|path| path.is_file())
     }
 
-    /// Installs the server if it is missing. Returns `false`, after a warning, if the tests must do without it.
+    /// Installs the server if it is missing. Returns `false`, after a warning, if the tests must do without
+    /// it.
     pub(super) fn provide(&self) -> anyhow::Result<bool> {
         if self.program().is_some() {
             return Ok(true);

@@ -26,7 +26,8 @@ pub(super) struct Plain {
     scheme: &'static str,
 }
 
-/// Redis and Valkey speak the same protocol. The server writes no files, because nobody needs the data after the tests.
+/// Redis and Valkey speak the same protocol. The server writes no files, because nobody needs the data after
+/// the tests.
 pub(super) const REDIS: Plain = Plain {
     programs: &["redis-server", "valkey-server"],
     arguments: &["--bind", "127.0.0.1", "--save", "", "--appendonly", "no"],

@@ -1,6 +1,7 @@
 //! The rolling deploy and its staleness checker.
 //!
-//! Values have no time to live, and each write is checked before the next one. So nothing hides a lost invalidation.
+//! Values have no time to live, and each write is checked before the next one. So nothing hides a lost
+//! invalidation.
 
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -120,7 +121,8 @@ impl Deploy {
         Ok(None)
     }
 
-    /// Checks that the releases read each other's values: the source changes, yet all return what the first one has loaded.
+    /// Checks that the releases read each other's values: the source changes, yet all return what the first
+    /// one has loaded.
     fn share_a_value(&self, nodes: &mut [Node]) -> anyhow::Result<()> {
         for first in 0..nodes.len() {
             let name = format!("shared-{}-{first}", self.version);

@@ -73,7 +73,8 @@ impl Program {
     }
 }
 
-/// The manifest without what a release may not know: the dependencies of the tests, and those for sharing values.
+/// The manifest without what a release may not know: the dependencies of the tests, and those for sharing
+/// values.
 fn manifest(today: &str, shares_values: bool) -> String {
     let lines = today.lines().take_while(|line| *line != "[dev-dependencies]");
     let known = lines.filter(|line| shares_values || !line.contains("optional = true"));

@@ -7,8 +7,8 @@ use crate::trace::Trace;
 
 /// Search radii in kilometres.
 ///
-/// Page `p` becomes a search around airport `p % airports` with radius `RADII_KM[p / airports]`. Seven radii for 28,298
-/// airports give 198,086 distinct calls, enough for the 186,880 pages of the trace.
+/// Page `p` becomes a search around airport `p % airports` with radius `RADII_KM[p / airports]`. Seven radii
+/// for 28,298 airports give 198,086 distinct calls, enough for the 186,880 pages of the trace.
 pub(crate) const RADII_KM: [u32; 7] = [10, 25, 50, 75, 100, 150, 200];
 
 /// The arguments of one call of `nearby`.

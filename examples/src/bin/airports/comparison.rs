@@ -10,8 +10,8 @@ use crate::calls::{Call, Calls};
 use crate::progress::Progress;
 use crate::replay::{ReplayError, Report, Schedule, replay};
 
-/// Number of calls in the calibration, which warms up the page cache and estimates the speed without the cache.
-/// They are spread over the whole trace, because later pages use larger radii and are slower.
+/// Number of calls in the calibration, which warms up the page cache and estimates the speed without the
+/// cache. They are spread over the whole trace, because later pages use larger radii and are slower.
 const CALIBRATION: usize = 5_000;
 
 /// How long each paced replay takes at most, in seconds.
@@ -87,7 +87,8 @@ fn rate(calibration: &Report) -> u32 {
     u32::try_from(calibration.throughput() / 2).unwrap_or(u32::MAX).clamp(1, HIGHEST_RATE)
 }
 
-/// The number of requests that fit the budget at the calibrated speed, rounded down to two significant digits.
+/// The number of requests that fit the budget at the calibrated speed, rounded down to two significant
+/// digits.
 fn prefix(calibration: &Report, requests: usize, budget: Duration) -> usize {
     let fitting =
         budget.as_nanos() * u128::from(calibration.requests) / calibration.elapsed.as_nanos().max(1);
@@ -96,7 +97,8 @@ fn prefix(calibration: &Report, requests: usize, budget: Duration) -> usize {
         return requests;
     }
     let round = 10_usize.pow(fitting.checked_ilog10().unwrap_or(0).saturating_sub(1));
-    // Replay at least as many calls as the calibration: they are always affordable, and fewer give no useful result.
+    // Replay at least as many calls as the calibration: they are always affordable, and fewer give no useful
+    // result.
     (fitting / round * round).max(CALIBRATION).min(requests)
 }
 

@@ -10,7 +10,8 @@ use tempfile::TempDir;
 use crate::load::{self, LOADED};
 use crate::source::{self, BadLine};
 
-/// Number of connections. sqlx runs each SQLite connection on its own thread; more than 8 did not improve throughput.
+/// Number of connections. sqlx runs each SQLite connection on its own thread; more than 8 did not improve
+/// throughput.
 const CONNECTIONS: u32 = 8;
 
 /// Size of the memory map: larger than the database, so that reads need no copy.

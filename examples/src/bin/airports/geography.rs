@@ -2,9 +2,9 @@
 //!
 //! On the sphere, the date line and the poles need no special cases.
 //!
-//! The straight line between two points (the chord) grows with the distance over the ground. SQL can therefore compare
-//! squared chords without trigonometric functions, which the bundled SQLite lacks. `2 R asin(chord / 2)` converts a
-//! chord into the exact great-circle distance (haversine formula).
+//! The straight line between two points (the chord) grows with the distance over the ground. SQL can
+//! therefore compare squared chords without trigonometric functions, which the bundled SQLite lacks.
+//! `2 R asin(chord / 2)` converts a chord into the exact great-circle distance (haversine formula).
 
 /// Mean radius of the Earth in kilometres.
 pub(crate) const EARTH_RADIUS_KM: f64 = 6371.0088;
@@ -16,7 +16,8 @@ pub(crate) fn unit_vector(latitude: f64, longitude: f64) -> [f64; 3] {
     [cos_latitude * cos_longitude, cos_latitude * sin_longitude, sin_latitude]
 }
 
-/// Converts a distance over the ground into a chord. Distances over half the circumference give the maximum, 2.
+/// Converts a distance over the ground into a chord. Distances over half the circumference give the
+/// maximum, 2.
 pub(crate) fn chord(distance_km: f64) -> f64 {
     let angle = (distance_km / EARTH_RADIUS_KM).clamp(0.0, std::f64::consts::PI);
     2.0 * (angle / 2.0).sin()

@@ -8,7 +8,8 @@ use crate::model::Airport;
 /// Value of `PRAGMA user_version` in a database that contains the airports.
 pub(crate) const LOADED: i32 = 2;
 
-/// Rows per `INSERT`. With 15 values each, this stays below SQLite's limit of 32,766 parameters per statement.
+/// Rows per `INSERT`. With 15 values each, this stays below SQLite's limit of 32,766 parameters per
+/// statement.
 const ROWS_PER_INSERT: usize = 250;
 
 /// Replaces the tables of older versions of this program.
@@ -64,7 +65,8 @@ pub(crate) async fn load(pool: &SqlitePool, airports: &[Airport]) -> Result<(), 
 /// Sets `user_version` to [`LOADED`]. A pragma accepts no parameters, so the number is repeated here.
 const MARK_LOADED: &str = "PRAGMA user_version = 2";
 
-/// Inserts rows with one statement. All full chunks produce the same SQL text, so SQLite prepares it only once.
+/// Inserts rows with one statement. All full chunks produce the same SQL text, so SQLite prepares it only
+/// once.
 async fn insert(connection: &mut SqliteConnection, rows: &[Airport]) -> Result<(), sqlx::Error> {
     let mut insert = QueryBuilder::<Sqlite>::new(INSERT);
     insert.push_values(rows, |mut values, airport| {

@@ -1,4 +1,5 @@
-//! An HTTP service for 28,298 real airports, and a benchmark that replays a real trace with and without the cache.
+//! An HTTP service for 28,298 real airports, and a benchmark that replays a real trace with and without the
+//! cache.
 //!
 //! ```sh
 //! cargo run --release -p hydracache-examples --bin airports -- --traffic  # serves HTTP and a live page on port 8080
@@ -138,7 +139,8 @@ async fn serve(airports: Airports, port: u16, traffic: bool) -> Result<(), Failu
 /// The routes of the service and of the actuator.
 fn routes(airports: Airports) -> Router {
     let actuator = HydraCacheActuator::discover().application("airports", env!("CARGO_PKG_VERSION"));
-    // Everybody on this computer may change the cache of an example. A real service would pass its own rule here.
+    // Everybody on this computer may change the cache of an example. A real service would pass its own rule
+    // here.
     let actuator = actuator.writes(|_: &Parts| Ok("a visitor".to_owned()));
     Router::new().nest_service("/actuator/hydracache", actuator.routes()).merge(http::routes(airports))
 }

@@ -15,8 +15,8 @@ use crate::progress::Progress;
 /// Number of concurrent callers.
 pub(crate) const WORKERS: usize = 16;
 
-/// Number of calls after which a worker reports progress and yields. Cache hits never wait, so without the yield a worker
-/// would block its thread for the whole trace.
+/// Number of calls after which a worker reports progress and yields. Cache hits never wait, so without the
+/// yield a worker would block its thread for the whole trace.
 const BATCH: u64 = 512;
 
 /// The results of one replay.

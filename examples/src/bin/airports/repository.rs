@@ -77,8 +77,8 @@ impl Airports {
 
     /// Finds an airport by its ICAO code in upper case.
     ///
-    /// A hit in the last 20 % of the TTL starts a load in the background. If the database fails, callers get the old value
-    /// for up to one hour after expiry.
+    /// A hit in the last 20 % of the TTL starts a load in the background. If the database fails, callers get
+    /// the old value for up to one hour after expiry.
     #[cached(
         receiver = skip,
         key = "airport:{icao}",
@@ -120,7 +120,8 @@ impl Airports {
 
     /// Lists the airports of a country that have an IATA code.
     ///
-    /// The list can be long. With an `Arc`, a hit does not copy it; `memory_only` is required for types without serde.
+    /// The list can be long. With an `Arc`, a hit does not copy it; `memory_only` is required for types
+    /// without serde.
     #[cached(receiver = skip, key = "country:{country}", tags = ["country:{country}"], memory_only)]
     pub(crate) async fn of_country(&self, country: &str) -> Result<Arc<[AirportName]>, sqlx::Error> {
         self.count();
@@ -128,7 +129,8 @@ impl Airports {
         Ok(found.into())
     }
 
-    /// Finds the nearest 25 other airports within the radius, nearest first. The list is empty for an unknown code.
+    /// Finds the nearest 25 other airports within the radius, nearest first. The list is empty for an unknown
+    /// code.
     ///
     /// The tags depend on the loaded value: one for each airport in the list.
     #[cached(
@@ -153,9 +155,9 @@ impl Airports {
 
     /// Renames an airport. Returns `false` if it no longer exists.
     ///
-    /// Invalidates the airport, lists that contain it, the list of its country, and all searches. The method takes the
-    /// whole airport instead of its code, so that all tags are known before the query runs. They are then invalidated even
-    /// if the request is cancelled during the query.
+    /// Invalidates the airport, lists that contain it, the list of its country, and all searches. The method
+    /// takes the whole airport instead of its code, so that all tags are known before the query runs. They
+    /// are then invalidated even if the request is cancelled during the query.
     #[invalidates(tags = ["airport:{airport.icao}", "country:{airport.country}", "names"])]
     pub(crate) async fn rename(&self, airport: &Airport, name: &str) -> Result<bool, sqlx::Error> {
         self.count();

@@ -41,8 +41,8 @@ impl Display for Comparison {
 }
 
 impl Comparison {
-    /// The estimated number of queries that the cache saved: the uncached queries per request, times the cached requests,
-    /// minus the queries that the cached replay ran.
+    /// The estimated number of queries that the cache saved: the uncached queries per request, times the
+    /// cached requests, minus the queries that the cached replay ran.
     fn queries_saved(&self) -> u128 {
         let Self { uncached, cached, .. } = self;
         let without =

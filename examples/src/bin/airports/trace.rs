@@ -67,7 +67,8 @@ fn parse(text: &str) -> Result<Trace, TraceError> {
     Ok(trace)
 }
 
-/// Parses the first page and the count of one line. Pages fit 32 bits, so `first + count` cannot overflow 64 bits.
+/// Parses the first page and the count of one line. Pages fit 32 bits, so `first + count` cannot overflow 64
+/// bits.
 fn request(line: &str) -> Option<(u64, u16)> {
     let mut fields = line.split_ascii_whitespace();
     let first: u32 = fields.next()?.parse().ok()?;

@@ -1,4 +1,5 @@
-//! Traffic for `--traffic`: calls like those of a real service, so that the page of the actuator has something to show.
+//! Traffic for `--traffic`: calls like those of a real service, so that the page of the actuator has
+//! something to show.
 
 use std::sync::Arc;
 use std::time::Duration;

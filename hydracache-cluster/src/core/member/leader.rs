@@ -10,8 +10,8 @@ use crate::fault_injection::{PlantedBug, planted};
 impl Member {
     /// Each term in which this member leads has a table of its own.
     ///
-    /// A former leader must not go on with its table: raft would forward its questions to the next leader, and it would
-    /// grant leases that the next leader does not know.
+    /// A former leader must not go on with its table: raft would forward its questions to the next leader,
+    /// and it would grant leases that the next leader does not know.
     pub(super) fn watch_leadership(&mut self) {
         let term = self.replica.leads();
         if self.table.as_ref().map(LeaseTable::term) == term {
@@ -57,7 +57,8 @@ impl Member {
         }
     }
 
-    /// Does what has become possible: asks the majority, grants leases, and tells which invalidations are final.
+    /// Does what has become possible: asks the majority, grants leases, and tells which invalidations are
+    /// final.
     pub(super) fn lead(&mut self) {
         let leads = self.leads();
         let Some(table) = &mut self.table else { return };

@@ -26,11 +26,13 @@ use crate::registry::{ProcessId, Registry};
 
 /// The protocol of one member, as a state machine without a clock, a thread or I/O.
 ///
-/// Its methods are the events. Each one gets the time on the clock of this process, which must be read **after** the
-/// event has happened, for example after a message has arrived. The clock must go on while the machine is suspended
-/// (`CLOCK_BOOTTIME` on Linux). After each event, execute what [`take_commands`](Self::take_commands) returns.
+/// Its methods are the events. Each one gets the time on the clock of this process, which must be read
+/// **after** the event has happened, for example after a message has arrived. The clock must go on while the
+/// machine is suspended (`CLOCK_BOOTTIME` on Linux). After each event, execute what
+/// [`take_commands`](Self::take_commands) returns.
 ///
-/// The state that the other methods return is for diagnostics. It may be ahead of commands that are not executed yet.
+/// The state that the other methods return is for diagnostics. It may be ahead of commands that are not
+/// executed yet.
 ///
 /// ```
 /// use std::time::Duration;
@@ -107,11 +109,11 @@ impl fmt::Debug for Member {
 }
 
 impl Member {
-    /// Starts a member from the log on its disk: [`SavedLog::founding`] for the first start of a founding member, the
-    /// empty log for the first start of any other.
+    /// Starts a member from the log on its disk: [`SavedLog::founding`] for the first start of a founding
+    /// member, the empty log for the first start of any other.
     ///
-    /// The cache must be empty. Returns an error of kind [`ErrorKind::DamagedLog`](crate::ErrorKind::DamagedLog) if the
-    /// log contradicts itself.
+    /// The cache must be empty. Returns an error of kind
+    /// [`ErrorKind::DamagedLog`](crate::ErrorKind::DamagedLog) if the log contradicts itself.
     ///
     /// # Panics
     ///
@@ -136,8 +138,8 @@ impl Member {
         Ok(member)
     }
 
-    /// Time has passed. Call this every [`TICK`](super::TICK). After a pause, call it once and not for each missed tick,
-    /// or a leader would step down.
+    /// Time has passed. Call this every [`TICK`](super::TICK). After a pause, call it once and not for each
+    /// missed tick, or a leader would step down.
     pub fn tick(&mut self, now: Duration) {
         self.event(now, |member| {
             member.commands.append(&mut member.delayed);
@@ -155,8 +157,8 @@ impl Member {
 
     /// Invalidates on all nodes.
     ///
-    /// Invalidate in the local cache first, so that reads in this process see the change at once. The protocol itself
-    /// does not need that.
+    /// Invalidate in the local cache first, so that reads in this process see the change at once. The
+    /// protocol itself does not need that.
     ///
     /// The answer is [`Command::Confirm`], or [`Command::NotConfirmed`] after
     /// [`CONFIRM_WITHIN`](super::CONFIRM_WITHIN), each with the same `ticket`.
@@ -164,28 +166,29 @@ impl Member {
         self.event(now, |member| member.publisher.add(ticket, invalidation, member.now));
     }
 
-    /// The process has a cache and wants to belong to the cluster under the node id of `candidate`. It replaces an older
-    /// process with this id.
+    /// The process has a cache and wants to belong to the cluster under the node id of `candidate`. It
+    /// replaces an older process with this id.
     ///
-    /// [`Command::SetRegistry`] contains the node when it has joined: [`Registry::node_of`] finds it. If the leader evicts the
-    /// node, it joins again by itself. If another process has replaced it, it does not.
+    /// [`Command::SetRegistry`] contains the node when it has joined: [`Registry::node_of`] finds it. If the
+    /// leader evicts the node, it joins again by itself. If another process has replaced it, it does not.
     pub fn join(&mut self, now: Duration, candidate: ClusterCandidate) {
         self.event(now, |member| member.registration.join(candidate, &member.replica.applied().registry));
     }
 
-    /// The process can answer other nodes, and run these annotated functions for them. From now on it owns keys, if its role
-    /// is to be a member. Call it again if the functions change.
+    /// The process can answer other nodes, and run these annotated functions for them. From now on it owns
+    /// keys, if its role is to be a member. Call it again if the functions change.
     pub fn set_ready(&mut self, now: Duration, loaders: BTreeSet<String>) {
         self.event(now, |member| member.registration.set_ready(loaders, &member.replica.applied().registry));
     }
 
-    /// The process wants to leave the cluster for good. Go on until [`Command::SetRegistry`] contains no node of it.
+    /// The process wants to leave the cluster for good. Go on until [`Command::SetRegistry`] contains no node
+    /// of it.
     pub fn leave(&mut self, now: Duration) {
         self.event(now, |member| member.registration.leave(&member.replica.applied().registry));
     }
 
-    /// The process is about to stop, and no read is running any more. Later reads get no lease, and invalidations need
-    /// not wait until the current one ends.
+    /// The process is about to stop, and no read is running any more. Later reads get no lease, and
+    /// invalidations need not wait until the current one ends.
     pub fn release(&mut self, now: Duration) {
         self.event(now, |member| {
             member.lease.release();
@@ -196,20 +199,21 @@ impl Member {
 
     /// Starts to change the members. Only the leader can do it, and only one change at a time.
     ///
-    /// [`Command::SetMembers`] tells when the change is applied. Do not switch off a removed member before the leader has
-    /// executed [`Command::MembersSettled`]: the others may still need its vote.
+    /// [`Command::SetMembers`] tells when the change is applied. Do not switch off a removed member before
+    /// the leader has executed [`Command::MembersSettled`]: the others may still need its vote.
     ///
     /// Returns an error of kind [`ErrorKind::NotLeader`](crate::ErrorKind::NotLeader),
     /// [`ErrorKind::ChangePending`](crate::ErrorKind::ChangePending) or
-    /// [`ErrorKind::LastVoter`](crate::ErrorKind::LastVoter). A leader that should remove itself hands over first, so ask
-    /// the next leader.
+    /// [`ErrorKind::LastVoter`](crate::ErrorKind::LastVoter). A leader that should remove itself hands over
+    /// first, so ask the next leader.
     pub fn change_members(&mut self, now: Duration, change: MemberChange) -> Result<(), Error> {
         let mut result = self.stopped.clone().map_or(Ok(()), Err);
         self.event(now, |member| result = member.replica.change_members(change));
         result
     }
 
-    /// Hands the leadership to another voter, if this member leads. Call it before a planned stop of the leader.
+    /// Hands the leadership to another voter, if this member leads. Call it before a planned stop of the
+    /// leader.
     pub fn transfer_leadership(&mut self, now: Duration, to: MemberId) {
         self.event(now, |member| member.replica.transfer_leadership(to));
     }

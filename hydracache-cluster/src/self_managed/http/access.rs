@@ -35,7 +35,8 @@ impl fmt::Debug for HttpTransportAuth {
     }
 }
 
-/// Which versions of the wire format a side accepts. The default also accepts requests that do not name theirs.
+/// Which versions of the wire format a side accepts. The default also accepts requests that do not name
+/// theirs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct HttpWireCompatibility {
     is_strict: bool,

@@ -120,7 +120,8 @@ impl Copies {
             }
         }
         for key in oldest {
-            // Other caches keep theirs, so nothing is published. An error means that the key is too long for any entry.
+            // Other caches keep theirs, so nothing is published. An error means that the key is too long for
+            // any entry.
             let _ = apply_from_elsewhere(cache, &CacheInvalidation::Key(key), "too many copies");
         }
     }

@@ -1,7 +1,8 @@
 //! Values of other members over plain HTTP, for programs that manage their cluster themselves.
 //!
-//! `HydraCluster` does all this by itself, and its invalidations are final on every node. Use this module with an `InMemoryCluster` or a control
-//! plane of your own: the owner of a key serves the values of its cache, and other processes ask it and keep copies.
+//! `HydraCluster` does all this by itself, and its invalidations are final on every node. Use this module
+//! with an `InMemoryCluster` or a control plane of your own: the owner of a key serves the values of its
+//! cache, and other processes ask it and keep copies.
 //!
 //! | on the owner | elsewhere |
 //! |---|---|
@@ -17,7 +18,8 @@
 //! | `owner_load.rs` | functions that the owner runs |
 //! | `fetch.rs`, `router.rs`, `read_through.rs`, `copies.rs` | the side that asks |
 //!
-//! Copies of values are outdated when the owner invalidates them, unless both caches share an invalidation bus. Give them a short time to live.
+//! Copies of values are outdated when the owner invalidates them, unless both caches share an invalidation
+//! bus. Give them a short time to live.
 
 mod access;
 mod client;

@@ -17,7 +17,8 @@ pub type OwnerLoading = Pin<Box<dyn Future<Output = CacheResult<Option<OwnerLoad
 
 type OwnerLoader = Arc<dyn Fn(OwnerLoadRequest) -> OwnerLoading + Send + Sync>;
 
-/// Says how the owner of a key can load its value: the name of a function, its arguments, and the options of the entry.
+/// Says how the owner of a key can load its value: the name of a function, its arguments, and the options of
+/// the entry.
 ///
 /// ```
 /// use hydracache_cluster::http::OwnerLoadDescriptor;
@@ -55,7 +56,8 @@ impl OwnerLoadDescriptor {
     ///
     /// # Panics
     ///
-    /// If the value cannot be serialized with postcard. Numbers, texts, lists, structures and enumerations can.
+    /// If the value cannot be serialized with postcard. Numbers, texts, lists, structures and enumerations
+    /// can.
     pub fn arg(mut self, name: impl Into<String>, value: impl Serialize) -> Self {
         let name = name.into();
         let bytes = postcard::to_stdvec(&value)

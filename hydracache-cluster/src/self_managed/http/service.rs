@@ -83,8 +83,8 @@ impl AxumPeerFetchService {
         self
     }
 
-    /// The routes `/cluster/peer-fetch` and `/cluster/owner-load`. Without a secret, every program that can connect can read all
-    /// values of the store.
+    /// The routes `/cluster/peer-fetch` and `/cluster/owner-load`. Without a secret, every program that can
+    /// connect can read all values of the store.
     pub fn routes(self) -> Router {
         Router::new()
             .route(FETCH, post(fetch))
@@ -112,8 +112,8 @@ impl AxumPeerFetchService {
         self.loads.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Loads a value. Requests for one key share a load, unless it has begun before they arrived: an invalidation may have returned
-    /// in between.
+    /// Loads a value. Requests for one key share a load, unless it has begun before they arrived: an
+    /// invalidation may have returned in between.
     async fn load(
         &self,
         key: &str,

@@ -75,8 +75,8 @@ fn any_write(log: &SavedLog, random: &mut Random) -> LogWrite {
 
 /// Starts the store again and again, and loses power in between. Returns what is wrong.
 ///
-/// A store with the same id must contain everything up to its last sync. It may contain later writes, each one completely
-/// and none without those before it. A store with a new id must be empty.
+/// A store with the same id must contain everything up to its last sync. It may contain later writes, each
+/// one completely and none without those before it. A store with a new id must be empty.
 fn lose_power(place: &mut impl Place, seed: u64) -> Result<(), String> {
     let mut random = Random::new(seed);
     // The id, and the logs that the next start may find.

@@ -48,7 +48,8 @@ impl Plan {
             recovers: random.chance(250),
         };
         if random.chance(50) {
-            // A founder that grows before there is any traffic. Otherwise the next write would save the commit index.
+            // A founder that grows before there is any traffic. Otherwise the next write would save the
+            // commit index.
             (plan.voters, plan.learners, plan.power_failures) = (1, 0, true);
             (plan.first_write, plan.change_every) = (8 * SECOND, 500 * MS);
         }

@@ -17,8 +17,8 @@ use hydracache_cluster::{PlantedBug, plant};
 
 use crate::world::{Violation, World};
 
-/// Plays the scenario without the bug and with it. Without one of the rules there must be a stale read, and without a
-/// rule for raft or the registry the cluster must get stuck.
+/// Plays the scenario without the bug and with it. Without one of the rules there must be a stale read, and
+/// without a rule for raft or the registry the cluster must get stuck.
 fn fails_only_with(bug: PlantedBug, rule: &str, scenario: fn() -> World) {
     let mut world = scenario();
     if let Some(violation) = world.violation.take().or(world.split.take()) {

@@ -5,7 +5,8 @@ use hydracache_cluster::raft::{MemberChange, SavedLog};
 use super::stage::{LEADER, is_raft};
 use crate::world::{MS, SECOND, Violation, World};
 
-/// One of two voters is removed and switched off. The other one loses power, and must still know that it is alone.
+/// One of two voters is removed and switched off. The other one loses power, and must still know that it is
+/// alone.
 pub(super) fn power_failure_after_a_removal() -> World {
     let mut world = World::calm(2, 0, 0);
     world.change_at_leader(MemberChange::Remove(2));
@@ -18,7 +19,8 @@ pub(super) fn power_failure_after_a_removal() -> World {
     world
 }
 
-/// A member is elected because it has not heard that its removal was committed. It must step down when it hears.
+/// A member is elected because it has not heard that its removal was committed. It must step down when it
+/// hears.
 pub(super) fn removed_member_is_elected() -> World {
     let mut world = World::calm(3, 0, 0);
     let now = world.clock(LEADER);
@@ -40,8 +42,8 @@ pub(super) fn removed_member_is_elected() -> World {
     world
 }
 
-/// One of four voters is removed and switched off. Then the leader is lost. The other two elect a leader if they know of
-/// the removal; otherwise they need three votes.
+/// One of four voters is removed and switched off. Then the leader is lost. The other two elect a leader if
+/// they know of the removal; otherwise they need three votes.
 pub(super) fn removed_member_is_switched_off() -> World {
     let mut world = World::calm(4, 0, 0);
     let now = world.clock(LEADER);

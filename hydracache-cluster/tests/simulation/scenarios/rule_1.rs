@@ -47,8 +47,8 @@ pub(super) fn load_overtaken_by_skipped_entries() -> World {
     world
 }
 
-/// A member starts from a checkpoint that includes a write, and asks a peer that does not know the write yet. It must not
-/// store the old value: its invalidation will not come again.
+/// A member starts from a checkpoint that includes a write, and asks a peer that does not know the write yet.
+/// It must not store the old value: its invalidation will not come again.
 pub(super) fn load_after_a_restart() -> World {
     let mut world = World::calm(3, 1, 0);
     keep_short_logs(&mut world);

@@ -14,7 +14,8 @@ pub(super) fn read_of_a_node_that_is_cut_off() -> World {
     world
 }
 
-/// The node returns between the two parts of a read, and gets a new lease. That lease must not excuse the old value.
+/// The node returns between the two parts of a read, and gets a new lease. That lease must not excuse the old
+/// value.
 pub(super) fn lease_renewed_during_a_read() -> World {
     let mut world = World::calm(3, 0, 0);
     world.fill(2);

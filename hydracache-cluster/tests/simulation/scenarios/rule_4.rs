@@ -1,4 +1,5 @@
-//! Rule 4: the leader records the holder, then asks a majority whether it still leads, and then grants the lease.
+//! Rule 4: the leader records the holder, then asks a majority whether it still leads, and then grants the
+//! lease.
 //!
 //! In most scenarios node 0 is a former leader that does not know it, and node 3 hears only node 0.
 
@@ -34,8 +35,8 @@ pub(super) fn request_to_a_former_leader() -> World {
     world
 }
 
-/// The former leader requests a lease from itself. Then it gets the answer to a question that it asked while it was the
-/// leader.
+/// The former leader requests a lease from itself. Then it gets the answer to a question that it asked while
+/// it was the leader.
 pub(super) fn answer_to_an_earlier_question() -> World {
     let mut world = World::calm(3, 1, 0);
     world.fill(LEADER);

@@ -23,8 +23,8 @@ pub(super) fn peer_without_a_lease() -> World {
     world
 }
 
-/// The asking node has applied a write that its peer does not know yet. It must not store the old value: its own
-/// invalidation is over.
+/// The asking node has applied a write that its peer does not know yet. It must not store the old value: its
+/// own invalidation is over.
 pub(super) fn peer_that_is_behind() -> World {
     let mut world = world_with_a_full_peer();
     world.hold(|packet| packet.to == 3 && is_raft(packet));

@@ -6,8 +6,9 @@ use hydracache_cluster::raft::SavedLog;
 use super::stage::{LEADER, is_raft_type};
 use crate::world::{MS, SECOND, World};
 
-/// The client changes from a member that has a write to one that does not. If it went back to the position of the
-/// second member, it could load the old value from a peer with that position, although it has reported the write.
+/// The client changes from a member that has a write to one that does not. If it went back to the position of
+/// the second member, it could load the old value from a peer with that position, although it has reported
+/// the write.
 pub(super) fn client_changes_to_a_member_that_is_behind() -> World {
     let mut world = World::calm(3, 0, 0);
     let client = world.add_node(SavedLog::default(), true);

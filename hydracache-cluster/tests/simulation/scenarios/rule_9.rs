@@ -3,7 +3,8 @@
 use super::stage::LEADER;
 use crate::world::{SECOND, World};
 
-/// A write is confirmed by nodes 0 and 1. Node 0 is lost, and node 1 loses power. Node 2 has never heard of the write.
+/// A write is confirmed by nodes 0 and 1. Node 0 is lost, and node 1 loses power. Node 2 has never heard of
+/// the write.
 pub(super) fn power_failure_after_the_commit() -> World {
     let mut world = World::calm(3, 0, 0);
     world.fill(2);

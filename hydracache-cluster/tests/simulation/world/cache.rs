@@ -5,7 +5,8 @@ use hydracache_cluster::{PlantedBug, planted};
 /// A read, from its beginning to its answer.
 #[derive(Debug, Clone)]
 pub(crate) struct Read {
-    /// The newest version whose invalidation was confirmed when the read began. It must not return an older one.
+    /// The newest version whose invalidation was confirmed when the read began. It must not return an older
+    /// one.
     pub(crate) must_see: u64,
     /// Whether the process had a lease when the read checked it.
     pub(crate) lease: bool,

@@ -57,7 +57,8 @@ impl Counts {
 /// What the members have agreed on so far.
 #[derive(Debug, Default)]
 pub(crate) struct History {
-    /// A hash of all invalidations up to a position. Every node that reaches the position must have the same one.
+    /// A hash of all invalidations up to a position. Every node that reaches the position must have the same
+    /// one.
     digests: BTreeMap<u64, u64>,
     members: BTreeMap<u64, Members>,
     leaders: BTreeMap<u64, usize>,

@@ -54,8 +54,8 @@ fn ends_connection(error: &dyn DatabaseError) -> bool {
     })
 }
 
-/// Whether the code names no reason: 58 system error, XX internal error, HY general error. Proxies use these when they have lost
-/// the server, possibly after its commit.
+/// Whether the code names no reason: 58 system error, XX internal error, HY general error. Proxies use these
+/// when they have lost the server, possibly after its commit.
 fn is_vague(error: &dyn DatabaseError) -> bool {
     error.code().is_none_or(|code| ["58", "XX", "HY"].iter().any(|class| code.starts_with(class)))
 }

@@ -33,7 +33,8 @@ pub struct FollowerStatus {
     pub last_error: Option<DbError>,
     /// Whether the last pass succeeded.
     pub connected: bool,
-    /// Why a change feed of PostgreSQL polls instead of waiting for notifications, and the cure. It loses no change by that.
+    /// Why a change feed of PostgreSQL polls instead of waiting for notifications, and the cure. It loses no
+    /// change by that.
     pub limitation: Option<&'static str>,
     /// The former name of [`unknown`](Self::unknown).
     #[deprecated(note = "use `unknown`")]
@@ -67,11 +68,11 @@ impl Shared {
     }
 }
 
-/// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower). Dropping it stops the follower, which is logged as a
-/// warning.
+/// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower). Dropping it stops the follower,
+/// which is logged as a warning.
 ///
-/// Without the follower, the caches learn nothing of other processes. So everything in them is invalidated when it stops. What
-/// is cached later may become stale.
+/// Without the follower, the caches learn nothing of other processes. So everything in them is invalidated
+/// when it stops. What is cached later may become stale.
 #[derive(Debug)]
 #[must_use = "a follower stops when its handle is dropped"]
 pub struct FollowerHandle {

@@ -38,8 +38,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(10);
 /// older. Then it applies each row once. It skips rows of its own process, whose commits have already
 /// invalidated, until the outcome of a commit is unknown; from then on it applies them too.
 ///
-/// The follower has a connection of its own, outside the pool that it is created with. So a busy pool does not
-/// delay it. The connection has the settings of the pool. Closing the pool closes it too.
+/// The follower has a connection of its own, outside the pool that it is created with. So a busy pool does
+/// not delay it. The connection has the settings of the pool. Closing the pool closes it too.
 ///
 /// A row that a commit wrote contains the name of the writer's cache. It is applied to the cache with this
 /// name, or to all caches of the follower if none has it.
@@ -89,7 +89,8 @@ impl<DB: OutboxDatabase> fmt::Debug for OutboxFollower<DB> {
 }
 
 impl<DB: OutboxDatabase> OutboxFollower<DB> {
-    /// Creates a follower for the outbox of the database that `pool` connects to. Add caches before starting it.
+    /// Creates a follower for the outbox of the database that `pool` connects to. Add caches before starting
+    /// it.
     pub fn new(pool: Pool<DB>) -> Self {
         let targets = Targets::default();
         Self { pool, targets, poll: POLL, max_lag: MAX_LAG, own_rows_too: false, waker: None }
@@ -103,9 +104,10 @@ impl<DB: OutboxDatabase> OutboxFollower<DB> {
 
     /// Applies rows to a cache that annotated functions use.
     ///
-    /// These are the rows of writes with `#[invalidates(.., at = commit(tx))]`, and those of triggers. When a trigger reports a
-    /// changed row of an entity, all results with the tag of the entity, such as `user:42`, or of its collection, such as
-    /// `users`, are invalidated. When it reports a whole table, everything in the cache is.
+    /// These are the rows of writes with `#[invalidates(.., at = commit(tx))]`, and those of triggers. When a
+    /// trigger reports a changed row of an entity, all results with the tag of the entity, such as `user:42`,
+    /// or of its collection, such as `users`, are invalidated. When it reports a whole table, everything in
+    /// the cache is.
     pub fn apply_to_cache(mut self, cache: &HydraCache) -> Self {
         self.targets.add_cache(cache);
         self

@@ -28,8 +28,8 @@ pub(super) struct Reader {
     position: Position,
     epoch: String,
     server: Option<String>,
-    /// In MySQL: the servers that have answered since the connection last broke. A proxy may send each statement to another one,
-    /// so each counts as a change only once.
+    /// In MySQL: the servers that have answered since the connection last broke. A proxy may send each
+    /// statement to another one, so each counts as a change only once.
     answered: HashSet<String>,
     /// Whether the database says which server it is. Some hosted ones cannot.
     identifies_server: bool,

@@ -43,7 +43,8 @@ fn sqlite(cursor: &Cursor<'_>) -> Statement {
 /// range of the index on (xid, id), so rows that were read before cost nothing, even during a transaction
 /// that runs for hours.
 ///
-/// A `trimmed` in the future is ignored. It was restored from a dump of another cluster, whose transactions had other ids.
+/// A `trimmed` in the future is ignored. It was restored from a dump of another cluster, whose transactions
+/// had other ids.
 fn postgres(cursor: &Cursor<'_>, server: bool) -> Statement {
     let server = if server {
         "(select concat_ws(':', system_identifier, (select oid from pg_database where datname = current_database()), \

@@ -11,26 +11,29 @@ const ROW_LIMIT: u32 = 1000;
 
 /// The SQL of the triggers that write the changes of a table to the outbox.
 ///
-/// `Display` writes the SQL, for `install_triggers` or for a migration tool. Run it in one transaction; then several programs can do
-/// it at the same time.
+/// `Display` writes the SQL, for `install_triggers` or for a migration tool. Run it in one transaction; then
+/// several programs can do it at the same time.
 ///
 /// - It fails, and names the cure, if the triggers could not work: without the table `hydracache_outbox` in
-///   [`outbox_schema`](Self::outbox_schema), without the right to insert there, or without a column of the entity.
+///   [`outbox_schema`](Self::outbox_schema), without the right to insert there, or without a column of the
+///   entity.
 /// - If the triggers exist, it only replaces their function, and waits for nobody who uses the table.
-/// - New triggers need a moment without writers. Each attempt delays other writers for at most 100 ms. After five minutes it fails.
+/// - New triggers need a moment without writers. Each attempt delays other writers for at most 100 ms. After
+///   five minutes it fails.
 ///
 /// Each statement writes one outbox row for each changed id. If the id itself changes, it writes the old and
 /// the new one. A statement that changes more than [`row_limit`](Self::row_limit) ids writes a single row for
 /// the whole table, and so does `truncate`.
 ///
-/// SeaORM caches rows under the name of their table. If that is not the name of the collection, each changed id is written for both
-/// names.
+/// SeaORM caches rows under the name of their table. If that is not the name of the collection, each changed
+/// id is written for both names.
 ///
 /// Ids are written as text. For integers, `text`, `uuid` and `boolean`, PostgreSQL writes the same text as
 /// the cache key contains. For other column types, the id of the entity must produce that text itself.
 ///
-/// The trigger function is `security definer`, so writers need no rights on the outbox tables. It reads no table, so it
-/// causes no serialization failures. If a column of the entity is renamed or dropped, each write invalidates the whole table.
+/// The trigger function is `security definer`, so writers need no rights on the outbox tables. It reads no
+/// table, so it causes no serialization failures. If a column of the entity is renamed or dropped, each write
+/// invalidates the whole table.
 ///
 /// PostgreSQL does not fire the triggers for:
 ///
@@ -117,7 +120,8 @@ impl Triggers {
         format!("hydracache_{table:.20}_{:016x}", fnv1a(identity.as_bytes()))
     }
 
-    /// The name under which SeaORM caches the rows, if a follower cannot derive it from the collection: that of the table.
+    /// The name under which SeaORM caches the rows, if a follower cannot derive it from the collection: that
+    /// of the table.
     fn other_name(&self) -> Option<String> {
         let table = self.table.rsplit('.').next().unwrap_or(self.table);
         let name = CacheKeyBuilder::new().segment(table).build_string();

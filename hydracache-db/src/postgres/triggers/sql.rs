@@ -8,7 +8,8 @@ use super::Triggers;
 use crate::notifier::NOTIFY_EVERY;
 use crate::outbox::MIGRATION_LOCK;
 
-/// A random id above those of the outbox's sequence. Using the sequence would change `lastval()` of the writer.
+/// A random id above those of the outbox's sequence. Using the sequence would change `lastval()` of the
+/// writer.
 const ID: &str = "uuid_hash_extended(gen_random_uuid(), 0) & 9223372036854775807 | 4611686018427387904";
 
 impl fmt::Display for Triggers {
@@ -101,7 +102,8 @@ $hydracache$;",
         )
     }
 
-    /// Stores the changed values of a column in the variable `into`, up to one above the limit. `truncate` leaves it null.
+    /// Stores the changed values of a column in the variable `into`, up to one above the limit. `truncate`
+    /// leaves it null.
     ///
     /// Most statements change one row, which needs no search for duplicates.
     fn collect(&self, column: &str, into: &str) -> String {
@@ -132,7 +134,8 @@ $hydracache$;",
         [Some(of_entity), of_table, of_tenants].into_iter().flatten().collect()
     }
 
-    /// Inserts a row for each value in the variable `values`. `fold` is a function that is applied to them, or empty.
+    /// Inserts a row for each value in the variable `values`. `fold` is a function that is applied to them,
+    /// or empty.
     fn insert_rows(&self, values: &str, fold: &str, name: &str, collection: &str) -> String {
         // Escapes an id as in cache keys.
         let row = |id: &str| {
@@ -173,8 +176,8 @@ $hydracache$;"
         )
     }
 
-    /// Creating a trigger waits for writers, and dropping one for readers too. So only missing ones are created. Triggers with
-    /// another definition need another name.
+    /// Creating a trigger waits for writers, and dropping one for readers too. So only missing ones are
+    /// created. Triggers with another definition need another name.
     fn creation(&self) -> String {
         let (name, function, table) = (self.name(), self.quoted_function(), self.quoted_table());
         let table_name = literal(&table);
@@ -219,8 +222,8 @@ $hydracache$;",
         )
     }
 
-    /// Makes these triggers do nothing if their outbox does not exist. Earlier releases could install such triggers, which fail each write.
-    /// Dropping them would wait for all readers.
+    /// Makes these triggers do nothing if their outbox does not exist. Earlier releases could install such
+    /// triggers, which fail each write. Dropping them would wait for all readers.
     #[cfg(feature = "sqlx-postgres")]
     pub(in crate::postgres) fn disarm_if_broken(&self) -> String {
         let (schema, name, function) = (literal(&self.schema), self.name(), self.quoted_function());

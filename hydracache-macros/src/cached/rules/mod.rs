@@ -107,7 +107,8 @@ fn check_method(args: &Args, signature: &Signature, errors: &mut Errors) {
         return;
     }
     if args.span_of("name").is_none() {
-        // `#[async_trait]` belongs to traits, and an `impl` of a trait cannot contain the methods that the attribute adds.
+        // `#[async_trait]` belongs to traits, and an `impl` of a trait cannot contain the methods that the
+        // attribute adds.
         let message = if signature.is_boxed {
             "a cached method of a trait needs `#[hydracache::cached_impl]` on the `impl` block: add it there"
         } else {

@@ -114,8 +114,8 @@ impl Expansion<'_> {
         quote_spanned!(span=> #runtime::#mode)
     }
 
-    /// The entry of one key of this function. `__looks` tells whether to look for its value. `types` are the type arguments, where the
-    /// compiler cannot infer them.
+    /// The entry of one key of this function. `__looks` tells whether to look for its value. `types` are the
+    /// type arguments, where the compiler cannot infer them.
     pub(crate) fn entry_in_bulk(&self, types: Option<&TokenStream>) -> TokenStream {
         let (patterns, entries) = (self.before_cache(), self.entries());
         let (key, options) = (self.key(), self.options());

@@ -12,8 +12,8 @@ use crate::diagnostics::generated;
 /// Replaces each argument `id` in the expression by `(*id)`, so that the expression keeps its meaning.
 ///
 /// Three kinds of names are not replaced: names from a pattern in the signature, which are always references;
-/// `except`, the argument of `bulk`; and names that the expression defines itself. Names inside macros are not replaced either,
-/// because most macros only format them.
+/// `except`, the argument of `bulk`; and names that the expression defines itself. Names inside macros are
+/// not replaced either, because most macros only format them.
 pub(crate) fn by_reference(expr: &Expr, signature: &Signature, except: Option<&Ident>) -> TokenStream {
     let mut bound = Bound::default();
     bound.visit_expr(expr);

@@ -42,8 +42,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// Whether the function looks in the front of the thread separately. That is faster, but mentions the key twice, so the key must
-    /// be written by a function. A cache that an expression chooses has no front.
+    /// Whether the function looks in the front of the thread separately. That is faster, but mentions the key
+    /// twice, so the key must be written by a function. A cache that an expression chooses has no front.
     fn looks_in_front_first(&self) -> bool {
         self.has_parts_beside() && self.cache().is_none()
     }
@@ -62,7 +62,8 @@ impl Expansion<'_> {
             (quote_spanned!(span=> #runtime::Lookup), TokenStream::new())
         };
         let again = self.can_run_again().then(|| quote_spanned!(span=> .again()));
-        // A hit returns inside the `match`, so that the future of an async function does not store the look-up during the load.
+        // A hit returns inside the `match`, so that the future of an async function does not store the
+        // look-up during the load.
         let (load, at_owner) = (self.load(), self.at_owner());
         quote_spanned! {span=>
             let __load = match #look_up {

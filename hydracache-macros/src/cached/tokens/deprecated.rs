@@ -70,7 +70,8 @@ impl Expansion<'_> {
             let ty = self.outside(ty);
             parameters.extend(quote!(#name: #ty,));
             if !matches!(syn::parse2(ty.clone()), Ok(Type::Reference(to)) if to.mutability.is_none()) {
-                // With `for`, only a caller must meet the bound: the function itself may take what cannot be cloned.
+                // With `for`, only a caller must meet the bound: the function itself may take what cannot be
+                // cloned.
                 let ty = quote_spanned!(span=> #runtime::Living<fn(&'__again ()) -> #ty>);
                 let bound = syn::parse_quote_spanned!(span=> for<'__again> #ty: #runtime::GivenAgain);
                 generics.make_where_clause().predicates.push(bound);

@@ -1,5 +1,5 @@
-//! The description of a function: how its values are stored and its errors shared, and what the options of the attribute ask of
-//! its types.
+//! The description of a function: how its values are stored and its errors shared, and what the options of
+//! the attribute ask of its types.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote_spanned};
@@ -20,8 +20,8 @@ impl Expansion<'_> {
         quote_spanned!(span=> #runtime::Fallible<#runtime::Result<#value, #error>>)
     }
 
-    /// The description of the function. `format` is an expression for the format of its values. `described` is its type argument,
-    /// where the compiler cannot infer it.
+    /// The description of the function. `format` is an expression for the format of its values. `described`
+    /// is its type argument, where the compiler cannot infer it.
     fn description(&self, format: &TokenStream, described: Option<&TokenStream>) -> TokenStream {
         let span = self.output_span();
         let (runtime, site, sharing) = (runtime_at(span), self.site(), self.sharing());
@@ -64,8 +64,8 @@ impl Expansion<'_> {
         quote_spanned!(span=> #runtime::described_entries::<#runtime::#storage<#value>, _>(move |__format| #description))
     }
 
-    /// Whether the struct of the handle implements `CachedFn`. That compiles faster than an opaque type, but generic functions
-    /// and methods have no struct that could name all of their types.
+    /// Whether the struct of the handle implements `CachedFn`. That compiles faster than an opaque type, but
+    /// generic functions and methods have no struct that could name all of their types.
     pub(crate) fn is_described_by_handle(&self) -> bool {
         let signature = &self.signature;
         signature.owner.is_none()

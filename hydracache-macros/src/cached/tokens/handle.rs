@@ -1,7 +1,7 @@
 //! Handles: `get_user::invalidate(id)` and similar functions, which work on the entries of a cached function.
 //!
-//! The handle is a hidden struct with the name of the function, since types and functions may share names. An `impl` block cannot
-//! contain a struct: see [`method_handle`](super::method_handle).
+//! The handle is a hidden struct with the name of the function, since types and functions may share names. An
+//! `impl` block cannot contain a struct: see [`method_handle`](super::method_handle).
 
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
@@ -16,8 +16,8 @@ use crate::cached::owner::this;
 use crate::diagnostics::generated;
 
 impl Expansion<'_> {
-    /// The struct and its functions. It has braces, because `struct f;` would conflict with the function `f`. Its functions are
-    /// `pub`, so only the struct's visibility limits their use. It is that of the function.
+    /// The struct and its functions. It has braces, because `struct f;` would conflict with the function `f`.
+    /// Its functions are `pub`, so only the struct's visibility limits their use. It is that of the function.
     pub(crate) fn handle(&self, name: &Ident) -> TokenStream {
         let visibility = &self.signature.item.vis;
         // Compiler errors about the whole handle point to the name of the function.
@@ -90,7 +90,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// A call of the annotated function, as an argument for the runtime: its future, or a closure that calls it.
+    /// A call of the annotated function, as an argument for the runtime: its future, or a closure that calls
+    /// it.
     fn call_of_function(&self) -> TokenStream {
         let call = self.plain_call();
         if self.signature.is_async() { call } else { quote!(move || #call) }
@@ -102,7 +103,8 @@ impl Expansion<'_> {
         let this = self.signature.item.sig.receiver().map(|receiver| &receiver.self_token);
         let (this, function) = (this.map(|this| quote!(#this,)), self.function_path());
         let call = self.trusted(quote_spanned!(self.output_span()=> #function(#this #(#names),*)));
-        // `#[async_trait]` may still box the method, with a lifetime that no `impl Future` of the handle can name.
+        // `#[async_trait]` may still box the method, with a lifetime that no `impl Future` of the handle can
+        // name.
         let is_of_trait = self.signature.owner.as_ref().is_some_and(|owner| owner.of_trait.is_some());
         if is_of_trait && self.signature.is_async() { quote!(async move { #call.await }) } else { call }
     }
@@ -248,8 +250,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// `clear` and `pending_all`, for all entries of the function. They are generic only if `cache` uses arguments, because all
-    /// instantiations of a generic function share one namespace.
+    /// `clear` and `pending_all`, for all entries of the function. They are generic only if `cache` uses
+    /// arguments, because all instantiations of a generic function share one namespace.
     fn on_all(&self) -> TokenStream {
         let at = generated(self.signature.span());
         let (runtime, site) = (runtime_at(at), self.site());
@@ -284,7 +286,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// The `self` parameter of the functions of a handle. Only the handle of a method is a value and needs one.
+    /// The `self` parameter of the functions of a handle. Only the handle of a method is a value and needs
+    /// one.
     pub(super) fn handle_receiver(&self) -> TokenStream {
         if self.signature.owner.is_some() { quote!(self,) } else { TokenStream::new() }
     }

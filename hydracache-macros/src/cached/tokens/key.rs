@@ -1,4 +1,5 @@
-//! Turns `key = "user:{id}"` and tag templates into statements that write the text, and finds the arguments that they use.
+//! Turns `key = "user:{id}"` and tag templates into statements that write the text, and finds the arguments
+//! that they use.
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
@@ -259,7 +260,8 @@ impl<'a> Segments<'a> {
         self.written.parts.push(Part::Segment(value, expr.span()));
     }
 
-    /// Lets a placeholder name an argument also if the template comes from outside of the macro that defines the function.
+    /// Lets a placeholder name an argument also if the template comes from outside of the macro that defines
+    /// the function.
     fn in_scope_of_function(&self, expr: Expr) -> Expr {
         let Some(root) = root(&expr) else { return expr };
         let mut names = self.signature.arguments.iter().flat_map(Argument::names);

@@ -1,4 +1,5 @@
-//! Loaders: call a function by its registered name, with serialized arguments and instances from `RuntimeBuilder::provide`.
+//! Loaders: call a function by its registered name, with serialized arguments and instances from
+//! `RuntimeBuilder::provide`.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote, quote_spanned};
@@ -124,7 +125,8 @@ impl Expansion<'_> {
         Passed { got, given, need: Some(quote!(#needed)) }
     }
 
-    /// The variable for an argument in a call of the function. It gets another name if it would hide the function.
+    /// The variable for an argument in a call of the function. It gets another name if it would hide the
+    /// function.
     pub(crate) fn passing(&self, argument: &Argument) -> Ident {
         let name = &argument.name;
         let hides = self.signature.owner.is_none() && *name == self.signature.item.sig.ident;

@@ -1,4 +1,5 @@
-//! Handles of methods: an impl block cannot hold a struct, so a function of the type returns one that stands beside the block.
+//! Handles of methods: an impl block cannot hold a struct, so a function of the type returns one that stands
+//! beside the block.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -9,7 +10,8 @@ use crate::cached::owner::{Owner, this};
 use crate::diagnostics::generated;
 
 impl Expansion<'_> {
-    /// The items generated next to the `impl` block of a method: descriptor, helper functions and, if it has one, the handle.
+    /// The items generated next to the `impl` block of a method: descriptor, helper functions and, if it has
+    /// one, the handle.
     pub(crate) fn beside_impl(&self, owner: &Owner, handle: Option<&Ident>) -> TokenStream {
         let span = generated(self.signature.span());
         let runtime = runtime_at(span);

@@ -1,9 +1,9 @@
 //! Code generation for `#[cached]`. Generated code makes no decisions: those belong in the runtime.
 //!
-//! Each cached function gets four helper functions ([`parts`]): for its description, the text of its key,
-//! the options of its entries, and the user's body. All other generated code only calls them: the function itself
-//! ([`call`]) and the functions of its handle ([`handle`]). Without a handle, they are inside the function. The files in
-//! `src/golden` contain complete expansions.
+//! Each cached function gets four helper functions ([`parts`]): for its description, the text of its key, the
+//! options of its entries, and the user's body. All other generated code only calls them: the function itself
+//! ([`call`]) and the functions of its handle ([`handle`]). Without a handle, they are inside the function.
+//! The files in `src/golden` contain complete expansions.
 
 pub(crate) mod bulk;
 mod by_reference;
@@ -187,7 +187,8 @@ impl<'a> Expansion<'a> {
         signature
     }
 
-    /// The attributes of each generated item: the conditions under which the function is compiled, and allowed lints.
+    /// The attributes of each generated item: the conditions under which the function is compiled, and
+    /// allowed lints.
     pub(crate) fn conditions(&self) -> impl Iterator<Item = TokenStream> {
         let conditions =
             self.signature.item.attrs.iter().filter(|attribute| attribute.path().is_ident("cfg"));
@@ -246,8 +247,8 @@ impl<'a> Expansion<'a> {
     }
 }
 
-/// Whether `returns = "result"` is given and can be checked with a probe. In generic code it cannot, and the `impl` block of a
-/// method may be generic.
+/// Whether `returns = "result"` is given and can be checked with a probe. In generic code it cannot, and the
+/// `impl` block of a method may be generic.
 fn is_asked_to_fail(args: &Args, signature: &signature::Signature) -> bool {
     let is_seen =
         signature.owner.is_some() || !(signature.has_receiver() || matches!(args.handle, Some(Handle::None)));

@@ -1,5 +1,6 @@
-//! The helper functions of a cached function: its description, the text of the key, the options of an entry, and the
-//! user's body. Without a handle or `#[cached_impl]`, only the body is a function and the other code is inlined.
+//! The helper functions of a cached function: its description, the text of the key, the options of an entry,
+//! and the user's body. Without a handle or `#[cached_impl]`, only the body is a function and the other code
+//! is inlined.
 
 use proc_macro2::{Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -29,7 +30,8 @@ impl Expansion<'_> {
         quote!(#entries #key #options)
     }
 
-    /// Sets the return type to `output`. An `async fn` becomes a function that returns `impl Future<Output = output>`.
+    /// Sets the return type to `output`. An `async fn` becomes a function that returns
+    /// `impl Future<Output = output>`.
     pub(crate) fn unawaited(&self, mut signature: Signature, output: &TokenStream) -> Signature {
         let runtime = runtime_at(generated(self.signature.span()));
         signature.asyncness = None;
@@ -41,7 +43,8 @@ impl Expansion<'_> {
         signature
     }
 
-    /// Items inside a function that has neither a handle nor `#[cached_impl]`: its descriptor and, if it is no method, its body.
+    /// Items inside a function that has neither a handle nor `#[cached_impl]`: its descriptor and, if it is
+    /// no method, its body.
     pub(crate) fn own_parts(&self) -> TokenStream {
         if self.has_parts_beside() {
             return TokenStream::new();
@@ -128,8 +131,8 @@ impl Expansion<'_> {
     /// Statements that make the compiler report arguments that are missing from an explicit `key`.
     fn check_forgotten_arguments(&self) -> Option<TokenStream> {
         self.args.span_of("key")?;
-        // Calls that differ in these arguments use different entries. That is not true of conditions: calls with different
-        // arguments can meet the same one.
+        // Calls that differ in these arguments use different entries. That is not true of conditions: calls
+        // with different arguments can meet the same one.
         let known = self.key.uses.and(&self.cache_uses);
         let cache = if let Some(Cache::Expr(cache)) = &self.args.cache { Some(cache) } else { None };
         let is_used = |name: &Ident| {
@@ -241,7 +244,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// Wraps a call of an `unsafe` function in `unsafe`. The caller of the cached function guarantees its safety conditions.
+    /// Wraps a call of an `unsafe` function in `unsafe`. The caller of the cached function guarantees its
+    /// safety conditions.
     pub(crate) fn trusted(&self, call: TokenStream) -> TokenStream {
         match self.signature.item.sig.safety {
             Safety::Unsafe(_) => quote_spanned!(self.output_span()=> unsafe { #call }),
@@ -305,8 +309,8 @@ impl Expansion<'_> {
         tokens.into_iter().map(one).collect()
     }
 
-    /// The parameter of a helper function: references to the arguments that it uses, as a tuple unless there is only one.
-    /// `self` is called `__this` there.
+    /// The parameter of a helper function: references to the arguments that it uses, as a tuple unless there
+    /// is only one. `self` is called `__this` there.
     fn references(&self, uses: &Uses) -> TokenStream {
         let receiver = self.signature.item.sig.receiver().filter(|_| uses.receiver).map(|receiver| {
             match &receiver.kind {
@@ -373,7 +377,8 @@ impl Expansion<'_> {
         self.bulk.as_ref().filter(|bulk| bulk.name == argument.name).map(|bulk| &bulk.key)
     }
 
-    /// The type arguments of the function, passed on. Arguments that are `impl Trait` cannot be named and are inferred.
+    /// The type arguments of the function, passed on. Arguments that are `impl Trait` cannot be named and are
+    /// inferred.
     pub(crate) fn turbofish(&self) -> TokenStream {
         let named: Vec<_> = self.named_types().collect();
         if named.is_empty() { TokenStream::new() } else { quote!(::<#(#named),*>) }

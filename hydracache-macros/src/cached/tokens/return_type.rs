@@ -11,8 +11,8 @@ use crate::diagnostics::generated;
 use crate::parsing::types::borrowed;
 use crate::parsing::values::mentions;
 
-/// The return type of the function as a type of the runtime that can divide it into value and error. Its shape comes from
-/// `returns`, from how the type is written, or from a probe if the type is concrete.
+/// The return type of the function as a type of the runtime that can divide it into value and error. Its
+/// shape comes from `returns`, from how the type is written, or from a probe if the type is concrete.
 pub(crate) fn returned(said: Option<Returns>, signature: &Signature) -> TokenStream {
     returned_as(said, signature, &signature.output)
 }
@@ -55,7 +55,8 @@ fn shape(said: Option<Returns>, signature: &Signature) -> Option<&'static str> {
     }
 }
 
-/// Whether the return type uses generics, lifetimes or `Self`. Then it cannot be probed, because a probe is a constant.
+/// Whether the return type uses generics, lifetimes or `Self`. Then it cannot be probed, because a probe is a
+/// constant.
 pub(crate) fn is_open(signature: &Signature) -> bool {
     signature.is_generic()
         || signature
@@ -105,8 +106,8 @@ fn is_cached(ty: &Type) -> bool {
     last_segment(ty).is_some_and(|name| name == "Cached")
 }
 
-/// Whether a type is certainly not a `Result`, nor an alias of one. Such a type needs no probe. That helps methods: their `impl`
-/// block may be generic, where probes do not compile, and the attribute cannot see it.
+/// Whether a type is certainly not a `Result`, nor an alias of one. Such a type needs no probe. That helps
+/// methods: their `impl` block may be generic, where probes do not compile, and the attribute cannot see it.
 pub(crate) fn is_plain(output: &Type) -> bool {
     const PLAIN: [&str; 24] = [
         "Option", "Vec", "String", "Arc", "Box", "HashMap", "BTreeMap", "HashSet", "BTreeSet", "bool",

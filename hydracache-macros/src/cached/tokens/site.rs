@@ -11,7 +11,8 @@ use crate::diagnostics::generated;
 use crate::parsing::target::Target;
 
 impl Expansion<'_> {
-    /// The path to the descriptor. It is in the handle, next to the `impl` block or, without both, inside the function.
+    /// The path to the descriptor. It is in the handle, next to the `impl` block or, without both, inside the
+    /// function.
     pub(crate) fn site(&self) -> TokenStream {
         let span = generated(self.signature.span());
         match self.handle_name() {
@@ -130,7 +131,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// The line of a method. Without it the registry would show the line of `#[cached_impl]` for all methods of the block.
+    /// The line of a method. Without it the registry would show the line of `#[cached_impl]` for all methods
+    /// of the block.
     fn line(&self) -> Option<u32> {
         let method = self.signature.owner.as_ref().map(|_| self.signature.item.sig.ident.span());
         // Only the compiler knows lines. Tests of this crate run without it.
@@ -139,7 +141,8 @@ impl Expansion<'_> {
             .and_then(|span| u32::try_from(span.unwrap().line()).ok())
     }
 
-    /// Whether the value type can be named outside of the function's generics and, for a method, of its impl's.
+    /// Whether the value type can be named outside of the function's generics and, for a method, of its
+    /// impl's.
     fn is_concrete(&self) -> bool {
         let is_seen = self.signature.owner.is_some() || !self.signature.has_receiver();
         is_seen && !self.signature.is_generic()

@@ -1,4 +1,5 @@
-//! Calls by hand and the front of the thread (`memory/front`): a hit without a hash of the text, and without a lock.
+//! Calls by hand and the front of the thread (`memory/front`): a hit without a hash of the text, and without
+//! a lock.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 

@@ -93,8 +93,8 @@ pub(crate) struct LoadRequest<'a, T> {
     pub(crate) tags: Option<&'a dyn Fn() -> Vec<Tag>>,
     /// Which cached values the caller accepts. `None`: all. A value that is not accepted is loaded again.
     pub(crate) accepts: Option<fn(&T) -> bool>,
-    /// The load runs in the task of the caller, on its database connection. So there is no background refresh, and the
-    /// caller never waits for the load of another one.
+    /// The load runs in the task of the caller, on its database connection. So there is no background
+    /// refresh, and the caller never waits for the load of another one.
     pub(crate) in_place: bool,
 }
 

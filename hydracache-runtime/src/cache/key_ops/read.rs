@@ -137,8 +137,8 @@ impl KeyOps<'_> {
         found
     }
 
-    /// The value if it is fresh and accepted by `accepts`. Counts a hit. If it returns `None`, nothing is counted,
-    /// because the caller starts a load that counts itself.
+    /// The value if it is fresh and accepted by `accepts`. Counts a hit. If it returns `None`, nothing is
+    /// counted, because the caller starts a load that counts itself.
     #[inline]
     pub(crate) fn found<T: Clone + Send + Sync + 'static>(
         &self,

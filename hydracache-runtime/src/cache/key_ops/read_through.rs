@@ -13,7 +13,8 @@ use crate::load::task_scope::{InScope, TaskScope};
 use crate::load::{Call, Failure, Loaded};
 use crate::sync::{Arc, Handle};
 
-/// The result of the look-up. It does not borrow the key, so no key buffer is kept in the future of the caller.
+/// The result of the look-up. It does not borrow the key, so no key buffer is kept in the future of the
+/// caller.
 pub(crate) enum ReadThrough<T> {
     Hit(T),
     HitAndRefresh(T, Box<BackgroundRefresh<T>>),
@@ -35,7 +36,8 @@ impl<T: Clone + Send + Sync + 'static> BackgroundRefresh<T> {
     {
         let Ok(runtime) = Handle::try_current() else { return };
         let Some(leader) = self.call.begin_refresh(self.entry) else { return };
-        // The caller already has its value, so a panic of the loader must not reach it. The refresh counts as failed.
+        // The caller already has its value, so a panic of the loader must not reach it. The refresh counts as
+        // failed.
         let begin = || {
             let loading = leader.begin_loader(loader);
             leader.run(loading, with_key::<T, Fut>)
@@ -67,8 +69,8 @@ impl<T: Clone + Send + Sync + 'static> ReadThrough<T> {
         value_of(loading)
     }
 
-    /// As [`or_load`](Self::or_load), but the load runs in the task of the caller. If the caller is dropped, so is the
-    /// load, and one of the waiters loads instead.
+    /// As [`or_load`](Self::or_load), but the load runs in the task of the caller. If the caller is dropped,
+    /// so is the load, and one of the waiters loads instead.
     pub(crate) fn or_load_in_place<E, F, Fut>(self, loader: F) -> impl Future<Output = CacheResult<T>>
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
@@ -98,8 +100,8 @@ fn value_of<T: Clone + Send + Sync + 'static>(
     }
 }
 
-/// Adds the key to an error of the loader. It names the future and not the error, of which nobody has said that it is
-/// `'static`.
+/// Adds the key to an error of the loader. It names the future and not the error, of which nobody has said
+/// that it is `'static`.
 fn with_key<T, Fut>(key: &StoreKey, result: Result<T, Fut::Error>) -> CacheResult<T>
 where
     Fut: TryFuture<Error: Into<Box<dyn std::error::Error + Send + Sync>>>,

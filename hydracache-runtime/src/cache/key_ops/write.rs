@@ -79,12 +79,13 @@ impl KeyOps<'_> {
         }
     }
 
-    /// Stores a value. If that is refused, removes the key, because the stored value is outdated all the same.
+    /// Stores a value. If that is refused, removes the key, because the stored value is outdated all the
+    /// same.
     fn put_in_memory(&self, text: &str, options: &CacheOptions, new: Unfinished) -> CacheResult<Arc<Entry>> {
         let key = self.engine.checked_key(text)?;
         let entry = self.spec(text, options).and_then(|spec| {
-            // The read stamp is taken after the cells (in `spec`) and before the value is encoded. So any later
-            // invalidation applies to this value.
+            // The read stamp is taken after the cells (in `spec`) and before the value is encoded. So any
+            // later invalidation applies to this value.
             self.entry(text, new, self.engine.read_stamp(), spec)
         });
         match entry {
@@ -112,7 +113,8 @@ impl KeyOps<'_> {
         self.entry(text, format.enter(value), intent.written(), spec)
     }
 
-    /// Closes a write intent. The other caches are told to remove the key in any case, even if `entry` is an error.
+    /// Closes a write intent. The other caches are told to remove the key in any case, even if `entry` is an
+    /// error.
     pub(crate) fn close_intent(&self, intent: &Intent, entry: CacheResult<Arc<Entry>>) -> WriteReceipt<bool> {
         let (entry, refused) = match entry {
             Ok(entry) => (Some(entry), None),
@@ -213,8 +215,8 @@ impl KeyOps<'_> {
         options: &CacheOptions,
         new: Unfinished,
     ) -> CacheResult<bool> {
-        // Here the cells are taken after the read stamp. That is safe: an invalidation in between is recorded in the
-        // cell, or in the memory of the tag table from which a new cell starts.
+        // Here the cells are taken after the read stamp. That is safe: an invalidation in between is recorded
+        // in the cell, or in the memory of the tag table from which a new cell starts.
         let spec = self.spec(key.as_str(), options);
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
             Ok(entry) => Ok(self.engine.fill(key, entry)),

@@ -23,8 +23,9 @@ use crate::tag::TagCell;
 
 /// A view of a [`HydraCache`] with one value type. Each key is prefixed with a namespace.
 ///
-/// The view `users` stores its key `42` under `users:42`. That is the same entry as `users:42` of the cache. The
-/// namespace is escaped. The key is not, so you can pass keys from a [`CacheKeyBuilder`](crate::CacheKeyBuilder).
+/// The view `users` stores its key `42` under `users:42`. That is the same entry as `users:42` of the cache.
+/// The namespace is escaped. The key is not, so you can pass keys from a
+/// [`CacheKeyBuilder`](crate::CacheKeyBuilder).
 ///
 /// ```
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
@@ -78,8 +79,8 @@ impl<T: MemoryValue> TypedCache<T> {
         KeyOps { namespace: Namespace::Cell(&self.namespace.cell), counters, ..self.cache.ops() }
     }
 
-    /// The hit path of the database crate: returns the value if it is fresh and accepted, and counts a hit. `text` is
-    /// the whole key. If it returns `None`, nothing is counted and the caller starts a normal read.
+    /// The hit path of the database crate: returns the value if it is fresh and accepted, and counts a hit.
+    /// `text` is the whole key. If it returns `None`, nothing is counted and the caller starts a normal read.
     #[inline]
     pub(crate) fn found(
         &self,
@@ -257,7 +258,8 @@ impl<T: MemoryValue> TypedCache<T> {
         self.with_key(key.as_ref(), |ops, key| ops.expire(key, by))
     }
 
-    /// As [`HydraCache::invalidate_tag`]. Tags are shared by all views of a cache, so this affects the whole cache.
+    /// As [`HydraCache::invalidate_tag`]. Tags are shared by all views of a cache, so this affects the whole
+    /// cache.
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
         self.cache.invalidate_tag(tag)

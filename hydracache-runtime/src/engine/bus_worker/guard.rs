@@ -28,8 +28,8 @@ pub(super) fn sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
     Sleep::until(Arc::clone(clock), Tick::of(&**clock).plus(nanos(duration)))
 }
 
-/// Sleeps by the system clock. Used where the clock of the cache may stand still: it may be a test clock, or the
-/// cache may have been dropped.
+/// Sleeps by the system clock. Used where the clock of the cache may stand still: it may be a test clock, or
+/// the cache may have been dropped.
 pub(crate) fn system_sleep(duration: Duration) -> Sleep {
     sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
 }
@@ -55,10 +55,11 @@ pub(super) async fn catch_panics<F: Future>(call: impl FnOnce() -> F) -> Result<
     .await
 }
 
-/// Runs `work` if the cache still exists. Catches panics of values that are dropped meanwhile: an invalidation drops
-/// values, and so does the end of the cache, if its last handle is dropped during `work`.
+/// Runs `work` if the cache still exists. Catches panics of values that are dropped meanwhile: an
+/// invalidation drops values, and so does the end of the cache, if its last handle is dropped during `work`.
 ///
-/// These are two separate steps. If the cache were dropped while a first panic unwinds, a second one would abort the process.
+/// These are two separate steps. If the cache were dropped while a first panic unwinds, a second one would
+/// abort the process.
 pub(super) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
     let Some(engine) = engine.upgrade() else { return };
     let worked = catch_unwind(AssertUnwindSafe(|| work(&engine)));
@@ -68,8 +69,8 @@ pub(super) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
     }
 }
 
-/// Drops a subscription on a blocking thread. It may own a tokio runtime, and tokio panics if that is dropped in an
-/// async task.
+/// Drops a subscription on a blocking thread. It may own a tokio runtime, and tokio panics if that is dropped
+/// in an async task.
 pub(super) fn drop_receiver(receiver: Box<dyn CacheInvalidationReceiver>) {
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(spawn_blocking(move || drop(receiver)))));
     if dropped.is_err() {

@@ -1,15 +1,16 @@
-//! Connects a cache to its invalidation bus: a thread that publishes local invalidations in order, and applies those of
-//! other caches.
+//! Connects a cache to its invalidation bus: a thread that publishes local invalidations in order, and
+//! applies those of other caches.
 //!
-//! The thread has its own small tokio runtime for transports that need one. So a cache with a bus can be built
-//! anywhere. The thread holds the cache weakly. After the cache was dropped, it publishes the remaining messages and
-//! ends. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
+//! The thread has its own small tokio runtime for transports that need one. So a cache with a bus can be
+//! built anywhere. The thread holds the cache weakly. After the cache was dropped, it publishes the remaining
+//! messages and ends. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
 //!
 //! Known limits:
 //!
 //! - If the bus silently drops every message of a publisher, from the first one on, nobody notices.
-//! - If one `publish` never returns, the later messages wait too, and so do callers that await them. Transports must
-//!   limit their own calls. Reads, local invalidations and the drop of the cache are not affected.
+//! - If one `publish` never returns, the later messages wait too, and so do callers that await them.
+//!   Transports must limit their own calls. Reads, local invalidations and the drop of the cache are not
+//!   affected.
 
 mod guard;
 mod publisher;
@@ -40,7 +41,8 @@ use subscriber::Subscriber;
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
 
-/// The same for a second tier. It is not read until it has accepted all invalidations, so they are retried often.
+/// The same for a second tier. It is not read until it has accepted all invalidations, so they are retried
+/// often.
 const MAX_TIER_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// How long the thread of a dropped cache waits for the bus to accept a message.
@@ -73,8 +75,8 @@ impl Link {
         self.queue.failure()
     }
 
-    /// The number of invalidations that were published as part of a flush, because the queue was full or the bus
-    /// could not carry them.
+    /// The number of invalidations that were published as part of a flush, because the queue was full or the
+    /// bus could not carry them.
     pub(super) fn replaced(&self) -> u64 {
         self.queue.replaced()
     }
@@ -98,7 +100,8 @@ impl Engine {
         self.start_bus_worker(node, MAX_RETRY_DELAY, |_| bus)
     }
 
-    /// As [`join_bus`](Self::join_bus), for the invalidations to a second tier. `bus` receives the runtime of the thread.
+    /// As [`join_bus`](Self::join_bus), for the invalidations to a second tier. `bus` receives the runtime of
+    /// the thread.
     pub(super) fn join_tier_bus(
         self: &Arc<Self>,
         bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
@@ -121,8 +124,8 @@ impl Engine {
                 format!("the cache `{name}` cannot use its bus, because there is no {what} for it: {error}");
             Error::new(ErrorKind::Backend, message)
         };
-        // The thread is started before the runtime is built. In the other order, a failure to start the thread would
-        // drop the runtime here, and tokio panics if that happens in an async task.
+        // The thread is started before the runtime is built. In the other order, a failure to start the
+        // thread would drop the runtime here, and tokio panics if that happens in an async task.
         let (send, receive) = mpsc::channel::<(Runtime, BusWorker)>();
         let work = move || {
             if let Ok((runtime, worker)) = receive.recv() {
@@ -181,8 +184,8 @@ impl BusWorker {
     fn run_on(mut self, runtime: Runtime) {
         runtime.block_on(self.run());
         {
-            // The bus is dropped outside `block_on`, because it may own a tokio runtime, and tokio panics if that is
-            // dropped in an async task. It is dropped inside `enter`, because it may spawn a task.
+            // The bus is dropped outside `block_on`, because it may own a tokio runtime, and tokio panics if
+            // that is dropped in an async task. It is dropped inside `enter`, because it may spawn a task.
             let _in_runtime = runtime.enter();
             drop(self);
         }
@@ -190,7 +193,8 @@ impl BusWorker {
         runtime.shutdown_background();
     }
 
-    /// Publishes and receives until the cache was dropped and its messages are published, or the bus accepts no more.
+    /// Publishes and receives until the cache was dropped and its messages are published, or the bus accepts
+    /// no more.
     async fn run(&mut self) {
         let mut publishing = pin!(self.publisher.run());
         let mut gave_up = pin!(self.publisher.give_up_after_close());

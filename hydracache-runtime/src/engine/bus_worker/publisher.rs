@@ -1,10 +1,10 @@
 //! Publishes local invalidations in the order in which they were applied.
 //!
-//! A message that could not be published is retried until the bus accepts it. Callers that await it learn of the first
-//! failure.
+//! A message that could not be published is retried until the bus accepts it. Callers that await it learn of
+//! the first failure.
 //!
-//! The rate of messages is limited. In a burst more invalidations wait, and the queue puts them into batches. So receivers
-//! get few messages, and do not fall behind the messages that the bus keeps.
+//! The rate of messages is limited. In a burst more invalidations wait, and the queue puts them into batches.
+//! So receivers get few messages, and do not fall behind the messages that the bus keeps.
 
 use std::sync::Weak;
 use std::time::{Duration, Instant};

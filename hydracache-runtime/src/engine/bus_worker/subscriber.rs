@@ -1,9 +1,10 @@
 //! Receives the invalidations of other caches and applies them.
 //!
-//! Each publisher numbers its messages, so a missing one is noticed. It is requested again from the bus. If the bus
-//! cannot provide all missing messages, the cache is flushed.
+//! Each publisher numbers its messages, so a missing one is noticed. It is requested again from the bus. If
+//! the bus cannot provide all missing messages, the cache is flushed.
 //!
-//! A message that arrives twice is applied twice. That is cheap, while ignoring a wrong one would lose an invalidation.
+//! A message that arrives twice is applied twice. That is cheap, while ignoring a wrong one would lose an
+//! invalidation.
 
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -93,8 +94,8 @@ impl Subscriber {
         self.positions.applied(message);
     }
 
-    /// Makes up for missing messages: replays them, or flushes the cache. Must be done before a newer position is
-    /// recorded.
+    /// Makes up for missing messages: replays them, or flushes the cache. Must be done before a newer
+    /// position is recorded.
     async fn handle_gaps(&self, verdict: Verdict) {
         match verdict {
             Verdict::Own | Verdict::Apply | Verdict::UpToDate | Verdict::Duplicate => {}

@@ -24,7 +24,8 @@ impl Engine {
 
     #[cold]
     fn open_ledger(&self) -> &Arc<Ledger> {
-        // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
+        // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
+        // `std`.
         let ledger = Ledger::new(Arc::clone(&self.config.clock), self.config.lease.as_ref());
         self.ledger.get_or_init(|| Arc::new(ledger))
     }

@@ -1,7 +1,7 @@
 //! Rule 8: dependencies by name, for values from the second tier and from the owner of a key.
 //!
-//! The cells remember changes while nothing depends on them. So a name that is learned late counts from the read stamp
-//! of its load, as a tag does that depends on the value.
+//! The cells remember changes while nothing depends on them. So a name that is learned late counts from the
+//! read stamp of its load, as a tag does that depends on the value.
 
 use std::time::Duration;
 
@@ -76,8 +76,8 @@ impl Claim {
         }
     }
 
-    /// As [`add_names`](Self::add_names), with what the owner has sent. Returns how long its value lives, if that
-    /// depends on others. Earlier releases send nothing.
+    /// As [`add_names`](Self::add_names), with what the owner has sent. Returns how long its value lives, if
+    /// that depends on others. Earlier releases send nothing.
     pub(crate) fn add_sent(&self, sent: &[u8], cells: &Cells) -> Option<Duration> {
         let Sent { names, left } =
             (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;

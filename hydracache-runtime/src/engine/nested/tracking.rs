@@ -7,7 +7,8 @@ use crate::engine::scope::{track_in, with_reads};
 use crate::nested::Reads;
 use crate::sync::Arc;
 
-/// Awaits cached calls that the loader around them does not depend on: their invalidation does not reach its entry.
+/// Awaits cached calls that the loader around them does not depend on: their invalidation does not reach its
+/// entry.
 ///
 /// Outside a loader it changes nothing. It is as cancel safe as `calls`.
 ///
@@ -33,8 +34,8 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 
 /// Makes the loader that calls this function depend on the cached calls of a future, also in another task.
 ///
-/// Calls after the end of the loader do not count. Outside a loader it changes nothing. It is as cancel safe as
-/// `calls`.
+/// Calls after the end of the loader do not count. Outside a loader it changes nothing. It is as cancel safe
+/// as `calls`.
 ///
 /// ```
 /// # async fn loader(cache: hydracache_runtime::HydraCache) {

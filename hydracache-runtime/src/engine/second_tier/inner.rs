@@ -12,7 +12,8 @@ use crate::tag::MAX_TAGS;
 use crate::tier::{Marker, SeenMarkers};
 
 impl SecondTier {
-    /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the tier.
+    /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the
+    /// tier.
     pub(super) fn inner_names(&self, entry: &Entry) -> Result<BTreeSet<String>, &'static str> {
         let mut markers = BTreeSet::new();
         let Some(all) = entry.dependencies().filter(|_| !planted(PlantedBug::RecordWithoutDependencies))
@@ -41,8 +42,8 @@ impl SecondTier {
         if tags.len() > MAX_TAGS { Err("it depends on more than 64 tags") } else { Ok(markers) }
     }
 
-    /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has changed
-    /// between two reads.
+    /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has
+    /// changed between two reads.
     pub(super) async fn add_inner(
         &self,
         markers: &mut Vec<(String, Marker)>,

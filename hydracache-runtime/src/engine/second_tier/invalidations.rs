@@ -1,7 +1,8 @@
 //! Invalidations to and from the tier.
 //!
-//! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them, callers can wait for
-//! that, and if too many wait, one change of everything replaces them. See `bus_worker/`.
+//! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them,
+//! callers can wait for that, and if too many wait, one change of everything replaces them. See
+//! `bus_worker/`.
 
 use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -20,8 +20,8 @@ const CLAIM_TTL: Duration = Duration::from_secs(10);
 /// How long a call waits for the load of another process. Then it loads itself.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);
 
-/// How often a call tries to claim a load. Usually the second attempt finds the claim of the process that was faster. But the name
-/// of the value can also hold something that the tier never replaces.
+/// How often a call tries to claim a load. Usually the second attempt finds the claim of the process that was
+/// faster. But the name of the value can also hold something that the tier never replaces.
 const CLAIM_ATTEMPTS: u32 = 4;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
@@ -31,8 +31,8 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TierLookup<'a> {
     pub(crate) key: &'a str,
-    /// Identifies the type of the value and the version of its function. `None` for values that are kept in memory only: the
-    /// tier then only reports invalidations.
+    /// Identifies the type of the value and the version of its function. `None` for values that are kept in
+    /// memory only: the tier then only reports invalidations.
     pub(crate) fingerprint: Option<u64>,
     pub(crate) tags: &'a [&'a str],
     /// The value can add tags.
@@ -75,7 +75,8 @@ impl FoundInTier {
 }
 
 impl SecondTier {
-    /// Whether the tier has accepted all invalidations of this process. Waits for those that are on their way.
+    /// Whether the tier has accepted all invalidations of this process. Waits for those that are on their
+    /// way.
     async fn is_up_to_date(&self, engine: &Engine) -> bool {
         if planted(PlantedBug::TierReadBeforeInvalidation) {
             return true;
@@ -94,7 +95,8 @@ impl SecondTier {
         up_to_date
     }
 
-    /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed it.
+    /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed
+    /// it.
     pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> TierAnswer {
         let write = self.try_look(engine, lookup).await;
         write.unwrap_or_else(|| TierAnswer::Load(TierWrite::default()))
@@ -198,8 +200,8 @@ impl SecondTier {
         )))
     }
 
-    /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their current state. `None` if
-    /// the value is not valid.
+    /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
+    /// current state. `None` if the value is not valid.
     async fn check(
         &self,
         value: Value,
@@ -216,7 +218,8 @@ impl SecondTier {
             |name: &String| markers.iter().find(|(known, _)| known == name).map(|(_, marker)| *marker);
         let mut copy_use = CopyUse::under(read.lease.clone());
         if !planted(PlantedBug::NoMarkerCheck) {
-            // Also if the value has no such marker: it was stored by a version of the program with other tags.
+            // Also if the value has no such marker: it was stored by a version of the program with other
+            // tags.
             if !declared.iter().all(|name| stored(name).is_some_and(|marker| current(name) == Some(marker))) {
                 return None;
             }

@@ -1,9 +1,9 @@
 //! The second tier of a cache: the protocol between processes that share values.
 //!
-//! The main rule is that of the [engine](super), across processes: **a value is used only while the markers with which it was
-//! stored are the current ones**. A load reads the markers of its tags, its key and its namespace before it reads the source. An
-//! invalidation changes them. So a value that was read before an invalidation never counts as valid after it, however late it
-//! is stored, and whatever the server evicts.
+//! The main rule is that of the [engine](super), across processes: **a value is used only while the markers
+//! with which it was stored are the current ones**. A load reads the markers of its tags, its key and its
+//! namespace before it reads the source. An invalidation changes them. So a value that was read before an
+//! invalidation never counts as valid after it, however late it is stored, and whatever the server evicts.
 //!
 //! | file | contains |
 //! |---|---|
@@ -12,10 +12,11 @@
 //! | `inner.rs` | the markers of the values that a value was made of |
 //! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
 //!
-//! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see `tier/lease.rs`.
+//! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see
+//! `tier/lease.rs`.
 //!
-//! After an invalidation in this process, the tier is not read until it has accepted the invalidation. Otherwise the next read
-//! would bring the old value back. See [`SecondTier::is_up_to_date`].
+//! After an invalidation in this process, the tier is not read until it has accepted the invalidation.
+//! Otherwise the next read would bring the old value back. See [`SecondTier::is_up_to_date`].
 
 mod inner;
 mod invalidations;
@@ -98,10 +99,11 @@ impl Engine {
         self.second_tier.get().filter(|_| !self.validity.is_off())
     }
 
-    /// Call it before an invalidation begins in memory, and drop the result after [`announced`](Self::announced).
+    /// Call it before an invalidation begins in memory, and drop the result after
+    /// [`announced`](Self::announced).
     ///
-    /// A read that begins in between would find the old value in the tier, and its copy would count as newer than the
-    /// invalidation.
+    /// A read that begins in between would find the old value in the tier, and its copy would count as newer
+    /// than the invalidation.
     pub(crate) fn begin_invalidation(&self) -> Unqueued<'_> {
         let tier = self.second_tier.get();
         if let Some(tier) = tier {
@@ -110,8 +112,8 @@ impl Engine {
         Unqueued(tier.map(|tier| &**tier))
     }
 
-    /// Until when an entry may be used without asking the second tier. `read_at` is when its source was read. `None` without a
-    /// second tier.
+    /// Until when an entry may be used without asking the second tier. `read_at` is when its source was read.
+    /// `None` without a second tier.
     #[inline]
     pub(crate) fn near(
         &self,

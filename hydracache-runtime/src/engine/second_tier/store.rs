@@ -21,12 +21,14 @@ use crate::sync::Arc;
 use crate::tier::{CopyUse, Counts, Marker, Names, Near, SeenMarkers, TierRead, Token, Value};
 use crate::time::clock::Tick;
 
-/// The right to store the value of one load in the tier. Dropping it gives the claim back, so that other processes load.
+/// The right to store the value of one load in the tier. Dropping it gives the claim back, so that other
+/// processes load.
 ///
 /// The default is the write of a load without the tier: it stores nothing.
 #[derive(Debug, Default)]
 pub(crate) struct TierWrite {
-    /// `None` if the value must not be stored. Boxed, because caches without a second tier move this with each load.
+    /// `None` if the value must not be stored. Boxed, because caches without a second tier move this with
+    /// each load.
     target: Option<Box<Target>>,
     /// How the copy in memory may be used if the value adds no tags.
     copy_use: CopyUse,
@@ -67,8 +69,9 @@ impl TierWrite {
         Self { target: None, copy_use: CopyUse::NotYet, seen: None }
     }
 
-    /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not known before the load. The tier does not
-    /// report their changes until [`store`](Self::store) has read their markers.
+    /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
+    /// known before the load. The tier does not report their changes until [`store`](Self::store) has read
+    /// their markers.
     #[inline]
     pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
         match &self.copy_use {
@@ -148,7 +151,8 @@ impl Drop for TierWrite {
 }
 
 impl Target {
-    /// `inner` names the markers of what the value was made of. Without them, only the lease of the entry begins.
+    /// `inner` names the markers of what the value was made of. Without them, only the lease of the entry
+    /// begins.
     async fn store(
         &self,
         entry: &Entry,
@@ -222,10 +226,11 @@ impl Target {
 }
 
 impl Engine {
-    /// Stores the value of a `put` in the second tier, after the tier has accepted the invalidation of its key. The ticket
-    /// completes when every later invalidation is sure to find the value.
+    /// Stores the value of a `put` in the second tier, after the tier has accepted the invalidation of its
+    /// key. The ticket completes when every later invalidation is sure to find the value.
     ///
-    /// The value counts as written at that moment, so an invalidation by another process during the put may come first.
+    /// The value counts as written at that moment, so an invalidation by another process during the put may
+    /// come first.
     pub(crate) fn put_in_tier(
         self: &Arc<Self>,
         key: KeyRef<'_>,
@@ -281,7 +286,8 @@ impl SecondTier {
         let Put { key, entry, ttl, codec, engine } = put;
         let names = self.names.of_entry(key.as_str(), entry.cells.tag_names());
         let created = self.call(self.config.tier.create(&names, MARKER_TTL)).await?;
-        // In this order: an invalidation in this process comes to the memory first and then changes the markers.
+        // In this order: an invalidation in this process comes to the memory first and then changes the
+        // markers.
         if !engine.upgrade().is_some_and(|engine| engine.holds(key.as_ref(), &entry)) {
             done.published();
             return Ok(());

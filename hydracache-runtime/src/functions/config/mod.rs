@@ -20,8 +20,8 @@ use value::Value;
 
 /// Settings that replace those in the code, for caches and annotated functions.
 ///
-/// Operators set them at start-up, without a rebuild. They come from environment variables, a TOML file, or any format that
-/// serde supports:
+/// Operators set them at start-up, without a rebuild. They come from environment variables, a TOML file, or
+/// any format that serde supports:
 ///
 /// ```toml
 /// enabled = true                  # `false` switches all caching off
@@ -40,16 +40,19 @@ use value::Value;
 /// | `caches.<name>` | `enabled`, `max_capacity`, `max_bytes`, `default_ttl`, `time_to_idle`, `jitter` |
 /// | `functions.<name>` | `enabled`, `ttl`, `refresh_ahead`, `stale_while_revalidate`, `stale_on_error`, `independent` |
 ///
-/// The variables have the same names in capitals, with two underscores between the parts and one for each character that is
-/// not a letter or a digit: `HYDRACACHE_ENABLED=false`, `HYDRACACHE_FUNCTIONS__USERS_GET__TTL=30s`. `HYDRACACHE_CONFIG` names
-/// a TOML file (feature `toml`). [`install`](crate::RuntimeBuilder::install) reads these variables, unless the runtime has a
+/// The variables have the same names in capitals, with two underscores between the parts and one for each
+/// character that is not a letter or a digit: `HYDRACACHE_ENABLED=false`,
+/// `HYDRACACHE_FUNCTIONS__USERS_GET__TTL=30s`. `HYDRACACHE_CONFIG` names a TOML file (feature `toml`).
+/// [`install`](crate::RuntimeBuilder::install) reads these variables, unless the runtime has a
 /// [`config`](crate::RuntimeBuilder::config) of its own.
 ///
-/// `enabled` also takes `yes`, `no`, `on`, `off`, `1` and `0`, in any case. Any other value is an error, and switches caching off. An
-/// empty variable counts as not set. At the top, `enabled = false` reaches every cache of the process that is not
-/// [`standalone`](crate::LocalBuilder::standalone). The file may be UTF-8 or UTF-16.
+/// `enabled` also takes `yes`, `no`, `on`, `off`, `1` and `0`, in any case. Any other value is an error, and
+/// switches caching off. An empty variable counts as not set. At the top, `enabled = false` reaches every
+/// cache of the process that is not [`standalone`](crate::LocalBuilder::standalone). The file may be UTF-8 or
+/// UTF-16.
 ///
-/// Unknown names and invalid values do not stop here. The runtime reports all of them in one error at start-up.
+/// Unknown names and invalid values do not stop here. The runtime reports all of them in one error at
+/// start-up.
 #[derive(Debug, Clone, Default)]
 #[must_use = "pass it to `RuntimeBuilder::config`"]
 pub struct HydraCacheConfig {

@@ -135,8 +135,8 @@ fn changed(builder: LocalBuilder, setting: &Setting, key: &str, problems: &mut V
     changed.unwrap_or(unchanged)
 }
 
-/// Builds the default cache and the named ones with their settings. The default cache is configured as `default` or by its own
-/// name.
+/// Builds the default cache and the named ones with their settings. The default cache is configured as
+/// `default` or by its own name.
 pub(in crate::functions) fn build(
     default: RuntimeCache,
     named: Vec<(String, RuntimeCache)>,

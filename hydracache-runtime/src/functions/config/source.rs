@@ -25,7 +25,8 @@ enum Node {
 }
 
 impl HydraCacheConfig {
-    /// The settings of the environment variables `HYDRACACHE_*`, and of the file that `HYDRACACHE_CONFIG` names.
+    /// The settings of the environment variables `HYDRACACHE_*`, and of the file that `HYDRACACHE_CONFIG`
+    /// names.
     pub fn from_environment() -> Self {
         let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
         Self::from_variables(std::env::vars_os().map(|(name, value)| (text(name), text(value))))
@@ -50,7 +51,8 @@ impl HydraCacheConfig {
                 config.settings.push(Setting { path, value: Value::Text(value), variable: Some(name) });
                 continue;
             }
-            // Other variables with this prefix may belong to the application. Only a misspelled one is reported.
+            // Other variables with this prefix may belong to the application. Only a misspelled one is
+            // reported.
             let suggestion = did_you_mean(&path[0], known.into_iter());
             if !suggestion.is_empty() {
                 config.problems.push(format!("`{name}`: there is no setting `{}`{suggestion}", path[0]));
@@ -127,8 +129,8 @@ impl HydraCacheConfig {
     }
 }
 
-/// The text of a file. PowerShell writes UTF-16. Other encodings differ from UTF-8 only in comments, or in names that are then
-/// reported as unknown.
+/// The text of a file. PowerShell writes UTF-16. Other encodings differ from UTF-8 only in comments, or in
+/// names that are then reported as unknown.
 #[cfg(feature = "toml")]
 fn decoded(bytes: &[u8]) -> String {
     let utf_16 = |unit: fn([u8; 2]) -> u16| {

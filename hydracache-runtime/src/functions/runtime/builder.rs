@@ -45,7 +45,8 @@ impl fmt::Debug for Provided {
 impl RuntimeBuilder {
     /// Sets the cache of functions without `cache`. By default a local cache with default settings.
     ///
-    /// Pass the builder of the cache, without `.build()`, so that a [configuration](Self::config) can change its settings.
+    /// Pass the builder of the cache, without `.build()`, so that a [configuration](Self::config) can change
+    /// its settings.
     pub fn cache(mut self, cache: impl Into<RuntimeCache>) -> Self {
         self.default = Some(cache.into());
         self
@@ -75,7 +76,8 @@ impl RuntimeBuilder {
         Ok(self)
     }
 
-    /// Adds a cache for functions with `cache = "name"`. Like [`cache`](Self::cache), it takes a cache or its builder.
+    /// Adds a cache for functions with `cache = "name"`. Like [`cache`](Self::cache), it takes a cache or its
+    /// builder.
     pub fn named(mut self, name: impl Into<String>, cache: impl Into<RuntimeCache>) -> Self {
         self.named.push((name.into(), cache.into()));
         self
@@ -83,7 +85,8 @@ impl RuntimeBuilder {
 
     /// Replaces settings of caches and annotated functions by those of a configuration.
     ///
-    /// By default [`install`](Self::install) uses [`HydraCacheConfig::from_environment`], and [`build`](Self::build) uses none.
+    /// By default [`install`](Self::install) uses [`HydraCacheConfig::from_environment`], and
+    /// [`build`](Self::build) uses none.
     pub fn config(mut self, config: HydraCacheConfig) -> Self {
         self.config = Some(config);
         self.default = self.default.map(RuntimeCache::unconfigured);
@@ -95,8 +98,9 @@ impl RuntimeBuilder {
         self
     }
 
-    /// Provides an instance for loaders: the receiver of a method, or an argument that is not part of the key. It is
-    /// selected by its type `T`, which may be a trait object, as in `provide::<dyn Mailer>(mailer)`.
+    /// Provides an instance for loaders: the receiver of a method, or an argument that is not part of the
+    /// key. It is selected by its type `T`, which may be a trait object, as in
+    /// `provide::<dyn Mailer>(mailer)`.
     pub fn provide<T: ?Sized + Send + Sync + 'static>(mut self, instance: Arc<T>) -> Self {
         let (id, name) = (TypeId::of::<T>(), type_name::<T>());
         self.provided.push(Provided { id, name, instance: Box::new(instance) });
@@ -105,17 +109,18 @@ impl RuntimeBuilder {
 
     /// Reports an error if the program contains no annotated items of this package.
     ///
-    /// The compiler drops a dependency that no code uses, together with its annotated functions. `use that_crate as
-    /// _;` keeps it.
+    /// The compiler drops a dependency that no code uses, together with its annotated functions.
+    /// `use that_crate as _;` keeps it.
     pub fn expect_package(mut self, package: impl Into<String>) -> Self {
         self.expected.push(package.into());
         self
     }
 
-    /// Declares a tag that only code without attributes uses, as it would be written in an attribute: `"report:{id}"`.
+    /// Declares a tag that only code without attributes uses, as it would be written in an attribute:
+    /// `"report:{id}"`.
     ///
-    /// [`install`](Self::install) reports tags of `#[invalidates]` that no annotated function and no entity carries, because
-    /// they are usually misspelled.
+    /// [`install`](Self::install) reports tags of `#[invalidates]` that no annotated function and no entity
+    /// carries, because they are usually misspelled.
     pub fn expect_tag(mut self, tag: impl Into<String>) -> Self {
         self.tags.push(tag.into());
         self

@@ -8,9 +8,11 @@ use crate::functions::call_site::CacheChoice;
 use crate::functions::submitted;
 
 impl Runtime {
-    /// A runtime for one test: an empty local cache for each name that the annotated functions of the program use.
+    /// A runtime for one test: an empty local cache for each name that the annotated functions of the program
+    /// use.
     ///
-    /// Use it with [`scope`](Self::scope) or [`sync_scope`](Self::sync_scope). `#[hydracache::test]` does that for a whole test.
+    /// Use it with [`scope`](Self::scope) or [`sync_scope`](Self::sync_scope). `#[hydracache::test]` does
+    /// that for a whole test.
     ///
     /// # Panics
     ///

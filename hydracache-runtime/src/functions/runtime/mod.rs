@@ -28,7 +28,8 @@ pub(super) use builder::refuse;
 
 /// The caches that annotated functions use, and the instances that loaders need.
 ///
-/// Install one at start-up. This checks all annotated functions of the program and reports every problem at once:
+/// Install one at start-up. This checks all annotated functions of the program and reports every problem at
+/// once:
 ///
 /// ```
 /// use std::time::Duration;
@@ -44,8 +45,8 @@ pub(super) use builder::refuse;
 /// # }
 /// ```
 ///
-/// If no runtime is installed, the first call of an annotated function creates one with a default local cache. Tests
-/// and tenants can use their own runtime with [`scope`](Self::scope).
+/// If no runtime is installed, the first call of an annotated function creates one with a default local
+/// cache. Tests and tenants can use their own runtime with [`scope`](Self::scope).
 #[derive(Clone)]
 pub struct Runtime(Arc<Inner>);
 
@@ -61,14 +62,15 @@ struct Inner {
 
 /// What the state of a function adds to its attribute.
 impl FunctionState {
-    /// The cell of the function's namespace in the cache that a call uses. That of its own cache is kept, so that a miss does
-    /// not search for it.
+    /// The cell of the function's namespace in the cache that a call uses. That of its own cache is kept, so
+    /// that a miss does not search for it.
     pub(crate) fn namespace(&self, engine: &Arc<Engine>, site: &CallSite) -> Arc<TagCell> {
         let is_own = self.cache.as_ref().is_some_and(|own| Arc::ptr_eq(&own.engine, engine));
         if let Some(cell) = self.namespace.get().filter(|_| is_own) {
             return Arc::clone(cell);
         }
-        // Searched before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
+        // Searched before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
+        // `std`.
         let cell = engine.validity.namespace_cell(site.escaped_namespace());
         if is_own { Arc::clone(self.namespace.get_or_init(|| cell)) } else { cell }
     }
@@ -170,7 +172,8 @@ impl Runtime {
 
     /// Runs a future in which annotated functions use this runtime, for example in a test or for a tenant.
     ///
-    /// Loads that continue after the future was dropped keep using it. Tasks that the future spawns do not use it.
+    /// Loads that continue after the future was dropped keep using it. Tasks that the future spawns do not
+    /// use it.
     pub fn scope<F: Future>(&self, future: F) -> impl Future<Output = F::Output> + use<F> {
         InScope::new(self.task_scope(), future)
     }

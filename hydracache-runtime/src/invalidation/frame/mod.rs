@@ -21,10 +21,10 @@ const MAX_NAME_BYTES: usize = 255;
 
 /// An encoded [`CacheInvalidationMessage`] with the name of its cluster.
 ///
-/// Format: the magic `HCIV`, format version, kind, checksum, generation and sequence; then the cluster name, the
-/// publisher, and the key, tag, namespace or prefix, each with its length first. A batch has a kind and a text for each
-/// of its invalidations instead. Numbers are little-endian. The checksum covers all other bytes. It detects damage, not
-/// forgery. Each message has exactly one encoding.
+/// Format: the magic `HCIV`, format version, kind, checksum, generation and sequence; then the cluster name,
+/// the publisher, and the key, tag, namespace or prefix, each with its length first. A batch has a kind and a
+/// text for each of its invalidations instead. Numbers are little-endian. The checksum covers all other
+/// bytes. It detects damage, not forgery. Each message has exactly one encoding.
 ///
 /// Limits: 255 bytes for cluster names and node ids, [`MAX_KEY_BYTES`] for keys, namespaces and prefixes,
 /// [`MAX_TAG_BYTES`] for tags.
@@ -91,7 +91,8 @@ impl CacheInvalidationFrame {
     ///
     /// # Errors
     ///
-    /// The errors of [`decode`](Self::decode), and [`ErrorKind::Decode`] if the frame belongs to another cluster.
+    /// The errors of [`decode`](Self::decode), and [`ErrorKind::Decode`] if the frame belongs to another
+    /// cluster.
     pub fn decode_for(cluster: &str, bytes: &[u8]) -> CacheResult<CacheInvalidationMessage> {
         let frame = Self::decode(bytes)?;
         if frame.cluster == cluster {

@@ -1,7 +1,8 @@
 //! Detects lost, late and duplicate messages of each publisher.
 //!
 //! These functions do no I/O. [`Positions::judge`] says what to do for a message, and [`Positions::applied`]
-//! records that it was done. If the work is interrupted in between, the next message shows the same gap again.
+//! records that it was done. If the work is interrupted in between, the next message shows the same gap
+//! again.
 
 use std::collections::{HashMap, HashSet};
 
@@ -24,13 +25,13 @@ const MAX_REPLAY: u64 = 65_536;
 
 /// The last message that was received and applied, for each generation of each publisher.
 ///
-/// Each generation is a separate stream with consecutive numbers. The order of generations does not matter: when
-/// a new one appears, the ends of the publisher's other streams may be missing. Late messages of an older
-/// generation are compared with their own stream.
+/// Each generation is a separate stream with consecutive numbers. The order of generations does not matter:
+/// when a new one appears, the ends of the publisher's other streams may be missing. Late messages of an
+/// older generation are compared with their own stream.
 ///
-/// Memory is limited to [`MAX_PUBLISHERS`] with [`MAX_GENERATIONS`] each. Beyond that, the publisher heard from
-/// least recently is forgotten, and from then on every unknown publisher causes a flush: it could be a forgotten
-/// one, in a new generation.
+/// Memory is limited to [`MAX_PUBLISHERS`] with [`MAX_GENERATIONS`] each. Beyond that, the publisher heard
+/// from least recently is forgotten, and from then on every unknown publisher causes a flush: it could be a
+/// forgotten one, in a new generation.
 ///
 /// One loss cannot be detected here: that of all messages of a generation, if
 /// `CacheInvalidationReceiver::positions` does not mention it either.
@@ -46,8 +47,8 @@ pub(crate) struct Positions {
 struct Publisher {
     /// Ordered by their latest message, the most recent last.
     streams: ArrayVec<Stream, MAX_GENERATIONS>,
-    /// Generations that were forgotten after their end was checked. A late message of one must not be mistaken for the first
-    /// message of a new generation, which would end the running one.
+    /// Generations that were forgotten after their end was checked. A late message of one must not be
+    /// mistaken for the first message of a new generation, which would end the running one.
     forgotten: Vec<u64>,
     /// A generation was forgotten before its end was checked, or is missing from `forgotten`.
     forgot_one: bool,
@@ -73,8 +74,8 @@ pub(crate) enum Verdict {
     Apply,
     /// A position that is already known: nothing to apply.
     UpToDate,
-    /// Received before, or older than the last one: apply it again. Applying twice is cheap; ignoring a message
-    /// could lose it.
+    /// Received before, or older than the last one: apply it again. Applying twice is cheap; ignoring a
+    /// message could lose it.
     Duplicate,
     /// A flush that covers the missing messages before it: apply it.
     Covered,
@@ -121,8 +122,8 @@ impl Positions {
         }
     }
 
-    /// Records that a received message was applied, together with everything that its verdict requires. Replayed
-    /// messages are not recorded: the message that showed the gap covers them.
+    /// Records that a received message was applied, together with everything that its verdict requires.
+    /// Replayed messages are not recorded: the message that showed the gap covers them.
     pub(crate) fn applied(&mut self, message: &CacheInvalidationMessage) {
         let position = message.position();
         if !message.is_sequenced() || self.is_own(position) {
@@ -142,8 +143,8 @@ impl Positions {
         }
     }
 
-    /// What to do when a new subscription replaces an earlier one, given the positions at which it began. Returns
-    /// [`Verdict::UpToDate`], [`Verdict::Gap`] or [`Verdict::Flush`].
+    /// What to do when a new subscription replaces an earlier one, given the positions at which it began.
+    /// Returns [`Verdict::UpToDate`], [`Verdict::Gap`] or [`Verdict::Flush`].
     pub(crate) fn compare(&self, baseline: &[CachePosition]) -> Verdict {
         if baseline.is_empty() {
             // The bus does not know the positions. An unknown publisher may have published.
@@ -162,8 +163,8 @@ impl Positions {
         if missing.is_nothing() { Verdict::UpToDate } else { missing.verdict() }
     }
 
-    /// Records that all messages up to these positions were handled: at the first subscription, or after the work
-    /// that [`compare`](Self::compare) requires.
+    /// Records that all messages up to these positions were handled: at the first subscription, or after the
+    /// work that [`compare`](Self::compare) requires.
     pub(crate) fn rebase(&mut self, baseline: &[CachePosition]) {
         for position in baseline {
             let known = self.publishers.contains_key(position.publisher());

@@ -19,8 +19,8 @@ const MAX_BYTES: usize = 16 << 20;
 const OVERHEAD: usize = 100;
 /// With this many waiting messages, further invalidations share messages.
 const BATCH_FROM: usize = 64;
-/// The maximum size of the texts in a batch. Small enough for transports with short messages: a `NOTIFY` of PostgreSQL
-/// carries 8,000 bytes.
+/// The maximum size of the texts in a batch. Small enough for transports with short messages: a `NOTIFY` of
+/// PostgreSQL carries 8,000 bytes.
 const MAX_BATCH_BYTES: usize = 5 << 10;
 
 /// Numbers invalidations and keeps them in order until the bus has accepted them.
@@ -28,11 +28,12 @@ const MAX_BATCH_BYTES: usize = 5 << 10;
 /// The publisher takes the [`head`](Self::head), publishes it, and calls [`confirm`](Self::confirm) or
 /// [`failed`](Self::failed). The head stays in place until it is confirmed, so messages are never reordered.
 ///
-/// When many messages wait, the last one takes up further invalidations and becomes a batch. So a burst needs few
-/// messages, and receivers can keep up. Each message has one number, however many invalidations it contains.
+/// When many messages wait, the last one takes up further invalidations and becomes a batch. So a burst needs
+/// few messages, and receivers can keep up. Each message has one number, however many invalidations it
+/// contains.
 ///
-/// The waiting invalidations use at most [`MAX_BYTES`]. The next one replaces all of them, and itself, by one flush with
-/// the highest number. Receivers see a gap, which the flush covers.
+/// The waiting invalidations use at most [`MAX_BYTES`]. The next one replaces all of them, and itself, by one
+/// flush with the highest number. Receivers see a gap, which the flush covers.
 #[derive(Debug)]
 pub(crate) struct PublishQueue {
     publisher: SmolStr,
@@ -102,7 +103,8 @@ impl PublishQueue {
         Self { publisher: publisher.into(), generation, state: PlainMutex::default(), work: Event::new() }
     }
 
-    /// Queues an invalidation that was already done in this process. The ticket completes when it is published.
+    /// Queues an invalidation that was already done in this process. The ticket completes when it is
+    /// published.
     pub(crate) fn push(&self, invalidation: CacheInvalidation) -> Ticket {
         let mut state = self.state.lock();
         let bytes = encoded_len(&invalidation) + OVERHEAD * invalidation.each().len();
@@ -127,8 +129,8 @@ impl PublishQueue {
             None
         };
         if let Some(error) = state.broken.clone() {
-            // A message before it failed and is retried after a pause. Callers do not wait for that. Those of the earlier
-            // messages know it already.
+            // A message before it failed and is retried after a pause. Callers do not wait for that. Those of
+            // the earlier messages know it already.
             for resolver in state.queue.back_mut().into_iter().flat_map(|last| mem::take(&mut last.resolvers))
             {
                 resolver.failed(&error);
@@ -176,8 +178,9 @@ impl PublishQueue {
 
     /// Records that the bus did not accept the message with this number. It stays the head.
     ///
-    /// The tickets of all waiting messages fail, because none can be published before the head. Exception: if the
-    /// bus can never carry the message, a flush with the same number replaces it, and the tickets stay open.
+    /// The tickets of all waiting messages fail, because none can be published before the head. Exception: if
+    /// the bus can never carry the message, a flush with the same number replaces it, and the tickets stay
+    /// open.
     pub(crate) fn failed(&self, sequence: u64, error: &Error) {
         let mut state = self.state.lock();
         if error.kind() == ErrorKind::Encode && state.flush_instead(sequence) {
@@ -243,7 +246,8 @@ impl PublishQueue {
         self.state.lock().broken.clone()
     }
 
-    /// The number of invalidations replaced by a flush, because too many waited or the bus could not carry them.
+    /// The number of invalidations replaced by a flush, because too many waited or the bus could not carry
+    /// them.
     pub(crate) fn replaced(&self) -> u64 {
         self.state.lock().replaced
     }

@@ -1,15 +1,15 @@
 //! Versions of keys. They tell the fronts of all threads that a key was written.
 //!
-//! Many keys share a version. So a write also makes the fronts forget some other entries, which they then read from the
-//! store again.
+//! Many keys share a version. So a write also makes the fronts forget some other entries, which they then
+//! read from the store again.
 //!
 //! # Before and after
 //!
-//! A write raises the version **before and after** it changes the store. A reader notes the version before it asks the
-//! store. Both halves are necessary:
+//! A write raises the version **before and after** it changes the store. A reader notes the version before it
+//! asks the store. Both halves are necessary:
 //!
-//! - Without the one before, a thread could read the new value and tell another one, which would still answer with the old
-//!   value.
+//! - Without the one before, a thread could read the new value and tell another one, which would still answer
+//!   with the old value.
 //! - Without the one after, a reader could note the new version and still read the old value.
 //!
 //! An odd version means that a write is in progress.
@@ -20,8 +20,8 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::sync::{AtomicU64, Ordering, shards};
 
-/// The number of versions. A multiple of the shards of the flight table, so that keys with the same version have the same
-/// lock: otherwise two writes could be in progress, and the version would be even.
+/// The number of versions. A multiple of the shards of the flight table, so that keys with the same version
+/// have the same lock: otherwise two writes could be in progress, and the version would be even.
 const VERSIONS: usize = shards(1 << CELL_BITS);
 
 #[derive(Debug)]
@@ -85,8 +85,8 @@ impl Drop for Changing<'_> {
     }
 }
 
-/// By how much one half of a write raises the version: by 1. Planted bugs leave out one half, and the other one makes up
-/// for it, so that the version is still even between writes.
+/// By how much one half of a write raises the version: by 1. Planted bugs leave out one half, and the other
+/// one makes up for it, so that the version is still even between writes.
 fn steps(without_this: PlantedBug, without_the_other: PlantedBug) -> u64 {
     match (planted(without_this), planted(without_the_other)) {
         (false, false) => 1,

@@ -1,19 +1,20 @@
 //! The front of a thread: a small table with the entries that the thread reads most.
 //!
-//! A hit in the store writes a text key, hashes it, takes a lock of the store and changes a reference count. All cores
-//! write to the lock and the count of a hot key, which limits how fast they can read it together. A hit in the front does
-//! none of this: it compares the arguments of the call with those of an earlier call of this thread, and reads memory that
-//! no other thread writes to.
-//! Calls by hand compare the text of their key instead.
+//! A hit in the store writes a text key, hashes it, takes a lock of the store and changes a reference count.
+//! All cores write to the lock and the count of a hot key, which limits how fast they can read it together. A
+//! hit in the front does none of this: it compares the arguments of the call with those of an earlier call of
+//! this thread, and reads memory that no other thread writes to. Calls by hand compare the text of their key
+//! instead.
 //!
 //! # Why it returns nothing stale
 //!
-//! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does ([`Validity::is_valid`]).
-//! - **Single keys.** The front does not learn of writes. Instead, a write changes the version of its key, before and after
-//!   it changes the store. A slot is used only while the version is the one from before its entry was read. See
-//!   `key_versions.rs`.
-//! - **Evictions** need nothing: an evicted value is as correct as before. They change the version of a key that was
-//!   read by hand all the same, so that `get` agrees with `contains_key`.
+//! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does
+//!   ([`Validity::is_valid`]).
+//! - **Single keys.** The front does not learn of writes. Instead, a write changes the version of its key,
+//!   before and after it changes the store. A slot is used only while the version is the one from before its
+//!   entry was read. See `key_versions.rs`.
+//! - **Evictions** need nothing: an evicted value is as correct as before. They change the version of a key
+//!   that was read by hand all the same, so that `get` agrees with `contains_key`.
 //!
 //! # What a front may keep
 //!
@@ -21,14 +22,14 @@
 //!
 //! # What does not use it
 //!
-//! Calls inside loaders, calls while somebody watches the hits of the cache, entries with a time to idle, `cache = expression`, `fetch`, `peek`
-//! and `refresh`. Caches with a lease of a cluster, because the lease must be checked for each read before anything is looked
-//! up: their functions are [`KeySpace::NONE`].
+//! Calls inside loaders, calls while somebody watches the hits of the cache, entries with a time to idle,
+//! `cache = expression`, `fetch`, `peek` and `refresh`. Caches with a lease of a cluster, because the lease
+//! must be checked for each read before anything is looked up: their functions are [`KeySpace::NONE`].
 //!
 //! # User code
 //!
-//! A value is cloned while its call has the table, and dropped after the table was changed. Both may call cached functions. A call
-//! in `Clone` finds no table, so it asks the store.
+//! A value is cloned while its call has the table, and dropped after the table was changed. Both may call
+//! cached functions. A call in `Clone` finds no table, so it asks the store.
 
 mod key_versions;
 mod pace;
@@ -80,7 +81,8 @@ impl Quota {
     }
 }
 
-/// The keys of one annotated function in one runtime, or the text keys of one cache. Equal keys of two spaces differ.
+/// The keys of one annotated function in one runtime, or the text keys of one cache. Equal keys of two spaces
+/// differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct KeySpace(u32);
 
@@ -112,8 +114,8 @@ impl KeySpace {
 }
 
 impl Memory {
-    /// Finds the entry of a call in the front of its thread. `None` if the call must ask the store. The caller decides
-    /// whether the entry is fresh.
+    /// Finds the entry of a call in the front of its thread. `None` if the call must ask the store. The
+    /// caller decides whether the entry is fresh.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn find_in_front<'f>(
@@ -135,7 +137,8 @@ impl Memory {
         None
     }
 
-    /// Puts the entry of a hit into the front of this thread, if it is read often enough. Call it without a lock.
+    /// Puts the entry of a hit into the front of this thread, if it is read often enough. Call it without a
+    /// lock.
     pub(crate) fn offer_to_front(
         &self,
         (space, quota): (KeySpace, Quota),

@@ -1,10 +1,11 @@
 //! How often a thread offers entries to its front.
 //!
-//! A thread that reads many more keys than its front has slots gains little from offers, but pays for each. So while most offers
-//! fail, it offers only a part of its keys: half of them, then a quarter, and at least one in 64.
+//! A thread that reads many more keys than its front has slots gains little from offers, but pays for each.
+//! So while most offers fail, it offers only a part of its keys: half of them, then a quarter, and at least
+//! one in 64.
 //!
-//! The hash of a key decides, because a key must be offered twice to get the slot of another one. So that each key has its turn, the
-//! part changes after [`TURN`] calls.
+//! The hash of a key decides, because a key must be offered twice to get the slot of another one. So that
+//! each key has its turn, the part changes after [`TURN`] calls.
 
 use std::cell::Cell;
 
@@ -34,8 +35,8 @@ thread_local! {
     static PACE: Cell<Pace> = const { Cell::new(Pace { calls: 0, balance: 0, is_next_due: false }) };
 }
 
-/// Whether a call that asks the store for a key with this hash [offers](crate::memory::Memory::offer_to_front) what it finds. Counts
-/// the call.
+/// Whether a call that asks the store for a key with this hash
+/// [offers](crate::memory::Memory::offer_to_front) what it finds. Counts the call.
 #[inline]
 pub(crate) fn is_offer_due(hash: u64) -> bool {
     PACE.with(|pace| {

@@ -2,14 +2,16 @@
 //!
 //! An entry in a front stays in memory after the cache has removed it. So:
 //!
-//! - All fronts together keep at most a sixteenth of the capacity. The slots are divided among as many threads as the
-//!   machine has cores, at most [`MAX_SLOTS`] for each. Further threads get a place only if there is one left.
+//! - All fronts together keep at most a sixteenth of the capacity. The slots are divided among as many
+//!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Further threads get a place only if
+//!   there is one left.
 //! - Small values that are read by hand may use all slots of two threads for each core.
 //! - In a cache bounded in bytes, only entries of at most 4 KiB are kept.
 //! - Larger values of all caches together take at most 16 MiB, see `entry/lingering.rs`.
-//! - The capacity of a custom store is not known. It is taken to be 10,000 entries, or less if that is the greatest weight of
-//!   an entry.
-//! - Values without a byte form are kept only if they need no `drop`. So a connection or a file is never kept open.
+//! - The capacity of a custom store is not known. It is taken to be 10,000 entries, or less if that is the
+//!   greatest weight of an entry.
+//! - Values without a byte form are kept only if they need no `drop`. So a connection or a file is never kept
+//!   open.
 //! - After a sweep has removed entries, each thread clears its front.
 
 use std::sync::atomic::AtomicU32;
@@ -32,8 +34,9 @@ const MAX_ENTRY_BYTES: u32 = 4 << 10;
 /// The most slots of one thread.
 pub(super) const MAX_SLOTS: usize = 4_096;
 
-/// The least capacity in which small values get more slots. The store hardly learns of hits in a front, until writes
-/// of other keys have changed the version: after about 1,000. In a smaller cache the entry would be evicted by then.
+/// The least capacity in which small values get more slots. The store hardly learns of hits in a front, until
+/// writes of other keys have changed the version: after about 1,000. In a smaller cache the entry would be
+/// evicted by then.
 const LARGE_ENOUGH: u64 = 2_000;
 
 #[derive(Debug, Clone)]

@@ -10,14 +10,15 @@ use crate::sync::Arc;
 /// After this many hits, a call asks the store, so that the eviction policy knows that the entry is popular.
 pub(super) const HITS: u8 = 32;
 
-/// The bits of `cell` that name a version. The others count the rounds of [`HITS`] hits that are not reported to the entry yet.
+/// The bits of `cell` that name a version. The others count the rounds of [`HITS`] hits that are not reported
+/// to the entry yet.
 pub(super) const CELL_BITS: u32 = 10;
 
 /// The most rounds that are not reported.
 const MAX_ROUNDS: u16 = u16::MAX >> CELL_BITS;
 
-/// A slot reports its hits once they exceed a 64th of those that the entry has counted. So threads that share an entry rarely write to
-/// its counter.
+/// A slot reports its hits once they exceed a 64th of those that the entry has counted. So threads that share
+/// an entry rarely write to its counter.
 const PART: u32 = 64;
 
 /// A bit in `left`: the slot was hit since another key wanted it.
@@ -60,8 +61,8 @@ impl Slot {
         self.space == space && self.head.is(&head)
     }
 
-    /// The entry, if its key was not written since. `version` returns the current version of a cell, and ignores the bits after
-    /// [`CELL_BITS`].
+    /// The entry, if its key was not written since. `version` returns the current version of a cell, and
+    /// ignores the bits after [`CELL_BITS`].
     #[inline]
     pub(super) fn entry(&self, version: impl FnOnce(u16) -> u64) -> Option<&Arc<Entry>> {
         self.entry.as_ref().filter(|_| self.version == version(self.cell.get()))
@@ -134,7 +135,8 @@ impl Slot {
         self.entry.take()
     }
 
-    /// Whether another key may take the slot: if it wants it for the second time, and there was no hit in between.
+    /// Whether another key may take the slot: if it wants it for the second time, and there was no hit in
+    /// between.
     pub(super) fn gives_way_to(&self, rival: u8) -> bool {
         self.rival == rival && self.left.get() & RECENT == 0
     }

@@ -25,7 +25,8 @@ const BATCH: usize = 64;
 thread_local! {
     /// `None` while a call uses it, and until the thread has an entry to keep.
     ///
-    /// `ManuallyDrop`, because a thread-local with a destructor is slower: each access asks whether the destructor has run.
+    /// `ManuallyDrop`, because a thread-local with a destructor is slower: each access asks whether the
+    /// destructor has run.
     static FRONT: Cell<ManuallyDrop<Option<Box<Front>>>> = const { Cell::new(ManuallyDrop::new(None)) };
 
     /// Whether the thread has a front.
@@ -44,8 +45,8 @@ impl Drop for ReleaseFront {
     }
 }
 
-/// The front of the current thread, while a call uses it. Calls inside that call find none, for example those in the `Clone` of a
-/// value.
+/// The front of the current thread, while a call uses it. Calls inside that call find none, for example those
+/// in the `Clone` of a value.
 #[derive(Debug)]
 pub struct ThisThread(Option<Box<Front>>);
 
@@ -124,7 +125,8 @@ pub(crate) fn clear_fronts() {
     CLEARINGS.fetch_add(1, Ordering::Relaxed);
 }
 
-/// Puts an entry into the front of this thread, if its key is wanted often enough and the cache still has room.
+/// Puts an entry into the front of this thread, if its key is wanted often enough and the cache still has
+/// room.
 pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
     let clearings = CLEARINGS.load(Ordering::Relaxed);
     if change(|front| front.cleared != clearings) == Some(true) {
@@ -140,7 +142,8 @@ pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted
     drop(before);
 }
 
-/// Changes the front of this thread. `None` if a call uses it, or if the thread ends: then the next call asks the store again.
+/// Changes the front of this thread. `None` if a call uses it, or if the thread ends: then the next call asks
+/// the store again.
 ///
 /// `work` must not call user code.
 fn change<R>(work: impl FnOnce(&mut Front) -> R) -> Option<R> {
@@ -214,13 +217,15 @@ impl Front {
         self.rests.get(at).is_some_and(|known| known.0.iter().zip(rest).all(|(one, other)| one == other))
     }
 
-    /// Whether a hit may use the slot. From time to time it must not, so that the eviction policy learns of the hits.
+    /// Whether a hit may use the slot. From time to time it must not, so that the eviction policy learns of
+    /// the hits.
     #[inline(always)]
     pub(super) fn may_use(&self, slot: &Slot, room: &Room) -> bool {
         slot.has_hits_left() || self.renew(slot, room)
     }
 
-    /// Allows further hits if no source was read since a call last asked the store: then nothing was evicted either.
+    /// Allows further hits if no source was read since a call last asked the store: then nothing was evicted
+    /// either.
     #[cold]
     #[inline(never)]
     fn renew(&self, slot: &Slot, room: &Room) -> bool {

@@ -1,6 +1,7 @@
 //! The store for [`Eviction::Clock`](crate::Eviction::Clock). The policy is in `shard.rs`.
 //!
-//! It is divided into shards, each with its part of the capacity. So an entry can be at most as large as a shard.
+//! It is divided into shards, each with its part of the capacity. So an entry can be at most as large as a
+//! shard.
 
 mod evicted;
 mod shard;
@@ -27,7 +28,8 @@ pub(crate) struct ClockStore {
     max_entry_weight: u64,
 }
 
-/// In cache lines of its own, because each hit writes to the lock. No user code runs under it, so it is never poisoned.
+/// In cache lines of its own, because each hit writes to the lock. No user code runs under it, so it is never
+/// poisoned.
 #[repr(align(128))]
 struct Locked(RwLock<Shard>);
 

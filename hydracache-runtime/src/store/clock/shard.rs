@@ -1,11 +1,12 @@
 //! The eviction policy: a window for new entries, a clock for the others, and a table of evicted keys.
 //!
-//! - A new entry enters the **window**, a queue with a twelfth of the capacity. At its end, an entry that was read
-//!   moves to the clock. Others are evicted if the shard is full. So a scan displaces little.
-//! - The **clock** is a queue too. At its end, an entry that was read goes round again. The first one that was not is
-//!   evicted.
-//! - A key that **returns** skips the window if it was used later than the entry at the end of the clock. This is the
-//!   rule of LIRS (Jiang and Zhang, 2002). If every returning key did, a loop over too many keys would never hit.
+//! - A new entry enters the **window**, a queue with a twelfth of the capacity. At its end, an entry that was
+//!   read moves to the clock. Others are evicted if the shard is full. So a scan displaces little.
+//! - The **clock** is a queue too. At its end, an entry that was read goes round again. The first one that
+//!   was not is evicted.
+//! - A key that **returns** skips the window if it was used later than the entry at the end of the clock.
+//!   This is the rule of LIRS (Jiang and Zhang, 2002). If every returning key did, a loop over too many keys
+//!   would never hit.
 //!
 //! Time is the number of insertions. A hit only raises a small counter.
 

@@ -1,10 +1,10 @@
 //! The table of tag cells, and a bounded memory of invalidated tags that no entry carries.
 //!
-//! There is no index from a tag to its keys: invalidating a tag updates one number. The difficult case is a tag
-//! that is not in the table. A running load may still add it, when the loaded value determines the tags. So each
-//! shard remembers the last 64 invalidations of absent tags by hash. Older ones raise the floor: the lowest
-//! number with which a new cell starts. Because of the floor a fresh value may not be stored; a stale one never
-//! is.
+//! There is no index from a tag to its keys: invalidating a tag updates one number. The difficult case is a
+//! tag that is not in the table. A running load may still add it, when the loaded value determines the tags.
+//! So each shard remembers the last 64 invalidations of absent tags by hash. Older ones raise the floor: the
+//! lowest number with which a new cell starts. Because of the floor a fresh value may not be stored; a stale
+//! one never is.
 
 use std::collections::VecDeque;
 use std::hash::BuildHasher;
@@ -168,8 +168,8 @@ impl Shard {
 
     /// Removes the cells that only the table holds.
     ///
-    /// A reference count of 1 is reliable: new references are created under this shard's lock, or from another
-    /// reference.
+    /// A reference count of 1 is reliable: new references are created under this shard's lock, or from
+    /// another reference.
     #[cold]
     fn remove_unused(&mut self) {
         let mut cells = std::mem::take(&mut self.cells);

@@ -1,5 +1,5 @@
-//! Models of the tag table: a cell knows every invalidation that returned before the cell was requested, even if
-//! the cell was removed and created again. Unused cells are removed.
+//! Models of the tag table: a cell knows every invalidation that returned before the cell was requested, even
+//! if the cell was removed and created again. Unused cells are removed.
 
 use super::{RING, TagTable};
 use crate::fault_injection::PlantedBug;
@@ -42,7 +42,8 @@ impl World {
         self.table.invalidate(text, || self.seq.fetch_add(1, Ordering::AcqRel) + 1);
     }
 
-    /// Checks that every cell is found under its text, that none is there twice, and that the ring is bounded.
+    /// Checks that every cell is found under its text, that none is there twice, and that the ring is
+    /// bounded.
     fn check_shape(&self) {
         for shard in &self.table.shards {
             let shard = shard.lock();

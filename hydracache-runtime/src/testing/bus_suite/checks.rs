@@ -21,7 +21,8 @@ pub fn every_subscriber_receives_every_message(make: Make<'_>) {
     });
 }
 
-/// A bus must not interpret messages: any text, any order of numbers and position messages must arrive unchanged.
+/// A bus must not interpret messages: any text, any order of numbers and position messages must arrive
+/// unchanged.
 pub fn every_kind_of_message_arrives_unchanged(make: Make<'_>) {
     let bench = Bench::new(make, 64);
     let mut reader = bench.subscribe();
@@ -143,8 +144,8 @@ pub fn dropping_a_subscriber_does_not_affect_others(make: Make<'_>) {
     });
 }
 
-/// A caller that waits for several things, for example with `select!`, drops `recv` when another one completes
-/// first.
+/// A caller that waits for several things, for example with `select!`, drops `recv` when another one
+/// completes first.
 pub fn recv_is_cancel_safe(make: Make<'_>) {
     let bench = Bench::new(make, 64);
     let mut reader = bench.subscribe();

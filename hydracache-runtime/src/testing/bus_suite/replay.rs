@@ -59,8 +59,8 @@ pub fn generations_are_replayed_separately(make: Make<'_>) {
     });
 }
 
-/// Subscribers rely on two rules: positions are returned for all publishers or for none, and all later messages
-/// are delivered.
+/// Subscribers rely on two rules: positions are returned for all publishers or for none, and all later
+/// messages are delivered.
 pub fn positions_are_those_at_the_time_of_the_subscription(make: Make<'_>) {
     let bench = Bench::new(make, 64);
     let restarted = bench.restarted();

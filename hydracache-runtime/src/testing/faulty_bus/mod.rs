@@ -19,8 +19,8 @@ use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 
 /// A [`CacheInvalidationBus`] for tests. It wraps another bus and produces the requested faults.
 ///
-/// Faults apply to the next published invalidations, in order. [`Position`](CacheInvalidation::Position) messages
-/// are not affected, except by [`hold`](Self::hold).
+/// Faults apply to the next published invalidations, in order. [`Position`](CacheInvalidation::Position)
+/// messages are not affected, except by [`hold`](Self::hold).
 ///
 /// ```
 /// use hydracache_runtime::testing::FaultyBus;
@@ -84,8 +84,8 @@ impl<B> FaultyBus<B> {
         &self.bus
     }
 
-    /// Drops the next `n` messages for all subscribers. [`replay`](CacheInvalidationBus::replay) still returns
-    /// them, if the wrapped bus keeps them.
+    /// Drops the next `n` messages for all subscribers. [`replay`](CacheInvalidationBus::replay) still
+    /// returns them, if the wrapped bus keeps them.
     pub fn drop_next(&self, n: u64) {
         self.faults.lock().drop += n;
     }

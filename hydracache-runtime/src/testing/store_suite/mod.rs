@@ -21,11 +21,11 @@ pub use threads::{
 
 /// Generates a module of tests that every [`Store`](crate::Store) must pass.
 ///
-/// Arguments: the name of the module, and a closure that creates a store. The closure receives the capacity, in
-/// the unit of [`Entry::weight`](crate::Entry::weight). Each test creates its own stores.
+/// Arguments: the name of the module, and a closure that creates a store. The closure receives the capacity,
+/// in the unit of [`Entry::weight`](crate::Entry::weight). Each test creates its own stores.
 ///
-/// The tests also check that the store never drops a displaced entry itself. That is the most common mistake, and
-/// it would run the `Drop` code of values under a lock.
+/// The tests also check that the store never drops a displaced entry itself. That is the most common mistake,
+/// and it would run the `Drop` code of values under a lock.
 ///
 /// ```
 /// # use hydracache_runtime::{Displaced, Entry, KeyRef, Store, StoreKey};

@@ -1,5 +1,5 @@
-//! Tests with several threads. The engine serialises all writes to one key. So each thread writes its own keys
-//! and reads those of all threads.
+//! Tests with several threads. The engine serialises all writes to one key. So each thread writes its own
+//! keys and reads those of all threads.
 
 #![allow(clippy::missing_panics_doc, reason = "a failed check panics")]
 

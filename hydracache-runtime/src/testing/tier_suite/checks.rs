@@ -194,7 +194,8 @@ pub fn a_changed_marker_is_reported_to_other_connections(make: Make<'_>) {
     }
 }
 
-/// Otherwise the markers that a load creates would invalidate its value, and a changed one the value that was just put.
+/// Otherwise the markers that a load creates would invalidate its value, and a changed one the value that was
+/// just put.
 pub fn a_connection_is_not_told_of_its_own_changes(make: Make<'_>) {
     let (send, reported) = mpsc::channel();
     let near = connect_with(make, move |marker| drop(send.send(marker.map(str::to_owned))));

@@ -12,10 +12,11 @@ pub use checks::{
 
 /// Generates a module of tests that every [`Tier`](crate::Tier) must pass.
 ///
-/// Arguments: the name of the module, and a closure that returns a new connection. All connections must reach the same data.
-/// The data may be shared with other tests: each test uses names of its own.
+/// Arguments: the name of the module, and a closure that returns a new connection. All connections must reach
+/// the same data. The data may be shared with other tests: each test uses names of its own.
 ///
-/// With a third argument, `if condition`, the tests end at once where the condition is false, for example without a server.
+/// With a third argument, `if condition`, the tests end at once where the condition is false, for example
+/// without a server.
 ///
 /// The tests poll the tier outside any async runtime, as caches do. One test also uses a tokio runtime.
 ///

@@ -9,8 +9,8 @@ use crate::support::function::{Function, declared_tag, late_tag};
 use crate::support::source::Source;
 use crate::support::{EVICTIONS, roomy};
 
-/// Loads key 1. `meanwhile` runs after the load has read the source and before it returns. Returns whether the
-/// row was stored.
+/// Loads key 1. `meanwhile` runs after the load has read the source and before it returns. Returns whether
+/// the row was stored.
 async fn is_stored(cache: &HydraCache, meanwhile: impl AsyncFnOnce(&HydraCache)) -> bool {
     let (function, source) = (Function::new(cache.clone()), Source::new(1));
     let (gate, load) = source.gated();

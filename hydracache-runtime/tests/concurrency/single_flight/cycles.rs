@@ -154,8 +154,8 @@ async fn a_loader_may_request_the_same_key_twice_concurrently() {
     }
 }
 
-/// The loader of `top` starts to load `slow`, drops that call, and waits for something else. `slow` continues in
-/// the background and requests `top`. That is no cycle, because `top` no longer waits for `slow`.
+/// The loader of `top` starts to load `slow`, drops that call, and waits for something else. `slow` continues
+/// in the background and requests `top`. That is no cycle, because `top` no longer waits for `slow`.
 #[tokio::test]
 async fn a_dropped_dependency_is_not_part_of_a_cycle() {
     for eviction in EVICTIONS {
@@ -188,8 +188,8 @@ async fn a_dropped_dependency_is_not_part_of_a_cycle() {
     }
 }
 
-/// Loads rung `depth` on one `side` of a ladder. It requests both keys of the rung below. The lowest rung waits
-/// at `gate`.
+/// Loads rung `depth` on one `side` of a ladder. It requests both keys of the rung below. The lowest rung
+/// waits at `gate`.
 fn rung(
     cache: HydraCache,
     side: u64,

@@ -1,4 +1,5 @@
-//! Loaders that request random other keys, on real threads and with cancelled callers: no call blocks for ever.
+//! Loaders that request random other keys, on real threads and with cancelled callers: no call blocks for
+//! ever.
 
 use std::pin::pin;
 use std::sync::Arc;

@@ -119,7 +119,8 @@ async fn an_error_that_can_be_cloned_is_cloned_for_all_who_waited() {
     }
 }
 
-/// One failure must not be a "not found" for the caller that ran the loader and a "service unavailable" for the others.
+/// One failure must not be a "not found" for the caller that ran the loader and a "service unavailable" for
+/// the others.
 #[tokio::test]
 async fn all_callers_of_a_failed_load_get_the_same_variant() {
     for eviction in EVICTIONS {

@@ -28,8 +28,8 @@ struct Kept {
     /// Loaded by a call that accepts stale values, and kept for such calls.
     for_stale: bool,
     failed_at: Option<u64>,
-    /// The tag was invalidated, but the entry does not have it. A caller that declares the tag must not use the
-    /// entry.
+    /// The tag was invalidated, but the entry does not have it. A caller that declares the tag must not use
+    /// the entry.
     tag_went: bool,
 }
 

@@ -1,5 +1,5 @@
-//! The two APIs that the staleness checker uses: a typed cache, and an annotated function whose tag depends on
-//! the value.
+//! The two APIs that the staleness checker uses: a typed cache, and an annotated function whose tag depends
+//! on the value.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -93,8 +93,8 @@ impl Door {
         rows.get_or_load_with_refresh(key.to_string(), options, refresh, || load).await.ok()
     }
 
-    /// A call for several keys. Its load also returns the row of `extra`. Returns nothing if it waited for a load
-    /// that failed.
+    /// A call for several keys. Its load also returns the row of `extra`. Returns nothing if it waited for a
+    /// load that failed.
     pub(super) async fn many<Fut>(
         &self,
         keys: &[u64],

@@ -1,9 +1,9 @@
 //! The staleness checker: writers publish new versions, and readers must never get an older one.
 //!
-//! The source of each key is a number. A writer increments it, invalidates the cache, and then publishes the new
-//! version as acknowledged. A reader notes the acknowledged version, calls the cache, and must get that version
-//! or a later one. Loaders read the source first and return later, which provokes stale writes. Each key has only
-//! one writer, because the cache cannot order two concurrent writers.
+//! The source of each key is a number. A writer increments it, invalidates the cache, and then publishes the
+//! new version as acknowledged. A reader notes the acknowledged version, calls the cache, and must get that
+//! version or a later one. Loaders read the source first and return later, which provokes stale writes. Each
+//! key has only one writer, because the cache cannot order two concurrent writers.
 //!
 //! A call that accepts stale values may get an expired row, but never an invalidated or overwritten one. It
 //! compares with the latest version that was acknowledged by an invalidation or a put.
@@ -92,8 +92,8 @@ struct Board {
     door: Door,
     versions: Vec<AtomicU64>,
     acknowledged: Vec<AtomicU64>,
-    /// Like `acknowledged`, but only for invalidations and puts. Afterwards no older version may be returned, not
-    /// even as a stale value.
+    /// Like `acknowledged`, but only for invalidations and puts. Afterwards no older version may be returned,
+    /// not even as a stale value.
     settled: Vec<AtomicU64>,
     rounds: AtomicU64,
     reads: AtomicU64,

@@ -7,7 +7,8 @@ use hydracache::{CacheOptions, HydraCache, RefreshOptions, cached};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// After how many seconds an entry is gone that reads a value with one minute to live, in a cache with another clock.
+/// After how many seconds an entry is gone that reads a value with one minute to live, in a cache with
+/// another clock.
 async fn life(options: CacheOptions, is_stale: bool) -> Option<u32> {
     let clocks = [ManualClock::new(), ManualClock::new()];
     clocks[0].advance(1_000 * MINUTE);

@@ -1,5 +1,5 @@
-//! A simulation with publishers that restart and a bus that loses, repeats, delays and reorders messages. At the
-//! end, every message was applied, or the cache was flushed after it was published.
+//! A simulation with publishers that restart and a bus that loses, repeats, delays and reorders messages. At
+//! the end, every message was applied, or the cache was flushed after it was published.
 
 use std::collections::{BTreeMap, BTreeSet};
 
