@@ -138,18 +138,6 @@
 //!
 //! The SQLite library is compiled once and shared by all drivers.
 
-// The modules, top first. Each imports only from modules below it.
-//
-// - `sqlx`, `sea_orm`, `diesel`: the drivers
-// - `postgres`, `sqlite`: change data capture
-// - `transaction`: transactions that invalidate after their commit
-// - `outbox`: invalidations for other processes, committed with the data
-// - `query`: cached reads and their policies. Everything a driver needs of the cache is a method of
-//   `CacheRead`.
-// - `cache`: a namespace of a cache
-// - `entity_tags`, `error`
-// - `boxed`, `connection_queue`, `fault_injection`, `notifier`
-//
 // `cache`, `query` and `transaction` know no driver. They access the engine through
 // `hydracache_runtime::db_support`.
 

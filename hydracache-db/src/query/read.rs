@@ -79,7 +79,8 @@ pub(super) fn finish<V>(loaded: CacheResult<V>, accepts: fn(&V) -> bool, context
 pub(crate) type Fill = Box<dyn FnOnce(ReadStamp) + Send>;
 
 /// The values that a transaction has read, to be cached after its commit.
-pub(crate) struct Fills {
+#[allow(unreachable_pub, missing_debug_implementations, reason = "only sealed traits of the drivers name it")]
+pub struct Fills {
     pub(crate) cache: hydracache_runtime::HydraCache,
     /// The begin of the transaction. It means nothing to another cache.
     pub(crate) since: ReadStamp,

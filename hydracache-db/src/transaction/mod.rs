@@ -8,8 +8,8 @@ mod outside;
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
-use hydracache_runtime::db_support::{ReadStamp, adoptable, read_stamp};
-use hydracache_runtime::{AtCommit, CommitList, HydraCache, WriteReceipt};
+use hydracache_runtime::db_support::{adoptable, read_stamp};
+use hydracache_runtime::{AtCommit, CommitList, WriteReceipt};
 
 use crate::cache::DbCache;
 use crate::error::Result;

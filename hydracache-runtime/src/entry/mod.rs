@@ -76,6 +76,10 @@ struct Links {
     key: OnceLock<Arc<TagCell>>,
 }
 
+// The dependencies contain a `dyn Clock`, but are only read. So a panic cannot leave them half changed.
+impl std::panic::RefUnwindSafe for Links {}
+impl std::panic::UnwindSafe for Links {}
+
 /// State that only some entries need: those with a time to idle, those refreshed in the background, and
 /// copies of values in a second tier.
 #[derive(Debug, Default)]

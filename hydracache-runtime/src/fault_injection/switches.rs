@@ -16,6 +16,7 @@ macro_rules! __planted_bugs {
 
         /// Whether `bug` is switched on.
         #[inline]
+        #[allow(unreachable_pub, reason = "only the simulator of the cluster asks from outside")]
         pub fn planted(bug: PlantedBug) -> bool {
             cfg!(feature = "planted-bugs")
                 && switches(|on| on.load(::std::sync::atomic::Ordering::Relaxed)) & 1 << bug as u64 != 0

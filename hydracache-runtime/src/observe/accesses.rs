@@ -147,7 +147,7 @@ mod tests {
         let log = AccessLog::default();
         log.add(1 << 16, Some(1));
         log.add(2 << 16, None);
-        thread::scope(|scope| {
+        std::thread::scope(|scope| {
             scope.spawn(|| log.add(3 << 16, None));
         });
         let (mut all, lost) = taken(&log);

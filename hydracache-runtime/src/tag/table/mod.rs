@@ -22,7 +22,7 @@ const SHARDS: usize = shards(32);
 const RING: usize = if cfg!(hydracache_shuttle) { 2 } else { 64 };
 
 /// A shard with fewer cells does not look for unused ones.
-const FEW_CELLS: usize = if cfg!(hydracache_shuttle) { 0 } else { 16 };
+const FEW_CELLS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
 /// Maps the text of a tag or namespace to its shared cell.
 #[derive(Debug)]

@@ -47,10 +47,10 @@ impl World {
     fn check_shape(&self) {
         for shard in &self.table.shards {
             let shard = shard.lock();
-            assert_eq!(shard.index.len(), shard.cells.len());
             assert!(shard.ring.len() <= RING);
-            for (at, cell) in shard.cells.iter().enumerate() {
-                assert_eq!(shard.position(cell.hash(), cell.text()), Some(at), "{}", cell.text());
+            for (_, cell) in &shard.cells {
+                let found = shard.find(cell.hash(), cell.text());
+                assert!(found.is_some_and(|found| Arc::ptr_eq(found, cell)), "{}", cell.text());
             }
         }
     }

@@ -80,7 +80,7 @@ const CHANGES: [fn(&World); 9] = [
             .write_intent(member::key(1))
             .unwrap()
             .put(world.read(), CacheOptions::new().tag("member:1"))
-            .fire()
+            .fire();
     },
 ];
 

@@ -27,7 +27,7 @@ fn oldest(world: &World, n: u64) -> u64 {
     }
     let (leaf, runtime) = (member(world, 1), Runtime::current());
     std::thread::scope(|scope| {
-        _ = scope.spawn(|| runtime.sync_scope(|| member::put(1, world.write()).fire()))
+        _ = scope.spawn(|| runtime.sync_scope(|| member::put(1, world.write()).fire()));
     });
     leaf
 }
