@@ -10,6 +10,7 @@ use std::time::Instant;
 use hydracache_runtime::{CacheEventKind, CacheInvalidationBus, HydraCache, InMemoryInvalidationBus};
 
 use crate::bus_support::framed;
+use crate::hooked_bus::Gated;
 use crate::support::{count, soon, tagged};
 
 fn join(bus: &Arc<impl CacheInvalidationBus>) -> HydraCache {
@@ -18,8 +19,12 @@ fn join(bus: &Arc<impl CacheInvalidationBus>) -> HydraCache {
 }
 
 /// Invalidates many tags at once, and checks what that does to another cache.
+///
+/// The gate makes them arrive at once, however slow this thread is. Spread over seconds, they would take more
+/// messages than the bus keeps, and a receiver that gets no processor for that long must flush.
 async fn assert_no_flush(name: &str, bus: Arc<impl CacheInvalidationBus>, tags: u32) {
-    let (a, b) = (join(&bus), join(&bus));
+    let gate = Gated::before(Arc::clone(&bus) as _);
+    let (a, b) = (join(&gate), join(&bus));
     b.put("other", 1_u8, tagged("other")).await.unwrap();
     let mut last = b.subscribe_tag("last");
     let began = Instant::now();
@@ -27,7 +32,9 @@ async fn assert_no_flush(name: &str, bus: Arc<impl CacheInvalidationBus>, tags: 
         a.invalidate_tag(format!("user:{n}")).fire();
     }
     let queued = began.elapsed();
-    a.invalidate_tag("last").await.unwrap();
+    // Enough only if the invalidations share messages.
+    gate.let_pass(100 + tags as usize / 100);
+    soon(a.invalidate_tag("last").into_future()).await.unwrap();
     assert_eq!(soon(last.recv()).await.unwrap().kind(), CacheEventKind::TagInvalidated);
     let rate = f64::from(tags) / began.elapsed().as_secs_f64();
     println!(

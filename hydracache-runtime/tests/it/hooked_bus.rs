@@ -181,13 +181,17 @@ pub(crate) fn with_outages() -> (Arc<HookedBus>, Outage) {
 /// A bus that accepts only a given number of invalidations.
 #[derive(Debug)]
 pub(crate) struct Gated {
-    inner: InMemoryInvalidationBus,
+    inner: Arc<dyn CacheInvalidationBus>,
     gate: Semaphore,
 }
 
 impl Gated {
     pub(crate) fn new() -> Arc<Self> {
-        Arc::new(Self { inner: InMemoryInvalidationBus::default(), gate: Semaphore::new(0) })
+        Self::before(Arc::new(InMemoryInvalidationBus::default()))
+    }
+
+    pub(crate) fn before(inner: Arc<dyn CacheInvalidationBus>) -> Arc<Self> {
+        Arc::new(Self { inner, gate: Semaphore::new(0) })
     }
 
     pub(crate) fn let_pass(&self, invalidations: usize) {
