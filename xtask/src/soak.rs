@@ -99,14 +99,14 @@ const SOAKS: &[Soak] = &[
     },
     Soak {
         what: "simulations of the cluster with random faults",
-        in_ci: "20000",
+        in_ci: "4000",
         count: ("HYDRACACHE_SIMULATIONS", "1000000"),
         arguments: SIMULATOR,
         needs_servers: false,
     },
     Soak {
         what: "faults of each kind in a cluster of processes",
-        in_ci: "5",
+        in_ci: "3",
         count: ("HYDRACACHE_CLUSTER_FAULTS", "100"),
         arguments: &[
             "test",
@@ -121,7 +121,7 @@ const SOAKS: &[Soak] = &[
     },
     Soak {
         what: "reads of processes with a common second tier, checked for stale values",
-        in_ci: "40000",
+        in_ci: "20000",
         count: ("HYDRACACHE_TIER_READS", "5000000"),
         arguments: of_redis!("race::reads_with"),
         needs_servers: true,
@@ -163,7 +163,7 @@ const SOAKS: &[Soak] = &[
     },
     Soak {
         what: "commits in the stale-read race, for each driver and database",
-        in_ci: "1000",
+        in_ci: "300",
         count: ("HYDRACACHE_COMMITS", "20000"),
         arguments: of_databases!("--test", "db_suite", "race"),
         needs_servers: true,

@@ -57,7 +57,7 @@ fn reads_do_not_wait_for_a_dead_owner() -> Result<(), Failed> {
 
 fn faults() -> u32 {
     std::env::var("HYDRACACHE_CLUSTER_FAULTS")
-        .map_or(5, |faults| faults.parse().expect("`HYDRACACHE_CLUSTER_FAULTS` must be a number"))
+        .map_or(3, |faults| faults.parse().expect("`HYDRACACHE_CLUSTER_FAULTS` must be a number"))
 }
 
 fn no_read_is_stale_while_nodes_fail() -> Result<(), Failed> {

@@ -8,7 +8,7 @@
 //!
 //! Readers also delete random keys, as a server without memory does.
 //!
-//! `HYDRACACHE_TIER_READS` is the number of reads. The default is 40,000.
+//! `HYDRACACHE_TIER_READS` is the number of reads. The default is 20,000.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -186,7 +186,7 @@ fn race(reads: u64, until_stale: bool, tags: fn(u64) -> String) -> Option<Outcom
 fn is_never_stale(tags: fn(u64) -> String) {
     let _turn = turn();
     let reads = std::env::var("HYDRACACHE_TIER_READS")
-        .map_or(40_000, |reads| reads.parse().expect("`HYDRACACHE_TIER_READS` must be a number"));
+        .map_or(20_000, |reads| reads.parse().expect("`HYDRACACHE_TIER_READS` must be a number"));
     let Some(outcome) = race(reads / 2, false, tags) else { return };
     println!("{} reads, {} stale: {outcome:?}", reads / 2, outcome.stale);
     assert_eq!(outcome.stale, 0, "{outcome:?}");

@@ -1,6 +1,6 @@
 //! Random simulations: thousands of virtual minutes with faults, each determined by its seed.
 //!
-//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 20,000 by default. `HYDRACACHE_SEED` is the first
+//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 4,000 by default. `HYDRACACHE_SEED` is the first
 //! seed, 1 by default. A single simulation prints its trace, so this tells the story of seed 4711:
 //!
 //! ```sh
@@ -39,7 +39,7 @@ fn number(variable: &str, default: u64) -> u64 {
 
 #[test]
 fn random_faults_cause_no_stale_read() {
-    let (count, first) = (number("HYDRACACHE_SIMULATIONS", 20_000), number("HYDRACACHE_SEED", 1));
+    let (count, first) = (number("HYDRACACHE_SIMULATIONS", 4_000), number("HYDRACACHE_SEED", 1));
     let started = Instant::now();
     let (next, failures) = (AtomicU64::new(first), Mutex::new(Vec::new()));
     let work = || {

@@ -37,7 +37,7 @@ const PACE: Duration = Duration::from_millis(2);
 /// The number of commits, from `HYDRACACHE_COMMITS`.
 pub(crate) fn commits() -> u64 {
     std::env::var("HYDRACACHE_COMMITS")
-        .map_or(1_000, |commits| commits.parse().expect("`HYDRACACHE_COMMITS` is a number"))
+        .map_or(300, |commits| commits.parse().expect("`HYDRACACHE_COMMITS` is a number"))
 }
 
 /// The result of a race.

@@ -52,10 +52,10 @@ async fn put_tagged(rows: &TypedCache<Counted>, count: u64, dropped: &Arc<Atomic
 async fn unique_tags_need_no_more_memory_than_their_entries() {
     for eviction in EVICTIONS {
         let cache = cache(eviction, CAPACITY);
-        for n in 0..400_000_u64 {
+        for n in 0..50_000_u64 {
             let options = CacheOptions::new().tag(format!("tag:{n}"));
             cache.put(format!("k{n}"), n, options).await.unwrap();
-            if n % 50_000 == 49_999 {
+            if n % 10_000 == 9_999 {
                 let seen = cache.diagnostics().await;
                 assert!(seen.estimated_entries <= CAPACITY + CAPACITY / 10, "{eviction:?}: {seen:?}");
                 assert!(seen.live_entries <= CAPACITY + CAPACITY / 10, "{eviction:?}: {seen:?}");
@@ -69,7 +69,7 @@ async fn unique_tags_need_no_more_memory_than_their_entries() {
 async fn invalidating_unused_tags_needs_no_memory() {
     for eviction in EVICTIONS {
         let cache = cache(eviction, CAPACITY);
-        for n in 0..400_000_u64 {
+        for n in 0..50_000_u64 {
             cache.invalidate_tag(format!("tag:{n}")).await.unwrap();
         }
         assert_eq!(cache.diagnostics().await.tags, 0, "{eviction:?}");

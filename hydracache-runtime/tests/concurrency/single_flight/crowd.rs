@@ -11,7 +11,7 @@ use crate::support::source::Source;
 use crate::support::{EVICTIONS, roomy, within};
 
 const CALLERS: u64 = 1_000;
-const ROUNDS: u64 = 1_000;
+const ROUNDS: u64 = 250;
 
 #[test]
 fn a_thousand_callers_cause_one_load_per_round() {

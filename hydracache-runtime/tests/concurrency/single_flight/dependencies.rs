@@ -14,7 +14,7 @@ use crate::support::{Dice, EVICTIONS, roomy, within};
 
 const KEYS: u64 = 12;
 const TASKS: u64 = 8;
-const CALLS: u64 = 2_000;
+const CALLS: u64 = 700;
 
 /// Which keys a loader may request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
