@@ -6,7 +6,7 @@
 //!
 //! | if | read |
 //! |---|---|
-//! | another caller loads the key | `call.rs` |
+//! | another caller loads the key | `call/mod.rs` |
 //! | the value may be in a second tier, or at the owner of the key | `elsewhere.rs` |
 //! | the loader waits, fails or panics | `leader.rs`, `open_claim.rs`, `error_sharing.rs`, `stale_fallback.rs` |
 //! | the caller gives up | `detached.rs`, `task_scope.rs` |

@@ -1,0 +1,168 @@
+//! Checks the settings of a cache, and builds it from them.
+
+use super::LocalBuilder;
+use crate::cache::HydraCache;
+use crate::engine::{CacheConfig, Engine, TierConfig, check_idle, check_jitter, check_ttl};
+use crate::entry::codec::PostcardCodec;
+use crate::entry::load_policy::nanos;
+use crate::error::{Error, ErrorKind};
+use crate::memory::Memory;
+use crate::store::{self, Capacity, Eviction, LeasedStore, Store};
+use crate::sync::Arc;
+use crate::tier::Tier;
+use crate::time::clock::SystemClock;
+
+/// Maximum length of a node name. Every transport can carry that.
+const MAX_NODE_ID_BYTES: usize = 255;
+
+/// Assumed average size of an entry, to estimate the number of entries from a capacity in bytes.
+const TYPICAL_ENTRY_BYTES: u64 = 512;
+
+/// Default capacity, in entries.
+const DEFAULT_CAPACITY: u64 = 10_000;
+
+impl LocalBuilder {
+    /// Builds the cache with its own settings alone.
+    pub(crate) fn start(self) -> Result<HydraCache, Error> {
+        let problems = self.problems();
+        if !problems.is_empty() {
+            return Err(Error::new(
+                ErrorKind::Configuration,
+                format!("the cache `{}` has invalid settings:\n  - {}", self.name, problems.join("\n  - ")),
+            ));
+        }
+        let in_bytes = self.max_bytes.is_some();
+        let capacity = self.max_bytes.or(self.max_capacity).unwrap_or(DEFAULT_CAPACITY);
+        let own_store = self.store.is_some();
+        let store = self.store.unwrap_or_else(|| {
+            let entries = if in_bytes { capacity / TYPICAL_ENTRY_BYTES + 1 } else { capacity };
+            let least = if in_bytes { self.max_entry_bytes.unwrap_or(TYPICAL_ENTRY_BYTES) } else { 1 };
+            let estimated_entries = usize::try_from(entries).unwrap_or(usize::MAX);
+            store::build(
+                self.eviction,
+                Capacity { weight: capacity, estimated_entries, min_entry_weight: least },
+            )
+        });
+        let store = match &self.lease {
+            None => store,
+            Some(lease) => Arc::new(LeasedStore::new(store, Arc::clone(lease))),
+        };
+        let capacity = if own_store { 0 } else { capacity };
+        let needs_each_read = own_store || self.eviction == Eviction::TinyLfu || self.lease.is_some();
+        let memory = Memory::new(store, capacity, in_bytes, needs_each_read);
+        let config = CacheConfig {
+            name: self.name,
+            default_ttl: self.default_ttl,
+            time_to_idle: self.time_to_idle,
+            jitter: self.jitter,
+            event_capacity: self.event_capacity,
+            access_events: self.access_events,
+            max_detached_loads: self.max_detached_loads,
+            detached_load_timeout: nanos(self.detached_load_timeout),
+            abandoned_write_timeout: nanos(self.abandoned_write_timeout),
+            is_standalone: self.is_standalone,
+            in_bytes,
+            capacity,
+            max_entry_bytes: self.max_entry_bytes,
+            has_own_clock: self.clock.is_some(),
+            clock: self.clock.unwrap_or_else(|| Arc::new(SystemClock::new())),
+            codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
+            lease: self.lease,
+            near_ttl: self.near_ttl,
+        };
+        let engine = Engine::start(config, memory);
+        if let Some(audit) = &self.audit {
+            engine.start_audit(audit);
+        }
+        if !self.enabled {
+            engine.switch_off();
+        }
+        if let Some(bus) = self.bus {
+            engine.join_bus(bus, self.node_id.as_deref())?;
+        }
+        if let Some(tier) = self.tier {
+            let (timeout, near_lease, compress_from) =
+                (self.tier_timeout, self.near_lease, self.compress_from);
+            engine.join_tier(TierConfig { tier, timeout, near_lease, compress_from })?;
+        }
+        Ok(HydraCache { engine })
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        if self.name.is_empty() {
+            problems.push("its name is empty; set a `name`".to_owned());
+        }
+        if self.max_capacity == Some(0) {
+            problems.push(
+                "`max_capacity` is 0 but must be at least 1; to switch the cache off, use `enabled(false)`"
+                    .to_owned(),
+            );
+        }
+        if self.max_bytes == Some(0) {
+            problems.push(
+                "`max_bytes` is 0 but must be at least 1; to switch the cache off, use `enabled(false)`"
+                    .to_owned(),
+            );
+        }
+        if self.max_capacity.is_some() && self.max_bytes.is_some() {
+            problems.push("`max_capacity` and `max_bytes` cannot be combined; keep one of them".to_owned());
+        }
+        if self.store.is_some() && self.max_capacity.is_some() {
+            problems.push("`store` has its own capacity; remove `max_capacity`".to_owned());
+        }
+        match (self.max_entry_bytes, self.max_bytes) {
+            (Some(0), _) => problems.push("`max_entry_bytes` is 0 but must be at least 1".to_owned()),
+            (Some(_), None) => {
+                problems.push("`max_entry_bytes` needs `max_bytes`; set both or remove it".to_owned());
+            }
+            (Some(entry), Some(all)) if entry > all => {
+                problems
+                    .push(format!("`max_entry_bytes` is {entry}, which is more than `max_bytes` ({all})"));
+            }
+            _ => {}
+        }
+        if let Some(Err(error)) = self.default_ttl.map(check_ttl) {
+            problems.push(format!("`default_ttl`: {error}"));
+        }
+        if let Some(Err(error)) = self.time_to_idle.map(check_idle) {
+            problems.push(format!("`time_to_idle`: {error}"));
+        }
+        match self.node_id.as_deref().map(str::len) {
+            Some(0) => problems.push("`invalidation_node_id` is empty".to_owned()),
+            Some(length) if length > MAX_NODE_ID_BYTES => problems.push(format!(
+                "`invalidation_node_id` is {length} bytes long; use at most {MAX_NODE_ID_BYTES}"
+            )),
+            _ => {}
+        }
+        if self.event_capacity == 0 {
+            problems.push("`event_buffer_capacity` is 0 but must be at least 1".to_owned());
+        }
+        if self.detached_load_timeout.is_zero() {
+            problems.push(
+                "`detached_load_timeout` is zero; to end loads together with their callers, set `max_detached_loads` to 0"
+                    .to_owned(),
+            );
+        }
+        if let Some(tier) = &self.tier {
+            if self.bus.is_some() {
+                problems.push(
+                    "`tier` and `invalidation_bus` cannot be combined; remove the bus, because the tier carries invalidations"
+                        .to_owned(),
+                );
+            }
+            if let Err(error) = tier.check() {
+                problems.push(format!("`tier`: {error}"));
+            }
+        }
+        for (name, span) in [("tier_timeout", self.tier_timeout), ("near_lease", self.near_lease)] {
+            if span.is_zero() {
+                problems.push(format!("`{name}` is zero but must be longer"));
+            }
+        }
+        if let Err(error) = check_jitter(self.jitter) {
+            problems.push(format!("`jitter`: {error}"));
+        }
+        problems
+    }
+}
