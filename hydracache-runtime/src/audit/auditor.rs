@@ -101,6 +101,11 @@ impl Auditor {
         self.tally(function, |tally| tally.found.not_repeatable += u64::from(answers));
     }
 
+    /// Whether an earlier answer with this entry waits for the end of its grace period.
+    pub(crate) fn is_suspect(&self, key: &StoreKey, entry: &Entry) -> bool {
+        self.suspects.lock().contains_key(&(entry.reading, key.clone()))
+    }
+
     /// Begins the grace period of an answer. `is_repeatable`: a further run has given the same value.
     pub(crate) fn suspect(&self, suspect: Suspect, is_repeatable: bool) {
         let (id, mut suspects) = ((suspect.entry.reading, suspect.key.clone()), self.suspects.lock());

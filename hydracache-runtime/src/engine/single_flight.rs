@@ -58,7 +58,7 @@ pub(crate) enum LoadMode {
 }
 
 impl LoadMode {
-    /// Whether only a value from the source will do.
+    /// Whether the value must come from the source.
     pub(crate) fn reloads(self) -> bool {
         matches!(self, Self::ForceReload | Self::FromSource)
     }

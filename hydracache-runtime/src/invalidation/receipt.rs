@@ -12,7 +12,7 @@ use crate::sync::Handle;
 /// The result of a write or an invalidation, which is already done in this process.
 ///
 /// - `.await` it to get the result and to wait until the invalidation bus has accepted the message. It does
-///   not wait until other caches have applied it.
+///   not wait until other caches have applied it, except in a `HydraCluster`.
 /// - Call [`fire`](Self::fire) to ignore the result.
 /// - Call [`local`](Self::local) to get the local result in code that is not async.
 ///

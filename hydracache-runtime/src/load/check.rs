@@ -7,7 +7,7 @@ use std::any::Any;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::task::Poll;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::finding::{Answer, name_of};
 use super::key_ops::Function;
@@ -22,7 +22,7 @@ use crate::event::Count;
 use crate::key::KeyRef;
 use crate::sync::Arc;
 
-/// How long a sample waits for the source at least. Its caller could have the answer already.
+/// How long a sample waits for a source that is usually fast. Its caller could have the answer already.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// What a call knows for the audit. Exists only if its cache has one.
@@ -58,6 +58,7 @@ pub(crate) struct Check<T> {
     answer: Answer,
     compare: Option<Compare<T>>,
     cached: Loaded<T>,
+    began: Instant,
 }
 
 impl<T> Audited<T> {
@@ -66,7 +67,12 @@ impl<T> Audited<T> {
         T: MemoryValue,
     {
         let cached = Loaded::new(Arc::clone(&entry), source, claim.engine.now().since(entry.created));
-        Check { answer: Answer::new(claim, entry, source, self.function), compare: self.compare, cached }
+        Check {
+            answer: Answer::new(claim, entry, source, self.function),
+            compare: self.compare,
+            cached,
+            began: Instant::now(),
+        }
     }
 }
 
@@ -100,9 +106,10 @@ impl<T: MemoryValue> Check<T> {
         mut checks: Vec<(K, Self)>,
         load: impl Future<Output = Result<M, E>>,
     ) -> Result<Vec<(K, T)>, E> {
-        let round = Arc::clone(&checks[0].1.answer.round);
+        let (round, reads) = (Arc::clone(&checks[0].1.answer.round), checks[0].1.answer.reads.clone());
         for (_, check) in &mut checks {
             check.answer.round = Arc::clone(&round);
+            check.answer.reads.clone_from(&reads);
         }
         let first = &checks[0].1;
         let load = async {
@@ -131,21 +138,28 @@ impl<T: MemoryValue> Check<T> {
 
     /// `None` if the loader fails, except in a dry run. A sample also survives a loader that hangs or panics.
     async fn load<V, E>(&self, load: impl Future<Output = Result<V, E>>) -> Result<Option<V>, E> {
-        let (Answer { claim, round, .. }, mut load) = (&self.answer, Box::pin(load));
+        let (Answer { claim, round, reads, .. }, mut load) = (&self.answer, Box::pin(load));
         let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
         claim.count(Count::AuditLoad);
         let load = poll_fn(|context| {
-            let mut poll = || round.enter(|| load.as_mut().poll(context)).map(Some);
+            let mut poll = || round.enter(reads.as_ref(), || load.as_mut().poll(context)).map(Some);
             if is_sample { catch_unwind(AssertUnwindSafe(poll)).unwrap_or(Poll::Ready(None)) } else { poll() }
         });
-        let usual =
-            Duration::from_nanos(claim.engine.load_times(claim.counters.as_ref()).usual().unwrap_or(0));
         let result = if is_sample {
-            first_of(load, system_sleep(PATIENCE.max(2 * usual))).await.flatten()
+            first_of(load, system_sleep(self.patience().saturating_sub(self.began.elapsed()))).await.flatten()
         } else {
             load.await
         };
         result.filter(|result| result.is_ok() || self.is_dry_run()).transpose()
+    }
+
+    /// How long all runs of a sample may take together.
+    fn patience(&self) -> Duration {
+        let claim = &self.answer.claim;
+        let usual = claim.engine.load_times(claim.counters.as_ref()).usual().unwrap_or(0);
+        let timeouts = [claim.policy.soft_timeout, claim.policy.load_timeout];
+        let timeouts = timeouts.into_iter().filter(|&timeout| timeout != 0).map(Duration::from_nanos);
+        timeouts.fold(PATIENCE.max(3 * Duration::from_nanos(usual)), Duration::min)
     }
 
     fn compare_with(&self, now: Option<&T>) -> Option<Comparison> {

@@ -8,7 +8,7 @@ use crate::audit::{AuditFinding, Auditor, Comparison, Mode, Suspect};
 use crate::engine::{Claim, system_sleep};
 use crate::entry::cached::Source;
 use crate::entry::{Entry, StoredBy};
-use crate::nested::family;
+use crate::nested::{Reads, family};
 use crate::observe::journal::{self, Author, Happened, Scope};
 use crate::sync::Arc;
 
@@ -31,6 +31,8 @@ pub(super) struct Answer {
     pub(super) claim: Arc<Claim>,
     pub(super) entry: Arc<Entry>,
     pub(super) round: Arc<Round>,
+    /// What the loader reads of caches. Only a test of an independent function needs it.
+    pub(super) reads: Option<Arc<Reads>>,
     source: Source,
     function: Option<&'static dyn Function>,
     /// Those of the round before the loader ran.
@@ -45,7 +47,18 @@ impl Answer {
         function: Option<&'static dyn Function>,
     ) -> Self {
         let round = Round::current().unwrap_or_default();
-        Self { claim: Arc::clone(claim), entry, differences: round.differences(), round, source, function }
+        let is_test = claim.engine.auditor().is_some_and(|auditor| auditor.settings.mode == Mode::Test);
+        let reads = (is_test && claim.settings.independent)
+            .then(|| Reads::new(claim.engine.ledger(), claim.key.hash_value()));
+        Self {
+            claim: Arc::clone(claim),
+            entry,
+            differences: round.differences(),
+            round,
+            reads,
+            source,
+            function,
+        }
     }
 
     pub(super) fn auditor(&self) -> &Auditor {
@@ -79,7 +92,8 @@ impl Answer {
             is_from_elsewhere: self.source != Source::Hit,
             noticed: engine.now(),
             difference: parts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n    "),
-            finding: is_innermost
+            // A finding searches the journal, which is too much for each answer of a dry run.
+            finding: (is_innermost && !auditor.is_suspect(&self.claim.key, &self.entry))
                 .then(|| self.finding(parts.iter().map(|part| without_keys(&part.path)).collect())),
         };
         if auditor.settings.mode == Mode::Test {
@@ -106,8 +120,14 @@ impl Answer {
         match self.auditor().settings.max_age {
             Some(limit) => suspect.noticed.since(self.entry.created) <= limit,
             None if self.entry.fresh_until() == crate::time::clock::Tick::NEVER => false,
-            None => self.claim.settings.independent || !is_protected(),
+            None => !is_protected() || self.may_lag(),
         }
+    }
+
+    /// Whether the value is made of cached ones that may have changed without an invalidation of this entry.
+    fn may_lag(&self) -> bool {
+        self.reads.as_ref().is_some_and(|reads| !reads.seal().is_empty())
+            || self.entry.dependencies().is_some_and(|all| all.has_expired_part())
     }
 
     /// The call waits itself, because most tests are over sooner.

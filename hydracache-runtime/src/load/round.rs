@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::engine::track_in;
 use crate::memory::HiddenFront;
+use crate::nested::Reads;
 use crate::sync::stack::with_room;
 use crate::sync::{Arc, PlainMutex};
 
@@ -38,7 +39,7 @@ impl Round {
     }
 
     /// Runs the loader of a check, or polls it once. No entry depends on what it reads.
-    pub(super) fn enter<R>(self: &Arc<Self>, loader: impl FnOnce() -> R) -> R {
+    pub(super) fn enter<R>(self: &Arc<Self>, reads: Option<&Arc<Reads>>, loader: impl FnOnce() -> R) -> R {
         struct Restore(Option<Arc<Round>>);
         impl Drop for Restore {
             fn drop(&mut self) {
@@ -48,6 +49,6 @@ impl Round {
         let _restore =
             Restore(CURRENT.try_with(|current| current.replace(Some(Arc::clone(self)))).ok().flatten());
         let _front = HiddenFront::new();
-        track_in(None, || with_room(loader))
+        track_in(reads, || with_room(loader))
     }
 }

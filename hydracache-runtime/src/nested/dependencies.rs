@@ -58,14 +58,18 @@ impl Dependencies {
 
     #[inline]
     pub(crate) fn of_cache(&mut self, ledger: &Arc<Ledger>) -> &mut OfCache {
-        let at =
-            self.caches.iter().position(|known| Arc::ptr_eq(&known.ledger, ledger)).unwrap_or_else(|| {
-                self.is_incomplete |= self.caches.len() == MAX_CACHES;
-                self.caches.truncate(MAX_CACHES - 1);
-                self.caches.push(OfCache::new(ledger));
-                self.caches.len() - 1
-            });
-        &mut self.caches[at]
+        match self.caches.iter().position(|known| Arc::ptr_eq(&known.ledger, ledger)) {
+            Some(at) => &mut self.caches[at],
+            None => self.add_cache(ledger),
+        }
+    }
+
+    #[cold]
+    fn add_cache(&mut self, ledger: &Arc<Ledger>) -> &mut OfCache {
+        self.is_incomplete |= self.caches.len() == MAX_CACHES;
+        self.caches.truncate(MAX_CACHES - 1);
+        self.caches.push(OfCache::new(ledger));
+        self.caches.last_mut().expect("it was just added")
     }
 
     /// Adds the dependencies of a value that was read.
@@ -112,6 +116,16 @@ impl Dependencies {
         } else {
             self.stale_end
         }
+    }
+
+    /// Whether a value that was read has expired.
+    pub(crate) fn has_expired_part(&self) -> bool {
+        self.first_end <= self.home().ledger.now()
+    }
+
+    /// Whether nothing was read.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all().next().is_none()
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {

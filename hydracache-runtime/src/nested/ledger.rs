@@ -125,8 +125,8 @@ impl Ledger {
 
     /// Raises the cells of a change that has happened. Returns whether something may depend on it.
     ///
-    /// Each cell gets a new `number`, the most exact one first. So whoever replaces a cell by a wider one
-    /// sees the change in one of the two.
+    /// Each cell gets a new `number`, the most exact one first. So a reader that replaces a cell by a wider
+    /// one sees the change in one of the two.
     pub(crate) fn record(&self, written: Written<'_>, number: impl Fn() -> u64 + Copy) -> bool {
         let mut matters = true;
         match written {

@@ -66,22 +66,30 @@ impl OfCache {
     #[inline]
     pub(crate) fn add(&mut self, kind: Kind, cell: &Arc<TagCell>, stamp: u64) {
         // The calls of a loop share most cells with the first one. Other duplicates are removed later.
-        match self.cells.iter_mut().take(5).find(|known| Arc::ptr_eq(&known.cell, cell)) {
+        let first = self.cells.len().min(5);
+        match self.cells[..first].iter_mut().find(|known| Arc::ptr_eq(&known.cell, cell)) {
             Some(known) => known.stamp = known.stamp.min(stamp),
-            None => self.cells.push(Dependency { kind, cell: Arc::clone(cell), stamp }),
+            None => self.push(Dependency { kind, cell: Arc::clone(cell), stamp }),
         }
+    }
+
+    #[inline]
+    fn push(&mut self, dependency: Dependency) {
+        self.cells.push(dependency);
         if self.cells.len() > 4 * MAX_DEPENDENCIES {
             self.compact();
         }
     }
 
     /// Adds the flush of the cache, which ends every entry.
+    #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
         if self.cells.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
             self.add(Kind::Flush, &Arc::clone(&self.ledger.flush), stamp);
         }
     }
 
+    #[inline]
     pub(crate) fn add_cells(&mut self, cells: &Cells, stamp: u64) {
         if let Some(namespace) = cells.namespace() {
             self.add(Kind::Namespace, namespace, stamp);

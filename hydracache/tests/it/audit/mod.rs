@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
 
 use hydracache::{CacheOptions, HydraCache, Runtime, cached, invalidates};
 use serde::{Deserialize, Serialize};
@@ -129,6 +130,39 @@ async fn what_is_no_fault_does_not_fail() {
     );
     let not_repeatable: u64 = report().functions.iter().map(|function| function.not_repeatable).sum();
     assert_eq!((report().outdated, not_repeatable, with_effects::stats().audit_loads), (1, 3, 0));
+}
+
+#[cached(skip(source), independent, tags = ["alone"], ttl = "1h")]
+fn without_parts(source: &Source) -> u64 {
+    source.read()
+}
+
+#[cached(skip(source), independent, tags = ["alone"], ttl = "1h")]
+fn lagging(source: &Source) -> u64 {
+    row(source, 99).version
+}
+
+#[hydracache::test(audit(grace = "0s"))]
+#[should_panic(expected = "returned an outdated value")]
+async fn an_independent_function_may_lag_only_behind_cached_values() {
+    assert!(forgotten(lagging).is_none());
+    assert!(forgotten(without_parts).is_some());
+}
+
+#[hydracache::test(audit)]
+async fn a_value_may_outlive_a_part_that_only_expires() {
+    let clock = hydracache::testing::ManualClock::new();
+    let cache = HydraCache::local().clock(clock.clone()).build();
+    let minutes = |minutes| CacheOptions::new().ttl(Duration::from_mins(minutes));
+    for version in 0..2 {
+        let inner = cache.clone();
+        let part = move || async move {
+            inner.get_or_load("part", minutes(1), move || async move { Ok::<_, &str>(version) }).await
+        };
+        assert_eq!(cache.get_or_load("page", minutes(60).tag("pages"), part).await.unwrap(), 0);
+        clock.advance(Duration::from_mins(2));
+    }
+    assert_eq!(cache.stats().audit_loads, 1);
 }
 
 #[hydracache::test(audit(max_age = "1h"))]

@@ -87,3 +87,22 @@ async fn a_source_that_fails_hangs_or_panics_does_not_reach_the_caller_of_a_samp
     assert_eq!((cache.stats().audit_loads, cache.audit_report().unwrap().checked), (3, 0));
     assert!(HydraCache::local().audit(Audit::off()).build().audit_report().is_none());
 }
+
+#[hydracache::cached(skip(hangs), load_timeout = "1ms")]
+async fn impatient(hangs: bool) -> Result<u8, hydracache::LoadError> {
+    if hangs { std::future::pending().await } else { Ok(7) }
+}
+
+#[tokio::test]
+async fn a_sample_keeps_the_timeout_of_its_function() {
+    let calls = async {
+        impatient(false).await.unwrap();
+        let began = std::time::Instant::now();
+        for _ in 0..5 {
+            assert_eq!(impatient(true).await.unwrap(), 7);
+        }
+        assert_eq!(impatient::stats().audit_loads, 5);
+        assert!(began.elapsed() < 5 * SECOND, "each sample has waited for a second");
+    };
+    audited(Audit::one_in(1)).0.scope(calls).await;
+}
