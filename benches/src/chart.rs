@@ -4,14 +4,14 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use crate::contestants::parts;
+use crate::contestants::{parts, store};
 use crate::rows::cores::TITLE;
 
 /// The column of the table that the chart shows: the throughput of all threads.
 const COLUMN: usize = 2;
 
 /// Lines of the table that are not caches.
-const NOT_CACHES: [&str; 3] = ["minimal hit", "raw store (quick_cache)", parts::ALONE[0]];
+const NOT_CACHES: [&str; 3] = ["minimal hit", store::NAME, parts::ALONE[0]];
 
 // Sizes in pixels.
 const WIDTH: f64 = 760.0;

@@ -69,13 +69,12 @@ pub(crate) const WATCHED: [ContestantSpec; 2] = [
 pub(crate) fn install() {
     static INSTALLED: OnceLock<()> = OnceLock::new();
     INSTALLED.get_or_init(|| {
-        let build = |name: &str, capacity: usize| {
-            HydraCache::local().name(name).max_capacity(capacity as u64).build()
-        };
+        let build =
+            |name: &str, capacity: usize| HydraCache::local().name(name).max_capacity(capacity as u64);
         let runtime = Runtime::builder()
             .cache(build("hits", capacity_for(4 * LARGE_SET)))
             .named("misses", build("misses", MISS_CAPACITY))
-            .named("audited", HydraCache::local().audit(Audit::one_in(1_000)).build())
+            .named("audited", build("audited", capacity_for(4 * LARGE_SET)).audit(Audit::one_in(1_000)))
             .named("alone", build("alone", capacity_for(SMALL_SET)))
             .named("watched", build("watched", capacity_for(SMALL_SET)));
         runtime.install().expect("every cache that a function names is there");

@@ -14,7 +14,7 @@ use smol_str::SmolStr;
 use crate::contestant::{Contestant, ContestantSpec, Expected};
 use crate::workload::{Ids, Record, capacity_for, key};
 
-pub(crate) const NAME: &str = "raw store (quick_cache)";
+pub(crate) const NAME: &str = "the store of `Eviction::S3Fifo` alone";
 
 pub(crate) const HITS: &[ContestantSpec] = &[ContestantSpec { name: NAME, make: hit }];
 

@@ -6,7 +6,7 @@ use mini_moka::sync::ConcurrentCacheExt as _;
 
 use crate::allocator::Watch;
 use crate::contestant::block_on;
-use crate::contestants::store::{Store, entry};
+use crate::contestants::store::{self, Store, entry};
 use crate::number::{as_f64, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -30,7 +30,7 @@ const FILLS: [(&str, Fill); 9] = [
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))
     }),
-    ("raw store (quick_cache)", raw_store),
+    (store::NAME, raw_store),
     (QUICK_CACHE, quick),
     ("foyer (memory, S3-FIFO)", foyer),
     (MOKA, moka),

@@ -19,8 +19,9 @@ use crate::workload::SMALL_SET;
 /// Before the name of a contestant: the child runs it on two threads.
 pub(super) const TRACED: &str = "traced: ";
 
-/// The child prints it into the trace, before and after the hits of each thread.
-const MARK: &str = "mark";
+/// The child makes this system call before and after the hits of each thread. Unlike printing, it lets no
+/// other thread run.
+const MARK: &str = "sys_getppid";
 
 const CACHE_LINE: u64 = 64;
 const HITS: u64 = 2_000;
@@ -45,7 +46,13 @@ pub(crate) fn measure(_: Effort) -> Section {
 
 fn trace(name: &str) -> io::Result<u64> {
     let mut child = Command::new("valgrind")
-        .args(["--tool=lackey", "--trace-mem=yes", "--basic-counts=no"])
+        .args([
+            "--tool=lackey",
+            "--trace-mem=yes",
+            "--trace-sched=yes",
+            "--trace-syscalls=yes",
+            "--basic-counts=no",
+        ])
         .arg(env::current_exe()?)
         .args([format!("--{CHILD}"), format!("{TRACED}{name}"), HITS.to_string()])
         .stderr(Stdio::piped())
@@ -59,15 +66,26 @@ fn trace(name: &str) -> io::Result<u64> {
 /// The writes of the second thread to lines that the first one has written.
 fn shared_writes(trace: impl Iterator<Item = String>) -> Option<u64> {
     let (mut first, mut second, mut marks) = (HashSet::new(), HashMap::<u64, u64>::new(), 0);
+    // Between two marks, the sweeper and the thread that waits for its turn run too.
+    let (mut running, mut reader) = (None, None);
     for text in trace {
-        marks += u32::from(text.starts_with(MARK));
-        match (marks, written_line(&text)) {
+        running = resumed_thread(&text).or(running);
+        if text.contains(MARK) {
+            marks += 1;
+            reader = running;
+        }
+        match (marks, written_line(&text).filter(|_| running == reader)) {
             (1, Some(line)) => drop(first.insert(line)),
             (3, Some(line)) => *second.entry(line).or_default() += 1,
             _ => {}
         }
     }
     (marks == 4).then(|| first.iter().filter_map(|line| second.get(line)).sum())
+}
+
+fn resumed_thread(text: &str) -> Option<u32> {
+    let (_, event) = text.split_once("SCHED[")?;
+    event.split_once("]:  acquired lock")?.0.parse().ok()
 }
 
 fn written_line(text: &str) -> Option<u64> {
@@ -81,9 +99,9 @@ pub(super) fn run_on_two_threads(contestant: &Contestant, hits: u64) {
         contestant.run(6 * SMALL_SET);
         both.wait();
         let turn = turn.lock();
-        eprintln!("{MARK}");
+        mark();
         contestant.run(hits);
-        eprintln!("{MARK}");
+        mark();
         drop(turn);
         // A thread that ended would leave its memory to the other.
         both.wait();
@@ -94,17 +112,23 @@ pub(super) fn run_on_two_threads(contestant: &Contestant, hits: u64) {
     });
 }
 
+fn mark() {
+    #[cfg(unix)]
+    std::hint::black_box(std::os::unix::process::parent_id());
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn only_writes_of_both_threads_to_one_line_count() {
-        let count = |trace: &str| shared_writes(trace.split(';').map(str::to_owned));
+        let count = |trace: &str| shared_writes(trace.split(';').map(|line| line.replace("mark", MARK)));
         assert_eq!(
             count("mark; S 40,8; L 80,8;mark; S c0,8;mark; M 78,8; L 40,8; S 80,8; S c0,8;mark"),
             Some(1)
         );
         assert_eq!(count("mark; S 40,8;mark"), None);
+        assert_eq!(count("mark;SCHED[3]:  acquired lock; S 40,8;mark;mark; S 40,8;mark"), Some(0));
     }
 }

@@ -63,8 +63,8 @@ pub(crate) fn measure(effort: Effort) -> Section {
         own.push(outcome);
     }
     section.note(
-        "Heap bytes per entry: after the fill, and after all tags were invalidated and `sweep` was called. The rest is the \
-         hash table, which does not shrink. The last column shows the rest if each entry is removed by its key instead.",
+        "Heap bytes per entry: after the fill, and after all tags were invalidated and `sweep` was called. The \
+         last column shows the rest if each entry is removed by its key instead.",
     );
     section.table(&["entries with the tag", "filled", "swept", "removed one by one"]);
     for (size, outcome) in sizes.iter().zip(&own) {
