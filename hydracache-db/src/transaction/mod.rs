@@ -26,8 +26,8 @@ use invalidations::invalidates_methods;
 /// A transaction of the driver, with a list of invalidations that its commit applies.
 ///
 /// It dereferences to the driver's connection, which runs the statements. [`commit`](Self::commit) commits
-/// first and then invalidates. After a rollback or a failed commit, or if the transaction is dropped, nothing
-/// is invalidated, because nothing has changed.
+/// first and then invalidates. After a rollback or a refused commit, or if the transaction is dropped,
+/// nothing is invalidated, because nothing has changed. A commit with an unknown outcome invalidates.
 ///
 /// With [`DbCache::with_outbox`], the list is also written to the database in the same transaction. So other
 /// processes receive the invalidations, even if this process dies right after the commit.
