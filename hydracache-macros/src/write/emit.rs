@@ -1,7 +1,7 @@
 //! Code generation for `#[invalidates]` and `#[cache_put]`: statements before the body, the body, and
 //! statements after it.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
@@ -25,6 +25,8 @@ pub(crate) struct Wrapping {
     returns: Option<Returns>,
     /// Statements before the body.
     before: TokenStream,
+    /// What cached calls in the body must not take from the cache.
+    targets: Option<TokenStream>,
     /// Statements after success. `result` is the returned value.
     after_ok: TokenStream,
     /// Statements after an error.
@@ -58,6 +60,7 @@ impl Wrapping {
                 facade,
                 returns: args.returns,
                 before,
+                targets: None,
                 after_ok: nothing.clone(),
                 after_err: nothing,
                 facts,
@@ -92,7 +95,8 @@ impl Wrapping {
             }
         };
         let before = quote_spanned!(span=> let __guard = #guard;);
-        Self { facade, returns: args.returns, before, after_ok, after_err, facts }
+        let targets = args.transaction.is_none().then(|| targets_of_guard(args, span));
+        Self { facade, returns: args.returns, before, targets, after_ok, after_err, facts }
     }
 
     pub(crate) fn of_put(args: &Put, signature: &Signature) -> Self {
@@ -128,7 +132,8 @@ impl Wrapping {
         // The write may have happened, for example if it timed out.
         let after_err = quote_spanned!(span=> __writing.fail(););
         let facts = facts(args.target.iter().map(Target::shown).collect(), Vec::new(), At::AfterOk, true);
-        Self { facade, returns: args.returns, before, after_ok, after_err, facts }
+        let targets = Some(quote_spanned!(span=> __writing.targets()));
+        Self { facade, returns: args.returns, before, targets, after_ok, after_err, facts }
     }
 
     /// The function with its own signature, and this around its body.
@@ -152,12 +157,12 @@ impl Wrapping {
         });
         let typed = typed.filter(|_| !signature.is_boxed);
         let body = quote_spanned!(span=> { #typed #(#statements)* });
-        let run = if signature.is_boxed {
-            quote_spanned!(span=> #body.await)
-        } else if signature.is_async() {
-            quote_spanned!(span=> async move #body.await)
-        } else {
-            quote_spanned!(span=> #runtime::run(move || #body))
+        let future = if signature.is_boxed { body.clone() } else { quote_spanned!(span=> async move #body) };
+        let run = match (&self.targets, signature.is_boxed || signature.is_async()) {
+            (Some(targets), true) => quote_spanned!(span=> #targets.around(#future).await),
+            (Some(targets), false) => quote_spanned!(span=> #targets.run(move || #body)),
+            (None, true) => quote_spanned!(span=> #future.await),
+            (None, false) => quote_spanned!(span=> #runtime::run(move || #body)),
         };
         let returned = returned_as(self.returns, signature, &output);
         let (before, after_ok, after_err) = (&self.before, &self.after_ok, &self.after_err);
@@ -201,6 +206,16 @@ impl Wrapping {
             };
         }
     }
+}
+
+/// The targets of the guard, and what is known before the body of those that need its result.
+fn targets_of_guard(args: &Invalidates, span: Span) -> TokenStream {
+    let functions = args.targets.iter().filter(|target| target.needs_result());
+    let functions =
+        functions.filter_map(|target| Some(target.path.segments.last()?.ident.unraw().to_string()));
+    let tags = args.tags.iter().filter(|tag| tag.needs_result());
+    let tags = tags.filter_map(|tag| tag.shown().split(['{', '}']).next().map(str::to_owned));
+    quote_spanned!(span=> __guard.targets(&[#(#functions),*], &[#(#tags),*]))
 }
 
 /// The facts about the attribute, for the registry.

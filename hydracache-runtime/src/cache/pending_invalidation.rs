@@ -47,6 +47,11 @@ impl PendingInvalidation {
         }
     }
 
+    /// What is invalidated, in any of the caches.
+    pub(crate) fn each(&self) -> impl Iterator<Item = &CacheInvalidation> {
+        self.0.iter().flatten().map(|(_, what)| what)
+    }
+
     /// The caches and what to invalidate in each.
     pub(crate) fn into_parts(self) -> CacheResult<Vec<(Arc<Engine>, CacheInvalidation)>> {
         self.0

@@ -50,6 +50,7 @@ mod refresh;
 mod request;
 mod return_type;
 mod write;
+mod write_body;
 
 // Names of the standard library, because the user's code may give these names another meaning.
 pub use std::any::type_name;
@@ -92,6 +93,7 @@ pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
 pub use self::write::{Guard, Published, Writing, pending_tag};
+pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{

@@ -4,6 +4,7 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
 use super::function::Values;
+use super::write_body::WriteTargets;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -56,6 +57,11 @@ impl Guard {
     #[track_caller]
     pub fn new<const N: usize>(pending: [PendingInvalidation; N]) -> Self {
         Self { pending: pending.into(), place: Location::caller() }
+    }
+
+    /// Its targets, with the functions and the starts of the tags that depend on the result.
+    pub fn targets(&self, functions: &[&str], tags: &[&'static str]) -> WriteTargets {
+        WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags)
     }
 
     /// The write did not happen: invalidates nothing.
@@ -176,6 +182,16 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 }
 
 impl<V> Writing<V> {
+    /// Its key.
+    pub fn targets(&self) -> WriteTargets {
+        if let Some(all) = &self.all_spellings {
+            return all.targets(&[], &[]);
+        }
+        let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
+        let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
+        WriteTargets::new(key.iter(), &[], &[])
+    }
+
     fn give_up(&mut self, doubt: Doubt) {
         if let Ok((engine, intent)) = &mut self.of
             && let Some(intent) = intent.take()

@@ -21,6 +21,7 @@
 //! | `new_entry.rs` | from options and a value to an entry |
 //! | `put.rs`, `write_intent.rs` | values that do not come from a load |
 //! | `invalidate.rs` | remove, expire, tag, namespace, prefix, flush |
+//! | `own_write.rs` | reads inside a write that has not invalidated yet |
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
 //! | `second_tier/` | values that several processes share |
@@ -44,6 +45,7 @@ mod lookup;
 mod nested;
 mod new_entry;
 mod observation;
+pub(crate) mod own_write;
 mod put;
 mod queue;
 mod scope;

@@ -53,6 +53,8 @@ pub(crate) enum LoadMode {
     /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of
     /// the key.
     FromSource,
+    /// The same for a value that the write around the call outdates. Nobody joins it.
+    InWrite,
     /// Always start a new load. Nobody joins it.
     Unshared,
 }
@@ -60,7 +62,7 @@ pub(crate) enum LoadMode {
 impl LoadMode {
     /// Whether the value must come from the source.
     pub(crate) fn reloads(self) -> bool {
-        matches!(self, Self::ForceReload | Self::FromSource)
+        matches!(self, Self::ForceReload | Self::FromSource | Self::InWrite)
     }
 }
 
@@ -131,7 +133,7 @@ impl Engine {
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
             claim.begin(slot, now, overdue.is_some());
             surplus = overdue.filter(|_| slot.is_crowded());
-            if request.mode != LoadMode::Unshared {
+            if !matches!(request.mode, LoadMode::Unshared | LoadMode::InWrite) {
                 slot.current = Some(Arc::clone(own));
             }
             FlightStart::Leads

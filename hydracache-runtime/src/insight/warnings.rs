@@ -110,7 +110,9 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
     let cure = match stale {
         Some(window) => format!("Callers got a value up to {window} old instead (`stale_on_error`)"),
         None => {
-            "Callers got the error. With `stale_on_error = \"1h\"` they would get the last value".to_owned()
+            "Callers got the error. With `stale_on_error = \"1h\"` they would get the last value. A row that \
+             does not exist is no failure: return `Ok(None)` for it"
+                .to_owned()
         }
     };
     let since = Some(unix_millis(failure.at));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::leader::Leader;
 use crate::cluster::PeerValue;
-use crate::engine::{Claim, EntrySpec, FoundInTier, enter};
+use crate::engine::{Claim, EntrySpec, FoundInTier, LoadMode, enter, own_write};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::error::Error;
@@ -35,6 +35,8 @@ pub(super) enum Place {
     /// Also in the second tier, if there is one.
     Memory,
     Tier,
+    /// Nowhere, and the stored value stays: the write around the call decides about it.
+    Caller,
     Nowhere,
 }
 
@@ -100,10 +102,22 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     #[inline]
-    fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
+    fn place(
+        &self,
+        entry: &Arc<Entry>,
+        wanted: Result<bool, Error>,
+        source: Source,
+        tier_only: bool,
+    ) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
         let is_in_tier = || source == Source::Tier || self.tier_write.stores(entry);
         match wanted {
+            _ if own_write::outdates_entry(key.as_str(), entry)
+                && self.params.mode != LoadMode::ForceReload =>
+            {
+                self.claim.keep_for_recursion(entry);
+                Place::Caller
+            }
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Nowhere,
             Ok(true) if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
                 Place::Tier

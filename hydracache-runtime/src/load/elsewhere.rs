@@ -6,7 +6,7 @@ use super::leader::Leader;
 use super::params::Failure;
 use super::{Loaded, commit};
 use crate::cluster::{PeerCall, Session};
-use crate::engine::{LoadMode, TierAnswer, TierLookup};
+use crate::engine::{LoadMode, TierAnswer, TierLookup, own_write};
 use crate::entry::read::{decode, decode_from_peer};
 use crate::event::Count;
 
@@ -16,7 +16,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let (claim, may_add_tags) = (&self.claim, self.params.value_hook.is_some());
         self.reloads
             || claim.engine.is_in_doubt(claim.key.as_str(), &claim.cells)
-            || (may_add_tags && claim.engine.doubts_any_tag())
+            || (may_add_tags && (claim.engine.doubts_any_tag() || own_write::is_running()))
     }
 
     /// Looks for the value in the second tier, if there is one. `None`: the loader must run.
@@ -42,7 +42,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         match looked {
             TierAnswer::Load(write) => self.tier_write = write,
             // What it was made of may still change.
-            TierAnswer::Found(found) if !found.inner.is_empty() && engine.doubts_anything() => {}
+            TierAnswer::Found(found)
+                if !found.inner.is_empty() && (engine.doubts_anything() || own_write::is_running()) => {}
             TierAnswer::Found(found) => {
                 match decode(&found.payload, &self.params.format, engine.codec(), self.claim.settings.version)
                 {
@@ -68,7 +69,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     async fn ask_owner(&mut self, call: PeerCall) -> Option<Loaded<T>> {
         let engine = self.engine();
         let loads = engine.session().and_then(Session::loads);
-        if let Some(loads) = loads.filter(|_| !self.needs_source()) {
+        if let Some(loads) = loads.filter(|_| !self.needs_source() && !own_write::is_running()) {
             let value = loads.load(call).await.and_then(|sent| {
                 let (format, version) = (&self.params.format, self.claim.settings.version);
                 let value = decode_from_peer(sent.value(), sent.fingerprint(), format, version)?;

@@ -171,7 +171,10 @@ impl Answer {
         let key = self.claim.key.as_str();
         let has_same_id = |target: &str| target.rsplit(':').next() == key.rsplit(':').next();
         let likely = self.writes().find(|(target, _)| has_same_id(target)).map(|(_, write)| write);
-        let likely_write = likely.unwrap_or_else(|| "a write that the cache knows nothing of".to_owned());
+        let likely_write = likely.unwrap_or_else(|| {
+            let latest = self.writes().next().map(|(_, write)| format!(", or the latest one: {write}"));
+            format!("a write that the cache knows nothing of{}", latest.unwrap_or_default())
+        });
         AuditFinding { key: key.to_owned(), parts, likely_write, cure: self.cure() }
     }
 
@@ -221,7 +224,10 @@ impl Answer {
         if tags.is_empty() {
             by_key
         } else {
-            format!("{by_key}, or let it invalidate the tag {}", tags.join(" or "))
+            format!(
+                "let the write invalidate the tag {}; or, for this key alone, {by_key}",
+                tags.join(" or ")
+            )
         }
     }
 }

@@ -41,7 +41,7 @@ use tracing::Span;
 use self::build::{Built, Found, Place};
 use self::key_ops::HitAction;
 use self::leader::Leader;
-use crate::engine::{Claim, Edge, Ending, LoadMode, enter};
+use crate::engine::{Claim, Edge, Ending, LoadMode, enter, own_write};
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
@@ -95,6 +95,9 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     background: impl FnOnce() -> bool,
 ) -> Verdict<'e, T> {
     let Some((entry, decision)) = &looked.found else { return Verdict::Load };
+    if own_write::outdates_entry(key.as_str(), entry) {
+        return Verdict::Load;
+    }
     let auditor = ops.engine.auditor();
     if auditor.is_some_and(|auditor| {
         auditor.is_dry_run() && (*decision != Decision::Hit || entry.stored.is_failure())
@@ -199,13 +202,14 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) 
     let _writing =
         (leader.params.mode == LoadMode::ForceReload).then(|| Box::new(engine.writing(Written::Value(key))));
     let mut ending = Ending::new(&leader.claim, FlightResult::Value(Arc::clone(&entry)));
+    ending.is_tentative = place == Place::Caller;
     let stored = ending.store((place == Place::Memory).then_some(&entry), by);
     notify(&mut ending);
     engine.note_entry(key, &entry);
     match place {
         Place::Memory if !stored => leader.claim.note_discard(&entry),
         Place::Memory | Place::Tier => leader.tier_write.store(&leader.claim, &entry),
-        Place::Nowhere => leader.tier_write.refuse(engine, &entry),
+        Place::Caller | Place::Nowhere => leader.tier_write.refuse(engine, &entry),
     }
     Loaded::new(entry, source, Duration::ZERO)
 }

@@ -1,6 +1,6 @@
 //! Stale values that a call returns when its load fails (stale-on-error) or exceeds the soft timeout.
 
-use crate::engine::note_stale;
+use crate::engine::{note_stale, own_write};
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
 use crate::load::{Call, Failure, Loaded};
@@ -34,7 +34,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             return None;
         }
         let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
-        if !self.own.cells.hold_since(entry.stamp) {
+        if !self.own.cells.hold_since(entry.stamp) || own_write::outdates_entry(self.own.key.as_str(), &entry)
+        {
             return None;
         }
         self.read(&entry).ok()?;

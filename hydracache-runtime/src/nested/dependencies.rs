@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use super::ledger::{Ledger, Name};
+use super::ledger::{Kind, Ledger, Name};
 use super::of_cache::{Dependency, OfCache};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
@@ -126,6 +126,11 @@ impl Dependencies {
     /// Whether nothing was read.
     pub(crate) fn is_empty(&self) -> bool {
         self.all().next().is_none()
+    }
+
+    /// Whether the kind and the text of a dependency pass a test.
+    pub(crate) fn any(&self, test: impl Fn(Kind, &str) -> bool) -> bool {
+        self.all().any(|one| test(one.kind, one.cell.text()))
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {

@@ -22,6 +22,7 @@ mod methods;
 mod namesakes;
 mod nested;
 mod overtaken;
+mod read_back;
 mod reference;
 mod reference_cluster;
 mod reference_events;

@@ -18,7 +18,7 @@ macro_rules! times {
     }};
 }
 
-fn process(tier: &InMemoryTier) -> Runtime {
+pub(crate) fn process(tier: &InMemoryTier) -> Runtime {
     runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_secs(60)).build())
 }
 

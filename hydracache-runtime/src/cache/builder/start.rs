@@ -7,9 +7,8 @@ use crate::entry::codec::PostcardCodec;
 use crate::entry::load_policy::nanos;
 use crate::error::{Error, ErrorKind};
 use crate::memory::Memory;
-use crate::store::{self, Capacity, Eviction, LeasedStore, Store};
+use crate::store::{self, Capacity, Eviction, LeasedStore};
 use crate::sync::Arc;
-use crate::tier::Tier;
 use crate::time::clock::SystemClock;
 
 /// Maximum length of a node name. Every transport can carry that.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::KeyOps;
+use crate::engine::own_write;
 use crate::entry::Entry;
 use crate::entry::cached::{Cached, Source};
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -154,7 +155,7 @@ impl KeyOps<'_> {
         let looked = look_up(self, key, Some(policy));
         let Some((entry, Decision::Hit)) = &looked.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
-        let value = accepts(value).then(|| value.clone())?;
+        let value = (accepts(value) && !own_write::outdates_entry(text, entry)).then(|| value.clone())?;
         self.hit(key, entry);
         self.offer(key, &looked, format);
         Some(value)

@@ -2,6 +2,7 @@
 
 use super::reading::note;
 use crate::engine::claim::Claim;
+use crate::engine::own_write;
 use crate::engine::scope::{is_tracked, polled};
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
@@ -87,7 +88,8 @@ impl Claim {
     /// For an entry that was not stored.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
         if let Some(recursions) = self.recursions.get()
-            && entry.dependencies().is_some_and(|all| !all.hold())
+            && (entry.dependencies().is_some_and(|all| !all.hold())
+                || own_write::outdates_entry(self.key.as_str(), entry))
         {
             recursions.keep(&self.key, entry);
         }

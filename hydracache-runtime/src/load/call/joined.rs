@@ -3,7 +3,7 @@
 use event_listener::EventListener;
 
 use super::{Call, Step, Waiting};
-use crate::engine::{Claim, LoadMode};
+use crate::engine::{Claim, LoadMode, own_write};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::GRACE;
@@ -76,6 +76,10 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         result: &FlightResult,
     ) -> Option<Result<Loaded<T>, Failure<E>>> {
         match result {
+            FlightResult::Value(entry) if own_write::outdates_entry(self.own.key.as_str(), entry) => {
+                self.params.mode = LoadMode::InWrite;
+                None
+            }
             FlightResult::Value(entry) if self.is_recent_enough(claim, entry) => match self.read(entry) {
                 Ok(()) => Some(Ok(self.loaded(entry, Source::Joined))),
                 Err(error) => {

@@ -9,7 +9,9 @@ use std::task::{Context, Poll};
 use event_listener::EventListener;
 
 use crate::audit::Auditor;
-use crate::engine::{Arrival, Blocked, Claim, Edge, FlightRequest, FlightStart, LoadMode, Patience, Waiter};
+use crate::engine::{
+    Arrival, Blocked, Claim, Edge, FlightRequest, FlightStart, LoadMode, Patience, Waiter, own_write,
+};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::read::ReadError;
@@ -101,6 +103,9 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         if (!arrival.may_share || is_dry_run) && !params.mode.reloads() {
             params.mode = LoadMode::FromSource;
         }
+        if own_write::outdates(own.key.as_str(), &own.cells) && params.mode != LoadMode::ForceReload {
+            params.mode = LoadMode::InWrite;
+        }
         let soft_timeout = own.policy.soft_timeout;
         let soft_deadline = (soft_timeout != 0).then(|| own.read_stamp.at.plus(soft_timeout));
         Self {
@@ -148,15 +153,17 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// See [`Recursions`](crate::nested::Recursions).
     #[inline]
     pub(in crate::load) fn kept_by_recursion(&mut self) -> Option<Result<Loaded<T>, Failure<E>>> {
-        let entry = self.own.kept_by_recursion().filter(|_| !self.params.mode.reloads())?;
-        self.on_found(entry)
+        let mode = self.params.mode;
+        let entry = self.own.kept_by_recursion().filter(|_| mode == LoadMode::InWrite || !mode.reloads())?;
+        self.answer_with(entry)
     }
 
     /// Claims the key if this is the first step and nobody else wants it. Then go on as after
     /// [`Step::Leads`].
     #[inline]
     pub(crate) fn claim_free_key(&mut self) -> bool {
-        let leads = !self.counted && !self.own.policy.alone && self.own.engine.claim(&self.own);
+        let is_shared = !self.own.policy.alone && self.params.mode != LoadMode::InWrite;
+        let leads = !self.counted && is_shared && self.own.engine.claim(&self.own);
         if leads {
             self.count_call(Count::Miss, None);
         }
@@ -297,6 +304,14 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use
     /// it.
     fn on_found(&mut self, entry: Arc<Entry>) -> Option<Result<Loaded<T>, Failure<E>>> {
+        if own_write::outdates_entry(self.own.key.as_str(), &entry) {
+            self.params.mode = LoadMode::InWrite;
+            return None;
+        }
+        self.answer_with(entry)
+    }
+
+    fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Result<Loaded<T>, Failure<E>>> {
         match self.read(&entry) {
             Ok(()) => {
                 self.count_call(Count::Hit, Some(&entry));

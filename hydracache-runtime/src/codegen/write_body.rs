@@ -1,0 +1,61 @@
+//! The body of `#[invalidates]` and `#[cache_put]`. Its cached calls know what the write outdates.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use super::Submitted;
+use crate::engine::own_write::{Target, enter};
+use crate::invalidation::CacheInvalidation;
+use crate::key::without_version;
+use crate::sync::Arc;
+
+/// What a write is going to invalidate.
+#[derive(Debug)]
+pub struct WriteTargets(Arc<[Target]>);
+
+impl WriteTargets {
+    /// Of targets that depend on the result, only the names of `functions` and the starts of `tags` are
+    /// known.
+    pub(super) fn new<'a>(
+        known: impl Iterator<Item = &'a CacheInvalidation>,
+        functions: &[&str],
+        tags: &[&'static str],
+    ) -> Self {
+        let keys = |start| Target::Keys(without_version(start).into());
+        let known = known.map(|what| match what {
+            CacheInvalidation::Tag(tag) => Target::Tag(tag.clone()),
+            _ => keys(what.text().unwrap_or_default()),
+        });
+        let sites = functions.iter().flat_map(|&name| {
+            inventory::iter::<Submitted>().map(|site| site.0).filter(move |site| site.function() == name)
+        });
+        let late = sites.map(|site| keys(site.escaped_namespace()));
+        Self(known.chain(late).chain(tags.iter().copied().map(Target::Tags)).collect())
+    }
+
+    /// Runs a blocking body.
+    pub fn run<R>(self, body: impl FnOnce() -> R) -> R {
+        enter(&self.0, body)
+    }
+
+    /// Wraps an async body.
+    pub fn around<F: Future>(self, body: F) -> WriteBody<F> {
+        WriteBody { targets: self, body: Box::pin(body) }
+    }
+}
+
+/// An async body.
+#[derive(Debug)]
+pub struct WriteBody<F> {
+    targets: WriteTargets,
+    body: Pin<Box<F>>,
+}
+
+impl<F: Future> Future for WriteBody<F> {
+    type Output = F::Output;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
+        let Self { targets, body } = self.get_mut();
+        enter(&targets.0, || body.as_mut().poll(context))
+    }
+}

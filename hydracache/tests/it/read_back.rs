@@ -1,0 +1,176 @@
+//! A write that reads its result back through a cached function gets the new value.
+
+use std::collections::HashMap;
+use std::pin::pin;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
+use std::task::{Context, Waker};
+
+use hydracache::testing::InMemoryTier;
+use hydracache::{CacheOptions, Runtime, cache_put, cached, invalidates};
+use tokio::sync::Semaphore;
+
+use crate::namesakes::process;
+
+#[cached(skip(source), tags = ["back:{id}"])]
+fn row(source: &AtomicU64, id: u64) -> u64 {
+    source.load(SeqCst)
+}
+
+#[cached(skip(source))]
+fn page(source: &AtomicU64) -> u64 {
+    row(source, 1)
+}
+
+#[cached(skip(source))]
+fn long_page(source: &AtomicU64) -> u64 {
+    (1..400).map(|id| row(source, id)).max().unwrap()
+}
+
+#[cached(skip(source), tags = |row| ["back:{row.0}"])]
+fn by_name(source: &AtomicU64) -> (u64, u64) {
+    (1, source.load(SeqCst))
+}
+
+#[cached(bulk = ids, skip(source), tags = ["back:1"])]
+fn rows(source: &AtomicU64, ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().map(|&id| (id, source.load(SeqCst))).collect()
+}
+
+type Read = fn(&AtomicU64) -> u64;
+
+macro_rules! writes {
+    ($(#[$attribute:meta] $name:ident,)*) => {
+        $(#[$attribute]
+        fn $name(source: &AtomicU64, read: Read) -> u64 {
+            read(source);
+            source.fetch_add(1, SeqCst);
+            read(source)
+        })*
+    };
+}
+
+writes! {
+    #[invalidates(tags = ["back:1"])] by_tag,
+    #[invalidates(row(1))] by_key,
+    #[invalidates(all(row))] by_function,
+    #[cache_put(row(1))] by_put,
+}
+
+#[invalidates(row(result.0))]
+fn by_key_of_result(source: &AtomicU64, read: Read) -> (u64, u64) {
+    source.fetch_add(1, SeqCst);
+    (1, read(source))
+}
+
+#[invalidates(tags = ["back:{result.0}"])]
+fn by_tag_of_result(source: &AtomicU64, read: Read) -> (u64, u64) {
+    source.fetch_add(1, SeqCst);
+    (1, read(source))
+}
+
+#[track_caller]
+fn reads_back(write: impl Fn(&AtomicU64, Read) -> u64, read: Read) {
+    let source = AtomicU64::new(0);
+    // Several reads, so that the front of the thread has the entry.
+    let calls = || ([(); 4].map(|()| read(&source)), write(&source, read), read(&source));
+    assert_eq!(Runtime::isolated().sync_scope(calls), ([0; 4], 1, 1));
+}
+
+#[test]
+fn each_kind_of_write_reads_its_result_back() {
+    for read in [(|source| row(source, 1)) as Read, page, long_page] {
+        reads_back(by_tag, read);
+        reads_back(by_key, read);
+        reads_back(by_function, read);
+        reads_back(by_put, read);
+        reads_back(|source, read| by_key_of_result(source, read).1, read);
+        reads_back(|source, read| by_tag_of_result(source, read).1, read);
+    }
+    reads_back(by_tag, |source| by_name(source).1);
+    reads_back(by_tag, |source| rows(source, &[1])[&1]);
+}
+
+#[hydracache::test]
+async fn other_entries_still_hit_and_a_put_is_still_stored() {
+    let source = AtomicU64::new(0);
+    by_tag(&source, |source| row(source, 10));
+    by_key(&source, |source| row(source, 10));
+    assert_eq!((row::stats().loads, row::stats().hits), (1, 3));
+    by_put(&source, |source| row(source, 1));
+    assert_eq!(row::peek(1), Some(3));
+}
+
+#[invalidates(tags = ["back:1"])]
+async fn in_write<R>(body: impl Future<Output = R>) -> R {
+    body.await
+}
+
+#[hydracache::test]
+async fn a_load_by_hand_reads_back_and_stores_nothing() {
+    let cache = Runtime::current().default_cache().clone();
+    let options = || CacheOptions::new().tag("back:1");
+    let read = |now: u8| cache.get_or_load_with("key", options, move || async move { Ok::<_, &str>(now) });
+    read(0).await.unwrap();
+    let inside = in_write(async { (read(1).await.unwrap(), cache.peek::<u8>("key").unwrap()) });
+    assert_eq!(inside.await, (1, Some(0)));
+}
+
+#[cached(skip(source, gate), tags = |row| ["back:{row.0}"])]
+async fn slow(source: &AtomicU64, gate: &Semaphore) -> (u64, u64) {
+    let version = source.load(SeqCst);
+    drop(gate.acquire().await);
+    (1, version)
+}
+
+#[hydracache::test]
+async fn the_result_of_an_earlier_load_is_not_taken() {
+    let (source, gate) = (AtomicU64::new(0), Semaphore::new(0));
+    let context = &mut Context::from_waker(Waker::noop());
+    let (mut earlier, mut write) = (pin!(slow(&source, &gate)), pin!(in_write(slow(&source, &gate))));
+    assert!(earlier.as_mut().poll(context).is_pending());
+    source.store(1, SeqCst);
+    assert!(write.as_mut().poll(context).is_pending());
+    gate.add_permits(2);
+    assert_eq!((earlier.await.1, write.await.1), (0, 1));
+}
+
+#[cached(skip(fails), tags = ["back:1"], ttl = "1h", stale_on_error = "1h")]
+async fn fallible(fails: bool) -> Result<u8, String> {
+    if fails { Err("deleted".to_owned()) } else { Ok(0) }
+}
+
+#[hydracache::test]
+async fn the_old_value_is_no_fallback() {
+    fallible(false).await.unwrap();
+    fallible::expire().await.unwrap();
+    assert_eq!(in_write(fallible(true)).await, Err("deleted".to_owned()));
+}
+
+#[test]
+fn a_value_of_the_second_tier_is_not_taken() {
+    for read in [(|source| row(source, 1)) as Read, page, |source| by_name(source).1] {
+        let (tier, source) = (InMemoryTier::new(), AtomicU64::new(0));
+        let (first, began) = (process(&tier), std::time::Instant::now());
+        first.sync_scope(|| read(&source));
+        // Values reach the tier in the background.
+        while !process(&tier).sync_scope(|| {
+            read(&source);
+            Runtime::current().default_cache().stats().loads == 0
+        }) {
+            assert!(began.elapsed().as_secs() < 30, "the value does not reach the tier");
+        }
+        assert_eq!(process(&tier).sync_scope(|| by_tag(&source, read)), 1);
+    }
+}
+
+#[cached(tags = ["back:1"])]
+fn fibonacci(n: u64) -> u64 {
+    if n < 2 { n } else { fibonacci(n - 1) + fibonacci(n - 2) }
+}
+
+#[hydracache::test]
+async fn a_recursion_does_not_take_exponential_time() {
+    assert_eq!(in_write(async { fibonacci(25) }).await, 75_025);
+    assert!(fibonacci::stats().loads < 200, "{:?}", fibonacci::stats());
+}
