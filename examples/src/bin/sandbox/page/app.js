@@ -1,0 +1,139 @@
+//! The state of the page, and what clicks and keys do. The address says which scenario is shown.
+
+import { render } from '/actuator/hydracache/ui/dom.js';
+import * as client from './client.js';
+import { linkTo, textOf } from './link.js';
+import { shownEvents } from './picture.js';
+import { course, notice, result, running, signIn } from './views.js';
+
+const STARTER = `name: My scenario
+setup:
+  rows: { price: $10 }    # what the source contains
+  load_time: 100ms
+  options: { ttl: 1m }    # also: stale_while_revalidate, refresh_ahead, stale_on_error, load_timeout
+steps:
+  # Further actions: get, put, flush, slow, fail, wait. With "callers: 100" a crowd reads.
+  - { action: hang }
+  - { action: read, caller: Buyer, key: price, background: true }
+  - { action: write, caller: Shop, key: price, value: $12 }
+  - { action: invalidate, caller: Shop, key: price }
+  - { action: advance, time: 5s }
+  - { action: recover }
+  - { action: read, caller: Buyer, key: price, expected_value: $12 }
+assertions:
+  - { metric: loader-calls, op: eq, value: 2 }
+`;
+
+const element = (id) => document.getElementById(id);
+const editor = element('text');
+
+/** `at` is the chosen event, or -1 for the whole picture. `visit` tells late answers from current ones. */
+const state = { lessons: null, next: null, report: null, at: -1, visit: 0 };
+
+async function open() {
+  const visit = ++state.visit;
+  Object.assign(state, { report: null, at: -1 });
+  render(element('mistake'));
+  try {
+    state.lessons ??= (await client.catalog()).files.filter(({ path }) => /^\d/.test(path));
+    const text = location.hash === '#new' ? STARTER : textOf(location.hash);
+    element('editor').hidden = text === null;
+    scrollTo(0, 0);
+    if (text === null) render(element('view'), course(state.lessons));
+    else await play(text, visit);
+  } catch (error) {
+    if (visit !== state.visit) return;
+    if (error.status === 401) render(element('view'), signIn());
+    else if (element('editor').hidden) render(element('view'), notice(error.message));
+    else {
+      render(element('view'));
+      showMistake(error);
+    }
+  }
+}
+
+async function play(text, visit) {
+  const number = state.lessons.findIndex((lesson) => lesson.text === text);
+  if (editor.value !== text) editor.value = text;
+  render(element('view'), running(state.lessons[number]));
+  const report = await client.run(text);
+  if (visit !== state.visit) return;
+  Object.assign(state, { report, next: number >= 0 && state.lessons[number + 1] });
+  choose(-1);
+}
+
+function choose(at) {
+  if (!state.report) return;
+  state.at = Math.max(-1, Math.min(at, shownEvents(state.report).length - 1));
+  render(element('view'), result(state));
+  document.querySelector('.lab-mark[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+}
+
+function showMistake({ message, line }) {
+  render(element('mistake'), notice(message));
+  if (!line) return;
+  const lines = editor.value.split('\n');
+  const start = lines.slice(0, line - 1).reduce((length, text) => length + text.length + 1, 0);
+  editor.focus();
+  editor.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+}
+
+function keepInAddress() {
+  const link = linkTo(editor.value);
+  if (link !== location.hash) history.pushState(null, '', link);
+}
+
+const actions = {
+  choose: (at) => choose(Number(at)),
+  back: () => choose(state.at - 1),
+  forward: () => choose(state.at + 1),
+  run() {
+    keepInAddress();
+    open();
+  },
+  async share() {
+    keepInAddress();
+    const isCopied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
+    render(element('said'), `${isCopied ? 'Copied. The link' : 'The address bar'} holds the whole scenario.`);
+    setTimeout(() => render(element('said')), 4000);
+  },
+  async save() {
+    const code = await client.rustTest(editor.value).catch(showMistake);
+    if (!code) return;
+    const href = URL.createObjectURL(new Blob([code]));
+    Object.assign(document.createElement('a'), { href, download: 'scenario.rs' }).click();
+    URL.revokeObjectURL(href);
+  },
+  theme() {
+    const { dataset } = document.documentElement;
+    const usual = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+    dataset.theme = (dataset.theme ?? usual) === 'dark' ? 'light' : 'dark';
+    localStorage.setItem('hydracache-theme', dataset.theme);
+  },
+};
+
+addEventListener('click', ({ target }) => {
+  const [name, argument] = target.closest('[data-do]')?.dataset.do.split(' ') ?? [];
+  actions[name]?.(argument);
+});
+
+addEventListener('keydown', (event) => {
+  const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
+  if (event.target === editor && hasModifier && event.key === 'Enter') actions.run();
+  const step = { ArrowLeft: actions.back, ArrowRight: actions.forward }[event.key];
+  if (!step || !state.report || hasModifier || event.target === editor) return;
+  event.preventDefault();
+  step();
+});
+
+addEventListener('submit', (event) => {
+  event.preventDefault();
+  client.setToken(element('token').value);
+  open();
+});
+
+addEventListener('hashchange', open);
+
+const theme = localStorage.getItem('hydracache-theme');
+if (theme) document.documentElement.dataset.theme = theme;
+open();

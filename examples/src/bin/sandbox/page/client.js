@@ -1,0 +1,27 @@
+//! The routes of the sandbox as functions, for the page and for scripts.
+
+export const setToken = (token) => sessionStorage.setItem('sandbox-token', token);
+
+/** Throws an error with the `status` of the answer, and the `line` of a mistake in a scenario. */
+async function call(method, path, body) {
+  const token = sessionStorage.getItem('sandbox-token');
+  const headers = token ? { authorization: `Bearer ${token}` } : {};
+  const response = await fetch(path, { method, headers, body }).catch(() => {
+    throw new Error('The sandbox does not answer. Is it still running?');
+  });
+  const isJson = response.headers.get('content-type')?.includes('json');
+  const answer = await (isJson ? response.json() : response.text());
+  if (response.ok) return answer;
+  throw Object.assign(new Error(answer.error ?? answer), { status: response.status, line: answer.line });
+}
+
+export const catalog = () => call('GET', '/demo/scenarios/catalog');
+export const run = (text) => call('POST', '/demo/scenarios/document/run-alone', text);
+export const rustTest = (text) => call('POST', '/demo/scenarios/document/export', text);
+export const runSuite = (suite) => call('POST', '/demo/scenarios/suite/run', JSON.stringify(suite));
+export const flows = () => call('GET', '/demo/flows');
+export const product = (id) => call('POST', `/demo/query/products/${id}/load`);
+export const order = (id) => call('POST', `/demo/query/orders/${id}/summary/load`);
+export const compare = (sides) => call('POST', '/demo/benchmarks/compare', JSON.stringify(sides));
+export const exportLog = () => call('GET', '/demo/export');
+export const importLog = (bundle) => call('POST', '/demo/import', JSON.stringify(bundle));

@@ -1,0 +1,107 @@
+//! The list of scenarios, and what surrounds the picture of a run.
+
+import { area, button, prose } from '/actuator/hydracache/ui/components.js';
+import { h } from '/actuator/hydracache/ui/dom.js';
+import { linkTo } from './link.js';
+import { clock, picture, shownEvents } from './picture.js';
+
+const LEGEND = [
+  ['hit', 'answered from the cache'],
+  ['load', 'a load: asking the source'],
+  ['wait', 'a caller waits'],
+  ['invalidation', 'invalidation'],
+  ['discarded', 'load thrown away'],
+  ['bad', 'outdated value, or error'],
+];
+
+const heading = (title, text) =>
+  h('div', { class: 'lab-heading' }, h('h1', { class: 'title' }, title), h('p', null, prose(text)));
+
+export const notice = (text) => h('p', { class: 'silence' }, h('span', null, prose(text)));
+
+export const course = (lessons) => [
+  heading(
+    'See a cache behave',
+    'A cache keeps answers of a slow source, such as a database, in memory. That is simple until two ' +
+      'things happen at once. Each scenario runs on a real cache and draws what happened. ' +
+      'If caches are new to you, begin with the first two.',
+  ),
+  h('ol', { class: 'lab-course' }, lessons.map(lesson)),
+];
+
+function lesson({ name, about, text, real_time }, at) {
+  return h(
+    'li',
+    null,
+    h('small', null, at + 1, real_time && ' · in real time'),
+    h('a', { href: linkTo(text) }, name),
+    h('p', { class: 'quiet' }, prose(about.split(/(?<=[.?]) /)[0])),
+  );
+}
+
+export const signIn = () => [
+  heading('This sandbox needs its token', 'It is the value of `--token` or `HYDRACACHE_SANDBOX_TOKEN`.'),
+  h(
+    'form',
+    { class: 'area actions' },
+    h('input', { id: 'token', class: 'filter', type: 'password', 'aria-label': 'Token' }),
+    h('button', { class: 'solid' }, 'Sign in'),
+  ),
+];
+
+export const running = (known) => [
+  known && heading(known.name, known.about),
+  h('p', { class: 'loading quiet', role: 'status' }, 'Running. A cluster needs some seconds of real time.'),
+];
+
+export function result({ report, at, next }) {
+  const key = ([look, text]) => h('span', { 'data-look': look }, h('i'), text);
+  return [
+    heading(report.name, report.about),
+    report.problems.map(notice),
+    h(
+      'div',
+      { class: 'lab-story' },
+      area(
+        story(report, at),
+        picture(report, at),
+        h('p', { class: 'legend lab-legend quiet' }, LEGEND.map(key)),
+      ),
+    ),
+    checks(report, next),
+  ];
+}
+
+function story(report, at) {
+  const events = shownEvents(report);
+  const event = events[at];
+  const isCut = events.length < report.timeline.length;
+  const total = isCut ? `the first ${events.length} of ${report.timeline.length}` : events.length;
+  const sentence = event
+    ? [event.count > 1 && `${event.count} times: `, prose(event.why)]
+    : 'Time runs from left to right. Press Forward to follow it, or click a mark to learn why it is there.';
+  return {
+    question: event ? `Event ${at + 1} of ${total}, at ${clock(event.at_ms)}` : `What happened in ${total} events?`,
+    answer: h('span', { id: 'why', 'aria-live': 'polite' }, sentence),
+    aside: h(
+      'div',
+      { class: 'actions' },
+      button('Show all', 'choose -1'),
+      button('Back', 'back', { title: 'Left arrow' }),
+      button('Forward', 'forward', { class: 'solid', title: 'Right arrow' }),
+    ),
+  };
+}
+
+function checks({ passed, assertions, timeline_assertions, counters, latency }, next) {
+  const check = (each) => h('p', { class: each.passed ? 'check' : 'check bad' }, prose(each.name));
+  const numbers = `Reads: ${latency.count}. Loads from the source: ${counters['loader-calls']}.`;
+  return area(
+    {
+      question: 'Did it go as the scenario expects?',
+      answer: `${passed ? 'Yes' : 'No'}. ${numbers}`,
+      aside: next && h('a', { class: 'saved', href: linkTo(next.text) }, `Next: ${next.name}`),
+    },
+    [...assertions, ...timeline_assertions].map(check),
+  );
+}

@@ -1,0 +1,125 @@
+//! Which code an action runs; and the actions on the source, the clock and the nodes.
+
+use anyhow::{Context as _, Result};
+
+use super::listeners::Listener;
+use super::player::Player;
+use super::report::Answer;
+use crate::document::{Action, Kind, Span, Step, counter_of, word};
+use crate::kit::settle;
+use crate::world::{Event, Lane};
+
+impl Player {
+    pub(super) async fn act(&self, step: &Step, crowd: usize) -> Result<Answer> {
+        use Action as A;
+        match step.action {
+            A::Read | A::LoadUser => return self.read(step, step.key(), crowd).await,
+            A::Get => return self.get(step, crowd).await,
+            A::Contains => {
+                let node = self.node(step)?;
+                return Ok(Answer::found(
+                    node.cache.contains_key(node.stored_key(step.key(), step.via())).await,
+                ));
+            }
+            A::Invalidate | A::InvalidateUser | A::Flush => return self.invalidate(step).await,
+            A::Put => self.put(step).await?,
+            A::Evict => self.evict(step).await?,
+            A::Write | A::UpsertUser => self.write(step).await?,
+            A::Begin => self.begin(step).await?,
+            A::Commit | A::Rollback => self.end_transaction(step).await?,
+            A::Slow | A::Hang | A::Fail | A::Recover => self.change_source(step),
+            A::Advance => self.advance(step).await,
+            A::Wait => {}
+            A::Cut | A::Reconnect | A::Kill | A::Stop | A::Start | A::Leave => self.change_node(step).await?,
+            A::FindOwner => return self.find_owner(step),
+            A::Listen => {
+                let listener = Listener::start(&self.node(step)?.cache, step);
+                self.listeners.borrow_mut().insert(step.caller().to_owned(), listener);
+            }
+            A::Heard => {
+                let mut listeners = self.listeners.borrow_mut();
+                let listener = listeners.get_mut(step.caller()).context("let this caller `listen` first")?;
+                return Ok(Answer::of(listener.heard()?));
+            }
+            A::Count => {
+                let counter = counter_of(step.metric.as_deref().unwrap_or_default());
+                return Ok(Answer::of(self.world.counters_since(&self.counters_at_start)[counter]));
+            }
+        }
+        Ok(Answer::default())
+    }
+
+    fn change_source(&self, step: &Step) {
+        let source = &self.world.source;
+        let why = match step.action {
+            Action::Slow => {
+                source.state().load_time = step.time();
+                &format!("From now on, the source needs {} for an answer.", Span(step.time()))
+            }
+            Action::Hang => {
+                source.state().hangs.send_replace(true);
+                "The source hangs: it accepts questions and answers none."
+            }
+            Action::Fail => {
+                source.state().fails = true;
+                "From now on, the source answers with errors."
+            }
+            _ => {
+                source.recover();
+                "The source works again."
+            }
+        };
+        self.world.record(Event::new(Kind::Source, Lane::Source, word(step.action), why));
+    }
+
+    async fn advance(&self, step: &Step) {
+        tokio::time::sleep(step.time()).await;
+        settle().await;
+        let time = Span(step.time());
+        let why = format!("The clock has moved on by {time}.");
+        self.world.record(Event::new(Kind::Clock, Lane::Clock, format!("+{time}"), why));
+    }
+
+    async fn change_node(&self, step: &Step) -> Result<()> {
+        let (world, name) = (&self.world, self.node_name(step));
+        let what = match step.action {
+            Action::Cut => {
+                world.cluster()?.set_reachable(&name, false)?;
+                "still runs, but no message of the others reaches it"
+            }
+            Action::Reconnect => {
+                world.cluster()?.set_reachable(&name, true)?;
+                world.cluster()?.until_ready().await;
+                "is reachable again, has caught up on invalidations, and has a new lease"
+            }
+            Action::Start => {
+                world.start_nodes(std::slice::from_ref(&name)).await?;
+                "has started with an empty cache"
+            }
+            Action::Leave => {
+                world.peers()?.leave(&name).await?;
+                "leaves the cluster and keeps its cache"
+            }
+            Action::Kill => {
+                world.end_node(&name, true).await?;
+                "dies without telling anybody, and its cache is lost"
+            }
+            _ => {
+                world.end_node(&name, false).await?;
+                "says goodbye and stops, so nobody has to wait for it"
+            }
+        };
+        let why = format!("The node `{name}` {what}.");
+        world.record(Event::new(Kind::Node, Lane::Node(name), word(step.action), why));
+        Ok(())
+    }
+
+    fn find_owner(&self, step: &Step) -> Result<Answer> {
+        let owner = self.world.peers()?.owner(step.key())?.node_id().to_owned();
+        self.owner.borrow_mut().get_or_insert_with(|| owner.clone());
+        let why =
+            format!("From the list of members, each node computes that `{owner}` owns `{}`.", step.key());
+        self.world.record(Event::new(Kind::Node, Lane::Node(owner.clone()), "owner", why));
+        Ok(Answer::of(owner))
+    }
+}
