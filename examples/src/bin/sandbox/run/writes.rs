@@ -78,14 +78,19 @@ impl Player {
     ) -> Result<Answer> {
         let why = format!("{} invalidates {text}, and waits until that holds on every node.", step.caller());
         let since = Some(self.world.record(event(step, Kind::InvalidationStarted, "invalidate", why)));
+        let (node, cluster) = (self.node(step)?, self.world.cluster()?);
         let answer = loop {
-            match apply(&self.node(step)?.cache, what).await {
-                // It fails during a long election, and is safe to repeat.
-                Err(error) if step.expected_error.is_none() && error.kind() == ErrorKind::NotConfirmed => {
-                    tokio::time::sleep(PAUSE).await;
-                }
-                answer => break answer?,
+            let error = match apply(&node.cache, what).await {
+                Ok(answer) => break answer,
+                Err(error) => error,
+            };
+            if error.kind() != ErrorKind::NotConfirmed || !cluster.can_confirm_for(&node.name) {
+                let why = format!("The invalidation fails: {error}.");
+                self.world.record(Event { since, ..event(step, Kind::Error, "error", why) });
+                return Err(error.into());
             }
+            // It fails during a long election, and is safe to repeat.
+            tokio::time::sleep(PAUSE).await;
         };
         let why = "The invalidation is final: each node has confirmed it, or its lease has run out.";
         self.world.record(Event { since, ..event(step, Kind::Invalidation, "final", why.to_owned()) });

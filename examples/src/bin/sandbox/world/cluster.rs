@@ -100,14 +100,27 @@ impl Cluster {
 
     /// Waits until the reachable members have leases, know each other's functions, and can lose one of them.
     pub(crate) async fn until_ready(&self) {
-        while !self.is_ready() {
+        while self.has_majority() && !self.is_ready() {
             tokio::time::sleep(PAUSE).await;
         }
     }
 
+    /// Without a majority the cluster decides nothing, so waiting for it would never end.
+    fn has_majority(&self) -> bool {
+        2 * self.proxies.keys().filter(|name| self.is_reachable(name)).count() > self.proxies.len()
+    }
+
+    fn is_reachable(&self, name: &str) -> bool {
+        self.proxies[name].target.borrow().is_some()
+    }
+
+    pub(crate) fn can_confirm_for(&self, name: &str) -> bool {
+        self.has_majority() && self.is_reachable(name)
+    }
+
     fn is_ready(&self) -> bool {
         let members = lock(&self.members);
-        let reachable = || members.iter().filter(|(name, _)| self.proxies[*name].target.borrow().is_some());
+        let reachable = || members.iter().filter(|(name, _)| self.is_reachable(name));
         reachable().all(|(_, member)| {
             let known = member.node.membership().nodes();
             let serves = |name: &str| known.get(name).is_some_and(|node| !node.loaders().is_empty());

@@ -14,7 +14,8 @@ use super::Plan;
 use crate::document::Database;
 use crate::kit::{Row, Source};
 
-pub(crate) const SCHEMA: &str = "create table if not exists hydracache_sandbox (world text, key text, value text, primary key (world, key))";
+pub(crate) const SCHEMA: &str = "create table if not exists hydracache_sandbox \
+    (world text, key text, value text, primary key (world, key))";
 const READ: &str = "select value from hydracache_sandbox where world = $1 and key = $2";
 const WRITE: &str =
     "insert into hydracache_sandbox values ($1, $2, $3) on conflict (world, key) do update set value = $3";

@@ -34,6 +34,12 @@ pub(crate) use timeline::{Event, Lane, Timeline, quoted};
 /// The pause between two looks at something that gives no signal.
 pub(crate) const PAUSE: Duration = Duration::from_millis(20);
 
+/// The name of the cache on every node. Only caches of one name share their values over Redis.
+const CACHE: &str = "main";
+
+/// In place of the defaults of the tier, which a busy machine exceeds.
+const REDIS_PATIENCE: Duration = Duration::from_secs(10);
+
 /// What a world is made from.
 pub(crate) struct Plan {
     pub(crate) setup: Setup,
@@ -133,10 +139,8 @@ impl World {
             let cache = self.connect(&loader).await?;
             lock(&self.nodes).insert(name.clone(), Arc::new(Node::new(cache, loader)?));
         }
-        match &self.network {
-            Network::Cluster(cluster) => cluster.until_ready().await,
-            Network::Peers(peers) => peers.admit(names).await?,
-            _ => {}
+        if let Network::Cluster(cluster) = &self.network {
+            cluster.until_ready().await;
         }
         Ok(())
     }
@@ -148,20 +152,20 @@ impl World {
             Network::Bus(bus) => local.shared_invalidation_bus(bus.clone()).try_build()?,
             Network::Redis(url) => {
                 let tier = RedisTier::connect(url.as_str()).prefix(&self.id);
-                // On a busy machine the first connection takes longer than the default allows.
-                let cache = local.tier(tier).tier_timeout(Duration::from_secs(10)).try_build()?;
+                let cache =
+                    local.tier(tier).tier_timeout(REDIS_PATIENCE).near_lease(REDIS_PATIENCE).try_build()?;
                 // A cache hides an unreachable tier from its readers, but not from its writers.
                 cache.invalidate_key("greeting").await.context("Redis does not answer; check --redis-url")?;
                 cache
             }
             Network::Cluster(cluster) => cluster.cache(&loader.node, local).await?,
-            Network::Peers(peers) => peers.announce(loader, local).await?,
+            Network::Peers(peers) => peers.join(loader, local).await?,
         })
     }
 
     fn cache_settings(&self, name: &str) -> LocalBuilder {
         let setup = &self.plan.setup;
-        let local = HydraCache::local().name(name).max_capacity(setup.capacity).jitter(0);
+        let local = HydraCache::local().name(CACHE).max_capacity(setup.capacity).jitter(0);
         let local = local.enable_access_events(setup.access_events.iter().any(|node| node == name));
         let local = if self.plan.is_real_time { local } else { local.clock(self.clock.clone()) };
         match setup.options.ttl() {

@@ -49,7 +49,7 @@ impl Node {
     ///
     /// It blocks, so that the scenario stands still meanwhile and each run has the same order.
     pub(crate) fn reason_of_miss(&self, stored_key: &str, outside: &Handle) -> Option<String> {
-        let mut path = format!("/caches/{}/explain?key=", self.name);
+        let mut path = format!("/caches/{}/explain?key=", self.cache.name());
         stored_key.bytes().try_for_each(|byte| write!(path, "%{byte:02X}")).ok()?;
         let response = self.actuator.clone().oneshot(Request::get(path).body(Body::empty()).ok()?);
         let (sender, body) = mpsc::channel();

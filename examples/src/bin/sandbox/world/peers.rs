@@ -66,8 +66,8 @@ impl Peers {
         })
     }
 
-    /// Starts the cache and the server of a node, and lets gossip spread its address.
-    pub(super) async fn announce(&self, loader: &Arc<Loader>, local: LocalBuilder) -> Result<HydraCache> {
+    /// Starts the cache and the server of a node, and waits until the log has admitted it.
+    pub(super) async fn join(&self, loader: &Arc<Loader>, local: LocalBuilder) -> Result<HydraCache> {
         let (name, generation) = (&loader.node, self.log.membership().nodes().next_generation());
         let cache = local.shared_invalidation_bus(self.log.invalidation_bus()).try_build()?;
         let service = AxumPeerFetchService::new(name, generation, Arc::new(cache.clone()));
@@ -82,19 +82,18 @@ impl Peers {
             ClusterCandidate::member(name).peer_fetch_base_url(url)
         };
         self.announcer.announce(candidate.generation(generation)).await?;
+        self.until_admitted(name, generation).await?;
         let reads = PeerFetchReadThrough::new(cache.clone());
         lock(&self.running).insert(name.clone(), Arc::new(Peer { generation, reads, _serving: serving }));
         Ok(cache)
     }
 
-    pub(super) async fn admit(&self, names: &[String]) -> Result<()> {
-        for name in names {
-            let generation = Some(self.peer(name)?.generation);
-            while self.log.membership().nodes().get(name).map(ClusterNode::generation) != generation {
-                tokio::time::sleep(PAUSE).await;
-                let admitted = self.bridge.poll().await?;
-                lock(&self.admitted).extend(admitted);
-            }
+    /// Nodes join one at a time: the log raises a generation that another node has taken meanwhile.
+    async fn until_admitted(&self, name: &str, generation: ClusterGeneration) -> Result<()> {
+        while self.log.membership().nodes().get(name).map(ClusterNode::generation) != Some(generation) {
+            tokio::time::sleep(PAUSE).await;
+            let admitted = self.bridge.poll().await?;
+            lock(&self.admitted).extend(admitted);
         }
         Ok(())
     }
