@@ -1,4 +1,4 @@
-//! What the sandbox and the tests that it exports share: virtual time, a source with faults, traced reads.
+//! Shared by the sandbox and exported tests: virtual time, a source with faults, traced reads.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;

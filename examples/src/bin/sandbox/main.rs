@@ -1,4 +1,4 @@
-//! The lab: see a cache behave, without writing a program. `scenarios/README.md` is its manual.
+//! The lab: see a cache behave, without writing a program. `README.md` is its manual.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --features sandbox --bin sandbox
@@ -22,7 +22,8 @@ mod servers;
 mod settings;
 mod world;
 
-use std::io::Read as _;
+use std::fs::File;
+use std::io::{Read, Write as _};
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -43,51 +44,62 @@ async fn main() -> ExitCode {
 async fn start() -> Result<ExitCode> {
     let settings = Settings::read()?;
     let servers = Arc::new(Servers::new(&settings));
-    let outcome = tokio::select! {
-        biased;
-        signal = interruption() => signal.map(|()| ExitCode::from(130)),
-        outcome = command(settings, &servers) => outcome,
-    };
+    let outcome = command(settings, &servers).await;
     servers.stop();
     outcome
 }
 
-async fn interruption() -> Result<()> {
-    #[cfg(unix)]
-    {
-        use tokio::signal::unix::{SignalKind, signal};
-        let (mut interrupt, mut terminate) =
-            (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-        tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {} }
-    }
-    #[cfg(not(unix))]
-    tokio::signal::ctrl_c().await?;
-    Ok(())
-}
-
 async fn command(settings: Settings, servers: &Arc<Servers>) -> Result<ExitCode> {
     match settings.words.split_first().map(|(command, files)| (command.as_str(), files)) {
-        None => http::serve(settings, Arc::clone(servers)).await?,
+        None => http::serve(settings, Arc::clone(servers), interruption()?).await?,
         Some(("help", _)) => println!("{HELP}"),
         Some((command @ ("run" | "export"), [])) => bail!("`{command}` needs the file of a scenario"),
-        Some(("run", files)) => return Ok(check(files, &settings, servers).await),
+        Some(("run", files)) => {
+            let scenarios = files.iter().map(|file| (file.as_str(), read(file))).collect();
+            return Ok(tokio::select! {
+                () = interruption()? => ExitCode::from(130),
+                code = check(scenarios, &settings, servers) => code,
+            });
+        }
         Some(("export", files)) => {
             let mut tests = export::Tests::default();
             for file in files {
-                read(file).and_then(|scenario| tests.add(&scenario)).with_context(|| file.clone())?;
+                tests.add(&read(file).with_context(|| file.clone())?);
             }
-            print!("{tests}");
+            write!(std::io::stdout(), "{tests}")?;
         }
         Some((other, _)) => bail!(unknown("command", other, ["run", "export", "help"])),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn check(files: &[String], settings: &Settings, servers: &Arc<Servers>) -> ExitCode {
-    let mut failed = 0;
-    for file in files {
+/// Catches the signals that would end the program before it has stopped its servers.
+#[cfg(unix)]
+fn interruption() -> Result<impl Future<Output = ()>> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    Ok(async move {
+        tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {}, _ = hangup.recv() => {} }
+    })
+}
+
+#[cfg(windows)]
+fn interruption() -> Result<impl Future<Output = ()>> {
+    let mut interrupt = tokio::signal::windows::ctrl_c()?;
+    Ok(async move { interrupt.recv().await.unwrap_or(()) })
+}
+
+async fn check(
+    scenarios: Vec<(&str, Result<Scenario>)>,
+    settings: &Settings,
+    servers: &Arc<Servers>,
+) -> ExitCode {
+    let (total, mut failed) = (scenarios.len(), 0);
+    for (file, scenario) in scenarios {
         let outcome = async {
-            let report = run::alone(read(file)?, &settings.setup, servers).await?;
+            let report = run::alone(scenario?, &settings.setup, servers).await?;
             ensure!(report.passed, report.problems.join("\n       "));
             Ok(())
         };
@@ -99,15 +111,17 @@ async fn check(files: &[String], settings: &Settings, servers: &Arc<Servers>) ->
             }
         }
     }
-    println!("{} passed, {failed} failed", files.len() - failed);
+    println!("{} passed, {failed} failed", total - failed);
     ExitCode::from(u8::from(failed > 0))
 }
 
 fn read(file: &str) -> Result<Scenario> {
+    let input: Box<dyn Read> = match file {
+        "-" => Box::new(std::io::stdin()),
+        _ => Box::new(File::open(file).context("cannot open the file")?),
+    };
     let mut bytes = Vec::new();
     // One byte more than allowed shows that a file is too large.
-    let read =
-        std::fs::File::open(file).and_then(|file| file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes));
-    read.context("cannot read the file")?;
+    input.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes).context("cannot read the file")?;
     Ok(Scenario::parse(&String::from_utf8_lossy(&bytes))?)
 }

@@ -13,7 +13,7 @@ pub(crate) const HELP: &str = "\
 See a cache behave, without writing a program.
 
   sandbox [OPTIONS]                serves the page and the HTTP routes
-  sandbox run [OPTIONS] FILE...    checks scenarios
+  sandbox run [OPTIONS] FILE...    checks scenarios; the file `-` is the standard input
   sandbox export FILE...           prints scenarios as Rust tests
 
   --profile NAME          memory (default), sqlite-memory, sqlite-file, postgres, redis or cluster

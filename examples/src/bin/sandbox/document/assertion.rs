@@ -100,6 +100,7 @@ pub(crate) enum Kind {
     Eviction,
     Write,
     Transaction,
+    Outage,
     Source,
     Clock,
     Node,

@@ -18,6 +18,9 @@ pub(crate) use step::{Action, Channel, Fault, Step, Via};
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Scenario {
+    /// The document as it was written.
+    #[serde(skip)]
+    pub(crate) text: String,
     pub(crate) name: String,
     /// A paragraph of explanation.
     #[serde(default, alias = "description")]

@@ -52,7 +52,7 @@ impl Scenario {
         }
         rules::check(&scenario, places.setup.map_or(1, |place| place.referenced.line()))?;
         scenario.steps.iter_mut().for_each(Step::expand);
-        Ok(scenario)
+        Ok(Self { text: text.to_owned(), ..scenario })
     }
 }
 

@@ -80,7 +80,7 @@ fn fields_of(action: Action) -> (&'static str, &'static str) {
         A::Commit | A::Rollback | A::Heard => ("", "caller"),
         A::Evict => ("", "node"),
         A::Slow | A::Advance => ("time", ""),
-        A::Hang | A::Fail | A::Recover | A::Wait => ("", ""),
+        A::Hang | A::Fail | A::Recover | A::Wait | A::Reset => ("", ""),
         A::Cut | A::Reconnect | A::Kill | A::Stop | A::Start | A::Leave => ("node", ""),
         A::FindOwner => ("key", ""),
         A::Listen => ("to|key|tag", "caller node"),

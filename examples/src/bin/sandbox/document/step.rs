@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use super::{Options, Setup, Span};
 
-/// An action with its arguments. The README of the scenarios says which action takes which.
+/// An action with its arguments. The README of the sandbox says which action takes which.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Step {
@@ -107,6 +107,7 @@ pub(crate) enum Action {
     Invalidate,
     Flush,
     Evict,
+    Reset,
     Write,
     Begin,
     Commit,

@@ -1,4 +1,4 @@
-//! Scenarios as Rust tests that call the cache directly.
+//! Scenarios as Rust tests. A test calls the cache directly if it can, and `sandbox run` otherwise.
 
 mod steps;
 
@@ -6,55 +6,63 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
-
-use crate::document::{Assertion, Mistake, Scenario, Setup, counter_of, word};
+use crate::document::{Assertion, Scenario, Setup, counter_of};
 
 const HEAD: &str = "\
 //! Written by `sandbox export`. It needs `hydracache`, and `tokio` with `macros` and `test-util`.
 
-#![allow(unused, clippy::pedantic, clippy::unwrap_used, reason = \"generated tests\")]
+#![allow(unused, clippy::all, clippy::pedantic, clippy::unwrap_used, reason = \"generated tests\")]";
 
+const IMPORTS: &str = "
 use std::time::Duration;
 
 use hydracache::{CacheOptions, HydraCache, RefreshOptions};
 use kit::{Row, RuntimeClock, Source, settle, traced};
-use tokio::task::JoinSet;
-";
+use tokio::task::JoinSet;";
+
+const RUN_IN_SANDBOX: &str = r#"
+fn run_in_sandbox(lines: &[&str]) {
+    use std::io::Write;
+    use std::process::{Command, Stdio};
+
+    let mut command = Command::new(option_env!("CARGO_BIN_EXE_sandbox").unwrap_or("sandbox"));
+    command.args(["run", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut sandbox = command.spawn().expect("the program `sandbox` of HydraCache is in PATH");
+    sandbox.stdin.take().unwrap().write_all(lines.join("\n").as_bytes()).unwrap();
+    let output = sandbox.wait_with_output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}"#;
+
+type Lines = Vec<String>;
+
+/// A part of a scenario that only the sandbox itself can play.
+struct NeedsSandbox(String);
 
 /// One file with a test for each scenario.
 #[derive(Default)]
 pub(crate) struct Tests {
-    lines: Vec<String>,
+    lines: Lines,
     names: BTreeSet<String>,
+    has_direct_tests: bool,
+    has_sandbox_tests: bool,
 }
 
 impl Tests {
-    pub(crate) fn add(&mut self, scenario: &Scenario) -> Result<()> {
-        let setup = scenario.setup.clone().unwrap_or_default();
-        ensure!(
-            !setup.needs_real_time() && setup.nodes.len() == 1,
-            "only a scenario with one node and no server can be exported; check this one with `sandbox run`"
-        );
-        let mut body = beginning(&setup);
-        for step in &scenario.steps {
-            let code = steps::code(step, &setup).map_err(|text| Mistake { line: step.line, text })?;
-            body.push(String::new());
-            body.extend(step.name.iter().map(|name| format!("// {}", name.escape_debug())));
-            body.extend(code);
-        }
-        body.extend([String::new(), "background.join_all().await;".to_owned()]);
-        for assertion in &scenario.assertions {
-            body.push(assertion_code(assertion)?);
-        }
-        for order in &scenario.timeline_assertions {
-            let claim = format!("`{}` comes before `{}`", word(order.before), word(order.after));
-            body.push(format!("// Only `sandbox run` checks that {claim}."));
-        }
-        let function = format!("async fn {}() {{", self.free_name(&scenario.name));
-        self.lines.extend([String::new(), "#[tokio::test(start_paused = true)]".to_owned()]);
-        self.lines.extend(block(&function, body, "}"));
-        Ok(())
+    pub(crate) fn add(&mut self, scenario: &Scenario) {
+        let name = self.free_name(&scenario.name);
+        let (head, body) = match direct_test(scenario) {
+            Ok(body) => {
+                self.has_direct_tests = true;
+                ("#[tokio::test(start_paused = true)]\nasync fn".to_owned(), body)
+            }
+            Err(NeedsSandbox(part)) => {
+                self.has_sandbox_tests = true;
+                let text = scenario.text.lines().map(|line| format!("{line:?},")).collect();
+                let head = format!("/// Needs the program `sandbox`, because of `{part}`.\n#[test]\nfn");
+                (head, block("run_in_sandbox(&[", text, "]);"))
+            }
+        };
+        self.lines.extend(block(&format!("\n{head} {name}() {{"), body, "}"));
     }
 
     fn free_name(&mut self, title: &str) -> String {
@@ -72,12 +80,41 @@ impl Tests {
 
 impl fmt::Display for Tests {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kit = block("mod kit {", include_str!("../kit.rs").lines().map(str::to_owned).collect(), "}");
-        writeln!(f, "{HEAD}{}\n\n{}", self.lines.join("\n"), kit.join("\n"))
+        let kit = include_str!("../kit.rs").lines().map(str::to_owned).collect();
+        let (tests, kit) = (self.lines.join("\n"), block("\nmod kit {", kit, "}").join("\n"));
+        let parts = [
+            Some(HEAD),
+            self.has_direct_tests.then_some(IMPORTS),
+            Some(&tests),
+            self.has_sandbox_tests.then_some(RUN_IN_SANDBOX),
+            self.has_direct_tests.then_some(&kit),
+        ];
+        parts.into_iter().flatten().try_for_each(|part| writeln!(f, "{part}"))
     }
 }
 
-fn beginning(setup: &Setup) -> Vec<String> {
+fn direct_test(scenario: &Scenario) -> Result<Lines, NeedsSandbox> {
+    let setup = scenario.setup.clone().unwrap_or_default();
+    without("setup", setup.needs_real_time() || setup.nodes.len() > 1)?;
+    without("timeline_assertions", !scenario.timeline_assertions.is_empty())?;
+    let mut body = beginning(&setup);
+    for step in &scenario.steps {
+        body.push(String::new());
+        body.extend(step.name.iter().map(|name| format!("// {}", name.escape_debug())));
+        body.extend(steps::code(step, &setup)?);
+    }
+    body.extend([String::new(), "background.join_all().await;".to_owned()]);
+    for Assertion { metric, op, value, .. } in &scenario.assertions {
+        body.push(format!("assert!({} {} {value});", counter(metric)?, op.operator().0));
+    }
+    Ok(body)
+}
+
+fn without(part: &str, is_used: bool) -> Result<(), NeedsSandbox> {
+    if is_used { Err(NeedsSandbox(part.to_owned())) } else { Ok(()) }
+}
+
+fn beginning(setup: &Setup) -> Lines {
     let ttl = setup
         .options
         .ttl()
@@ -88,25 +125,20 @@ fn beginning(setup: &Setup) -> Vec<String> {
         "let (source, mut background) = (Source::default(), JoinSet::<()>::new());".to_owned(),
         format!("source.state().load_time = {};", time(setup.load_time.0)),
     ];
-    lines.extend(setup.rows.iter().map(|(key, value)| format!("source.write({key:?}, {value:?});")));
+    lines.extend(rows(setup));
     lines
 }
 
-fn assertion_code(Assertion { line, metric, op, value, .. }: &Assertion) -> Result<String, Mistake> {
-    let counter = counter(metric).map_err(|text| Mistake { line: *line, text })?;
-    Ok(format!("assert!({counter} {} {value});", op.operator().0))
+fn rows(setup: &Setup) -> Lines {
+    setup.rows.iter().map(|(key, value)| format!("source.write({key:?}, {value:?});")).collect()
 }
 
-fn counter(metric: &str) -> Result<String, String> {
+fn counter(metric: &str) -> Result<String, NeedsSandbox> {
     match counter_of(metric) {
         "loader-calls" => Ok("source.state().calls".to_owned()),
-        "function-calls" => Err(refusal(metric)),
+        "function-calls" => Err(NeedsSandbox(metric.to_owned())),
         field => Ok(format!("cache.stats().{}", field.replace('-', "_"))),
     }
-}
-
-fn refusal(what: &str) -> String {
-    format!("`{what}` cannot be exported; remove it, or check the scenario with `sandbox run`")
 }
 
 fn time(time: Duration) -> String {
@@ -116,7 +148,7 @@ fn time(time: Duration) -> String {
     }
 }
 
-fn block(first: &str, inner: Vec<String>, last: &str) -> Vec<String> {
+fn block(first: &str, inner: Lines, last: &str) -> Lines {
     let inner = inner.into_iter().map(|line| format!("    {line}").trim_end().to_owned());
     [first.to_owned()].into_iter().chain(inner).chain([last.to_owned()]).collect()
 }

@@ -1,17 +1,12 @@
 //! The Rust code of one step. Texts of the scenario appear only as string literals.
 
-use super::{block, counter, refusal, time};
+use super::{Lines, NeedsSandbox, block, counter, rows, time, without};
 use crate::document::{Action, Call, Setup, Step, Via, word};
 
-type Lines = Vec<String>;
-
-pub(super) fn code(step: &Step, setup: &Setup) -> Result<Lines, String> {
-    if !matches!(step.via(), Via::Cache | Via::Hand) {
-        return Err(refusal(&format!("via: {}", word(step.via()))));
-    }
-    if step.keys.is_some() {
-        return Err(refusal("keys"));
-    }
+pub(super) fn code(step: &Step, setup: &Setup) -> Result<Lines, NeedsSandbox> {
+    without("via", !matches!(step.via(), Via::Cache | Via::Hand))?;
+    without("keys", step.keys.is_some())?;
+    without("eventually", step.eventually.is_some())?;
     let mut lines = if step.action == Action::Read { read(step, setup) } else { action(step, setup)? };
     if step.callers() > 1 {
         let spawns = block(&format!("for _ in 0..{} {{", step.callers()), spawn("callers", lines), "}");
@@ -37,12 +32,10 @@ fn spawn(tasks: &str, work: Lines) -> Lines {
     lines_of(["let (cache, source) = (cache.clone(), source.clone());", &task.join("\n")])
 }
 
-fn action(step: &Step, setup: &Setup) -> Result<Lines, String> {
+fn action(step: &Step, setup: &Setup) -> Result<Lines, NeedsSandbox> {
     let (key, value) = (step.key(), step.value());
     let answer = |code: &str| Ok([vec![format!("let answer = {code};")], expectations(step)].concat());
-    if step.expected_source.is_some() {
-        return Err(refusal("expected_source"));
-    }
+    without("expected_source", step.expected_source.is_some())?;
     let line = match (step.action, &step.tag) {
         (Action::Get, _) => return answer(&format!("cache.get::<Row>({key:?}).await.map(Option::flatten)")),
         (Action::Contains, _) => return answer(&as_row(&format!("cache.contains_key({key:?}).await"))),
@@ -52,7 +45,11 @@ fn action(step: &Step, setup: &Setup) -> Result<Lines, String> {
                 "cache.invalidate_key({key:?}).await.map(|found| Some(found.to_string()))"
             ));
         }
-        _ if step.expected_error.is_some() => return Err(refusal("expected_error")),
+        _ if step.expected_error.is_some() => return Err(NeedsSandbox("expected_error".to_owned())),
+        (Action::Reset, _) => {
+            let emptying = lines_of(["cache.flush().await.unwrap();", "source.state().rows.clear();"]);
+            return Ok([emptying, rows(setup)].concat());
+        }
         (Action::Invalidate, Some(tag)) => format!("cache.invalidate_tag({tag:?}).await.unwrap();"),
         (Action::Flush, _) => "cache.flush().await.unwrap();".to_owned(),
         (Action::Put, _) => {
@@ -68,8 +65,10 @@ fn action(step: &Step, setup: &Setup) -> Result<Lines, String> {
         (Action::Recover, _) => "source.recover();".to_owned(),
         (Action::Advance, _) => format!("tokio::time::sleep({}).await;", time(step.time())),
         (Action::Wait, _) => "std::mem::take(&mut background).join_all().await;".to_owned(),
-        (other, _) => return Err(refusal(&word(other))),
+        (other, _) => return Err(NeedsSandbox(word(other))),
     };
+    without("expected_value", step.expected_value.is_some())?;
+    without("expected_missing", step.expected_missing.is_some())?;
     Ok(vec![line])
 }
 

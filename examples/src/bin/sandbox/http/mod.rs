@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context as _, Result};
-use axum::body::Bytes;
+use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Query};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
@@ -36,6 +36,9 @@ const ACTUATOR: &str = "/actuator/hydracache";
 /// How many scenarios with worlds of their own run at a time. Others wait.
 const WORLDS: usize = 8;
 
+/// Enough to import a full event log.
+const MAX_BODY_MIB: usize = 8;
+
 struct App {
     settings: Settings,
     servers: Arc<Servers>,
@@ -46,7 +49,11 @@ struct App {
     worlds: Semaphore,
 }
 
-pub(crate) async fn serve(settings: Settings, servers: Arc<Servers>) -> Result<()> {
+pub(crate) async fn serve(
+    settings: Settings,
+    servers: Arc<Servers>,
+    until: impl Future<Output = ()>,
+) -> Result<()> {
     let listener = TcpListener::bind(settings.bind).await;
     let listener = listener.with_context(|| format!("cannot listen on {}; change --bind", settings.bind))?;
     if !settings.bind.ip().is_loopback() && settings.token.is_none() {
@@ -59,17 +66,21 @@ pub(crate) async fn serve(settings: Settings, servers: Arc<Servers>) -> Result<(
         servers: Arc::clone(&servers),
         outside: Handle::current(),
     };
-    let app = App {
+    let app = Arc::new(App {
         log: Mutex::new(Log::open(settings.event_log_path.as_deref())?),
         main: Stage::start(plan).await?,
         routes: Route::all()?,
         worlds: Semaphore::new(WORLDS),
         settings,
         servers,
-    };
-    let router = router(&Arc::new(app))?;
+    });
+    let router = router(&app)?;
     println!("The lab is open at http://{}/demo/ui", listener.local_addr()?);
-    Ok(axum::serve(listener, router).await?)
+    tokio::select! {
+        served = axum::serve(listener, router) => served?,
+        () = until => {}
+    }
+    app.main.world.clean_up().await
 }
 
 type Texts = BTreeMap<String, String>;
@@ -78,9 +89,13 @@ fn router(app: &Arc<App>) -> Result<Router> {
     let mut router = page::routes().merge(openapi::routes(&app.routes));
     for (at, route) in app.routes.iter().enumerate() {
         let app = Arc::clone(app);
-        let handler = move |Path(path): Path<Texts>, Query(query): Query<Texts>, body: Bytes| async move {
+        let handler = move |Path(path): Path<Texts>, Query(query): Query<Texts>, body: Body| async move {
             let route = &app.routes[at];
-            let answer = async { app.answer(route, route.read(query.into_iter().chain(path), &body)?).await };
+            let answer = async {
+                let too_large = || format!("a request has at most {MAX_BODY_MIB} MiB; split this one");
+                let body = to_bytes(body, MAX_BODY_MIB << 20).await.ok().with_context(too_large)?;
+                app.answer(route, route.read(query.into_iter().chain(path), &body)?).await
+            };
             respond(answer.await)
         };
         let method = if route.is_post() { MethodFilter::POST } else { MethodFilter::GET };

@@ -61,7 +61,7 @@ impl App {
             View::Parse => json!({ "document": without_nulls(json!(document(arguments)?)) }),
             View::Run => self.play(document(arguments)?).await?,
             View::RunAlone => self.play_alone(document(arguments)?).await?,
-            View::RustTest => rust_test(&document(arguments)?)?.into(),
+            View::RustTest => rust_test(&document(arguments)?).into(),
             View::RunFile => self.play(Scenario::parse(catalog::find(FILES, path)?)?).await?,
             View::RunNamed => {
                 let scenarios = self.named(text(&arguments["scenario"]))?;
@@ -175,14 +175,14 @@ impl App {
         let called = page::CLIENT.split(['\'', '`']).filter(|text| text.starts_with("/demo/"));
         let paths: Vec<_> = called.map(|path| path.replace('$', "")).collect();
         let missing: Vec<_> = paths.iter().filter(|path| !known.contains_key(*path)).collect();
-        json!({ "passed": missing.is_empty(), "client": "/demo/ui/client.js", "paths": paths, "missing": missing })
+        json!({ "passed": missing.is_empty(), "paths": paths, "missing": missing })
     }
 }
 
-fn rust_test(scenario: &Scenario) -> Result<String> {
+fn rust_test(scenario: &Scenario) -> String {
     let mut tests = Tests::default();
-    tests.add(scenario)?;
-    Ok(tests.to_string())
+    tests.add(scenario);
+    tests.to_string()
 }
 
 fn linked(mut answer: Value, earlier_flow: &Value) -> Value {

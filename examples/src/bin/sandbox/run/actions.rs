@@ -24,6 +24,7 @@ impl Player {
             A::Invalidate | A::InvalidateUser | A::Flush => return self.invalidate(step).await,
             A::Put => self.put(step).await?,
             A::Evict => self.evict(step).await?,
+            A::Reset => self.world.reset().await?,
             A::Write | A::UpsertUser => self.write(step).await?,
             A::Begin => self.begin(step).await?,
             A::Commit | A::Rollback => self.end_transaction(step).await?,
@@ -69,7 +70,7 @@ impl Player {
                 "The source works again."
             }
         };
-        self.world.record(Event::new(Kind::Source, Lane::Source, word(step.action), why));
+        self.record_change(step, Event::new(Kind::Source, Lane::Source, word(step.action), why));
     }
 
     async fn advance(&self, step: &Step) {
@@ -110,8 +111,23 @@ impl Player {
             }
         };
         let why = format!("The node `{name}` {what}.");
-        world.record(Event::new(Kind::Node, Lane::Node(name), word(step.action), why));
+        self.record_change(step, Event::new(Kind::Node, Lane::Node(name), word(step.action), why));
         Ok(())
+    }
+
+    /// Joins the end of an outage with its beginning, so that the picture can draw a bar.
+    fn record_change(&self, step: &Step, mut event: Event) {
+        let (mut outages, lane) = (self.outages.borrow_mut(), event.lane.clone());
+        if matches!(step.action, Action::Recover | Action::Reconnect | Action::Start) {
+            event.since = outages.remove(&lane);
+        }
+        let breaks =
+            matches!(step.action, Action::Hang | Action::Fail | Action::Cut | Action::Kill | Action::Stop);
+        if breaks && !outages.contains_key(&lane) {
+            outages.insert(lane, self.world.record(Event { kind: Kind::Outage, ..event }));
+        } else {
+            self.world.record(event);
+        }
     }
 
     fn find_owner(&self, step: &Step) -> Result<Answer> {

@@ -33,7 +33,7 @@ pub(crate) async fn alone(scenario: Scenario, profile: &Setup, servers: &Arc<Ser
     std::thread::Builder::new().spawn(move || {
         let report = inside(plan, async |world| {
             let report = player::play(&world, scenario).await;
-            world.delete_rows().await?;
+            world.clean_up().await?;
             report
         });
         drop(sender.send(report));

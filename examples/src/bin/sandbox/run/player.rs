@@ -35,6 +35,8 @@ pub(super) struct Player {
     pub(super) listeners: RefCell<BTreeMap<String, Listener>>,
     /// What the first `find-owner` has found.
     pub(super) owner: RefCell<Option<String>>,
+    /// For the source and each node: the event since which it does not work.
+    pub(super) outages: RefCell<BTreeMap<Lane, usize>>,
     crowds: Cell<usize>,
     reports: RefCell<Vec<StepReport>>,
     began: Instant,
@@ -50,6 +52,7 @@ pub(super) async fn play(world: &Arc<World>, scenario: Scenario) -> Result<Repor
         transactions: RefCell::default(),
         listeners: RefCell::default(),
         owner: RefCell::default(),
+        outages: RefCell::default(),
         crowds: Cell::default(),
         reports: RefCell::new(scenario.steps.iter().map(StepReport::unfinished).collect()),
         began: Instant::now(),
@@ -87,12 +90,7 @@ async fn prepare(world: &World, scenario: &Scenario) -> Result<()> {
     world.take_timeline();
     world.source.state().load_time = world.plan.setup.load_time.0;
     if scenario.reset {
-        world.restore_rows().await?;
-        for node in world.nodes() {
-            node.cache.flush().await?;
-        }
-        let why = "The caches are emptied, and the source gets its first rows back.";
-        world.record(Event::new(Kind::Reset, Lane::Source, "reset", why));
+        world.reset().await?;
     }
     Ok(())
 }

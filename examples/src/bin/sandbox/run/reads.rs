@@ -26,6 +26,7 @@ struct Read<'a> {
     /// The row that the answer should equal. `None` if the answer is computed or given.
     row: Option<&'a str>,
     row_at_start: Row,
+    is_first_after_reset: bool,
     crowd: usize,
     began: Instant,
     /// The event with which it began to wait.
@@ -53,9 +54,22 @@ impl Player {
         let row_at_start = world.source.row(row);
         let is_of_source = step.value.is_none() && step.via() != Via::Double;
         let row = Some(row).filter(|_| is_of_source);
+        let is_first_after_reset = lock(&world.timeline).has_forgotten(&stored_key);
         lock(&world.timeline).watch(&stored_key, key, row);
         let (began, since) = (Instant::now(), Cell::default());
-        Ok(Read { world, node, step, key, stored_key, row, row_at_start, crowd, began, since })
+        Ok(Read {
+            world,
+            node,
+            step,
+            key,
+            stored_key,
+            row,
+            row_at_start,
+            is_first_after_reset,
+            crowd,
+            began,
+            since,
+        })
     }
 }
 
@@ -114,6 +128,8 @@ impl Read<'_> {
         if lock(&self.world.timeline).events[at].why.is_empty() {
             let reason = if self.world.cluster().is_ok_and(|cluster| !cluster.has_lease(&self.node.name)) {
                 Some("no_lease".to_owned())
+            } else if self.is_first_after_reset {
+                None
             } else {
                 self.node.reason_of_miss(&self.stored_key, &self.world.plan.outside)
             };
@@ -156,7 +172,9 @@ impl Read<'_> {
             _ => Kind::Answer,
         };
         let why = sentences::answer(self.step, value, source, other.as_deref(), outdated);
-        Event { source: Some(source.to_owned()), outdated, ..self.event(kind, &quoted(value), why) }
+        let verb = if self.step.via() == Via::Hand && source == "loader" { "stores" } else { "gets" };
+        let label = format!("{verb} {}", quoted(value));
+        Event { source: Some(source.to_owned()), outdated, ..self.event(kind, &label, why) }
     }
 
     fn event(&self, kind: Kind, label: &str, why: String) -> Event {

@@ -34,7 +34,7 @@ pub(super) fn answer(
         "joined" => "by sharing the load of another caller",
         "tier" => "from Redis, where an earlier load has left it",
         "owner" => "from the node that owns the key",
-        _ if is_by_hand => "from the load, and the hand-written code stores it in the cache",
+        _ if is_by_hand => "from the load, and hand-written code stores it in the cache",
         _ => "from the load",
     };
     let remark = match other {

@@ -19,7 +19,7 @@ impl Player {
         self.node(step)?.cache.put(key, Some(value.to_owned()), options).await?;
         lock(&self.world.timeline).watch(key, key, self.world.source.row(key).map(|_| key));
         let why = format!("{who} stores “{value}” under `{key}`, without asking the source.");
-        self.world.record(event(step, Kind::CachePut, "put", why));
+        self.world.record(event(step, Kind::CachePut, &format!("stores “{value}”"), why));
         Ok(())
     }
 
@@ -38,7 +38,7 @@ impl Player {
         self.world.record(event(
             step,
             Kind::Write,
-            "write",
+            &format!("writes “{value}”"),
             format!("{who} sets `{key}` to “{value}” {place}."),
         ));
         Ok(())
@@ -66,7 +66,7 @@ impl Player {
         let is_in_vain = answer.found == Some(false);
         let remark = if is_in_vain { ", but there is no entry to remove right now" } else { "" };
         let why = format!("{who} invalidates {text}, which tells the cache to forget it{remark}.");
-        self.world.record(event(step, Kind::Invalidation, "invalidate", why));
+        self.world.record(event(step, Kind::Invalidation, "invalidates", why));
         Ok(answer)
     }
 
@@ -77,7 +77,7 @@ impl Player {
         text: &str,
     ) -> Result<Answer> {
         let why = format!("{} invalidates {text}, and waits until that holds on every node.", step.caller());
-        let since = Some(self.world.record(event(step, Kind::InvalidationStarted, "invalidate", why)));
+        let since = Some(self.world.record(event(step, Kind::InvalidationStarted, "invalidates", why)));
         let (node, cluster) = (self.node(step)?, self.world.cluster()?);
         let answer = loop {
             let error = match apply(&node.cache, what).await {

@@ -78,12 +78,17 @@ impl Trip {
         };
         let value = quoted(row.as_deref());
         let why = format!("A load asks the source for `{key}`, which is {value} at this moment.");
-        self.since = Some(world.record(self.event(Kind::LoadStarted, "load", why)));
+        self.since = Some(world.record(self.event(Kind::LoadStarted, &format!("reads {value}"), why)));
         let delivered = world.source.clone().deliver(row).await;
         if delivered.is_ok() {
-            let event = self.event(Kind::CacheLoad, &value, format!("The load comes back with {value}."));
+            let event = self.event(
+                Kind::CacheLoad,
+                &format!("{value} arrives"),
+                format!("The load comes back with {value}."),
+            );
             world.record_arrival();
-            let arrival = Arrival { event, discards: world.discards(&self.node), node: self.node.clone() };
+            let arrival =
+                Arrival { event, value, discards: world.discards(&self.node), node: self.node.clone() };
             lock(&world.timeline).arrival = Some(arrival);
             tokio::spawn(async move { world.record_arrival() });
         } else {
@@ -116,20 +121,22 @@ impl Drop for Trip {
 /// A load that has returned. It is recorded a moment later, when the cache has kept or discarded its value.
 pub(super) struct Arrival {
     event: Event,
+    value: String,
     node: String,
     discards: u64,
 }
 
 impl World {
     pub(crate) fn record_arrival(&self) {
-        let Some(Arrival { mut event, node, discards }) = lock(&self.timeline).arrival.take() else { return };
+        let Some(Arrival { mut event, value, node, discards }) = lock(&self.timeline).arrival.take() else {
+            return;
+        };
         if self.discards(&node) > discards {
             event.why = format!(
-                "The load comes back with {}, but the key was invalidated or written since the load began: \
-                 the value may be old, so the cache throws it away.",
-                event.label
+                "The load comes back with {value}, but the key was invalidated or replaced meanwhile: \
+                 the value may be old, so the cache throws it away."
             );
-            (event.kind, event.label) = (Kind::LoadDiscarded, "discarded".to_owned());
+            (event.kind, event.label) = (Kind::LoadDiscarded, format!("{value} discarded"));
         }
         self.record(event);
     }

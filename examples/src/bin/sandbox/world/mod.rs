@@ -20,7 +20,7 @@ use hydracache_cluster::RedisTier;
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 
-use crate::document::{Counters, Link, Setup, counters, unknown};
+use crate::document::{Counters, Kind, Link, Setup, counters, unknown};
 use crate::kit::{RuntimeClock, Source, lock};
 use crate::servers::Servers;
 use cluster::Cluster;
@@ -102,7 +102,18 @@ impl World {
         Ok(world)
     }
 
-    pub(crate) async fn restore_rows(&self) -> Result<()> {
+    pub(crate) async fn reset(&self) -> Result<()> {
+        self.restore_rows().await?;
+        for node in self.nodes() {
+            node.cache.flush().await?;
+        }
+        lock(&self.timeline).forget_keys();
+        let why = "The caches are emptied, and the source gets its first rows back.";
+        self.record(Event::new(Kind::Reset, Lane::Source, "reset", why));
+        Ok(())
+    }
+
+    async fn restore_rows(&self) -> Result<()> {
         self.delete_rows().await?;
         for (key, value) in &self.plan.setup.rows {
             self.write(key, value).await?;
@@ -110,7 +121,15 @@ impl World {
         Ok(())
     }
 
-    pub(crate) async fn delete_rows(&self) -> Result<()> {
+    /// Removes its rows and files. The program may end before the world is dropped.
+    pub(crate) async fn clean_up(&self) -> Result<()> {
+        let deleted = self.delete_rows().await;
+        // Some systems refuse while the files are open. Dropping the folder tries again.
+        let _ = std::fs::remove_dir_all(&self.folder);
+        deleted
+    }
+
+    async fn delete_rows(&self) -> Result<()> {
         if let Some(table) = &self.table {
             table.clear().await?;
         }

@@ -60,7 +60,7 @@ impl Event {
     }
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "of", content = "name", rename_all = "kebab-case")]
 pub(crate) enum Lane {
     Caller(String),
@@ -86,13 +86,25 @@ pub(crate) struct Timeline {
     /// Of each read, in milliseconds.
     pub(crate) latencies: Vec<f64>,
     /// By stored key: the key as the scenario calls it, and the row that was last asked for under it.
-    pub(crate) keys: BTreeMap<String, (String, Option<String>)>,
+    keys: BTreeMap<String, (String, Option<String>)>,
     pub(super) arrival: Option<Arrival>,
     rows: Vec<String>,
+    was_reset: bool,
     origin: Duration,
 }
 
 impl Timeline {
+    pub(super) fn forget_keys(&mut self) {
+        self.keys.clear();
+        self.rows.clear();
+        self.was_reset = true;
+    }
+
+    /// Whether all that a cache can tell about a key is from before a reset.
+    pub(crate) fn has_forgotten(&self, stored_key: &str) -> bool {
+        self.was_reset && !self.keys.contains_key(stored_key)
+    }
+
     pub(crate) fn watch(&mut self, stored_key: &str, key: &str, row: Option<&str>) {
         self.keys.insert(stored_key.to_owned(), (key.to_owned(), row.map(str::to_owned)));
         if let Some(row) = row {
