@@ -3,7 +3,7 @@
 import { render } from '/actuator/hydracache/ui/dom.js';
 import * as client from './client.js';
 import { linkTo, textOf } from './link.js';
-import { shownEvents } from './picture.js';
+import { partsOf } from './parts.js';
 import { course, notice, result, running, signIn } from './views.js';
 
 const STARTER = `name: My scenario
@@ -12,7 +12,6 @@ setup:
   load_time: 100ms
   options: { ttl: 1m }    # also: stale_while_revalidate, refresh_ahead, stale_on_error, load_timeout
 steps:
-  # Further actions: get, put, flush, slow, fail, wait. With "callers: 100" a crowd reads.
   - { action: hang }
   - { action: read, caller: Buyer, key: price, background: true }
   - { action: write, caller: Shop, key: price, value: $12 }
@@ -28,7 +27,7 @@ const element = (id) => document.getElementById(id);
 const editor = element('text');
 
 /** `at` is the chosen event, or -1 for the whole picture. `visit` tells late answers from current ones. */
-const state = { lessons: null, next: null, report: null, at: -1, visit: 0 };
+const state = { lessons: null, next: null, report: null, parts: [], at: -1, visit: 0 };
 
 async function open() {
   const visit = ++state.visit;
@@ -58,13 +57,13 @@ async function play(text, visit) {
   render(element('view'), running(state.lessons[number]));
   const report = await client.run(text);
   if (visit !== state.visit) return;
-  Object.assign(state, { report, next: number >= 0 && state.lessons[number + 1] });
+  Object.assign(state, { report, parts: partsOf(report), next: number >= 0 && state.lessons[number + 1] });
   choose(-1);
 }
 
 function choose(at) {
   if (!state.report) return;
-  state.at = Math.max(-1, Math.min(at, shownEvents(state.report).length - 1));
+  state.at = Math.max(-1, Math.min(at, state.parts.flat().length - 1));
   render(element('view'), result(state));
   document.querySelector('.lab-mark[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
 }

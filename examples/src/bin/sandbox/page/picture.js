@@ -4,8 +4,6 @@
 import { button } from '/actuator/hydracache/ui/components.js';
 import { h } from '/actuator/hydracache/ui/dom.js';
 
-const MAX_EVENTS = 300;
-
 const LOOKS = {
   'cache-hit': 'hit',
   'stale-served': 'hit',
@@ -18,16 +16,11 @@ const LOOKS = {
   invalidation: 'invalidation',
   error: 'bad',
   wait: 'wait',
+  outage: 'outage',
 };
 
-export const shownEvents = (report) => report.timeline.slice(0, MAX_EVENTS);
-
-export function clock(ms) {
-  if (ms < 1000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${Number((ms / 1000).toFixed(1))} s`;
-  const two = (number) => String(Math.floor(number) % 60).padStart(2, '0');
-  return `${Math.floor(ms / 3_600_000)}:${two(ms / 60_000)}:${two(ms / 1000)}`;
-}
+/** Events whose bar goes on until another event ends it. */
+const BEGINNINGS = ['load-started', 'wait', 'invalidation-started', 'outage'];
 
 const isIn = (of, name) => (item) => item.lane.of === of && item.lane.name === name;
 const distinct = (list) => [...new Set(list)];
@@ -36,23 +29,27 @@ const distinct = (list) => [...new Set(list)];
 const columns = (first, last = first) => ({ 'grid-column': `${first + 2} / ${last + 3}` });
 
 /** `chosen` is the position of an event, after which nothing is drawn, or -1 to draw all. */
-export function picture(report, chosen) {
-  const events = shownEvents(report).map((event, at) => ({ ...event, at }));
-  const scene = { events, chosen, now: chosen < 0 ? events.length - 1 : chosen };
-  const callers = distinct(events.filter(({ lane }) => lane.of === 'caller').map(({ lane }) => lane.name));
-  const cache = (name) => (report.nodes.length > 1 ? `Node ${name}` : 'Cache');
+export function picture(report, parts, chosen) {
+  // All parts have the same columns, so that two versions of a story can be compared from top to bottom.
+  const style = { '--events': Math.max(1, ...parts.map(({ length }) => length)) };
+  const scene = (events) => ({ events, chosen, past: events.filter(({ at }) => chosen < 0 || at <= chosen) });
   return h(
     'div',
     { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': 'Timeline' },
-    h(
-      'div',
-      { class: 'lab-picture', style: { '--events': Math.max(events.length, 1) } },
-      chapters(report.steps, events),
-      callers.map((name) => lane(scene, name, isIn('caller', name))),
-      report.nodes.map((name) => lane(scene, cache(name), isIn('node', name))),
-      lane(scene, 'Source', isIn('source')),
-      axis(scene, report.real_time),
-    ),
+    h('div', { class: 'lab-picture', style }, parts.map((events) => part(report, scene(events)))),
+  );
+}
+
+function part({ nodes, real_time }, scene) {
+  const callers = scene.events.filter(({ lane }) => lane.of === 'caller').map(({ lane }) => lane.name);
+  return h(
+    'div',
+    { class: 'lab-part' },
+    chapters(scene),
+    distinct(callers).map((name) => lane(scene, name, isIn('caller', name))),
+    nodes.map((name) => lane(scene, nodes.length > 1 ? `Node ${name}` : 'Cache', isIn('node', name))),
+    lane(scene, 'Source', isIn('source')),
+    axis(scene, real_time ? 'Real time' : 'Manual clock'),
   );
 }
 
@@ -65,38 +62,53 @@ function stretches(events, describe) {
   const found = [];
   for (const event of events) {
     const [what, latest] = [describe(event), found.at(-1)];
-    if (latest && JSON.stringify(latest.what) === JSON.stringify(what)) latest.last = event.at;
-    else found.push({ first: event.at, last: event.at, what });
+    if (latest && JSON.stringify(latest.what) === JSON.stringify(what)) latest.last = event.column;
+    else found.push({ first: event.column, last: event.column, what });
   }
   return found.filter(({ what }) => what);
 }
 
-/** A step with a name begins a chapter. */
-function chapters(steps, events) {
-  const found = stretches(events, ({ step }) => steps.slice(0, step + 1).findLast(({ name }) => name)?.name);
-  const chapter = ({ first, last, what }) => h('b', { style: columns(first, last), title: what }, what);
-  return found.length > 0 && row('lab-chapters', '', found.map(chapter));
+function chapters({ events, past }) {
+  const title = ({ first, last, what }) => h('b', { style: columns(first, last) }, what);
+  const titles = stretches(events, ({ chapter }) => chapter).map(title);
+  return h('div', { class: 'lab-row lab-chapters' }, score(past), titles);
+}
+
+/** What a cache is judged by: how often it asked the source, and how often its answer was wrong. */
+function score(events) {
+  const sum = (counts, noun) => {
+    const total = events.filter(counts).reduce((all, { count }) => all + count, 0);
+    return `${total} ${noun}${total === 1 ? '' : 's'}`;
+  };
+  const isWrong = ({ outdated }) => outdated;
+  return h(
+    'span',
+    { class: 'lab-name lab-score', 'data-look': events.some(isWrong) && 'bad' },
+    `${sum(({ kind }) => kind === 'load-started', 'load')}, ${sum(isWrong, 'wrong answer')}`,
+  );
 }
 
 function lane(scene, name, belongs) {
-  const keys = distinct(scene.events.flatMap(({ holdings }) => holdings.filter(belongs).map(({ key }) => key)));
+  const holdings = scene.events.flatMap((event) => event.holdings).filter(belongs);
+  const keys = distinct(holdings.map(({ key }) => key));
   const rows = tracks(scene.events.filter(belongs), scene.events.length - 1);
   const draw = (track, at) => row('', at ? '' : name, track.map((span) => bar(scene, span)));
+  const place = name.toLowerCase();
   return h(
     'div',
     { class: 'lab-lane' },
     (rows.length || keys.length ? rows : [[]]).map(draw),
-    keys.map((key) => values(scene, `${name} has ${key}`, (held) => belongs(held) && held.key === key)),
+    keys.map((key) => values(scene, `${key} in ${place}`, (held) => belongs(held) && held.key === key)),
   );
 }
 
 /** Joins each beginning with its ends, and gives what overlaps a row of its own. */
 function tracks(events, end) {
   const rows = [];
-  for (const first of events.filter(({ since }) => since === null)) {
-    const marks = [first, ...events.filter(({ since }) => since === first.at)];
-    const isOpen = marks.length === 1 && ['load-started', 'wait', 'invalidation-started'].includes(first.kind);
-    const span = { marks, first: first.at, last: isOpen ? end : marks.at(-1).at };
+  for (const first of events.filter(({ since }) => !events.some(({ id }) => id === since))) {
+    const marks = [first, ...events.filter(({ since }) => since === first.id)];
+    const isOpen = marks.length === 1 && BEGINNINGS.includes(first.kind);
+    const span = { marks, first: first.column, last: isOpen ? end : marks.at(-1).column };
     const free = rows.find((spans) => spans.at(-1).last < span.first);
     if (free) free.push(span);
     else rows.push([span]);
@@ -105,20 +117,29 @@ function tracks(events, end) {
 }
 
 function bar(scene, { marks, first, last }) {
-  const look = marks[0].kind === 'load-started' ? 'load' : 'wait';
-  const end = Math.min(last, scene.now);
+  const look = { 'load-started': 'load', outage: 'outage' }[marks[0].kind] ?? 'wait';
+  const end = Math.min(last, scene.past.length - 1);
   const style = { ...columns(first, end), '--columns': end - first + 1 };
   return [
     first < end && h('span', { class: 'lab-bar', 'data-look': look, style }),
-    marks.filter(({ at }) => at <= scene.now).map((event) => mark(scene, event)),
+    marks.filter(({ column }) => column <= end).map((event) => mark(scene, event)),
+    look === 'load' && scene.past.slice(first, end + 1).filter(concerns(marks[0])).map(crossing),
   ];
 }
 
-function mark({ chosen }, { at, kind, label, count, why, outdated }) {
+const concerns = (load) => ({ kind, key }) => kind === 'invalidation' && key === load.key;
+
+/** Repeats an invalidation on the bar of a load that it overtakes. */
+function crossing({ column }) {
+  const attributes = { class: 'lab-crossing', 'data-look': 'invalidation', style: columns(column) };
+  return h('span', attributes, h('i'), 'overtaken');
+}
+
+function mark({ chosen }, { at, column, kind, label, count, why, outdated }) {
   const sentence = why.replaceAll('`', '');
   return button([h('i'), h('span', null, label, count > 1 && h('b', null, ` ×${count}`))], `choose ${at}`, {
     class: 'lab-mark',
-    style: columns(at),
+    style: columns(column),
     title: sentence,
     'data-key': `mark ${at}`,
     'data-look': outdated ? 'bad' : LOOKS[kind],
@@ -127,21 +148,23 @@ function mark({ chosen }, { at, kind, label, count, why, outdated }) {
   });
 }
 
-function values({ events, now }, name, isMeant) {
-  const band = ({ first, last, what: { value, outdated, lane: place } }) => {
-    const text = `${value ?? 'not found'}${outdated ? ' (outdated)' : ''}`;
-    const look = outdated ? 'bad' : place.of === 'node' && 'hit';
-    return h('span', { class: 'lab-value', 'data-look': look, style: columns(first, last), title: text }, text);
+function values({ events, past }, name, isMeant) {
+  const isCache = events.some(({ holdings }) => holdings.find(isMeant)?.lane.of === 'node');
+  const describe = ({ holdings }) => {
+    const held = holdings.find(isMeant);
+    if (!held) return isCache && { text: 'no fresh value', look: 'empty' };
+    const text = held.value ?? 'not found';
+    if (held.outdated) return { text: `${text}: wrong`, look: 'bad' };
+    return { text, look: isCache && 'hit' };
   };
-  const found = stretches(events.slice(0, now + 1), ({ holdings }) => holdings.find(isMeant));
-  return row('lab-values', name, found.map(band));
+  const band = ({ first, last, what: { text, look } }) =>
+    h('span', { class: 'lab-value', 'data-look': look, style: columns(first, last), title: text }, text);
+  return row('lab-values', name, stretches(past, describe).map(band));
 }
 
-function axis(scene, isRealTime) {
-  const times = stretches(scene.events, ({ at_ms }) => clock(at_ms));
+function axis(scene, name) {
+  const isJump = isIn('clock');
+  const times = stretches(scene.past, (event) => !isJump(event) && event.time);
   const tick = ({ first, what }) => h('small', { style: columns(first) }, what);
-  return [
-    scene.events.some(isIn('clock')) && lane(scene, 'Time passes', isIn('clock')),
-    row('lab-axis', isRealTime ? 'Real time' : 'Manual clock', times.map(tick)),
-  ];
+  return row('lab-axis', name, times.map(tick), scene.past.filter(isJump).map((event) => mark(scene, event)));
 }

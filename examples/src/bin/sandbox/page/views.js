@@ -3,15 +3,18 @@
 import { area, button, prose } from '/actuator/hydracache/ui/components.js';
 import { h } from '/actuator/hydracache/ui/dom.js';
 import { linkTo } from './link.js';
-import { clock, picture, shownEvents } from './picture.js';
+import { hiddenEvents } from './parts.js';
+import { picture } from './picture.js';
 
 const LEGEND = [
-  ['hit', 'answered from the cache'],
-  ['load', 'a load: asking the source'],
-  ['wait', 'a caller waits'],
-  ['invalidation', 'invalidation'],
-  ['discarded', 'load thrown away'],
-  ['bad', 'outdated value, or error'],
+  ['hit', 'hit: the cache has the answer'],
+  ['miss', 'miss: it has none'],
+  ['load', 'load: asking the source'],
+  ['wait', 'waiting'],
+  ['invalidation', 'invalidation: “forget this”'],
+  ['discarded', 'load discarded'],
+  ['outage', 'outage'],
+  ['bad', 'wrong value, or error'],
 ];
 
 const heading = (title, text) =>
@@ -51,10 +54,10 @@ export const signIn = () => [
 
 export const running = (known) => [
   known && heading(known.name, known.about),
-  h('p', { class: 'loading quiet', role: 'status' }, 'Running. A cluster needs some seconds of real time.'),
+  h('p', { class: 'loading quiet', role: 'status' }, known?.real_time ? 'Running in real time…' : 'Running…'),
 ];
 
-export function result({ report, at, next }) {
+export function result({ report, parts, at, next }) {
   const key = ([look, text]) => h('span', { 'data-look': look }, h('i'), text);
   return [
     heading(report.name, report.about),
@@ -63,25 +66,23 @@ export function result({ report, at, next }) {
       'div',
       { class: 'lab-story' },
       area(
-        story(report, at),
-        picture(report, at),
+        story(report, parts.flat(), at),
         h('p', { class: 'legend lab-legend quiet' }, LEGEND.map(key)),
+        picture(report, parts, at),
       ),
     ),
     checks(report, next),
   ];
 }
 
-function story(report, at) {
-  const events = shownEvents(report);
-  const event = events[at];
-  const isCut = events.length < report.timeline.length;
-  const total = isCut ? `the first ${events.length} of ${report.timeline.length}` : events.length;
+function story(report, events, at) {
+  const [event, hidden] = [events[at], hiddenEvents(report)];
+  const rest = hidden > 0 && ` (${hidden} later events are not drawn)`;
   const sentence = event
     ? [event.count > 1 && `${event.count} times: `, prose(event.why)]
     : 'Time runs from left to right. Press Forward to follow it, or click a mark to learn why it is there.';
   return {
-    question: event ? `Event ${at + 1} of ${total}, at ${clock(event.at_ms)}` : `What happened in ${total} events?`,
+    question: [event ? `Event ${at + 1} of ${events.length}, at ${event.time}` : 'What happened?', rest],
     answer: h('span', { id: 'why', 'aria-live': 'polite' }, sentence),
     aside: h(
       'div',

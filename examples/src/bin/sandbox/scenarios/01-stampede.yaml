@@ -9,8 +9,9 @@ setup:
   load_time: 200ms
 steps:
   - { name: By hand, action: read, via: hand, caller: Visitor, callers: 100, key: headline }
+  - { action: read, via: hand, caller: Latecomer, key: headline, expected_source: cache }
   - { action: count, metric: loader-calls, expected_value: "100" }
-  - { name: With HydraCache, action: flush, caller: Editor }
+  - { name: With HydraCache, action: reset }
   - { action: read, caller: Visitor, callers: 100, key: headline, expected_value: Rain }
   - { action: read, caller: Latecomer, key: headline, expected_source: cache }
 assertions:

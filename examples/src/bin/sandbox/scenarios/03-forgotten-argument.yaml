@@ -10,7 +10,7 @@ setup:
 steps:
   - { name: The key lacks the language, action: read, caller: London, key: greeting, row: "greeting:en" }
   - { action: read, caller: Paris, key: greeting, row: "greeting:fr", expected_value: Hello }
-  - { name: The key has the language, action: flush, caller: Developer }
+  - { name: The key has the language, action: reset }
   - { action: read, caller: London, key: "greeting:en", expected_value: Hello }
   - { action: read, caller: Paris, key: "greeting:fr", expected_value: Salut }
 assertions:

@@ -3,7 +3,7 @@ about: >-
   Two instances of a service have two caches. Alone, each would load for itself and miss the other's
   invalidations. With Redis as a second tier behind the memory, a value that one has loaded serves both, and
   Redis tells the other when to drop its copy. That message takes a moment, so the last read may have to ask
-  again. The two nodes here share nothing but the source and a real Redis server.
+  again. Here both run inside the sandbox, and only a real Redis server connects their caches.
 setup:
   link: redis
   nodes: [a, b]

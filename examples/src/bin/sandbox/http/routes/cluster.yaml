@@ -113,7 +113,11 @@
       - *kept
       - { <<: *kept, node: owner }
       - &rejected
-        { action: read, via: owner-load, key: "${key}:2", fault: missing-loader, expected_error: unregistered }
+        action: read
+        via: owner-load
+        key: "${key}:2"
+        fault: missing-loader
+        expected_error: unregistered
       - { <<: *rejected, fault: stale-generation, expected_error: GenerationMismatch }
       - { <<: *rejected, fault: wrong-owner, expected_error: GenerationMismatch }
     assertions: [{ metric: loader-calls, value: 1 }]
