@@ -42,7 +42,8 @@ impl Scenario {
         if text.len() > MAX_BYTES {
             return Err(Mistake { line: 1, text: too_large() });
         }
-        let (mut scenario, places): (Self, Places) = (read(text)?, read(text)?);
+        let yaml = as_yaml(text);
+        let (mut scenario, places): (Self, Places) = (read(&yaml)?, read(&yaml)?);
         let lines = (scenario.steps.iter_mut().map(|step| &mut step.line))
             .chain(scenario.assertions.iter_mut().map(|assertion| &mut assertion.line))
             .chain(scenario.timeline_assertions.iter_mut().map(|assertion| &mut assertion.line));
@@ -54,6 +55,18 @@ impl Scenario {
         scenario.steps.iter_mut().for_each(Step::expand);
         Ok(Self { text: text.to_owned(), ..scenario })
     }
+}
+
+/// JSON allows some characters in its strings that YAML wants escaped.
+fn as_yaml(text: &str) -> String {
+    if serde_json::from_str::<IgnoredAny>(text).is_err() {
+        return text.to_owned();
+    }
+    let escape = |letter| match letter {
+        '\u{7f}'..='\u{9f}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}' => format!("\\u{:04x}", u32::from(letter)),
+        _ => letter.to_string(),
+    };
+    text.chars().map(escape).collect()
 }
 
 fn too_large() -> String {
@@ -74,6 +87,9 @@ fn read<T: DeserializeOwned>(text: &str) -> Result<T, Mistake> {
 fn reword(message: &str) -> String {
     if message.contains("budget") {
         return too_large();
+    }
+    if message.starts_with("recursive") {
+        return "an alias stands inside the value that it names, which never ends; use `repeat`".to_owned();
     }
     if message.starts_with("invalid u") {
         return "a whole number is needed here, such as `3`".to_owned();

@@ -21,6 +21,7 @@ const JSON: &str = "application/json";
 #[derive(utoipa::OpenApi)]
 #[openapi(
     info(title = "HydraCache lab", description = "See a cache behave. The page is at [/demo/ui](/demo/ui)."),
+    tags((name = "Cache"), (name = "Experiments"), (name = "Cluster")),
     components(schemas(Scenario, Report)),
     security((), ("token" = []))
 )]

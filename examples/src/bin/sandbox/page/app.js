@@ -42,7 +42,7 @@ async function open() {
     else await play(text, visit);
   } catch (error) {
     if (visit !== state.visit) return;
-    if (error.status === 401) render(element('view'), signIn());
+    if (error.status === 401) render(element('view'), signIn(client.getToken() !== null));
     else if (element('editor').hidden) render(element('view'), notice(error.message));
     else {
       render(element('view'));

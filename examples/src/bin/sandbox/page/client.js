@@ -1,10 +1,11 @@
 //! The routes of the sandbox as functions, for the page and for scripts.
 
+export const getToken = () => sessionStorage.getItem('sandbox-token');
 export const setToken = (token) => sessionStorage.setItem('sandbox-token', token);
 
 /** Throws an error with the `status` of the answer, and the `line` of a mistake in a scenario. */
 async function call(method, path, body) {
-  const token = sessionStorage.getItem('sandbox-token');
+  const token = getToken();
   const headers = token ? { authorization: `Bearer ${token}` } : {};
   const response = await fetch(path, { method, headers, body }).catch(() => {
     throw new Error('The sandbox does not answer. Is it still running?');

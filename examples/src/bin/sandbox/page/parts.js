@@ -1,6 +1,7 @@
 //! A timeline as the page tells it: a `reset` begins a new part, whose clock starts at zero.
 
 const MAX_EVENTS = 300;
+const DAY_MS = 86_400_000;
 
 /** `id` is the position in the timeline, `at` that among the shown events, and `column` that in the part. */
 export function partsOf({ timeline, steps }) {
@@ -24,6 +25,7 @@ export const hiddenEvents = ({ timeline }) => Math.max(0, timeline.length - MAX_
 function clock(ms) {
   if (ms < 1000) return `${Math.round(ms)} ms`;
   if (ms < 60_000) return `${Number((ms / 1000).toFixed(1))} s`;
+  if (ms >= DAY_MS) return `day ${Math.floor(ms / DAY_MS) + 1}`;
   const two = (number) => String(Math.floor(number) % 60).padStart(2, '0');
   return `${Math.floor(ms / 3_600_000)}:${two(ms / 60_000)}:${two(ms / 1000)}`;
 }

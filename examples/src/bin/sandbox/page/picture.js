@@ -69,7 +69,7 @@ function stretches(events, describe) {
 }
 
 function chapters({ events, past }) {
-  const title = ({ first, last, what }) => h('b', { style: columns(first, last) }, what);
+  const title = ({ first, last, what }) => h('b', { style: columns(first, last) }, h('span', null, what));
   const titles = stretches(events, ({ chapter }) => chapter).map(title);
   return h('div', { class: 'lab-row lab-chapters' }, score(past), titles);
 }
@@ -118,11 +118,12 @@ function tracks(events, end) {
 
 function bar(scene, { marks, first, last }) {
   const look = { 'load-started': 'load', outage: 'outage' }[marks[0].kind] ?? 'wait';
+  const isCrowd = marks[0].count > 1;
   const end = Math.min(last, scene.past.length - 1);
   const style = { ...columns(first, end), '--columns': end - first + 1 };
   return [
-    first < end && h('span', { class: 'lab-bar', 'data-look': look, style }),
-    marks.filter(({ column }) => column <= end).map((event) => mark(scene, event)),
+    first < end && h('span', { class: 'lab-bar', 'data-look': look, 'data-crowd': isCrowd, style }),
+    marks.map((event) => mark(scene, event)),
     look === 'load' && scene.past.slice(first, end + 1).filter(concerns(marks[0])).map(crossing),
   ];
 }
@@ -142,6 +143,8 @@ function mark({ chosen }, { at, column, kind, label, count, why, outdated }) {
     style: columns(column),
     title: sentence,
     'data-key': `mark ${at}`,
+    // It keeps its room, so that rows stay in place from step to step.
+    'data-future': chosen >= 0 && at > chosen,
     'data-look': outdated ? 'bad' : LOOKS[kind],
     'aria-label': sentence,
     'aria-current': at === chosen && 'step',
@@ -157,8 +160,10 @@ function values({ events, past }, name, isMeant) {
     if (held.outdated) return { text: `${text}: wrong`, look: 'bad' };
     return { text, look: isCache && 'hit' };
   };
-  const band = ({ first, last, what: { text, look } }) =>
-    h('span', { class: 'lab-value', 'data-look': look, style: columns(first, last), title: text }, text);
+  const band = ({ first, last, what: { text, look } }) => {
+    const attributes = { class: 'lab-value', 'data-look': look, style: columns(first, last), title: text };
+    return h('span', attributes, h('span', null, text));
+  };
   return row('lab-values', name, stretches(past, describe).map(band));
 }
 

@@ -17,6 +17,8 @@ const LEGEND = [
   ['bad', 'wrong value, or error'],
 ];
 
+const REAL_TIME = 'This one runs in real time. A cluster can take half a minute.';
+
 const heading = (title, text) =>
   h('div', { class: 'lab-heading' }, h('h1', { class: 'title' }, title), h('p', null, prose(text)));
 
@@ -42,19 +44,20 @@ function lesson({ name, about, text, real_time }, at) {
   );
 }
 
-export const signIn = () => [
+export const signIn = (wasRefused) => [
   heading('This sandbox needs its token', 'It is the value of `--token` or `HYDRACACHE_SANDBOX_TOKEN`.'),
   h(
     'form',
     { class: 'area actions' },
-    h('input', { id: 'token', class: 'filter', type: 'password', 'aria-label': 'Token' }),
+    h('input', { id: 'token', class: 'filter', type: 'password', autocomplete: 'off', 'aria-label': 'Token' }),
     h('button', { class: 'solid' }, 'Sign in'),
   ),
+  wasRefused && notice('That is not the token of this sandbox.'),
 ];
 
 export const running = (known) => [
   known && heading(known.name, known.about),
-  h('p', { class: 'loading quiet', role: 'status' }, known?.real_time ? 'Running in real time…' : 'Running…'),
+  h('p', { class: 'loading quiet', role: 'status' }, 'Running… ', known?.real_time && REAL_TIME),
 ];
 
 export function result({ report, parts, at, next }) {

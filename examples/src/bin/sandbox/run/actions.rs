@@ -91,7 +91,7 @@ impl Player {
             Action::Reconnect => {
                 world.cluster()?.set_reachable(&name, true)?;
                 world.cluster()?.until_ready().await;
-                "is reachable again, has caught up on invalidations, and has a new lease"
+                "is reachable again, and gets a new lease once it has caught up on invalidations"
             }
             Action::Start => {
                 world.start_nodes(std::slice::from_ref(&name)).await?;
@@ -107,7 +107,7 @@ impl Player {
             }
             _ => {
                 world.end_node(&name, false).await?;
-                "says goodbye and stops, so nobody has to wait for it"
+                "tells the others that it stops, and its cache is lost"
             }
         };
         let why = format!("The node `{name}` {what}.");

@@ -12,7 +12,7 @@ use super::report::Answer;
 use super::sentences;
 use crate::document::{Kind, Link, Step, Via};
 use crate::kit::{Row, lock, traced};
-use crate::world::{Event, Load, NAMESPACE, Node, World, double, quoted, read_row};
+use crate::world::{Event, Load, NAMESPACE, Node, World, double, read_row};
 
 /// A value, and where it came from.
 type Found = (Row, &'static str);
@@ -147,7 +147,7 @@ impl Read<'_> {
             _ => "waits for the load that is already running, instead of starting another",
         };
         let why = format!("{} asks for `{}` and {what}.", self.step.caller(), self.key);
-        self.since.set(Some(self.world.record(self.event(Kind::Wait, "wait", why))));
+        self.since.set(Some(self.world.record(self.event(Kind::Wait, "waits", why))));
     }
 
     fn end(&self, found: Result<Found>) -> Result<Answer> {
@@ -172,8 +172,7 @@ impl Read<'_> {
             _ => Kind::Answer,
         };
         let why = sentences::answer(self.step, value, source, other.as_deref(), outdated);
-        let verb = if self.step.via() == Via::Hand && source == "loader" { "stores" } else { "gets" };
-        let label = format!("{verb} {}", quoted(value));
+        let label = sentences::label(self.step, value, source);
         Event { source: Some(source.to_owned()), outdated, ..self.event(kind, &label, why) }
     }
 

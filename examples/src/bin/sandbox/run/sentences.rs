@@ -19,6 +19,19 @@ pub(super) fn miss(who: &str, key: &str, reason: Option<&str>) -> String {
     format!("{who} asks for `{key}`, and the cache has no answer (a miss), because {because}.")
 }
 
+/// An answer in a few words, for the picture.
+pub(super) fn label(step: &Step, value: Option<&str>, source: &str) -> String {
+    let value = quoted(value);
+    match source {
+        "loader" if step.via() == Via::Hand => format!("stores {value}"),
+        "stale" => format!("stale {value}"),
+        "joined" => format!("shares {value}"),
+        "tier" => format!("{value} from Redis"),
+        "owner" => format!("{value} from owner"),
+        _ => format!("gets {value}"),
+    }
+}
+
 /// `other` is what the source has now, if that differs from the answer.
 pub(super) fn answer(
     step: &Step,

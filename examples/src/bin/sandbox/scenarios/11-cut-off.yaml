@@ -17,5 +17,5 @@ steps:
   - &read { action: read, caller: Buyer at c, node: c, key: price, expected_value: $12 }
   - { name: Connected again, action: reconnect, node: c }
   - { <<: *read, expected_source: cache, eventually: true }
-timeline_assertions:
-  - { name: No hit until the invalidation is final, before: invalidation, after: cache-hit }
+assertions:
+  - { name: The node answers from memory again once it has a lease, metric: hits, value: 1 }

@@ -78,7 +78,8 @@ impl Trip {
         };
         let value = quoted(row.as_deref());
         let why = format!("A load asks the source for `{key}`, which is {value} at this moment.");
-        self.since = Some(world.record(self.event(Kind::LoadStarted, &format!("reads {value}"), why)));
+        let label = if *world.source.state().hangs.borrow() { "asks" } else { &format!("reads {value}") };
+        self.since = Some(world.record(self.event(Kind::LoadStarted, label, why)));
         let delivered = world.source.clone().deliver(row).await;
         if delivered.is_ok() {
             let event = self.event(

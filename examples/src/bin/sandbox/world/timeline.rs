@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hydracache::Clock as _;
+use hydracache::{Clock as _, untracked_sync};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -143,14 +143,19 @@ impl World {
             known.count += 1;
             return at;
         }
-        event.holdings = self.holdings(&timeline);
+        // Loaders record events too, and their values must not depend on what the picture looks at.
+        event.holdings = untracked_sync(|| self.holdings(&timeline));
         timeline.events.push(event);
         timeline.events.len() - 1
     }
 
     fn holdings(&self, timeline: &Timeline) -> Vec<Holding> {
         let mut holdings = Vec::new();
-        for key in timeline.rows.iter().cloned() {
+        // A small source is shown from the start, and of a larger one the rows that were used.
+        let initial = &self.plan.setup.rows;
+        let initial =
+            initial.keys().filter(|key| initial.len() <= SHOWN_KEYS && !timeline.rows.contains(key));
+        for key in timeline.rows.iter().chain(initial).cloned() {
             holdings.push(Holding { lane: Lane::Source, value: self.source.row(&key), key, outdated: false });
         }
         for node in self.nodes() {
