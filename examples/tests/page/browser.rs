@@ -1,4 +1,4 @@
-//! A browser with the page of the example service `airports`.
+//! A browser with the page of the example service `airports`, or of the sandbox.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -15,8 +15,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The pause between two looks at the page.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Whether the list of functions is there.
-const LOADED: &str = "document.querySelector('tbody tr')";
+/// Whether the list of functions is there, or a view of the sandbox.
+const LOADED: &str = "document.querySelector('tbody tr, .lab-heading')";
 
 pub(crate) struct Browser {
     driver: WebDriver,
@@ -48,7 +48,7 @@ fn start(mut command: Command) -> (Service, String) {
     let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
     let output = BufReader::new(process.stdout.take().unwrap());
     let service = Service(process);
-    let is_page = |line: &String| line.ends_with("/actuator/hydracache/ui/");
+    let is_page = |line: &String| line.ends_with("/actuator/hydracache/ui/") || line.ends_with("/demo/ui");
     let line =
         output.lines().map(Result::unwrap).find(is_page).expect("the service prints the address of the page");
     let address = line.split(' ').next_back().unwrap().to_owned();
@@ -183,7 +183,8 @@ impl Browser {
         serde_json::from_value(self.run(include_str!("checks.js")).await).unwrap()
     }
 
-    async fn console(&self) -> Vec<String> {
+    /// Takes the messages that the page has written since the last call.
+    pub(crate) async fn console(&self) -> Vec<String> {
         self.driver.browser_log().await.unwrap().into_iter().map(|entry| entry.message).collect()
     }
 }

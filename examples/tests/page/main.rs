@@ -1,4 +1,5 @@
-//! The live page of the actuator in a browser, with the traffic of the example service `airports`.
+//! The live page of the actuator in a browser, with the traffic of the example service `airports`; and
+//! the sandbox, which shares this program to save build time.
 //!
 //! `HYDRACACHE_TEST_WEBDRIVER` is the address of ChromeDriver. `cargo xtask test` starts it.
 
@@ -6,6 +7,8 @@
 
 mod audit;
 mod browser;
+#[cfg(feature = "sandbox")]
+mod sandbox;
 
 use std::time::Duration;
 
