@@ -31,6 +31,10 @@ fn a_mistake_names_its_line_and_what_was_meant() {
     assert_step_fails("action: read, key: a, callers: many", "a whole number is needed");
     assert_step_fails("action: cut, node: main", "this `cut` needs `link: cluster`");
     assert_step_fails("action: count, metric: hist", "unknown metric `hist`; did you mean `hits`?");
+    assert_step_fails("action: read, key: [a]", "a text is needed");
+    assert_step_fails("action: read, key: a, key: b", "this field is there twice");
+    assert_fails(&ending_with("  - hang"), "line 4: fields are needed");
+    assert_fails(&ending_with("  - action: read\n   key: a"), "line 5: this line does not fit");
     assert_fails("{\n\t\"name\": \"JSON\",\n\t\"stepps\": []\n}", "line 3: unknown field `stepps`");
 }
 
@@ -44,6 +48,7 @@ fn each_kind_of_assertion_can_fail() {
     assert_step_fails(&read("expected_error: fails"), "expected an error");
     let count = ending_with("assertions: [{ metric: cache-hits, op: gt, value: 1 }]");
     assert_fails(&count, "line 4: expected `cache-hits` > 1, but it is 1");
+    assert_fails(&(count + "setup: { link: bus, attempts: 3 }"), "but it is 1");
     let order = ending_with("timeline_assertions: [{ before: cache-hit, after: cache-load }]");
     assert_fails(&order, "line 4: expected `cache-hit` before `cache-load`, but it came later");
 }
@@ -62,6 +67,8 @@ fn endless_scenarios_end() {
     assert_step_fails("action: wait, repeat: 18446744073709551615", "a scenario has at most 500 steps");
     assert_step_fails("action: get, key: a, expected_value: b, eventually: true", "on the manual clock");
     assert_fails("name: Loop\nsteps: &again [*again]", "line 2: an alias stands inside");
+    let crowd = "  - action: hang\n  - { action: read, key: a, callers: 200, background: true }";
+    assert_fails(&(ending_with(crowd) + "  - { action: advance, time: 1d }"), "line 6: too many callers");
     for setup in ["{}", "{ link: bus }"] {
         let hung = ending_with(&format!("  - action: hang\n  - {{ action: read, key: a }}\nsetup: {setup}"));
         assert_fails(&hung, "line 5: this step never ends, because the source hangs");

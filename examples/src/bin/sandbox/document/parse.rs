@@ -13,6 +13,20 @@ pub(crate) const MAX_BYTES: usize = 64 * 1024;
 /// Aliases count with what they stand for.
 const MAX_VALUES: usize = 10_000;
 
+/// How a message of the parser begins, and what is said instead.
+const CURES: [(&str, &str); 10] = [
+    ("invalid u", "a whole number is needed here, such as `3`"),
+    ("invalid boolean", "`true` or `false` is needed here"),
+    ("expected string", "a text is needed here; put it in quotes"),
+    ("expected sequence", "a list is needed here, such as `[a, b]` or lines that begin with `-`"),
+    ("expected mapping", "fields are needed here, such as `name: Mine` or `action: hang`"),
+    ("duplicate mapping key", "this field is there twice; remove one"),
+    ("while parsing a block", "this line does not fit those before it; check its indentation and quotes"),
+    ("unexpected end of input", "the document ends too early; it needs `name` and `steps`"),
+    ("recursion limit", "the values are nested too deeply; check the brackets"),
+    ("recursive", "an alias stands inside the value that it names, which never ends; use `repeat`"),
+];
+
 #[derive(Debug)]
 pub(crate) struct Mistake {
     pub(crate) line: u64,
@@ -88,11 +102,8 @@ fn reword(message: &str) -> String {
     if message.contains("budget") {
         return too_large();
     }
-    if message.starts_with("recursive") {
-        return "an alias stands inside the value that it names, which never ends; use `repeat`".to_owned();
-    }
-    if message.starts_with("invalid u") {
-        return "a whole number is needed here, such as `3`".to_owned();
+    if let Some((_, cure)) = CURES.iter().find(|(start, _)| message.starts_with(start)) {
+        return (*cure).to_owned();
     }
     let suggestion = || {
         let (what, rest) = message.strip_prefix("unknown ")?.split_once(" `")?;

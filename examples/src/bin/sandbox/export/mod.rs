@@ -43,8 +43,8 @@ struct NeedsSandbox(String);
 pub(crate) struct Tests {
     lines: Lines,
     names: BTreeSet<String>,
-    has_direct_tests: bool,
-    has_sandbox_tests: bool,
+    needs_kit: bool,
+    needs_sandbox: bool,
 }
 
 impl Tests {
@@ -52,11 +52,11 @@ impl Tests {
         let name = self.free_name(&scenario.name);
         let (head, body) = match direct_test(scenario) {
             Ok(body) => {
-                self.has_direct_tests = true;
+                self.needs_kit = true;
                 ("#[tokio::test(start_paused = true)]\nasync fn".to_owned(), body)
             }
             Err(NeedsSandbox(part)) => {
-                self.has_sandbox_tests = true;
+                self.needs_sandbox = true;
                 let text = scenario.text.lines().map(|line| format!("{line:?},")).collect();
                 let head = format!("/// Needs the program `sandbox`, because of `{part}`.\n#[test]\nfn");
                 (head, block("run_in_sandbox(&[", text, "]);"))
@@ -84,10 +84,10 @@ impl fmt::Display for Tests {
         let (tests, kit) = (self.lines.join("\n"), block("\nmod kit {", kit, "}").join("\n"));
         let parts = [
             Some(HEAD),
-            self.has_direct_tests.then_some(IMPORTS),
+            self.needs_kit.then_some(IMPORTS),
             Some(&tests),
-            self.has_sandbox_tests.then_some(RUN_IN_SANDBOX),
-            self.has_direct_tests.then_some(&kit),
+            self.needs_sandbox.then_some(RUN_IN_SANDBOX),
+            self.needs_kit.then_some(&kit),
         ];
         parts.into_iter().flatten().try_for_each(|part| writeln!(f, "{part}"))
     }

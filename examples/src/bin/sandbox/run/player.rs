@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::PATIENCE;
 use super::listeners::Listener;
 use super::report::{Answer, Report, StepReport};
+use super::wakeups::Wakeups;
 use crate::document::{Action, Counters, Kind, Mistake, Scenario, Span, Step};
 use crate::kit::{lock, settle};
 use crate::world::{Event, Lane, Node, PAUSE, Transaction, World};
@@ -23,8 +24,14 @@ const VIRTUAL_PATIENCE: Duration = Duration::from_secs(10 * 60);
 /// How long a step in real time waits for a hung load that nothing would end.
 const HOPELESS: Duration = Duration::from_millis(500);
 
-/// How long `eventually` tries.
+/// `eventually` gives up after this time and this many tries: on a busy machine, time alone says little.
 const EVENTUALLY: Duration = Duration::from_secs(20);
+const MIN_TRIES: u32 = 50;
+
+const HUNG: &str = "this step never ends, because the source hangs; set a `load_timeout` in `options`, or \
+                    give the read `background: true` and let the source `recover`";
+const CROWDED: &str = "too many callers wait too long for the source; lower `callers` or the time";
+const LATE: &str = "this step takes too long; is the source too slow, or does the cluster lack nodes?";
 
 /// The state of one run.
 pub(super) struct Player {
@@ -37,6 +44,7 @@ pub(super) struct Player {
     pub(super) owner: RefCell<Option<String>>,
     /// For the source and each node: the event since which it does not work.
     pub(super) outages: RefCell<BTreeMap<Lane, usize>>,
+    pub(super) wakeups: Wakeups,
     crowds: Cell<usize>,
     reports: RefCell<Vec<StepReport>>,
     began: Instant,
@@ -53,6 +61,7 @@ pub(super) async fn play(world: &Arc<World>, scenario: Scenario) -> Result<Repor
         listeners: RefCell::default(),
         owner: RefCell::default(),
         outages: RefCell::default(),
+        wakeups: Wakeups::default(),
         crowds: Cell::default(),
         reports: RefCell::new(scenario.steps.iter().map(StepReport::unfinished).collect()),
         began: Instant::now(),
@@ -69,7 +78,7 @@ pub(super) async fn play(world: &Arc<World>, scenario: Scenario) -> Result<Repor
 
 /// Refuses at once what the clock of this world cannot do.
 fn check_time(world: &World, scenario: &Scenario) -> Result<()> {
-    let limit = if world.plan.is_real_time { PATIENCE / 2 } else { Duration::from_secs(365 * 24 * 3600) };
+    let limit = Duration::from_secs(if world.plan.is_real_time { 60 } else { 365 * 24 * 3600 });
     let mut total = Duration::ZERO;
     for step in &scenario.steps {
         let mistake = |text: String| Mistake { line: step.line, text };
@@ -130,26 +139,25 @@ impl Player {
             (_, true) => PATIENCE.saturating_sub(self.began.elapsed()),
             (_, false) => VIRTUAL_PATIENCE,
         };
-        timeout(limit, work).await.map_err(|_| {
-            let text = if hangs {
-                "this step never ends, because the source hangs; set a `load_timeout` in `options`, or give \
-                 the read `background: true` and let the source `recover`"
-                    .to_owned()
-            } else {
-                format!("this step has not ended after {} s; is the source too slow?", limit.as_secs())
-            };
-            Mistake { line: step.line, text }
-        })
+        let mistake = |text: &str| Mistake { line: step.line, text: text.to_owned() };
+        tokio::select! {
+            biased;
+            () = self.wakeups.exceeded(), if !self.world.plan.is_real_time => Err(mistake(CROWDED)),
+            ended = timeout(limit, work) => ended.map_err(|_| mistake(if hangs { HUNG } else { LATE })),
+        }
     }
 
     async fn play_step(self: Rc<Self>, at: usize, step: Rc<Step>) {
         let mut answers = Vec::new();
         for round in 0..step.repeat() {
             let (crowd, began) = (self.crowds.replace(self.crowds.get() + 1), Instant::now());
+            let mut tries = 0;
             answers.extend(loop {
+                tries += 1;
                 let answers = self.attempt(&step, round, crowd).await;
                 let is_met = answers.iter().all(|answer| answer.problem(&step).is_none());
-                if is_met || step.eventually != Some(true) || began.elapsed() > EVENTUALLY {
+                let gives_up = tries >= MIN_TRIES && began.elapsed() > EVENTUALLY;
+                if is_met || step.eventually != Some(true) || gives_up {
                     break answers;
                 }
                 sleep(PAUSE).await;

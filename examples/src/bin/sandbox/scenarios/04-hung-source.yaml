@@ -13,7 +13,7 @@ steps:
   - { action: advance, time: 2m }
   - { name: The source hangs, action: hang }
   - { action: read, caller: Buyer, key: stock, expected_value: Plenty, expected_source: stale }
-  - { action: read, caller: Critic, key: reviews, expected_error: "" }
+  - { action: read, caller: Critic, key: reviews, expected_error: took longer than its limit }
   - { name: It is back, action: recover }
   - { action: read, caller: Critic, key: reviews, expected_value: Great }
 assertions:

@@ -8,6 +8,8 @@ setup:
   nodes: [a, b, c]
   rows: { score: "2:1" }
   load_time: 400ms
+  # A node that a busy machine pauses for seconds loses its lease, and then rightly loads for itself.
+  attempts: 10
 steps:
   - &fans
     action: read

@@ -77,7 +77,8 @@ impl Trip {
             (None, None) => world.source.row(key),
         };
         let value = quoted(row.as_deref());
-        let why = format!("A load asks the source for `{key}`, which is {value} at this moment.");
+        let load = if self.is_refresh() { "To renew the entry, a load in the background" } else { "A load" };
+        let why = format!("{load} asks the source for `{key}`, which is {value} at this moment.");
         let label = if *world.source.state().hangs.borrow() { "asks" } else { &format!("reads {value}") };
         self.since = Some(world.record(self.event(Kind::LoadStarted, label, why)));
         let delivered = world.source.clone().deliver(row).await;
@@ -97,6 +98,16 @@ impl Trip {
             world.record(self.event(Kind::LoadFailed, "failed", why.to_owned()));
         }
         delivered
+    }
+
+    /// Whether the caller that started it already has an answer from the cache.
+    fn is_refresh(&self) -> bool {
+        let timeline = lock(&self.world.timeline);
+        let is_of_caller = |event: &&Event| event.crowd.is_some() && event.crowd == self.load.crowd;
+        timeline.events.iter().rfind(is_of_caller).is_some_and(|event| {
+            matches!(event.kind, Kind::CacheHit | Kind::StaleServed)
+                && event.key.as_ref() == Some(&self.load.row)
+        })
     }
 
     fn event(&mut self, kind: Kind, label: &str, why: String) -> Event {
