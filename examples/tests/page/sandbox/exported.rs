@@ -39,7 +39,8 @@ async fn scenario_each_action_that_is_exported_as_a_call() {
     assert_eq!(value.as_deref(), Some("2"));
     settle().await;
 
-    cache.put("b", Some("one".to_owned()), CacheOptions::new().ttl(Duration::from_secs(3600)).tag("t")).await.unwrap();
+    let options = CacheOptions::new().ttl(Duration::from_secs(3600)).tag("t");
+    cache.put("b", Some("one".to_owned()), options).await.unwrap();
     settle().await;
 
     let answer = Ok::<Row, String>(Some(cache.contains_key("b").await.to_string()));

@@ -52,12 +52,10 @@ fn action(step: &Step, setup: &Setup) -> Result<Lines, NeedsSandbox> {
         }
         (Action::Invalidate, Some(tag)) => format!("cache.invalidate_tag({tag:?}).await.unwrap();"),
         (Action::Flush, _) => "cache.flush().await.unwrap();".to_owned(),
-        (Action::Put, _) => {
-            format!(
-                "cache.put({key:?}, Some({value:?}.to_owned()), {}).await.unwrap();",
-                options(step, setup)
-            )
-        }
+        (Action::Put, _) => format!(
+            "let options = {};\ncache.put({key:?}, Some({value:?}.to_owned()), options).await.unwrap();",
+            options(step, setup)
+        ),
         (Action::Write, _) => format!("source.write({key:?}, {value:?});"),
         (Action::Slow, _) => format!("source.state().load_time = {};", time(step.time())),
         (Action::Hang, _) => "source.state().hangs.send_replace(true);".to_owned(),
@@ -69,7 +67,7 @@ fn action(step: &Step, setup: &Setup) -> Result<Lines, NeedsSandbox> {
     };
     without("expected_value", step.expected_value.is_some())?;
     without("expected_missing", step.expected_missing.is_some())?;
-    Ok(vec![line])
+    Ok(lines_of([&line]))
 }
 
 fn as_row(expression: &str) -> String {

@@ -49,7 +49,13 @@ export const signIn = (wasRefused) => [
   h(
     'form',
     { class: 'area actions' },
-    h('input', { id: 'token', class: 'filter', type: 'password', autocomplete: 'off', 'aria-label': 'Token' }),
+    h('input', {
+      id: 'token',
+      class: 'filter',
+      type: 'password',
+      autocomplete: 'off',
+      'aria-label': 'Token',
+    }),
     h('button', { class: 'solid' }, 'Sign in'),
   ),
   wasRefused && notice('That is not the token of this sandbox.'),

@@ -38,7 +38,7 @@ impl Player {
         self.world.record(event(
             step,
             Kind::Write,
-            &format!("writes “{value}”"),
+            &format!("sets “{value}”"),
             format!("{who} sets `{key}` to “{value}” {place}."),
         ));
         Ok(())

@@ -88,6 +88,7 @@ pub(crate) struct Timeline {
     /// By stored key: the key as the scenario calls it, and the row that was last asked for under it.
     keys: BTreeMap<String, (String, Option<String>)>,
     pub(super) arrival: Option<Arrival>,
+    shown_keys: Vec<String>,
     rows: Vec<String>,
     was_reset: bool,
     origin: Duration,
@@ -96,6 +97,7 @@ pub(crate) struct Timeline {
 impl Timeline {
     pub(super) fn forget_keys(&mut self) {
         self.keys.clear();
+        self.shown_keys.clear();
         self.rows.clear();
         self.was_reset = true;
     }
@@ -107,15 +109,21 @@ impl Timeline {
 
     pub(crate) fn watch(&mut self, stored_key: &str, key: &str, row: Option<&str>) {
         self.keys.insert(stored_key.to_owned(), (key.to_owned(), row.map(str::to_owned)));
+        show(&mut self.shown_keys, stored_key);
         if let Some(row) = row {
             self.watch_row(row);
         }
     }
 
     pub(crate) fn watch_row(&mut self, row: &str) {
-        if self.rows.len() < SHOWN_KEYS && !self.rows.iter().any(|known| known == row) {
-            self.rows.push(row.to_owned());
-        }
+        show(&mut self.rows, row);
+    }
+}
+
+/// The first keys keep their places: one that was left out later would look as if it had no value.
+fn show(shown: &mut Vec<String>, key: &str) {
+    if shown.len() < SHOWN_KEYS && !shown.iter().any(|known| known == key) {
+        shown.push(key.to_owned());
     }
 }
 
@@ -159,7 +167,8 @@ impl World {
             holdings.push(Holding { lane: Lane::Source, value: self.source.row(&key), key, outdated: false });
         }
         for node in self.nodes() {
-            for (stored_key, (key, row)) in timeline.keys.iter().take(SHOWN_KEYS) {
+            for stored_key in &timeline.shown_keys {
+                let (key, row) = &timeline.keys[stored_key];
                 let Ok(Some(value)) = node.cache.peek::<Row>(stored_key) else { continue };
                 let outdated = row.as_ref().is_some_and(|row| self.source.row(row) != value);
                 holdings.push(Holding {
