@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use hydracache::{ClusterControlPlane as _, HydraCache, LocalBuilder};
+use hydracache::{ClusterControlPlane as _, ErrorKind, HydraCache, LocalBuilder};
 use hydracache_cluster::HydraCluster;
 use tokio::runtime::{Builder, Runtime};
 
@@ -79,8 +79,16 @@ impl Cluster {
         self.set_reachable(name, true)
     }
 
-    pub(super) async fn cache(&self, name: &str, local: LocalBuilder) -> Result<HydraCache> {
-        Ok(self.member(name)?.node.member_cache().local(local).start().await?)
+    pub(super) async fn cache(&self, name: &str, local: impl Fn() -> LocalBuilder) -> Result<HydraCache> {
+        loop {
+            match self.member(name)?.node.member_cache().local(local()).start().await {
+                // A cache waits 30 seconds for its admission, and a starved machine can need longer.
+                Err(error) if error.kind() == ErrorKind::Backend && self.has_majority() => {
+                    tokio::time::sleep(PAUSE).await;
+                }
+                started => return Ok(started?),
+            }
+        }
     }
 
     pub(super) async fn end_member(&self, name: &str, is_killed: bool) -> Result<()> {

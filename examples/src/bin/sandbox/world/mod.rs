@@ -165,20 +165,20 @@ impl World {
     }
 
     async fn connect(&self, loader: &Arc<Loader>) -> Result<HydraCache> {
-        let local = self.cache_settings(&loader.node);
+        let local = || self.cache_settings(&loader.node);
         Ok(match &self.network {
-            Network::None => local.try_build()?,
-            Network::Bus(bus) => local.shared_invalidation_bus(bus.clone()).try_build()?,
+            Network::None => local().try_build()?,
+            Network::Bus(bus) => local().shared_invalidation_bus(bus.clone()).try_build()?,
             Network::Redis(url) => {
                 let tier = RedisTier::connect(url.as_str()).prefix(&self.id);
                 let cache =
-                    local.tier(tier).tier_timeout(REDIS_PATIENCE).near_lease(REDIS_PATIENCE).try_build()?;
+                    local().tier(tier).tier_timeout(REDIS_PATIENCE).near_lease(REDIS_PATIENCE).try_build()?;
                 // A cache hides an unreachable tier from its readers, but not from its writers.
                 cache.invalidate_key("greeting").await.context("Redis does not answer; check --redis-url")?;
                 cache
             }
             Network::Cluster(cluster) => cluster.cache(&loader.node, local).await?,
-            Network::Peers(peers) => peers.join(loader, local).await?,
+            Network::Peers(peers) => peers.join(loader, local()).await?,
         })
     }
 
