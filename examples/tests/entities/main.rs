@@ -88,3 +88,20 @@ async fn each_query_and_entity_is_a_row_of_the_actuator() {
     }
     assert_eq!(db.cache().stats().hits, 397);
 }
+
+/// Returns the id, and whether the row is still found: by a plain read, and in a transaction.
+#[invalidates(tags = ["user:{result.0}"])]
+async fn delete(db: &DbCache, id: u64) -> (u64, [bool; 2]) {
+    let row = || db.for_entity::<User>(id);
+    let plain = row().load_optional(|| async { Ok::<_, sqlx::Error>(None) }).await.unwrap();
+    let mut tx = db.begin(&sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap()).await.unwrap();
+    let nothing = sqlx::query("select 1 where false").map(|_| User);
+    let in_transaction = row().cached_in_transaction().sqlx_optional(&mut tx, nothing).await.unwrap();
+    (id, [plain.is_some(), in_transaction.is_some()])
+}
+
+#[hydracache::test]
+async fn an_annotated_write_reads_its_row_back() {
+    let [db, _] = filled().await;
+    assert_eq!(delete(&db, 1).await, (1, [false; 2]));
+}

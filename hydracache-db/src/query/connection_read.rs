@@ -1,7 +1,9 @@
 //! Reads on a connection of the caller, which may be in a transaction.
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{bypass, fill_since, is_dry_run, is_same_cache, load_error};
+use hydracache_runtime::db_support::{
+    bypass, fill_since, hit, is_dry_run, is_in_write, is_same_cache, load_error,
+};
 
 use super::read::{CacheRead, Fill, Fills};
 use crate::boxed::BoxError;
@@ -88,6 +90,9 @@ impl<V: CacheValue> CacheRead<V> {
 
     /// The cached value, if it is fresh and accepted.
     async fn hit(&self) -> Option<V> {
+        if is_in_write() {
+            return hit(&self.view, |key| key.push_raw(self.key.as_str()), &self.request(true));
+        }
         // An error means that the entry has another type, such as a list instead of a row.
         let found = self.view.get(&self.key).await.unwrap_or_default();
         found.filter(|value| (self.accepts)(value))

@@ -52,6 +52,13 @@ impl Target {
         quote_spanned!(span=> #handle #function(#(#arguments,)* #also))
     }
 
+    /// The descriptor of the cached function.
+    pub(crate) fn site(&self) -> TokenStream {
+        let (handle, span) = (self.handle(), generated(self.path.span()));
+        let is_method = self.path.segments.iter().nth_back(1).is_some_and(|owner| is_type(&owner.ident));
+        if is_method { quote_spanned!(span=> #handle __site()) } else { quote_spanned!(span=> #handle SITE) }
+    }
+
     /// The handle with the `::` or `.` before the name of its function. A free function has a struct beside
     /// it, a method has the function `<method>_cache` beside it.
     fn handle(&self) -> TokenStream {

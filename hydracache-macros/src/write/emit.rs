@@ -210,9 +210,7 @@ impl Wrapping {
 
 /// The targets of the guard, and what is known before the body of those that need its result.
 fn targets_of_guard(args: &Invalidates, span: Span) -> TokenStream {
-    let functions = args.targets.iter().filter(|target| target.needs_result());
-    let functions =
-        functions.filter_map(|target| Some(target.path.segments.last()?.ident.unraw().to_string()));
+    let functions = args.targets.iter().filter(|target| target.needs_result()).map(Target::site);
     let tags = args.tags.iter().filter(|tag| tag.needs_result());
     let tags = tags.filter_map(|tag| tag.shown().split(['{', '}']).next().map(str::to_owned));
     quote_spanned!(span=> __guard.targets(&[#(#functions),*], &[#(#tags),*]))

@@ -11,7 +11,7 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{Doubt, Engine, Intent};
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error, ErrorKind};
-use crate::functions::call_site::CacheChoice;
+use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::db_tags;
 use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
@@ -60,7 +60,7 @@ impl Guard {
     }
 
     /// Its targets, with the functions and the starts of the tags that depend on the result.
-    pub fn targets(&self, functions: &[&str], tags: &[&'static str]) -> WriteTargets {
+    pub fn targets(&self, functions: &[&'static CallSite], tags: &[&'static str]) -> WriteTargets {
         WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags)
     }
 

@@ -3,7 +3,7 @@
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use super::Submitted;
+use super::CallSite;
 use crate::engine::own_write::{Target, enter};
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
@@ -14,11 +14,11 @@ use crate::sync::Arc;
 pub struct WriteTargets(Arc<[Target]>);
 
 impl WriteTargets {
-    /// Of targets that depend on the result, only the names of `functions` and the starts of `tags` are
+    /// Of targets that depend on the result, only their `functions` and the starts of `tags` are
     /// known.
     pub(super) fn new<'a>(
         known: impl Iterator<Item = &'a CacheInvalidation>,
-        functions: &[&str],
+        functions: &[&'static CallSite],
         tags: &[&'static str],
     ) -> Self {
         let keys = |start| Target::Keys(without_version(start).into());
@@ -26,10 +26,7 @@ impl WriteTargets {
             CacheInvalidation::Tag(tag) => Target::Tag(tag.clone()),
             _ => keys(what.text().unwrap_or_default()),
         });
-        let sites = functions.iter().flat_map(|&name| {
-            inventory::iter::<Submitted>().map(|site| site.0).filter(move |site| site.function() == name)
-        });
-        let late = sites.map(|site| keys(site.escaped_namespace()));
+        let late = functions.iter().map(|site| keys(site.escaped_namespace()));
         Self(known.chain(late).chain(tags.iter().copied().map(Target::Tags)).collect())
     }
 

@@ -57,6 +57,8 @@ pub(crate) struct Claim {
     pub(crate) has_rivals: bool,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,
+    /// Its loader got a value that may not be committed. See `own_write.rs`.
+    pub(super) is_tentative: std::sync::atomic::AtomicBool,
     /// Created under the lock of the key.
     pub(super) flight: OnceBox<Flight>,
     /// Set when the load no longer has a caller.
@@ -100,6 +102,7 @@ impl Claim {
             epoch: 0,
             has_rivals: false,
             is_hedge: false,
+            is_tentative: false.into(),
             flight: OnceBox::new(),
             dismissal: OnceLock::new(),
             bulk_load: AtomicU64::new(SINGLE),

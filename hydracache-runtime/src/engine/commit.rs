@@ -18,20 +18,12 @@ pub(crate) struct Ending<'a> {
     /// Another load of the key, whose waiters can take the stored value.
     rival: Option<Arc<Claim>>,
     displaced: Displaced,
-    /// The result may not be committed, so it says nothing about the stored value.
-    pub(crate) is_tentative: bool,
 }
 
 impl<'a> Ending<'a> {
     #[inline]
     pub(crate) fn new(claim: &'a Arc<Claim>, result: FlightResult) -> Self {
-        Self {
-            claim,
-            result: Some(result),
-            rival: None,
-            displaced: Displaced::default(),
-            is_tentative: false,
-        }
+        Self { claim, result: Some(result), rival: None, displaced: Displaced::default() }
     }
 
     /// Gives up the claim, and stores its entry. Returns `false` instead in three cases:
@@ -48,9 +40,8 @@ impl<'a> Ending<'a> {
     /// which is removed.
     pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, by: StoredBy) -> bool {
         let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
-        let is_refused = entry.is_none()
-            && !self.is_tentative
-            && matches!(self.result, Some(FlightResult::Value(_) | FlightResult::Absent));
+        let is_refused =
+            entry.is_none() && matches!(self.result, Some(FlightResult::Value(_) | FlightResult::Absent));
         let mut absence = self.result.as_ref().and_then(|result| result.absence(entry.is_some()));
         if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
             self.result = None;

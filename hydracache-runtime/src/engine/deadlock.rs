@@ -205,7 +205,7 @@ impl Graph {
 }
 
 /// `path` leads from `caller` back to the load that it wanted to join.
-fn cycle(caller: &Claim, path: &[StoreKey]) -> Error {
+pub(super) fn cycle(caller: &Claim, path: &[StoreKey]) -> Error {
     let keys = std::iter::once(&caller.key).chain(path.iter().rev());
     let chain: Vec<String> = keys.map(|key| format!("`{}`", key.as_str())).collect();
     let message = format!(

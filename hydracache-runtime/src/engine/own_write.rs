@@ -4,16 +4,22 @@
 
 use std::cell::{Cell, RefCell};
 
+use super::Claim;
+use super::deadlock::cycle;
 use crate::entry::Entry;
+use crate::error::Error;
 use crate::key::{covers, without_version};
 use crate::memory::HiddenFront;
 use crate::nested::{Dependencies, Kind, family};
-use crate::sync::{Arc, thread_local};
+use crate::sync::{Arc, Ordering, thread_local};
 use crate::tag::Cells;
 
 thread_local! {
     /// The targets of all writes around the current call.
     static RUNNING: RefCell<Vec<Arc<[Target]>>> = const { RefCell::new(Vec::new()) };
+
+    /// The loads between the outermost of these writes and the current call.
+    static LOADS: RefCell<Vec<Arc<Claim>>> = const { RefCell::new(Vec::new()) };
 
     /// Cheaper to ask than `RUNNING`, which has a destructor.
     static IS_RUNNING: Cell<bool> = const { Cell::new(false) };
@@ -36,8 +42,15 @@ impl Target {
             (Self::Keys(start), Kind::KeyFamily) => start == text || family(start) == text,
             (Self::Tag(tag), Kind::Tag) => tag == text,
             (Self::Tag(tag), Kind::TagFamily) => family(tag) == text,
-            (Self::Tags(start), Kind::Tag) => text.starts_with(start),
-            (Self::Tags(start), Kind::TagFamily) => !start.contains(':') || family(start) == text,
+            (Self::Tags(start), Kind::Tag) => {
+                // A `DbCache` puts its namespace before a tag, and the tag of a row also ends its lists.
+                let in_db = text.strip_prefix("db:").and_then(|rest| rest.split_once(':'));
+                text.starts_with(start)
+                    || in_db.is_some_and(|(_, tag)| tag.starts_with(start) || tag.starts_with("%list:"))
+            }
+            (Self::Tags(start), Kind::TagFamily) => {
+                !start.contains(':') || [family(start), "db"].contains(&text)
+            }
             _ => kind == Kind::Anything,
         }
     }
@@ -76,13 +89,64 @@ pub(crate) fn outdates(key: &str, cells: &Cells) -> bool {
     is_running() && any_reaches(key, cells, None)
 }
 
+/// Whether a write around the current call is going to invalidate a tag.
+pub(crate) fn outdates_any_tag() -> bool {
+    is_running() && any_target(|target| !matches!(target, Target::Keys(_)))
+}
+
+/// While it exists, the calls of this thread are inside the loader of a claim.
+pub(crate) struct InLoader(());
+
+impl Drop for InLoader {
+    fn drop(&mut self) {
+        let _ = LOADS.try_with(|loads| loads.borrow_mut().pop());
+    }
+}
+
+impl Claim {
+    /// Keep the result while the loader runs.
+    #[inline]
+    pub(crate) fn enter_in_write(self: &Arc<Self>) -> Option<InLoader> {
+        is_running()
+            .then(|| LOADS.try_with(|loads| loads.borrow_mut().push(Arc::clone(self))).ok().map(InLoader))?
+    }
+
+    /// The error for a key whose own loader asks for it. These loads join no others, so `deadlock.rs` does not
+    /// see that.
+    pub(crate) fn cycle_in_write(&self) -> Option<Error> {
+        let is_same = |outer: &Arc<Self>| outer.key == self.key && Arc::ptr_eq(&outer.engine, &self.engine);
+        let find = |loads: &[Arc<Self>]| {
+            let around = &loads[loads.iter().position(is_same)?..];
+            let path: Vec<_> = around.iter().rev().map(|outer| outer.key.clone()).collect();
+            Some(cycle(around.last()?, &path))
+        };
+        LOADS.try_with(|loads| find(&loads.borrow())).ok()?
+    }
+
+    /// Whether the result of this ended load is for its caller alone. Then so is that of the load around it,
+    /// even of an independent one. `is_known`: the call knew it before the load.
+    #[inline]
+    pub(crate) fn ends_tentative(&self, cells: &Cells, is_known: bool) -> bool {
+        let is_tentative = is_known
+            || self.is_tentative.load(Ordering::Relaxed)
+            || (is_running() && any_reaches(self.key.as_str(), cells, self.dependencies().as_deref()));
+        if is_tentative && let Ok(Some(outer)) = LOADS.try_with(|loads| loads.borrow().last().cloned()) {
+            outer.is_tentative.store(true, Ordering::Relaxed);
+        }
+        is_tentative
+    }
+}
+
 #[cold]
 fn any_reaches(key: &str, cells: &Cells, dependencies: Option<&Dependencies>) -> bool {
     let key = without_version(key);
-    let reaches = |target: &Target| {
+    any_target(|target| {
         target.reaches(Kind::Key, &key)
             || cells.tag_names().any(|tag| target.reaches(Kind::Tag, tag))
             || dependencies.is_some_and(|all| all.any(|kind, text| target.reaches(kind, text)))
-    };
-    RUNNING.try_with(|all| all.borrow().iter().any(|targets| targets.iter().any(reaches))).unwrap_or(false)
+    })
+}
+
+fn any_target(test: impl Fn(&Target) -> bool) -> bool {
+    RUNNING.try_with(|all| all.borrow().iter().any(|targets| targets.iter().any(&test))).unwrap_or(false)
 }

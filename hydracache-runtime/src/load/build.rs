@@ -35,7 +35,7 @@ pub(super) enum Place {
     /// Also in the second tier, if there is one.
     Memory,
     Tier,
-    /// Nowhere, and the stored value stays: the write around the call decides about it.
+    /// Only the caller gets it, and the stored value stays. The write around the call decides about that.
     Caller,
     Nowhere,
 }
@@ -102,22 +102,11 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     #[inline]
-    fn place(
-        &self,
-        entry: &Arc<Entry>,
-        wanted: Result<bool, Error>,
-        source: Source,
-        tier_only: bool,
-    ) -> Place {
+    fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
         let is_in_tier = || source == Source::Tier || self.tier_write.stores(entry);
         match wanted {
-            _ if own_write::outdates_entry(key.as_str(), entry)
-                && self.params.mode != LoadMode::ForceReload =>
-            {
-                self.claim.keep_for_recursion(entry);
-                Place::Caller
-            }
+            _ if self.ends_tentative(&entry.cells) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Nowhere,
             Ok(true) if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
                 Place::Tier

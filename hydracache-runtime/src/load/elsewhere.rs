@@ -16,7 +16,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let (claim, may_add_tags) = (&self.claim, self.params.value_hook.is_some());
         self.reloads
             || claim.engine.is_in_doubt(claim.key.as_str(), &claim.cells)
-            || (may_add_tags && (claim.engine.doubts_any_tag() || own_write::is_running()))
+            || (may_add_tags && (claim.engine.doubts_any_tag() || own_write::outdates_any_tag()))
     }
 
     /// Looks for the value in the second tier, if there is one. `None`: the loader must run.

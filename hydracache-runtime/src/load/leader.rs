@@ -21,6 +21,7 @@ use crate::load::open_claim::OpenClaim;
 use crate::load::{Failure, LoadParams, Loaded, finish, load};
 use crate::nested::Written;
 use crate::sync::Arc;
+use crate::tag::Cells;
 use crate::time::clock::Tick;
 
 /// Default weight of a cached error, in bytes, in a cache bounded in bytes.
@@ -198,11 +199,22 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// Finishes the claim without a value and without an error: a bulk loader returned nothing for this key.
     pub(crate) fn finish_without_value(mut self) {
         self.note_no_value();
+        if self.ends_tentative(&self.claim.cells) {
+            self.claim.finish(None, FlightResult::Abandoned);
+            return;
+        }
         let is_write = self.params.mode == LoadMode::ForceReload;
         let claim = Arc::clone(&self.claim);
         let _writing = is_write.then(|| claim.engine.writing(Written::Value(claim.key.as_str())));
         self.tier_write.discard();
         self.claim.finish(None, FlightResult::Absent);
+    }
+
+    /// See [`Claim::ends_tentative`]. A `refresh` is asked to store its value, so it does.
+    #[inline]
+    pub(super) fn ends_tentative(&self, cells: &Cells) -> bool {
+        let mode = self.params.mode;
+        mode != LoadMode::ForceReload && self.claim.ends_tentative(cells, mode == LoadMode::InWrite)
     }
 
     fn note_no_value(&self) {
@@ -225,6 +237,10 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         self.claim.record_end();
         self.claim.count(Count::LoadFailure);
         self.claim.emit(CacheEventKind::LoadFailed, None);
+        if self.ends_tentative(&self.claim.cells) {
+            self.claim.finish(None, FlightResult::Abandoned);
+            return;
+        }
         self.claim.back_off();
         let entry = shared.as_ref().and_then(|shared| self.error_entry(shared));
         self.claim.finish(entry.as_ref(), FlightResult::Failed(shared));

@@ -177,6 +177,7 @@ fn claim<T: MemoryValue, E>(call: &mut Call<T, E>) -> Step<T, E> {
 /// Step 4. Runs the loader, or polls it once. Cached calls inside it know whose loader they are a part of.
 #[inline]
 fn load<R>(claim: &Arc<Claim>, span: &Span, loader: impl FnOnce() -> R) -> R {
+    let _in_write = claim.enter_in_write();
     enter(claim, || span.in_scope(|| with_room(loader)))
 }
 
@@ -201,15 +202,20 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) 
     let (engine, key) = (&leader.claim.engine, leader.claim.key.as_str());
     let _writing =
         (leader.params.mode == LoadMode::ForceReload).then(|| Box::new(engine.writing(Written::Value(key))));
-    let mut ending = Ending::new(&leader.claim, FlightResult::Value(Arc::clone(&entry)));
-    ending.is_tentative = place == Place::Caller;
+    let result = if place == Place::Caller {
+        FlightResult::Abandoned
+    } else {
+        FlightResult::Value(Arc::clone(&entry))
+    };
+    let mut ending = Ending::new(&leader.claim, result);
     let stored = ending.store((place == Place::Memory).then_some(&entry), by);
     notify(&mut ending);
     engine.note_entry(key, &entry);
     match place {
         Place::Memory if !stored => leader.claim.note_discard(&entry),
         Place::Memory | Place::Tier => leader.tier_write.store(&leader.claim, &entry),
-        Place::Caller | Place::Nowhere => leader.tier_write.refuse(engine, &entry),
+        Place::Caller => leader.claim.keep_for_recursion(&entry),
+        Place::Nowhere => leader.tier_write.refuse(engine, &entry),
     }
     Loaded::new(entry, source, Duration::ZERO)
 }

@@ -174,3 +174,72 @@ async fn a_recursion_does_not_take_exponential_time() {
     assert_eq!(in_write(async { fibonacci(25) }).await, 75_025);
     assert!(fibonacci::stats().loads < 200, "{:?}", fibonacci::stats());
 }
+
+#[cached(tags = ["back:1"])]
+fn circular(n: u8) -> Result<u8, hydracache::LoadError> {
+    circular(1 - n)
+}
+
+#[hydracache::test]
+async fn a_cycle_is_still_an_error() {
+    let error = in_write(async { circular(0) }).await.unwrap_err();
+    assert!(error.to_string().contains("waits for itself"), "{error}");
+}
+
+#[hydracache::test]
+async fn what_a_write_reads_before_its_rollback_reaches_no_waiter() {
+    let (source, gate) = (AtomicU64::new(1), Semaphore::new(0));
+    let context = &mut Context::from_waker(Waker::noop());
+    let (mut write, mut waiter) = (pin!(in_write(slow(&source, &gate))), pin!(slow(&source, &gate)));
+    assert!(write.as_mut().poll(context).is_pending() && waiter.as_mut().poll(context).is_pending());
+    source.store(0, SeqCst);
+    gate.add_permits(2);
+    assert_eq!((write.await.1, waiter.await.1), (1, 0));
+}
+
+#[cached(skip(source), independent)]
+fn lagging(source: &AtomicU64) -> u64 {
+    row(source, 1)
+}
+
+#[cached(skip(source), tags = ["back:1"], errors = "1h")]
+fn existing(source: &AtomicU64) -> Result<(), String> {
+    if source.load(SeqCst) == 0 { Ok(()) } else { Err("deleted".to_owned()) }
+}
+
+#[invalidates(tags = ["back:1"], at = "after_ok")]
+fn rolled_back(source: &AtomicU64) -> Result<(), ()> {
+    source.store(1, SeqCst);
+    assert_eq!((lagging(source), existing(source).is_ok()), (1, false));
+    source.store(0, SeqCst);
+    Err(())
+}
+
+#[hydracache::test]
+async fn neither_an_error_nor_an_independent_value_survives_a_rollback() {
+    let source = AtomicU64::new(0);
+    rolled_back(&source).unwrap_err();
+    assert_eq!((lagging(&source), existing(&source)), (0, Ok(())));
+}
+
+struct Repository(AtomicU64);
+
+#[hydracache::cached_impl(receiver = skip)]
+impl Repository {
+    #[cached(handle = version_cache)]
+    async fn find(&self, id: u64) -> (u64, u64) {
+        (id, self.0.load(SeqCst))
+    }
+
+    #[invalidates(Self::version(result.0))]
+    async fn save(&self) -> (u64, u64) {
+        self.0.fetch_add(1, SeqCst);
+        self.find(1).await
+    }
+}
+
+#[hydracache::test]
+async fn a_method_reads_back_whatever_its_handle_is_called() {
+    let repository = Repository(AtomicU64::new(0));
+    assert_eq!((repository.find(1).await.1, repository.save().await.1), (0, 1));
+}

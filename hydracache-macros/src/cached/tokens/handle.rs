@@ -265,7 +265,13 @@ impl Expansion<'_> {
         let patterns = self.before_cache();
         let clear = self.outside(quote_spanned!(at=> #patterns #runtime::clear(#site, #cache)));
         let pending = self.outside(quote_spanned!(at=> #patterns #runtime::pending_all(#site, #cache)));
+        // The handle of a method is a value, so it cannot offer a constant.
+        let of_method = self.signature.owner.is_some().then(|| {
+            let site = self.outside(site);
+            quote_spanned!(at=> #[doc(hidden)] pub fn __site(self) -> &'static #runtime::CallSite { #site })
+        });
         quote_spanned! {at=>
+            #of_method
             /// Invalidates every entry of the function.
             #[inline]
             pub fn clear #generics(#lead #arguments) -> #runtime::WriteReceipt #bounds { #clear }

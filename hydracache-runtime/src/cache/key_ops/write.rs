@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::KeyOps;
-use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent};
+use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, own_write};
 use crate::entry::codec::Envelope;
 use crate::entry::content::of_bytes;
 use crate::entry::options::CacheOptions;
@@ -219,7 +219,7 @@ impl KeyOps<'_> {
         // in the cell, or in the memory of the tag table from which a new cell starts.
         let spec = self.spec(key.as_str(), options);
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
-            Ok(entry) => Ok(self.engine.fill(key, entry)),
+            Ok(entry) => Ok(!own_write::outdates_entry(key.as_str(), &entry) && self.engine.fill(key, entry)),
             Err(error) => {
                 self.refuse_fill(key, read_stamp);
                 Err(error)

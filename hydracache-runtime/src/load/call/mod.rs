@@ -15,6 +15,7 @@ use crate::engine::{
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::read::ReadError;
+use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
 use crate::flights::FlightResult;
 use crate::load::check::Check;
@@ -192,6 +193,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             if let Some(joined) = &self.joined {
                 let claim = Arc::clone(&joined.claim);
                 match claim.flight().result_or_wait() {
+                    // Without a value, nothing says whether the write outdates the answer.
+                    Ok(FlightResult::Absent | FlightResult::Failed(_)) if own_write::is_running() => {
+                        self.end_wait();
+                        self.params.mode = LoadMode::InWrite;
+                    }
                     Ok(result) if result.is_answer() && !claim.suits(&self.own) => {
                         self.after_outdated(&claim);
                     }
@@ -266,6 +272,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on in
     /// [`next`](Self::next).
     fn join_or_lead(&mut self) -> Option<Step<T, E>> {
+        if self.params.mode == LoadMode::InWrite
+            && let Some(cycle) = self.own.cycle_in_write()
+        {
+            return Some(self.in_cycle(cycle));
+        }
         match self.request_flight(self.patience()) {
             FlightStart::Found(entry) => self.on_found(entry).map(Step::Done),
             FlightStart::Joined(claim) => {
@@ -283,11 +294,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                         self.beside_bulk_load = true;
                         self.timed_out = Some(claim);
                     }
-                    Err(Blocked::Cycle(cycle)) => {
-                        self.count_call(Count::Join, None);
-                        self.count(Count::Cycle);
-                        return Some(Step::Done(Err(Failure::Cache(cycle))));
-                    }
+                    Err(Blocked::Cycle(cycle)) => return Some(self.in_cycle(cycle)),
                 }
                 None
             }
@@ -299,6 +306,12 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
                 Some(Step::Leads)
             }
         }
+    }
+
+    fn in_cycle(&mut self, cycle: Error) -> Step<T, E> {
+        self.count_call(Count::Join, None);
+        self.count(Count::Cycle);
+        Step::Done(Err(Failure::Cache(cycle)))
     }
 
     /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use
