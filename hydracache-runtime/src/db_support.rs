@@ -76,8 +76,8 @@ pub fn hit<V: MemoryValue>(
     view.found(key.as_str(), request.options, request.refresh, request.accepts)
 }
 
-/// Whether the call is inside an annotated write. There, `get` may return a value that the write has outdated;
-/// [`hit`] does not.
+/// Whether the call is inside an annotated write. There, `get` may return a value that the write has
+/// outdated; [`hit`] does not.
 pub fn is_in_write() -> bool {
     crate::engine::own_write::is_running()
 }

@@ -141,8 +141,9 @@ impl HydraCluster {
 
     /// Stops the node, for a restart or for good. Its caches load every value from the source from now on.
     ///
-    /// Invalidations of other nodes no longer wait for this one. It then gives its vote to a node that stays,
-    /// which takes a few seconds and at most 20. Nodes that all stop together keep their votes.
+    /// Invalidations of other nodes no longer wait for this one; after a leader, the next one waits up to
+    /// three seconds. The node then gives its vote to a node that stays, which takes a few seconds and at
+    /// most 20. Nodes that all stop together keep their votes.
     ///
     /// # Errors
     ///

@@ -120,7 +120,8 @@ impl HydraCache {
     /// Returns a clone of the value without counting a hit or a miss.
     ///
     /// It does not count as a use for eviction either, except with
-    /// [`Eviction::TinyLfu`](crate::Eviction::TinyLfu).
+    /// [`Eviction::TinyLfu`](crate::Eviction::TinyLfu). A loader that calls it depends on the key, unless it
+    /// uses [`untracked_sync`](crate::untracked_sync).
     ///
     /// # Errors
     ///

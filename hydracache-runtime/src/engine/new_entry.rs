@@ -203,7 +203,11 @@ fn end_of_life(at: Tick, ttl: Duration, jitter: u8, number: u64) -> Tick {
 
 /// Validates a time to live.
 pub(crate) fn check_ttl(ttl: Duration) -> Result<Duration, Error> {
-    check_span("a time to live", ttl, "use `no_ttl()` for an entry that does not expire")
+    check_span(
+        "a time to live",
+        ttl,
+        "use `no_ttl()` for an entry that does not expire, or `no_default_ttl()` for a cache",
+    )
 }
 
 /// Validates a time to idle.

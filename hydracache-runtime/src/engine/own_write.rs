@@ -111,8 +111,8 @@ impl Claim {
             .then(|| LOADS.try_with(|loads| loads.borrow_mut().push(Arc::clone(self))).ok().map(InLoader))?
     }
 
-    /// The error for a key whose own loader asks for it. These loads join no others, so `deadlock.rs` does not
-    /// see that.
+    /// The error for a key whose own loader asks for it. These loads join no others, so `deadlock.rs` does
+    /// not see that.
     pub(crate) fn cycle_in_write(&self) -> Option<Error> {
         let is_same = |outer: &Arc<Self>| outer.key == self.key && Arc::ptr_eq(&outer.engine, &self.engine);
         let find = |loads: &[Arc<Self>]| {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::leader::Leader;
 use crate::cluster::PeerValue;
-use crate::engine::{Claim, EntrySpec, FoundInTier, LoadMode, enter, own_write};
+use crate::engine::{Claim, EntrySpec, FoundInTier, enter};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::error::Error;

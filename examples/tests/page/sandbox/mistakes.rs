@@ -48,7 +48,6 @@ fn each_kind_of_assertion_can_fail() {
     assert_step_fails(&read("expected_error: fails"), "expected an error");
     let count = ending_with("assertions: [{ metric: cache-hits, op: gt, value: 1 }]");
     assert_fails(&count, "line 4: expected `cache-hits` > 1, but it is 1");
-    assert_fails(&(count + "setup: { link: bus, attempts: 3 }"), "but it is 1");
     let order = ending_with("timeline_assertions: [{ before: cache-hit, after: cache-load }]");
     assert_fails(&order, "line 4: expected `cache-hit` before `cache-load`, but it came later");
 }

@@ -49,7 +49,7 @@ async fn one_click_shows_why_an_invalidation_must_beat_a_slow_load() {
         );
         browser.click("Show all").await;
         browser.click("“$10” discarded").await;
-        until_shown(browser, "#why", "the cache throws it away").await;
+        until_shown(browser, "#why", "the cache does not store it").await;
         browser.click("Back").await;
         until_shown(browser, "#why", "there is no entry to remove").await;
         let right_arrow = "\u{e014}";

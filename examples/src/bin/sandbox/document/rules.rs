@@ -11,7 +11,6 @@ use super::{counter_of, counters, unknown, word};
 pub(super) const MAX_STEPS: usize = 500;
 const MAX_CALLERS: usize = 1_000;
 const MAX_CALLS: usize = 3_000;
-const MAX_ATTEMPTS: u32 = 10;
 const MAX_NODES: usize = 5;
 const MAX_CAPACITY_TO_EVICT: u64 = 32;
 
@@ -52,11 +51,6 @@ fn check_setup(setup: &Setup) -> Result<()> {
             "name a node with 1 to 30 letters, digits or `-`"
         );
     }
-    ensure!((1..=MAX_ATTEMPTS).contains(&setup.attempts), "`attempts` must be from 1 to {MAX_ATTEMPTS}");
-    ensure!(
-        setup.attempts == 1 || setup.needs_real_time(),
-        "on the manual clock all runs are equal; remove `attempts`"
-    );
     ensure!(setup.options.ttl().is_none_or(|ttl| !ttl.is_zero()), "`ttl` must be above zero, or left out");
     ensure!((1..=100_000).contains(&setup.capacity), "`capacity` must be from 1 to 100000");
     ensure!(setup.rows.values().all(|row| row.len() <= MAX_TEXT), "a row has at most {MAX_TEXT} bytes");

@@ -32,8 +32,6 @@ pub(crate) struct Setup {
     /// The nodes whose listeners hear of hits, misses and loads.
     pub(crate) access_events: Vec<String>,
     pub(crate) options: Options,
-    /// How often the scenario may run until its counters are right. A wrong answer fails at once.
-    pub(crate) attempts: u32,
 }
 
 impl Default for Setup {
@@ -47,7 +45,6 @@ impl Default for Setup {
             capacity: 10_000,
             access_events: Vec::new(),
             options: Options::default(),
-            attempts: 1,
         }
     }
 }

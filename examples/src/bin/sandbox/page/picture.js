@@ -49,7 +49,7 @@ function part({ nodes, real_time }, scene) {
     distinct(callers).map((name) => lane(scene, name, isIn('caller', name))),
     nodes.map((name) => lane(scene, nodes.length > 1 ? `Node ${name}` : 'Cache', isIn('node', name))),
     lane(scene, 'Source', isIn('source')),
-    axis(scene, real_time ? 'Real time' : 'Manual clock'),
+    axis(scene, real_time ? 'Real time' : 'Simulated time'),
   );
 }
 

@@ -89,7 +89,7 @@ function story(report, events, at) {
   const rest = hidden > 0 && ` (${hidden} later events are not drawn)`;
   const sentence = event
     ? [event.count > 1 && `${event.count} times: `, prose(event.why)]
-    : 'Time runs from left to right. Press Forward to follow it, or click a mark to learn why it is there.';
+    : 'Events run from left to right; widths are not durations. Press Forward, or click a mark.';
   return {
     question: [event ? `Event ${at + 1} of ${events.length}, at ${event.time}` : 'What happened?', rest],
     answer: h('span', { id: 'why', 'aria-live': 'polite' }, sentence),
@@ -104,7 +104,8 @@ function story(report, events, at) {
 }
 
 function checks({ passed, assertions, timeline_assertions, counters, latency }, next) {
-  const check = (each) => h('p', { class: each.passed ? 'check' : 'check bad' }, prose(each.name));
+  const check = (each) =>
+    h('p', { class: each.passed ? 'check' : 'check bad' }, !each.passed && 'Not met: ', prose(each.name));
   const numbers = `Reads: ${latency.count}. Loads from the source: ${counters['loader-calls']}.`;
   return area(
     {

@@ -27,16 +27,6 @@ const PATIENCE: Duration = Duration::from_secs(300);
 
 /// Runs a scenario in a new world: its own, or else one like that of the profile.
 pub(crate) async fn alone(scenario: Scenario, profile: &Setup, servers: &Arc<Servers>) -> Result<Report> {
-    for _ in 1..scenario.setup.as_ref().unwrap_or(profile).attempts {
-        let report = once(scenario.clone(), profile, servers).await?;
-        if !report.fails_only_in_counters() {
-            return Ok(report);
-        }
-    }
-    once(scenario, profile, servers).await
-}
-
-async fn once(scenario: Scenario, profile: &Setup, servers: &Arc<Servers>) -> Result<Report> {
     let setup = scenario.setup.as_ref().unwrap_or(profile).clone();
     let (is_real_time, servers) = (setup.needs_real_time(), Arc::clone(servers));
     let plan = Plan { setup, is_real_time, servers, sqlite_path: None, outside: Handle::current() };

@@ -73,11 +73,6 @@ impl Report {
             peers: world.peers().ok().map(|peers| peers.diagnostics()),
         }
     }
-
-    pub(super) fn fails_only_in_counters(&self) -> bool {
-        let mut others = self.steps.iter().map(|step| &step.check).chain(&self.timeline_assertions);
-        !self.passed && others.all(|check| check.passed)
-    }
 }
 
 #[derive(Serialize, ToSchema)]

@@ -64,7 +64,12 @@ impl Player {
         }
         let answer = apply(&node.cache, &what).await?;
         let is_in_vain = answer.found == Some(false);
-        let remark = if is_in_vain { ", but there is no entry to remove right now" } else { "" };
+        let remark = if is_in_vain {
+            ", but there is no entry to remove right now. A load that the cache runs itself is now out of \
+             date; one by hand never hears of it"
+        } else {
+            ""
+        };
         let why = format!("{who} invalidates {text}, which tells the cache to forget it{remark}.");
         self.world.record(event(step, Kind::Invalidation, "invalidates", why));
         Ok(answer)

@@ -2,14 +2,13 @@ name: One load for a thousand callers
 about: >-
   A stampede hits three nodes at once. Single-flight on each node would still mean three loads, and fifty with
   fifty nodes. In a cluster each key has one owner. A function with `#[cached(loader)]` runs only there; each
-  other node sends it one request and shares the answer among its own callers.
+  other node sends it one request and shares the answer among its own callers. A node that is paused for
+  seconds loses its lease, and then loads for itself.
 setup:
   link: cluster
   nodes: [a, b, c]
   rows: { score: "2:1" }
   load_time: 400ms
-  # A node that a busy machine pauses for seconds loses its lease, and then rightly loads for itself.
-  attempts: 10
 steps:
   - &fans
     action: read

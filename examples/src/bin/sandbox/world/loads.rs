@@ -146,7 +146,7 @@ impl World {
         if self.discards(&node) > discards {
             event.why = format!(
                 "The load comes back with {value}, but the key was invalidated or replaced meanwhile: \
-                 the value may be old, so the cache throws it away."
+                 the value may be old, so the cache does not store it. Only callers who have already asked get it."
             );
             (event.kind, event.label) = (Kind::LoadDiscarded, format!("{value} discarded"));
         }
