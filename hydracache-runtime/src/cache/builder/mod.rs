@@ -346,13 +346,13 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the clock (default [`SystemClock`]), for example a manual one in tests.
+    /// Sets the clock (default [`SystemClock`](crate::SystemClock)), for example a manual one in tests.
     pub fn clock(mut self, clock: impl Clock) -> Self {
         self.clock = Some(Arc::new(clock));
         self
     }
 
-    /// Sets the codec for values that are stored as bytes (default [`PostcardCodec`]).
+    /// Sets the codec for values that are stored as bytes (default [`PostcardCodec`](crate::PostcardCodec)).
     pub fn codec(mut self, codec: impl CacheCodec) -> Self {
         self.codec = Some(Arc::new(codec));
         self
