@@ -13,7 +13,7 @@ pub(crate) const MAX_BYTES: usize = 64 * 1024;
 /// Aliases count with what they stand for.
 const MAX_VALUES: usize = 10_000;
 
-/// How a message of the parser begins, and what is said instead.
+/// How a message of the parser begins, and the text that replaces it.
 const CURES: [(&str, &str); 10] = [
     ("invalid u", "a whole number is needed here, such as `3`"),
     ("invalid boolean", "`true` or `false` is needed here"),
