@@ -16,14 +16,21 @@ pub(crate) struct Background {
 }
 
 impl Background {
+    /// One thread.
+    #[cfg(any(feature = "nats", feature = "redis"))]
     pub(crate) fn start(name: &str) -> io::Result<Self> {
+        Self::start_with(name, Builder::new_current_thread())
+    }
+
+    pub(crate) fn start_with(name: &str, mut runtime: Builder) -> io::Result<Self> {
+        runtime.thread_name(name).enable_all();
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
         let (started, handle) = mpsc::channel();
         // The runtime is built on the thread, so that it is also dropped there: tokio panics if that happens
         // in an async task.
         thread::Builder::new().name(name.to_owned()).spawn(move || {
-            let runtime = match Builder::new_current_thread().enable_all().build() {
+            let runtime = match runtime.build() {
                 Ok(runtime) => runtime,
                 Err(error) => {
                     let _ = started.send(Err(error));

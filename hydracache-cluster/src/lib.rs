@@ -33,7 +33,7 @@
 //!
 //! The feature `planted-bugs` adds switches that break the rules, for the tests of this project only.
 
-#[cfg(any(feature = "nats", feature = "redis"))]
+#[cfg(any(feature = "http", feature = "nats", feature = "redis"))]
 mod background;
 pub mod core;
 mod deprecated;
@@ -64,6 +64,8 @@ mod self_managed;
 pub mod storage;
 #[cfg(any(feature = "nats", feature = "redis"))]
 mod time_limit;
+#[cfg(any(feature = "http", feature = "redis"))]
+mod tls_provider;
 #[cfg(feature = "http")]
 mod transport;
 

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::thread::ThreadId;
 use std::time::Duration;
 
 use async_nats::jetstream::consumer::{DeliverPolicy, pull};
@@ -12,6 +13,7 @@ use async_nats::jetstream::{self, Context};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
+use hydracache_runtime::bus_support::only_thread_of_runtime;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceiver,
     CacheResult, Error,
@@ -65,12 +67,18 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
 /// its cache drops all entries.
 ///
+/// If the client runs in a current-thread runtime, a blocking write on that thread cannot wait for the stream.
+/// It logs a warning, and its invalidation is sent when the thread is free. Call it in `spawn_blocking`.
+///
 /// # Requirements
 ///
-/// NATS 2.9 or newer with JetStream (`nats-server --jetstream`).
+/// NATS 2.9 or newer with JetStream (`nats-server --jetstream`). For TLS, the program needs `async-nats` among
+/// its own dependencies, with the feature `ring` (a default) or `aws-lc-rs`.
 pub struct NatsBus {
     shared: Arc<Shared>,
     background: Background,
+    /// Set if the client runs in a current-thread runtime.
+    thread_of_client: Option<ThreadId>,
 }
 
 /// What the subscriptions use too.
@@ -104,7 +112,7 @@ impl NatsBus {
             seen: Seen::default(),
             identity: Mutex::default(),
         };
-        Ok(Self { shared: Arc::new(shared), background })
+        Ok(Self { shared: Arc::new(shared), background, thread_of_client: only_thread_of_runtime() })
     }
 
     /// Sets the name of the stream and its subject (default `hydracache-invalidations`), for several
@@ -121,10 +129,9 @@ impl NatsBus {
         self.with(|shared| shared.capacity = i64::try_from(messages).unwrap_or(i64::MAX).max(1))
     }
 
-    fn with(self, change: impl FnOnce(&mut Shared)) -> Self {
-        let Self { mut shared, background } = self;
-        change(Arc::get_mut(&mut shared).expect("a bus that is not used yet has no subscriptions"));
-        Self { shared, background }
+    fn with(mut self, change: impl FnOnce(&mut Shared)) -> Self {
+        change(Arc::get_mut(&mut self.shared).expect("a bus that is not used yet has no subscriptions"));
+        self
     }
 }
 
@@ -147,6 +154,10 @@ impl CacheInvalidationBus for NatsBus {
             Err(error) => error.to_string(),
         };
         Err(Error::Backend(format!("the invalidation was not published on NATS: {problem}")))
+    }
+
+    fn needs_thread(&self) -> Option<ThreadId> {
+        self.thread_of_client
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

@@ -3,7 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use hydracache_runtime::db_support::{KeyBuf, add_namespace, count_as, publish_too};
+use hydracache_runtime::db_support::{
+    KeyBuf, add_namespace, count_as, functions_with_tags, is_key_of_function, publish_too,
+};
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
     KeySegment, Tag, TypedCache, WriteReceipt,
@@ -18,6 +20,14 @@ use crate::notifier::Notifier;
 /// All keys and tags belong to the namespace. So two `DbCache`s on one cache never invalidate each other by
 /// accident; [`global_tag`](crate::DbQuery::global_tag) does it on purpose. Cloning is cheap and returns a
 /// handle to the same namespace.
+///
+/// Its invalidations also reach the annotated functions on the same cache, in a transaction or outside:
+///
+/// | target | functions |
+/// |---|---|
+/// | a tag, an entity, a collection | the entries with that tag |
+/// | a key | the entry, if the key is that of a function, such as `get_user::key(42)` |
+/// | the whole namespace | all functions that have tags |
 #[derive(Clone)]
 pub struct DbCache(Arc<Namespace>);
 
@@ -84,7 +94,13 @@ impl DbCache {
     #[track_caller]
     pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         let key = key.as_ref();
-        self.published(self.0.view.invalidate_key(key), || vec![self.key_invalidation(key)])
+        let removed = if is_key_of_function(key) {
+            self.0.view.invalidate_key(key).fire();
+            self.cache().invalidate_key(key)
+        } else {
+            self.0.view.invalidate_key(key)
+        };
+        self.published(removed, || self.key_invalidations(key))
     }
 
     /// Invalidates all results with this tag, in constant time.
@@ -100,7 +116,7 @@ impl DbCache {
         I: IntoIterator,
         I::Item: AsRef<str>,
     {
-        self.invalidate_in_cache(tags.into_iter().map(|tag| self.tag(tag.as_ref())).collect())
+        self.invalidate_in_cache(tags.into_iter().flat_map(|tag| self.meanings_of(tag.as_ref())).collect())
     }
 
     #[track_caller]
@@ -147,7 +163,11 @@ impl DbCache {
     /// Invalidates the whole namespace, in constant time.
     #[track_caller]
     pub fn clear(&self) -> WriteReceipt {
-        self.published(self.0.view.clear(), || vec![self.namespace_invalidation()])
+        let list = CommitList::new();
+        for what in self.namespace_invalidations() {
+            list.add(self.cache(), what);
+        }
+        self.published(list.commit(), || self.namespace_invalidations())
     }
 
     /// Makes invalidations outside of transactions call `publish`.
@@ -167,7 +187,7 @@ impl DbCache {
         for one in what() {
             list.add(self.cache(), one);
         }
-        publish_too(applied, publish(list))
+        publish_too(self.cache(), applied, publish(list))
     }
 
     /// Set if transactions write their invalidations to the outbox.
@@ -204,18 +224,24 @@ impl DbCache {
         view
     }
 
-    /// The invalidation of a tag, as a message for other processes.
-    pub(crate) fn tag_invalidation(&self, tag: &str) -> CacheInvalidation {
-        CacheInvalidation::Tag(self.tag(tag).to_string())
+    /// A tag in the namespace, and that of annotated functions.
+    fn meanings_of(&self, tag: &str) -> [Tag; 2] {
+        [self.tag(tag), Tag::from(tag)]
     }
 
-    /// The invalidation of a key, as a message for other processes.
-    pub(crate) fn key_invalidation(&self, key: &str) -> CacheInvalidation {
-        CacheInvalidation::Key(self.full_key(key))
+    /// What the invalidation of a tag means in the cache.
+    pub(crate) fn tag_invalidations(&self, tag: &str) -> Vec<CacheInvalidation> {
+        self.meanings_of(tag).map(|tag| CacheInvalidation::Tag(tag.to_string())).into()
     }
 
-    /// The invalidation of the namespace, as a message for other processes.
-    pub(crate) fn namespace_invalidation(&self) -> CacheInvalidation {
-        CacheInvalidation::Namespace(self.0.escaped.to_string())
+    /// What the invalidation of a key means in the cache.
+    pub(crate) fn key_invalidations(&self, key: &str) -> Vec<CacheInvalidation> {
+        let of_function = is_key_of_function(key).then(|| key.to_owned());
+        [self.full_key(key)].into_iter().chain(of_function).map(CacheInvalidation::Key).collect()
+    }
+
+    /// What the invalidation of the namespace means in the cache. A function with tags may depend on any row.
+    pub(crate) fn namespace_invalidations(&self) -> Vec<CacheInvalidation> {
+        functions_with_tags().chain([CacheInvalidation::Namespace(self.0.escaped.to_string())]).collect()
     }
 }

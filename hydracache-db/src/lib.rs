@@ -186,5 +186,5 @@ pub mod production {}
 /// `hydracache`.
 #[doc(hidden)]
 pub mod __private {
-    pub use hydracache_runtime::codegen::*;
+    pub use hydracache::__private::*;
 }

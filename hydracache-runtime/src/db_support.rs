@@ -187,6 +187,13 @@ pub fn functions_with_tags() -> impl Iterator<Item = CacheInvalidation> {
     with_tags.map(|site| CacheInvalidation::Namespace(site.escaped_namespace().to_owned()))
 }
 
+/// Whether this is the whole key of an entry of an annotated function.
+pub fn is_key_of_function(key: &str) -> bool {
+    let key = crate::key::without_version(key);
+    let mut functions = crate::functions::submitted::functions().iter();
+    functions.any(|site| crate::key::covers(site.escaped_namespace(), &key))
+}
+
 /// As [`TypedCache::get_many_or_load`], with additional settings for each entry. Returns each key once.
 ///
 /// # Errors
@@ -261,10 +268,11 @@ pub fn request(cache: &HydraCache, what: CacheInvalidation) -> WriteReceipt {
 /// Publishes an invalidation in a further way, and makes its receipt wait for that. `publish` runs in the
 /// tokio runtime of the caller, whether or not the receipt is awaited.
 pub fn publish_too<T>(
+    cache: &HydraCache,
     applied: WriteReceipt<T>,
     publish: impl Future<Output = CacheResult<()>> + Send + 'static,
 ) -> WriteReceipt<T> {
-    applied.publish_too(publish)
+    applied.publish_too(cache.engine.unsent().count(publish))
 }
 
 /// Makes work continue in the background if its caller is dropped inside a tokio runtime.
@@ -282,6 +290,11 @@ where
 /// queue.
 pub fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Future<Output = F::Output> {
     engine::queue(part, is_queued)
+}
+
+/// The id of this process, without a system call.
+pub fn process_id() -> u32 {
+    crate::sync::fork::process_id()
 }
 
 /// A number that no other cache of this process has or had.

@@ -116,6 +116,7 @@ pub use cache::builder::LocalBuilder;
 pub use cache::bulk::BulkKey;
 pub use cache::cluster_builder::ClusterBuilder;
 pub use cache::commit_list::{AtCommit, CommitList};
+pub use cache::drain::{drain, drain_blocking};
 pub use cache::fan_out::{Warmed, load_each, load_each_infallible, warm};
 pub use cache::typed::TypedCache;
 pub use cache::write_intent::WriteIntent;
@@ -165,6 +166,7 @@ pub use invalidation::{
 pub use key::{
     CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, StoreKey,
 };
+pub use load::spawn::{spawn, spawn_blocking};
 pub use store::{Displaced, Eviction, Store};
 pub use tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
 pub use tier::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierStatus};

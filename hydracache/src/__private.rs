@@ -1,3 +1,8 @@
 //! The only module that generated code refers to. Not part of the public API; it can change in any release.
 
 pub use hydracache_runtime::codegen::*;
+
+/// Asks arguments whether they are connections in a transaction.
+pub mod connection {
+    pub use crate::connection::probe::{CanTell, Recognise, is_outside_transaction, probe, state_of};
+}

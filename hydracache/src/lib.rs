@@ -104,6 +104,9 @@ extern crate self as hydracache;
 pub mod __private;
 #[cfg(feature = "actuator")]
 pub mod actuator;
+pub mod connection;
+#[cfg(feature = "diesel")]
+pub mod diesel;
 pub mod guide;
 pub mod prelude;
 
@@ -164,3 +167,4 @@ pub use hydracache_runtime::{
 };
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::{bus_suite, store_suite, testing, tier_suite};
+pub use hydracache_runtime::{drain, drain_blocking, spawn, spawn_blocking};

@@ -100,6 +100,16 @@ const PGBOUNCER: Kind = Kind {
     task: "",
 };
 
+/// Only installed: the tests of Diesel link it.
+const LIBPQ: Kind = Kind {
+    name: "libpq",
+    variable: "",
+    package: "libpq-dev",
+    programs: "of its development files",
+    is_installed: postgres::has_client_library,
+    task: "",
+};
+
 /// The running servers. Dropping this stops them. The default has none.
 #[derive(Default)]
 pub(crate) struct Servers {
@@ -116,7 +126,7 @@ impl Servers {
         for kind in running {
             println!("{}: using the server in {}", kind.name, kind.variable);
         }
-        install::ensure_installed(&wanted)?;
+        install::ensure_installed(&[&wanted[..], &[&LIBPQ]].concat())?;
         if install::ensure_installed(&[&PGBOUNCER]).is_err() {
             eprintln!("warning: the package pgbouncer cannot be installed; its test is left out");
         }

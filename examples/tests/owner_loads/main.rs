@@ -5,11 +5,17 @@
 // The file below names the crate with the types, which `hydracache` re-exports.
 extern crate hydracache as hydracache_runtime;
 
+mod blocking;
 mod cluster;
 mod nested;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../../../hydracache-cluster/tests/simulation/random.rs"]
+mod random;
+#[path = "../../../hydracache-cluster/tests/redis/shared.rs"]
+mod shared;
 
 use std::sync::Arc;
 

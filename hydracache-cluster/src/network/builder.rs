@@ -10,7 +10,7 @@ use std::time::Duration;
 use axum::http::HeaderValue;
 use hydracache_runtime::{ClusterGeneration, ClusterMembership};
 use tokio::net::{TcpListener, lookup_host};
-use tokio::runtime::Handle;
+use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_rustls::TlsAcceptor;
 
@@ -26,10 +26,11 @@ use super::log_bus::Subscriptions;
 use super::peer_loads::{ASKED, Answering, PeerLoads};
 use super::protocol::Protocol;
 use super::routes::{Node, routes};
+use super::server;
 use super::shared::{Shared, StaleAnswers};
 use super::status::NodeStatus;
 use super::tls::{ClusterTls, Configs};
-use super::{random, server};
+use crate::background::Background;
 use crate::core::{Peer, ProcessId, ReadGate};
 use crate::error::{Error, ErrorKind};
 use crate::registry::Registry;
@@ -280,7 +281,8 @@ impl HydraClusterBuilder {
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime. The node uses the runtime for its connections, so do not block its threads.
+    /// Outside a tokio runtime. The node runs the functions that other nodes ask for in this runtime. Its
+    /// connections have threads of their own, so blocking code does not stop them.
     pub async fn start(self) -> Result<Arc<HydraCluster>, Error> {
         let cannot_listen = |error: &dyn fmt::Display| {
             let text = format!("the node `{}` cannot listen on `{}`: {error}", self.node_id, self.listen);
@@ -302,17 +304,23 @@ impl HydraClusterBuilder {
                 format!("the node `{}` has invalid settings:\n  - {}", self.node_id, problems.join("\n  - "));
             return Err(Error::new(ErrorKind::Configuration, text));
         }
-        self.run(listener, address, identity, tls).await
+        let listener = listener.into_std().map_err(|error| cannot_listen(&error))?;
+        let (network, application) = (Arc::new(network_threads().map_err(no_thread)?), Handle::current());
+        let running = self.run(listener, address, identity, tls, Arc::clone(&network), application);
+        network.spawn(running).await.map_err(no_thread)?
     }
 
-    /// Starts the parts of a node whose settings are valid.
+    /// Starts the parts of a node whose settings are valid, in the runtime of `network`.
     async fn run(
         self,
-        listener: TcpListener,
+        listener: std::net::TcpListener,
         address: SocketAddr,
         identity: Identity,
         tls: Option<Configs>,
+        network: Arc<Background>,
+        application: Handle,
     ) -> Result<Arc<HydraCluster>, Error> {
+        let listener = TcpListener::from_std(listener).map_err(no_thread)?;
         let forgets_log = matches!(self.log, Log::InMemory);
         let has_fixed_seeds =
             self.founders == 1 && self.seeds.iter().all(|seed| seed.parse::<SocketAddr>().is_ok());
@@ -323,7 +331,7 @@ impl HydraClusterBuilder {
             Log::Own(store) => store,
         };
         let (member, runtime) = (store.member(), Handle::current());
-        let process = ProcessId(random());
+        let process = ProcessId::random();
         let own = if self.is_client { Peer::Client(process) } else { Peer::Member(member) };
         let said = Announcement {
             client: self.is_client.then_some(process),
@@ -342,7 +350,7 @@ impl HydraClusterBuilder {
             said: watch::Sender::new(said),
         });
         let (client, answering) =
-            (HttpClient::new(identity.clone(), tls.as_ref()), Arc::new(Answering::default()));
+            (HttpClient::new(identity.clone(), tls.as_ref()), Arc::new(Answering::new(application)));
         let ((inputs, waiting), (letters, inbox)) = (Inputs::new(), mpsc::channel(LETTERS));
         let node = Node {
             shared: Arc::clone(&shared),
@@ -379,9 +387,7 @@ impl HydraClusterBuilder {
         std::thread::Builder::new()
             .name("hydracache-node".into())
             .spawn(move || protocol.run(&waiting))
-            .map_err(|error| {
-                Error::new(ErrorKind::Listen, format!("there is no thread for the node: {error}"))
-            })?;
+            .map_err(no_thread)?;
         let loads = Arc::new(PeerLoads {
             shared: Arc::clone(&shared),
             client,
@@ -396,6 +402,7 @@ impl HydraClusterBuilder {
             loads,
             address,
             running,
+            _network: network,
             forgets_log,
             generation: self.generation,
         }))
@@ -464,6 +471,18 @@ impl HydraClusterBuilder {
         });
         Identity { cluster, authorization }
     }
+}
+
+/// The threads of the connections. In the runtime of the application, a blocking call that waits for the
+/// cluster could keep them from running.
+fn network_threads() -> std::io::Result<Background> {
+    let mut runtime = Builder::new_multi_thread();
+    runtime.worker_threads(std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(4)));
+    Background::start_with("hydracache-network", runtime)
+}
+
+fn no_thread(error: impl fmt::Display) -> Error {
+    Error::new(ErrorKind::Listen, format!("there is no thread for the node: {error}"))
 }
 
 /// The address behind `advertise`.

@@ -13,7 +13,7 @@ use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 
-use super::tls::{Configs, no_client};
+use super::tls::Configs;
 use crate::transport::http::post;
 
 /// The path for messages of the protocol. Each path contains the version of the wire format.
@@ -67,9 +67,14 @@ impl fmt::Display for Failure {
 /// A client that keeps connections open. Clones share them.
 #[derive(Debug, Clone)]
 pub(super) struct HttpClient {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
-    scheme: &'static str,
+    connections: Connections,
     identity: Identity,
+}
+
+#[derive(Debug, Clone)]
+enum Connections {
+    Plain(Client<HttpConnector, Full<Bytes>>),
+    Encrypted(Client<HttpsConnector<HttpConnector>, Full<Bytes>>),
 }
 
 impl HttpClient {
@@ -79,25 +84,22 @@ impl HttpClient {
         connector.set_connect_timeout(Some(CONNECT));
         // It also gets URLs with `https`.
         connector.enforce_http(false);
-        let connector = match tls {
-            None => HttpsConnectorBuilder::new()
-                .with_tls_config(no_client())
-                .https_or_http()
-                .enable_http1()
-                .wrap_connector(connector),
-            Some(tls) => HttpsConnectorBuilder::new()
-                .with_tls_config(tls.client.clone())
-                .https_only()
-                .with_server_name_resolver(FixedServerNameResolver::new(tls.name.clone()))
-                .enable_http1()
-                .wrap_connector(connector),
+        let mut client = Client::builder(TokioExecutor::new());
+        client.pool_max_idle_per_host(IDLE);
+        let connections = match tls {
+            None => Connections::Plain(client.build(connector)),
+            Some(tls) => Connections::Encrypted(
+                client.build(
+                    HttpsConnectorBuilder::new()
+                        .with_tls_config(tls.client.clone())
+                        .https_only()
+                        .with_server_name_resolver(FixedServerNameResolver::new(tls.name.clone()))
+                        .enable_http1()
+                        .wrap_connector(connector),
+                ),
+            ),
         };
-        let scheme = if tls.is_some() { "https" } else { "http" };
-        Self {
-            client: Client::builder(TokioExecutor::new()).pool_max_idle_per_host(IDLE).build(connector),
-            scheme,
-            identity,
-        }
+        Self { connections, identity }
     }
 
     /// Sends a request and returns the body of its answer.
@@ -131,12 +133,16 @@ impl HttpClient {
         body: Bytes,
         limit: Duration,
     ) -> Result<Bytes, Failure> {
-        let url = format!("{}://{to}{path}", self.scheme).parse().expect("an address and a path are a URL");
+        let url = |scheme| format!("{scheme}://{to}{path}").parse().expect("an address and a path are a URL");
         headers.insert(CLUSTER, self.identity.cluster.clone());
         if let Some(authorization) = &self.identity.authorization {
             headers.insert(AUTHORIZATION, authorization.clone());
         }
-        match post(&self.client, url, headers, body, limit).await {
+        let answer = match &self.connections {
+            Connections::Plain(client) => post(client, url("http"), headers, body, limit).await,
+            Connections::Encrypted(client) => post(client, url("https"), headers, body, limit).await,
+        };
+        match answer {
             Ok((status, body)) if status.is_success() => Ok(body),
             Ok((status, body)) => Err(Failure::Refused(status, String::from_utf8_lossy(&body).into_owned())),
             Err(problem) => Err(Failure::Unreachable(format!("{to} {problem}"))),

@@ -21,6 +21,7 @@ use super::log_bus::LogBus;
 use super::peer_loads::{Answering, PeerLoads};
 use super::shared::Shared;
 use super::status::NodeStatus;
+use crate::background::Background;
 use crate::core::{LEASE, TICK};
 use crate::registry::Registry;
 
@@ -77,6 +78,8 @@ pub struct HydraCluster {
     /// The server stops when it is dropped.
     #[allow(dead_code, reason = "it acts when it is dropped")]
     pub(super) running: watch::Sender<()>,
+    /// Runs the connections, until it is dropped.
+    pub(super) _network: Arc<Background>,
     /// A restart gives the node an empty log.
     pub(super) forgets_log: bool,
     /// The lowest generation that was asked for.

@@ -41,15 +41,7 @@ mod shared;
 mod status;
 mod tls;
 
-use std::hash::{BuildHasher, RandomState};
-
 pub use builder::HydraClusterBuilder;
 pub use cluster::HydraCluster;
 pub use status::NodeStatus;
 pub use tls::ClusterTls;
-
-/// A random number. The operating system provides the randomness.
-fn random() -> u128 {
-    let half = || u128::from(RandomState::new().hash_one("cluster"));
-    half() << 64 | half()
-}

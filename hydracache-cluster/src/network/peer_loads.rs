@@ -15,6 +15,7 @@ use hydracache_runtime::{
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::client::{Failure, HttpClient, LOAD};
@@ -130,6 +131,8 @@ impl ClusterLoads for PeerLoads {
 pub(super) struct Answering {
     functions: Mutex<Option<Arc<dyn PeerFunctions>>>,
     running: Semaphore,
+    /// The runtime of the application, in which its functions run.
+    application: Handle,
 }
 
 impl fmt::Debug for Answering {
@@ -138,13 +141,11 @@ impl fmt::Debug for Answering {
     }
 }
 
-impl Default for Answering {
-    fn default() -> Self {
-        Self { functions: Mutex::default(), running: Semaphore::new(RUNNING) }
-    }
-}
-
 impl Answering {
+    pub(super) fn new(application: Handle) -> Self {
+        Self { functions: Mutex::default(), running: Semaphore::new(RUNNING), application }
+    }
+
     /// The functions that this node runs for others.
     pub(super) fn names(&self) -> BTreeSet<String> {
         let functions = self.functions.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -175,7 +176,16 @@ impl Answering {
             let reason = "this node may not use its cache now, or is behind the node that asks";
             return Err((StatusCode::CONFLICT, reason.to_owned()));
         }
-        let call = functions.call(&question.function, question.version, &question.arguments);
+        let (function, version, arguments) =
+            (question.function.clone(), question.version, question.arguments);
+        // Dropping the set cancels the call.
+        let mut calls = JoinSet::new();
+        calls
+            .spawn_on(async move { functions.call(&function, version, &arguments).await }, &self.application);
+        let call = async {
+            let ended = calls.join_next().await.expect("the set has one task");
+            ended.unwrap_or_else(|error| Err(CacheError::caused_by("the function did not return", error)))
+        };
         let value = match timeout(question.timeout, call).await {
             Ok(Ok(value)) => value,
             Ok(Err(error)) => {
@@ -234,7 +244,7 @@ mod tests {
             status: watch::Sender::default(),
             said: watch::Sender::default(),
         };
-        let answering = Answering::default();
+        let answering = Answering::new(Handle::current());
         answering.set_functions(Arc::new(Constant));
         let ask = async |position| {
             let question = Question {

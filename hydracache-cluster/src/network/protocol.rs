@@ -14,7 +14,6 @@ use super::clock;
 use super::directory::{Directory, NO_MEMBER};
 use super::inputs::Input;
 use super::links::{Batch, Links};
-use super::random;
 use super::role::{Following, Role, in_any_role};
 use super::shared::Shared;
 use super::status::NodeStatus;
@@ -132,7 +131,7 @@ impl Protocol {
                 .must_found(&self.shared.node_id, self.founders)
                 .then(|| founder_since.unwrap_or(now));
             if founder_since.is_some_and(|since| now >= since + self.found_after) {
-                let cluster = random();
+                let cluster = crate::registry::ProcessId::random().0;
                 let founding =
                     SavedLog::founding(Members::founding([self.store.member()], [])).of_cluster(cluster);
                 self.store.write(&LogWrite::replacing_all(founding.clone()))?;

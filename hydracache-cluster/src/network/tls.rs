@@ -6,12 +6,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use rustls::client::ResolvesClientCert;
-use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::{ClientHello, ResolvesServerCert, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
+use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig, SignatureScheme};
+
+use crate::tls_provider::provider;
 
 /// How often the files of the certificate are read again.
 const RELOAD: Duration = Duration::from_secs(60);
@@ -63,29 +65,15 @@ impl Configs {
         let roots = Arc::new(authorities(&tls.authority)?);
         let certificate = Arc::new(Certificate::read(tls)?);
         let failed = |error: &dyn fmt::Display| format!("TLS cannot be used: {error}");
-        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());
+        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider()?);
         let verifier = verifier.build().map_err(|error| failed(&error))?;
-        let server = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+        let server = ServerConfig::builder_with_provider(provider()?).with_protocol_versions(&[&TLS13]);
         let server = server.map_err(|error| failed(&error))?.with_client_cert_verifier(verifier);
         let server = server.with_cert_resolver(Arc::clone(&certificate) as _);
-        let client = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+        let client = ClientConfig::builder_with_provider(provider()?).with_protocol_versions(&[&TLS13]);
         let client = client.map_err(|error| failed(&error))?.with_root_certificates(roots);
         Ok(Self { server: Arc::new(server), client: client.with_client_cert_resolver(certificate), name })
     }
-}
-
-/// A client that trusts no server, for clusters without TLS.
-pub(super) fn no_client() -> ClientConfig {
-    let client = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
-    let client = client.expect("the provider supports TLS 1.3");
-    client.with_root_certificates(RootCertStore::empty()).with_no_client_auth()
-}
-
-/// `ring` has no post-quantum algorithms. The alternative, AWS-LC, needs more tools to build and takes much
-/// longer.
-#[allow(deprecated, reason = "there is no other provider without these disadvantages")]
-fn provider() -> Arc<CryptoProvider> {
-    Arc::new(ring::default_provider())
 }
 
 fn authorities(path: &Path) -> Result<RootCertStore, String> {
@@ -134,7 +122,7 @@ fn read_certificate(files: &ClusterTls) -> Result<Arc<CertifiedKey>, String> {
         return Err(wrong(&files.certificate, &"it contains no certificate"));
     }
     let key = PrivateKeyDer::from_pem_file(&files.key).map_err(|error| wrong(&files.key, &error))?;
-    let certified = CertifiedKey::from_der(chain, key, &provider());
+    let certified = CertifiedKey::from_der(chain, key, &*provider()?);
     certified.map(Arc::new).map_err(|error| {
         let (certificate, key) = (files.certificate.display(), files.key.display());
         format!("`{key}` is not the key of `{certificate}`: {error}")

@@ -11,7 +11,7 @@ use super::node::{Node, at};
 use super::{Link, RedisServer};
 
 /// How long one server may take to accept a connection and to answer the first commands.
-const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a connection follows the way that a cluster shows.
 const REDIRECTIONS: usize = 4;
@@ -56,14 +56,14 @@ impl RedisServer {
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
     ) -> Result<Link, String> {
         for _ in 0..REDIRECTIONS {
-            let (mut connection, lost) = self.connect(&node, config).await?;
-            match probe.exec_async(&mut connection).await {
+            let (mut opened, lost) = self.connect(&node, config).await?;
+            match probe.exec_async(&mut opened.connection).await {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
                     let (to, _) = error.redirect_node().ok_or_else(|| error.to_string())?;
-                    node = self.referred(&node, connection, to).await?;
+                    node = self.referred(&node, opened.connection.clone(), to).await?;
                 }
-                _ => return Link::new(self.clone(), node, connection, lost).await,
+                _ => return Link::new(self.clone(), node, opened, lost).await,
             }
         }
         Err("the servers of the cluster refer to each other".to_owned())
@@ -78,11 +78,11 @@ impl RedisServer {
             with_password = with_password.set_username(user);
         }
         let ask = async |login| {
-            let client = self.client(sentinel.clone().set_redis_settings(login))?;
-            let mut connection = client.get_multiplexed_async_connection().await?;
+            let to = sentinel.clone().set_redis_settings(login);
+            let mut opened = self.log_in(&to, None, AsyncConnectionConfig::new()).await?;
             let mut ask = redis::cmd("SENTINEL");
             ask.arg("GET-MASTER-ADDR-BY-NAME").arg(name);
-            ask.query_async::<Option<(String, u16)>>(&mut connection).await
+            ask.query_async::<Option<(String, u16)>>(&mut opened.connection).await
         };
         let answer = match ask(anonymous).await {
             Err(error) if error.code() == Some("NOAUTH") => ask(with_password).await,

@@ -6,16 +6,20 @@ use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, Pipeline, Value};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, OnceCell};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use super::RedisServer;
 use super::answers::is_refused;
+use super::discovery::SERVER_TIMEOUT;
 use super::identity::Identity;
-use super::node::Node;
+use super::node::{Node, Opened};
 
 pub(crate) struct Link {
     server: RedisServer,
     node: Node,
     connection: MultiplexedConnection,
+    _task: JoinSet<()>,
     /// Notified when the connection has ended, or leads to the wrong server.
     pub(crate) lost: Arc<Notify>,
     identity: Mutex<Identity>,
@@ -29,7 +33,7 @@ impl Link {
     pub(super) async fn new(
         server: RedisServer,
         node: Node,
-        connection: MultiplexedConnection,
+        Opened { connection, task }: Opened,
         lost: Arc<Notify>,
     ) -> Result<Self, String> {
         let identity = Mutex::new(Identity::of(connection.clone()).await?);
@@ -37,6 +41,7 @@ impl Link {
             server,
             node,
             connection,
+            _task: task,
             lost,
             identity,
             target: OnceCell::new(),
@@ -102,8 +107,9 @@ impl Link {
         let opened = self.runtime.spawn(async move {
             let node = server.referred(&from, connection, &address).await?;
             let config = |_: &Arc<Notify>| AsyncConnectionConfig::new().set_response_timeout(None);
-            let (connection, lost) = server.connect(&node, &config).await?;
-            Self::new(server, node, connection, lost).await.map(Box::new)
+            let connecting = timeout(SERVER_TIMEOUT, server.connect(&node, &config));
+            let (opened, lost) = connecting.await.map_err(|_| format!("{address} does not answer"))??;
+            Self::new(server, node, opened, lost).await.map(Box::new)
         });
         opened.await.map_err(|error| error.to_string())?
     }

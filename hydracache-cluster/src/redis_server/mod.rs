@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `discovery.rs` | the way to the server that accepts writes: Sentinels and clusters |
 //! | `node.rs` | connects to one server, under a name that its certificate has |
+//! | `tls.rs` | encrypted connections |
 //! | `answers.rs` | errors among the answers |
 //! | `link.rs` | an open connection, which follows names that move to another node |
 //! | `identity.rs` | what identifies the data of a server |
@@ -13,16 +14,14 @@ mod discovery;
 mod identity;
 mod link;
 mod node;
+mod tls;
 
 use std::fmt;
 
-use redis::{
-    Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisError,
-    RedisResult, TlsCertificates,
-};
-use rustls::crypto::{CryptoProvider, ring};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject as _;
+use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisError, RedisResult};
+
+use self::node::tls_address;
+use self::tls::Certificates;
 
 pub(crate) use answers::{accepted, is_refused, is_unsupported};
 pub(crate) use link::Link;
@@ -59,7 +58,7 @@ const SENTINEL_PORT: &str = ":26379";
 pub struct RedisServer {
     /// Or what is wrong with the URL.
     url: Result<Url, String>,
-    certificates: Option<TlsCertificates>,
+    certificates: Certificates,
 }
 
 #[derive(Clone)]
@@ -73,14 +72,14 @@ struct Url {
 impl RedisServer {
     /// The servers with this URL. An invalid one is reported when the server is used.
     pub fn new(url: impl AsRef<str>) -> Self {
-        Self { url: Url::parse(url.as_ref()), certificates: None }
+        Self { url: Url::parse(url.as_ref()), certificates: Certificates::default() }
     }
 
     /// Trusts the certificates that this authority has signed, instead of those that the system trusts. `pem`
     /// is the content of a PEM file. Needs a URL with TLS.
     #[must_use]
     pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
-        self.certificates().root_cert = Some(pem.into());
+        self.certificates.authority = Some(pem.into());
         self
     }
 
@@ -88,13 +87,8 @@ impl RedisServer {
     /// certificate with its chain, and its private key. Needs a URL with TLS.
     #[must_use]
     pub fn certificate(mut self, chain: impl Into<Vec<u8>>, key: impl Into<Vec<u8>>) -> Self {
-        let client = ClientTlsConfig { client_cert: chain.into(), client_key: key.into() };
-        self.certificates().client_tls = Some(client);
+        self.certificates.own = Some((chain.into(), key.into()));
         self
-    }
-
-    fn certificates(&mut self) -> &mut TlsCertificates {
-        self.certificates.get_or_insert(TlsCertificates { client_tls: None, root_cert: None })
     }
 
     /// Says what is wrong with the URL or the certificates.
@@ -102,26 +96,12 @@ impl RedisServer {
         let url = self.url.as_ref().map_err(|error| {
             format!("the URL of the Redis server is invalid: {error}; use one like `redis://host:6379`")
         })?;
-        let wrong = |reason: &str| format!("the certificates for the Redis server cannot be used: {reason}");
-        self.client(url.hosts[0].clone()).map_err(|error| wrong(&error.to_string()))?;
-        let authority = self.certificates.as_ref().and_then(|certificates| certificates.root_cert.as_ref());
-        if authority.is_some_and(|pem| CertificateDer::pem_slice_iter(pem).next().is_none()) {
-            return Err(wrong("the authority contains no certificate in the PEM format"));
-        }
-        Ok(())
-    }
-
-    fn client(&self, to: ConnectionInfo) -> RedisResult<Client> {
-        if matches!(to.addr(), ConnectionAddr::TcpTls { .. }) && CryptoProvider::get_default().is_none() {
-            // The client of Redis uses the provider of the process. If there are two in the program and none
-            // was chosen, it panics. An error means that somebody else has chosen one in this moment.
-            #[allow(deprecated, reason = "there is no other provider that needs no further tools to build")]
-            let _ = ring::default_provider().install_default();
-        }
-        match &self.certificates {
-            Some(certificates) => Client::build_with_tls(to, certificates.clone()),
-            None => Client::open(to),
-        }
+        let usable = match tls_address(&url.hosts[0]) {
+            Some(_) => self.certificates.config().map(drop),
+            None if self.certificates.is_empty() => Ok(()),
+            None => Err("they need a URL that begins with `rediss://`".to_owned()),
+        };
+        usable.map_err(|reason| format!("the certificates for the Redis server cannot be used: {reason}"))
     }
 }
 
@@ -143,13 +123,25 @@ impl Url {
             let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
             let port = if watched_as.is_some() && !has_port { SENTINEL_PORT } else { "" };
             // Only the third version of the protocol reports changes on the same connection.
-            let info = format!("{scheme}://{login}{host}{port}{path}").into_connection_info()?;
+            let info = connection_info(scheme, &format!("{login}{host}{port}{path}"))?;
             let settings = info.redis_settings().clone().set_protocol(ProtocolVersion::RESP3);
             Ok(info.set_redis_settings(settings))
         };
         let hosts = hosts.split(',').map(host).collect::<RedisResult<_>>();
         Ok(Self { hosts: hosts.map_err(|error: RedisError| error.to_string())?, watched_as })
     }
+}
+
+/// Without its features for TLS, the client of Redis refuses such a URL. It gets one only with `#insecure`,
+/// which the program must have enabled there.
+fn connection_info(scheme: &str, rest: &str) -> RedisResult<ConnectionInfo> {
+    let has_tls = ["rediss", "valkeys"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
+    if !has_tls || rest.contains('#') {
+        return format!("{scheme}://{rest}").into_connection_info();
+    }
+    let info = format!("redis://{rest}").into_connection_info()?;
+    let ConnectionAddr::Tcp(host, port) = info.addr().clone() else { return Ok(info) };
+    Ok(info.set_addr(ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None }))
 }
 
 impl<T: AsRef<str>> From<T> for RedisServer {

@@ -1,16 +1,16 @@
 //! One server among several, and the names under which it is reached.
 
-use std::iter;
-use std::net::{IpAddr, SocketAddr};
+use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use redis::aio::MultiplexedConnection;
-use redis::io::AsyncDNSResolver;
 use redis::{
-    AsyncConnectionConfig, ConnectionAddr, ConnectionInfo, ErrorKind, ProtocolVersion, RedisError,
-    RedisFuture, RedisResult,
+    AsyncConnectionConfig, Client, ConnectionAddr, ConnectionInfo, ErrorKind, ProtocolVersion, RedisError,
+    RedisResult,
 };
 use tokio::sync::Notify;
+use tokio::task::JoinSet;
 
 use super::RedisServer;
 
@@ -20,6 +20,13 @@ pub(super) struct Node {
     pub(super) info: ConnectionInfo,
     /// Other names for which its certificate may be valid.
     pub(super) aliases: Vec<String>,
+}
+
+/// A connection that has logged in.
+pub(super) struct Opened {
+    pub(super) connection: MultiplexedConnection,
+    /// Runs an encrypted connection, until it is dropped.
+    pub(super) task: JoinSet<()>,
 }
 
 impl RedisServer {
@@ -49,17 +56,14 @@ impl RedisServer {
         &self,
         node: &Node,
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
-    ) -> Result<(MultiplexedConnection, Arc<Notify>), String> {
-        let problem = match self.greet(node.info.clone(), config).await {
+    ) -> Result<(Opened, Arc<Notify>), String> {
+        let problem = match self.greet(node.info.clone(), None, config).await {
             Ok(connected) => return Ok(connected),
             Err(error) => error.to_string(),
         };
-        if let Some((host, port)) = tls_address(&node.info)
-            && let Ok(address) = host.parse()
-        {
-            let config = |lost: &Arc<Notify>| config(lost).set_dns_resolver(Fixed(address));
+        if tls_address(&node.info).is_some_and(|(host, _)| host.parse::<IpAddr>().is_ok()) {
             for alias in &node.aliases {
-                if let Ok(connected) = self.greet(at(node.info.clone(), alias.clone(), port), &config).await {
+                if let Ok(connected) = self.greet(node.info.clone(), Some(alias), config).await {
                     return Ok(connected);
                 }
             }
@@ -71,22 +75,41 @@ impl RedisServer {
     async fn greet(
         &self,
         mut to: ConnectionInfo,
+        alias: Option<&str>,
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
-    ) -> RedisResult<(MultiplexedConnection, Arc<Notify>)> {
+    ) -> RedisResult<(Opened, Arc<Notify>)> {
         let lost = Arc::default();
-        match self.client(to.clone())?.get_multiplexed_async_connection_with_config(&config(&lost)).await {
+        match self.log_in(&to, alias, config(&lost)).await {
             Err(error) if lacks_resp3(&error) => {
                 let settings = to.redis_settings().clone().set_protocol(ProtocolVersion::RESP2);
                 to = to.set_redis_settings(settings);
                 // The older protocol has no messages besides answers.
                 let config = AsyncConnectionConfig::new().set_response_timeout(None);
-                Ok((
-                    self.client(to)?.get_multiplexed_async_connection_with_config(&config).await?,
-                    Arc::default(),
-                ))
+                Ok((self.log_in(&to, alias, config).await?, Arc::default()))
             }
             connected => Ok((connected?, lost)),
         }
+    }
+
+    /// Opens one connection. With TLS, the certificate must be valid for the alias, or else for the host.
+    pub(super) async fn log_in(
+        &self,
+        to: &ConnectionInfo,
+        alias: Option<&str>,
+        config: AsyncConnectionConfig,
+    ) -> RedisResult<Opened> {
+        let mut task = JoinSet::new();
+        let ConnectionAddr::TcpTls { host, port, insecure: false, .. } = to.addr() else {
+            let connection =
+                Client::open(to.clone())?.get_multiplexed_async_connection_with_config(&config).await?;
+            return Ok(Opened { connection, task });
+        };
+        let stream = self.certificates.connect((host, *port), alias.unwrap_or(host)).await;
+        let stream = stream.map_err(io::Error::other)?;
+        let (connection, run) =
+            MultiplexedConnection::new_with_config(to.redis_settings(), stream, config).await?;
+        task.spawn(run);
+        Ok(Opened { connection, task })
     }
 }
 
@@ -97,20 +120,7 @@ fn lacks_resp3(error: &RedisError) -> bool {
         || error.detail().is_some_and(|detail| detail.starts_with("unknown command"))
 }
 
-/// Resolves each name to one address.
-struct Fixed(IpAddr);
-
-impl AsyncDNSResolver for Fixed {
-    fn resolve<'a, 'b: 'a>(
-        &'a self,
-        _: &'b str,
-        port: u16,
-    ) -> RedisFuture<'a, Box<dyn Iterator<Item = SocketAddr> + Send + 'a>> {
-        Box::pin(async move { Ok(Box::new(iter::once(SocketAddr::new(self.0, port))) as Box<_>) })
-    }
-}
-
-fn tls_address(info: &ConnectionInfo) -> Option<(&str, u16)> {
+pub(super) fn tls_address(info: &ConnectionInfo) -> Option<(&str, u16)> {
     match info.addr() {
         ConnectionAddr::TcpTls { host, port, .. } => Some((host, *port)),
         _ => None,

@@ -25,6 +25,13 @@ const REMEMBERED: usize = 256;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProcessId(pub u128);
 
+impl ProcessId {
+    /// An id that no other process gets, also no other child of the same `fork`.
+    pub(crate) fn random() -> Self {
+        Self(u128::from_le_bytes(*hydracache_runtime::Marker::random().as_bytes()))
+    }
+}
+
 impl fmt::Debug for ProcessId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:x}", self.0)

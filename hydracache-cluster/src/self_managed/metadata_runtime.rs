@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use hydracache_runtime::{
     CacheError, CacheInvalidationBus, CacheResult, ClusterCandidate, ClusterControlPlane, ClusterGeneration,
-    ClusterMembership, ClusterNode, ClusterNodes, InMemoryInvalidationBus, Marker,
+    ClusterMembership, ClusterNode, ClusterNodes, InMemoryInvalidationBus,
 };
 
 use crate::error::Error;
@@ -235,7 +235,7 @@ impl ClusterControlPlane for RaftMetadataRuntime {
         // The log would give an old candidate a new generation. So the nodes decide first whether it was
         // replaced.
         ClusterNodes::clone(&nodes).join(nodes.epoch() + 1, candidate.clone())?;
-        let process = ProcessId(u128::from_le_bytes(*Marker::random().as_bytes()));
+        let process = ProcessId::random();
         self.commit([NodeChange::Join { id: JoinId { process, attempt: 1 }, candidate }])?;
         let joined = || self.membership.nodes().get(&node_id).cloned();
         let generation = joined().map_or(ClusterGeneration::new(0), |node| node.generation());

@@ -11,7 +11,6 @@ mod redb;
 mod tests;
 
 use std::fmt;
-use std::hash::{BuildHasher, RandomState};
 
 pub use in_memory::InMemoryLogStore;
 #[cfg(feature = "redb")]
@@ -47,7 +46,8 @@ pub trait LogStore: fmt::Debug + Send {
     fn write(&mut self, write: &LogWrite) -> Result<(), Error>;
 }
 
-/// An id for a new store. The operating system provides the randomness.
+/// An id for a new store.
+#[allow(clippy::cast_possible_truncation, reason = "all bits are random")]
 fn new_member() -> MemberId {
-    RandomState::new().hash_one("member").max(1)
+    (crate::registry::ProcessId::random().0 as MemberId).max(1)
 }

@@ -64,3 +64,16 @@ async fn invalidations_arrive_also_after_the_stream_was_deleted() {
         context.delete_stream(&stream).await.unwrap();
     }
 }
+
+#[tokio::test]
+async fn a_blocking_write_waits_unless_it_would_stop_the_client() {
+    let Some(url) = server() else { return };
+    let bus = NatsBus::new(async_nats::connect(url).await.unwrap()).unwrap().stream(unique());
+    let cache = HydraCache::local().invalidation_bus(bus).build();
+    let error = cache.invalidate_tag("users").wait_blocking().unwrap_err();
+    assert!(error.to_string().contains("`spawn_blocking`"), "{error}");
+    tokio::task::spawn_blocking(move || cache.invalidate_tag("users").wait_blocking())
+        .await
+        .unwrap()
+        .unwrap();
+}

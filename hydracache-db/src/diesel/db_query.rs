@@ -88,12 +88,12 @@ where
     E: Into<BoxError> + 'static,
     F: FnOnce() -> std::result::Result<V, E> + Send + 'static,
 {
-    let Ok(runtime) = Handle::try_current() else {
+    if Handle::try_current().is_err() {
         let message = "a blocking closure needs a tokio runtime: await the read inside one";
         return Err(DbError::new(DbErrorKind::NoRuntime, context, message).into());
-    };
+    }
     // The error is converted on the blocking thread, because `E` may not be `Send`.
-    match runtime.spawn_blocking(hydracache_runtime::tracked_sync(move || load().map_err(Into::into))).await {
+    match hydracache_runtime::spawn_blocking(move || load().map_err(Into::into)).await {
         Ok(loaded) => loaded,
         Err(error) => match error.try_into_panic() {
             Ok(panic) => resume_unwind(panic),

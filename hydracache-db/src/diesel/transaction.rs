@@ -9,7 +9,7 @@ use super::backend::{DieselBackend, insert_statements};
 use super::status::{can_roll_back, check_commit_ends_transaction, check_not_nested};
 use crate::cache::DbCache;
 use crate::error::{DbError, Result};
-use crate::transaction::Invalidations;
+use crate::transaction::{Invalidations, block_for_other_processes};
 
 impl DbCache {
     /// Runs a closure in a transaction, commits it, and then applies the invalidations that the closure has
@@ -17,13 +17,13 @@ impl DbCache {
     ///
     /// It works like `Connection::transaction` of Diesel. If the closure returns an error or panics, the
     /// transaction is rolled back, and nothing is invalidated. After it returns, no read in this process
-    /// returns what the transaction has invalidated. It does not wait until other processes have received the
-    /// invalidations.
+    /// returns what the transaction has invalidated. It also waits until a bus, a second tier or a cluster has
+    /// confirmed the invalidations. A failure there is logged and retried, and is not an error of the commit.
     ///
     /// With [`DbCache::with_outbox`], the invalidations are also written to the database, in the same
     /// transaction.
     ///
-    /// This function blocks, as Diesel does. In async code, call it in `tokio::task::spawn_blocking`.
+    /// This function blocks, as Diesel does. In async code, call it in `hydracache::spawn_blocking`.
     ///
     /// # Errors
     ///
@@ -91,7 +91,7 @@ impl DbCache {
         }
         let pending = invalidations.into_pending_commit();
         let committed = C::TransactionManager::commit_transaction(connection);
-        pending.finish(committed.map_err(DbError::from_commit))?.fire();
+        block_for_other_processes(pending.finish(committed.map_err(DbError::from_commit))?);
         Ok(value)
     }
 }

@@ -1,19 +1,18 @@
 //! Recognises the outbox rows of a cache, whose invalidations were applied by the commit itself.
 
-use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// A random name for this run of the process.
-static PROCESS: LazyLock<String> = LazyLock::new(|| {
-    let random = || RandomState::new().hash_one(std::process::id());
-    format!("{:016x}{:016x}", random(), random())
-});
+use hydracache_runtime::Marker;
+use hydracache_runtime::db_support::process_id;
+
+/// A random number for this run of the program. The children of a `fork` inherit it.
+static RUN: LazyLock<u128> = LazyLock::new(|| u128::from_le_bytes(*Marker::random().as_bytes()));
 
 /// The name of a cache in the outbox: that of the process, and the number of the cache in it. Several caches
 /// of one process have different content, so each must apply the rows of the others.
 pub(super) fn origin(cache_id: u64) -> String {
-    format!("{}-{cache_id}", *PROCESS)
+    format!("{:032x}-{cache_id}", *RUN ^ u128::from(process_id()))
 }
 
 /// Whether the outcome of any commit of this process is unknown. Such a commit may succeed after its

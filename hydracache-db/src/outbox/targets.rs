@@ -1,8 +1,6 @@
 //! The caches to which outbox rows are applied.
 
-use hydracache_runtime::db_support::{
-    apply_from_elsewhere, cache_id, functions_with_tags, is_same_cache, request,
-};
+use hydracache_runtime::db_support::{apply_from_elsewhere, cache_id, is_same_cache, request};
 use hydracache_runtime::{CacheInvalidation, HydraCache, Tag, WriteReceipt};
 
 use super::origin::is_already_applied;
@@ -69,11 +67,8 @@ impl Targets {
         let (row, of_tag) = (written(record), |tag: Tag| CacheInvalidation::Tag(tag.to_string()));
         let of_namespace = |db: &DbCache| {
             let cache = db.cache().clone();
-            let invalidations: Vec<_> = if is_table {
-                functions_with_tags().chain([db.namespace_invalidation()]).collect()
-            } else {
-                db.tags_of(&row).map(of_tag).collect()
-            };
+            let invalidations: Vec<_> =
+                if is_table { db.namespace_invalidations() } else { db.tags_of(&row).map(of_tag).collect() };
             invalidations.into_iter().map(move |invalidation| (cache.clone(), invalidation))
         };
         let of_functions = |cache: &HydraCache| {

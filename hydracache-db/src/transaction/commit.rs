@@ -1,6 +1,6 @@
 //! Applies the invalidations of a commit once its outcome is known, or when it can no longer be known.
 
-use hydracache_runtime::{CommitList, WriteReceipt};
+use hydracache_runtime::{CacheResult, CommitList, WriteReceipt};
 
 use crate::error::{DbError, DbErrorKind, Result};
 use crate::fault_injection::{PlantedBug, planted};
@@ -63,7 +63,17 @@ fn apply_unconfirmed(list: &CommitList) {
     allow(dead_code, reason = "only async transactions wait")
 )]
 pub(crate) async fn wait_for_other_processes(invalidated: WriteReceipt) {
-    if let Err(error) = invalidated.await {
+    log_failure(invalidated.await);
+}
+
+/// The same on a thread that may block.
+#[cfg(feature = "diesel")]
+pub(crate) fn block_for_other_processes(invalidated: WriteReceipt) {
+    log_failure(invalidated.wait_blocking());
+}
+
+fn log_failure(published: CacheResult<()>) {
+    if let Err(error) = published {
         tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
     }
 }

@@ -39,15 +39,16 @@ macro_rules! invalidates_methods {
         #[track_caller]
         pub(crate) fn invalidates_written(&mut self, written: &crate::entity_tags::Written) -> &mut Self {
             for tag in self.pending().db().tags_of(written) {
-                self.pending().add(|_| hydracache_runtime::CacheInvalidation::Tag(tag.to_string()));
+                self.pending().add(|_| vec![hydracache_runtime::CacheInvalidation::Tag(tag.to_string())]);
             }
             self
         }
 
-        /// Invalidates all results with this tag when the transaction commits.
+        /// Invalidates all results with this tag when the transaction commits, also those of annotated functions
+        /// on the same cache.
         #[track_caller]
         pub fn invalidates_tag(&mut self, tag: impl AsRef<str>) -> &mut Self {
-            self.pending().add(|db| db.tag_invalidation(tag.as_ref()));
+            self.pending().add(|db| db.tag_invalidations(tag.as_ref()));
             self
         }
 
@@ -64,17 +65,19 @@ macro_rules! invalidates_methods {
             self
         }
 
-        /// Removes the result with this key when the transaction commits.
+        /// Removes the result with this key when the transaction commits. The key may be that of an annotated
+        /// function on the same cache, such as `get_user::key(42)`.
         #[track_caller]
         pub fn invalidates_key(&mut self, key: impl AsRef<str>) -> &mut Self {
-            self.pending().add(|db| db.key_invalidation(key.as_ref()));
+            self.pending().add(|db| db.key_invalidations(key.as_ref()));
             self
         }
 
-        /// Invalidates the whole namespace when the transaction commits.
+        /// Invalidates the whole namespace when the transaction commits, and the annotated functions with tags
+        /// on the same cache.
         #[track_caller]
         pub fn invalidates_all(&mut self) -> &mut Self {
-            self.pending().add(DbCache::namespace_invalidation);
+            self.pending().add(DbCache::namespace_invalidations);
             self
         }
 
@@ -109,8 +112,10 @@ impl Invalidations {
     }
 
     #[track_caller]
-    pub(super) fn add(&self, invalidation: impl FnOnce(&DbCache) -> CacheInvalidation) {
-        self.list.add(self.db.cache(), invalidation(&self.db));
+    pub(super) fn add(&self, invalidations: impl FnOnce(&DbCache) -> Vec<CacheInvalidation>) {
+        for what in invalidations(&self.db) {
+            self.list.add(self.db.cache(), what);
+        }
     }
 
     pub(super) fn db(&self) -> &DbCache {

@@ -17,6 +17,8 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::query::Fills;
 
 use commit::PendingCommit;
+#[cfg(feature = "diesel")]
+pub(crate) use commit::block_for_other_processes;
 pub(crate) use commit::wait_for_other_processes;
 pub(crate) use driver::DetachedCommit;
 pub use driver::{BeginTransaction, DriverTransaction};

@@ -28,6 +28,7 @@ macro_rules! db_suite {
             }
             transactions {
                 only_the_commit_invalidates,
+                a_tag_of_a_transaction_reaches_annotated_functions,
                 a_rollback_invalidates_nothing,
                 a_dropped_transaction_invalidates_nothing,
                 a_commit_with_a_broken_connection_invalidates,

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 #![allow(clippy::duplicate_mod, reason = "the suite of Diesel is compiled for each type of connection")]
 
+mod annotated;
 mod cancelled_commits;
 mod collations;
 mod diesel_async_mysql;

@@ -5,6 +5,7 @@
 mod bus;
 mod follower;
 mod format_1;
+mod functions;
 mod mysql;
 mod pressure;
 mod relay;

@@ -10,6 +10,7 @@ mod poolers;
 mod restore;
 #[path = "../servers/mod.rs"]
 mod servers;
+mod tls;
 mod triggers;
 
 use hydracache_db::outbox::{self, FollowerHandle};

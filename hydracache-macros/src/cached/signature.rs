@@ -52,6 +52,11 @@ impl Argument {
         self.pattern.as_ref().map_or(std::slice::from_ref(&self.name), |(_, bound)| bound)
     }
 
+    /// Whether it is written as `&mut T`.
+    pub(crate) fn is_exclusive(&self) -> bool {
+        matches!(&self.ty, Type::Reference(reference) if reference.mutability.is_some())
+    }
+
     pub(crate) fn name_texts(&self) -> Vec<String> {
         self.names().iter().map(|name| name.unraw().to_string()).collect()
     }
@@ -121,6 +126,18 @@ impl Signature {
 
     pub(crate) fn const_parameters(&self) -> impl Iterator<Item = &Ident> {
         self.all_generics().flat_map(Generics::const_params).map(|param| &param.ident)
+    }
+
+    /// The arguments that may be connections: those that are `&mut`, have a name and no `#[cfg]`.
+    pub(crate) fn connections(&self) -> impl Iterator<Item = &Argument> {
+        let attributes = self.item.sig.inputs.iter().filter_map(|input| match input {
+            FnArg::Typed(typed) => Some(&typed.attrs),
+            FnArg::Receiver(_) => None,
+        });
+        self.arguments.iter().zip(attributes).filter_map(|(argument, attributes)| {
+            let may_be_absent = attributes.iter().any(|attribute| attribute.path().is_ident("cfg"));
+            (argument.is_exclusive() && argument.pattern.is_none() && !may_be_absent).then_some(argument)
+        })
     }
 
     /// The names of all arguments.

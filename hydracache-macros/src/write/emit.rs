@@ -11,6 +11,7 @@ use super::cache_put::Put;
 use super::invalidates::{Invalidates, Tag};
 use super::timing::At;
 use crate::cached::signature::Signature;
+use crate::cached::tokens::connection::state_of;
 use crate::cached::tokens::return_type::returned_as;
 use crate::cached::tokens::{import, runtime_at};
 use crate::crate_path::Facade;
@@ -85,7 +86,7 @@ impl Wrapping {
             _ => quote_spanned!(span=> __guard.defuse();),
         };
         let guard = match &args.transaction {
-            None => quote_spanned!(span=> #runtime::Guard::new([#(#early),*])),
+            None => on_connections(quote_spanned!(span=> #runtime::Guard::new([#(#early),*])), signature),
             Some(transaction) => {
                 let list = commit_list(transaction);
                 // `when` needs the result, so nothing is added before the body has run.
@@ -102,11 +103,11 @@ impl Wrapping {
     pub(crate) fn of_put(args: &Put, signature: &Signature) -> Self {
         let facade = Facade::new(args.facade.as_ref());
         let span = generated(signature.span());
+        let publish = publish(signature);
         let (mut before, mut after_ok) = (TokenStream::new(), TokenStream::new());
         if let Some(target) = &args.target {
-            let writing = target.on_handle("writing");
+            let writing = on_connections(target.on_handle("writing"), signature);
             before.extend(quote_spanned!(span=> let __writing = #writing;));
-            let publish = publish(signature);
             let result = result_name();
             // Where the compiler reports a value of the wrong type.
             let place = match (&args.value, &signature.output_type) {
@@ -130,7 +131,7 @@ impl Wrapping {
             after_ok.extend(quote_spanned!(at=> let __value = #value; __writing.put(__value) #publish;));
         }
         // The write may have happened, for example if it timed out.
-        let after_err = quote_spanned!(span=> __writing.fail(););
+        let after_err = quote_spanned!(span=> __writing.fail() #publish;);
         let facts = facts(args.target.iter().map(Target::shown).collect(), Vec::new(), At::AfterOk, true);
         let targets = Some(quote_spanned!(span=> __writing.targets()));
         Self { facade, returns: args.returns, before, targets, after_ok, after_err, facts }
@@ -222,10 +223,15 @@ fn facts(targets: Vec<String>, tags: Vec<String>, at: At, puts: bool) -> TokenSt
     quote!(puts: #puts, targets: &[#(#targets),*], tags: &[#(#tags),*], at: #at,)
 }
 
-/// After a write to the cache, an async function waits for the invalidation bus. A blocking function does
-/// not.
+/// Tells the guard of a write about the arguments that may be connections in a transaction.
+fn on_connections(guard: TokenStream, signature: &Signature) -> TokenStream {
+    let states = signature.connections().map(state_of);
+    quote_spanned!(generated(signature.span())=> #guard #(.on #states)*)
+}
+
+/// After a write to the cache, the function waits for the other processes.
 fn publish(signature: &Signature) -> TokenStream {
-    if signature.is_async() { quote!(.wait().await) } else { quote!(.fire()) }
+    if signature.is_async() { quote!(.wait().await) } else { quote!(.wait_blocking()) }
 }
 
 /// The invalidation of one entry, to be applied later.

@@ -5,6 +5,7 @@ pub(crate) mod bulk;
 mod cluster;
 pub(crate) mod cluster_builder;
 pub(crate) mod commit_list;
+pub(crate) mod drain;
 mod events;
 pub(crate) mod fan_out;
 pub(crate) mod key_ops;

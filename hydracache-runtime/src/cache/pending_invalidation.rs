@@ -12,7 +12,7 @@ use crate::sync::Arc;
 /// A prepared invalidation. It owns its key, so the arguments of the function may be moved in the meantime.
 ///
 /// If the preparation failed, for example because the cache is unknown, `apply` returns that error.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 #[must_use = "nothing is invalidated until `apply` is called"]
 pub struct PendingInvalidation(CacheResult<Vec<(Arc<Engine>, CacheInvalidation)>>);
 

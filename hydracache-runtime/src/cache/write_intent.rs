@@ -80,7 +80,7 @@ impl WriteIntent {
 impl Drop for WriteIntent {
     fn drop(&mut self) {
         if let Some(intent) = self.intent.take() {
-            self.cache.engine.give_up_in_doubt(&intent, Doubt::Failed);
+            self.cache.engine.give_up_in_doubt(&intent, Doubt::Failed).fire();
         }
     }
 }

@@ -33,6 +33,10 @@ impl CacheInvalidationBus for FencedBus {
         self.bus.subscribe()
     }
 
+    fn needs_thread(&self) -> Option<std::thread::ThreadId> {
+        self.bus.needs_thread()
+    }
+
     async fn replay(
         &self,
         publisher: &str,

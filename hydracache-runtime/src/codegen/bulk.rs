@@ -7,7 +7,7 @@ use std::marker::PhantomData;
 
 use super::function::Values;
 use super::load::surfaced;
-use super::locate::{Miss, Missed, no_cache};
+use super::locate::{Miss, Missed, bypass_key, no_cache};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
 use crate::cache::bulk::{Batch, distinct, drive_many, take_checks};
@@ -84,6 +84,15 @@ impl Missed {
 }
 
 impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
+    /// The entry for a call that uses the cache only if `holds` is true. It must not have looked for its value
+    /// otherwise.
+    #[must_use]
+    pub fn when(self, holds: bool) -> Self {
+        let Some(at) = self.at.as_ref().ok().filter(|_| !holds) else { return self };
+        let bypass = bypass_key(&at.ops(self.values.site), Some(at.key.as_str()), at.spellings.as_deref());
+        Self { at: Err(bypass), ..self }
+    }
+
     /// Stores a value that the function returned for a key that was not requested.
     fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
         let site = self.values.site;

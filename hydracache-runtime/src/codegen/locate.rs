@@ -158,9 +158,18 @@ pub(super) fn missed(
 
 #[cold]
 pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
-    function.ops().count(Count::Bypassed);
-    let bypass = Bypass::begin(&function.ops(), key.map(KeyBuf::as_str), None)?;
-    bypass.note_tags(key.and_then(KeyBuf::tag_of_spellings).map(|tag| tag.as_ref().into()).as_slice());
+    bypass_key(&function.ops(), key.map(KeyBuf::as_str), key.and_then(KeyBuf::tag_of_spellings).as_deref())
+}
+
+#[cold]
+pub(super) fn bypass_key(
+    ops: &KeyOps<'_>,
+    key: Option<&str>,
+    spellings: Option<&str>,
+) -> Option<Box<Bypass>> {
+    ops.count(Count::Bypassed);
+    let bypass = Bypass::begin(ops, key, None)?;
+    bypass.note_tags(spellings.map(Into::into).as_slice());
     Some(bypass)
 }
 

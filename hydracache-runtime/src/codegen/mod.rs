@@ -49,6 +49,7 @@ pub mod probes;
 mod refresh;
 mod request;
 mod return_type;
+mod transaction;
 mod write;
 mod write_body;
 
@@ -63,6 +64,8 @@ pub use std::result::Result;
 pub use std::vec::Vec;
 
 pub use inventory;
+// Lends a `&mut` to each of the loads of an async bulk call.
+pub use tokio::sync::Mutex as Lender;
 
 pub use self::all_entries::{clear, pending_all, stats};
 pub use self::at_commit::{CommitGuard, commit_list};
@@ -92,6 +95,7 @@ pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
+pub use self::transaction::TransactionState;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};

@@ -4,6 +4,7 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
 use super::function::Values;
+use super::transaction::{Connections, TransactionState};
 use super::write_body::WriteTargets;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
@@ -48,6 +49,7 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
 #[must_use = "it invalidates when it is dropped"]
 pub struct Guard {
     pending: Vec<PendingInvalidation>,
+    connections: Connections,
     /// The attribute, for operators.
     place: &'static Location<'static>,
 }
@@ -56,7 +58,13 @@ impl Guard {
     /// A guard with the invalidations that are known before the write.
     #[track_caller]
     pub fn new<const N: usize>(pending: [PendingInvalidation; N]) -> Self {
-        Self { pending: pending.into(), place: Location::caller() }
+        Self { pending: pending.into(), connections: Connections::default(), place: Location::caller() }
+    }
+
+    /// Adds an argument of the write that may be a connection.
+    pub fn on(mut self, connection: TransactionState) -> Self {
+        self.connections.add(connection, self.place);
+        self
     }
 
     /// Its targets, with the functions and the starts of the tags that depend on the result.
@@ -82,7 +90,7 @@ impl Guard {
         let mut panicked = None;
         let applied = pending.into_iter().chain(more).filter_map(|pending| {
             // A value that panics when it is dropped must not prevent the other invalidations.
-            let applied = catch_unwind(AssertUnwindSafe(|| pending.apply(place)));
+            let applied = catch_unwind(AssertUnwindSafe(|| self.connections.invalidate(pending, place)));
             applied.map_err(|panic| panicked = Some(panic)).ok()
         });
         let published = Published(applied.flatten().collect());
@@ -97,7 +105,8 @@ impl Drop for Guard {
     fn drop(&mut self) {
         for pending in self.pending.drain(..) {
             pending.doubt(Doubt::of_drop());
-            if catch_unwind(AssertUnwindSafe(|| Published(pending.apply(self.place)).fire())).is_err() {
+            let invalidate = || Published(self.connections.invalidate(pending, self.place)).fire();
+            if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
                 tracing::error!("dropping a value that a write invalidated panicked");
             }
         }
@@ -106,22 +115,31 @@ impl Drop for Guard {
 
 /// Invalidations that were applied in this process.
 #[derive(Debug)]
-#[must_use = "`.wait().await` it, or say `.fire()`"]
+#[must_use = "wait for it"]
 pub struct Published(Vec<WriteReceipt>);
 
 impl Published {
     /// Waits for other processes. An error is logged and does not change the result of the function.
     pub async fn wait(self) {
         for applied in self.0 {
-            if let Err(error) = applied.await {
-                tracing::warn!(%error, "an invalidation after a write is not complete");
-            }
+            log_failure(applied.await);
         }
     }
 
+    /// The same in a blocking function.
+    pub fn wait_blocking(self) {
+        self.0.into_iter().map(WriteReceipt::wait_blocking).for_each(log_failure);
+    }
+
     /// Returns without waiting.
-    pub fn fire(self) {
+    fn fire(self) {
         self.0.into_iter().for_each(WriteReceipt::fire);
+    }
+}
+
+fn log_failure(published: CacheResult<()>) {
+    if let Err(error) = published {
+        tracing::warn!(%error, "an invalidation after a write is not complete");
     }
 }
 
@@ -132,9 +150,9 @@ pub struct Writing<V> {
     of: CacheResult<(Arc<Engine>, Option<Intent>)>,
     values: Values<V>,
     options: CacheOptions,
-    /// For a key with other spellings. They may or may not be the same row, so all are invalidated and none
-    /// is stored.
-    all_spellings: Option<Guard>,
+    /// Invalidates instead of storing. Other spellings of the key may or may not be the same row, and a value
+    /// that was written in a transaction may never be committed.
+    instead: Option<Guard>,
 }
 
 impl<V: Clone + Send + Sync + 'static> Writing<V> {
@@ -142,17 +160,33 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
         of: CacheResult<(Arc<Engine>, Option<Intent>)>,
         values: Values<V>,
         options: CacheOptions,
-        all_spellings: Option<Guard>,
+        instead: Option<Guard>,
     ) -> Self {
-        Self { of, values, options, all_spellings }
+        Self { of, values, options, instead }
+    }
+
+    /// Adds an argument of the write that may be a connection.
+    #[track_caller]
+    pub fn on(mut self, connection: TransactionState) -> Self {
+        if self.instead.is_none()
+            && connection.is_in_transaction()
+            && let Ok((engine, Some(intent))) = &self.of
+        {
+            let key = CacheInvalidation::Key(intent.key.as_str().to_owned());
+            self.instead = Some(Guard::new([PendingInvalidation::new(Ok((Arc::clone(engine), key)))]));
+        }
+        match &mut self.instead {
+            Some(guard) => guard.connections.add(connection, Location::caller()),
+            None => connection.warn_if_unknown(Location::caller()),
+        }
+        self
     }
 
     /// Removes the key after an error.
-    pub fn fail(mut self) {
-        self.give_up(Doubt::Failed);
-        if let Some(all) = self.all_spellings.take() {
-            all.fail().fire();
-        }
+    pub fn fail(mut self) -> Published {
+        let mut published = Vec::from_iter(self.give_up(Doubt::Failed));
+        published.extend(self.instead.take().into_iter().flat_map(|all| all.fail().0));
+        Published(published)
     }
 
     /// Stores the written value. If there was another write in between, removes the key instead.
@@ -161,7 +195,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
             Err(error) => return Published(vec![WriteReceipt::new(Err(error.clone()))]),
             Ok((engine, intent)) => (Arc::clone(engine), intent),
         };
-        if let Some(all) = self.all_spellings.take() {
+        if let Some(all) = self.instead.take() {
             intent.take().inspect(|intent| engine.cancel_intent(intent));
             return all.apply([]);
         }
@@ -184,7 +218,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 impl<V> Writing<V> {
     /// Its key.
     pub fn targets(&self) -> WriteTargets {
-        if let Some(all) = &self.all_spellings {
+        if let Some(all) = &self.instead {
             return all.targets(&[], &[]);
         }
         let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
@@ -192,17 +226,14 @@ impl<V> Writing<V> {
         WriteTargets::new(key.iter(), &[], &[])
     }
 
-    fn give_up(&mut self, doubt: Doubt) {
-        if let Ok((engine, intent)) = &mut self.of
-            && let Some(intent) = intent.take()
-        {
-            engine.give_up_in_doubt(&intent, doubt);
-        }
+    fn give_up(&mut self, doubt: Doubt) -> Option<WriteReceipt> {
+        let (engine, intent) = self.of.as_mut().ok()?;
+        Some(engine.give_up_in_doubt(&intent.take()?, doubt))
     }
 }
 
 impl<V> Drop for Writing<V> {
     fn drop(&mut self) {
-        self.give_up(Doubt::of_drop());
+        self.give_up(Doubt::of_drop()).into_iter().for_each(WriteReceipt::fire);
     }
 }

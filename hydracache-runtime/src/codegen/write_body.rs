@@ -4,7 +4,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::CallSite;
-use crate::engine::own_write::{Target, enter};
+use crate::engine::own_write::{Target, Writes};
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
 use crate::sync::Arc;
@@ -32,7 +32,7 @@ impl WriteTargets {
 
     /// Runs a blocking body.
     pub fn run<R>(self, body: impl FnOnce() -> R) -> R {
-        enter(&self.0, body)
+        Writes::of(&self.0).enter(body)
     }
 
     /// Wraps an async body.
@@ -53,6 +53,6 @@ impl<F: Future> Future for WriteBody<F> {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Self { targets, body } = self.get_mut();
-        enter(&targets.0, || body.as_mut().poll(context))
+        Writes::of(&targets.0).enter(|| body.as_mut().poll(context))
     }
 }

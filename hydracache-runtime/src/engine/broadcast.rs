@@ -41,9 +41,9 @@ impl Engine {
     }
 
     /// As [`give_up`](Self::give_up), for a write that may still happen.
-    pub(crate) fn give_up_in_doubt(&self, intent: &Intent, doubt: Doubt) {
+    pub(crate) fn give_up_in_doubt(&self, intent: &Intent, doubt: Doubt) -> WriteReceipt {
         self.doubt(&CacheInvalidation::Key(intent.key.as_str().to_owned()), doubt);
-        self.give_up(intent).fire();
+        self.give_up(intent)
     }
 
     /// Applies an invalidation here and publishes it.

@@ -91,6 +91,19 @@ impl Engine {
         self.doubts.has_abandoned.load(Ordering::Acquire) && !self.doubts.state.lock().tags.is_empty()
     }
 
+    /// Repeats the invalidations of all doubts, which go on.
+    pub(super) fn repeat_doubts_early(&self) {
+        let all = self.doubts.state.lock().repeats.keys().cloned().collect();
+        self.repeat(all);
+    }
+
+    fn repeat(&self, invalidations: Vec<CacheInvalidation>) {
+        for what in invalidations {
+            // A value that panics when it is dropped must not prevent the other invalidations.
+            let _ = catch_unwind(AssertUnwindSafe(|| self.request(what, Initiator::Sweep).fire()));
+        }
+    }
+
     /// Repeats the invalidations whose time limit has passed, and ends their doubts.
     pub(super) fn end_doubts(&self) {
         // Models have no doubts that end, and cannot schedule a thread that waits for this lock.
@@ -100,10 +113,7 @@ impl Engine {
         }
         let now = self.now();
         let due = self.doubts.state.lock().take_due(now);
-        for what in due {
-            // A value that panics when it is dropped must not prevent the other invalidations.
-            let _ = catch_unwind(AssertUnwindSafe(|| self.request(what, Initiator::Sweep).fire()));
-        }
+        self.repeat(due);
         // Only now: until the invalidation, the second tier may have an old value.
         let mut state = self.doubts.state.lock();
         state.tags.retain(|_, until| *until > now);

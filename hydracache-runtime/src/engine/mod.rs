@@ -24,6 +24,7 @@
 //! | `own_write.rs` | reads inside a write that has not invalidated yet |
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
+//! | `unsent.rs` | waits until everything is sent, also when the process ends |
 //! | `second_tier/` | values that several processes share |
 //! | `scope.rs`, `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
@@ -53,6 +54,7 @@ mod second_tier;
 mod single_flight;
 mod stats;
 mod sweeper;
+mod unsent;
 mod write_intent;
 
 use std::collections::BTreeSet;
@@ -78,7 +80,6 @@ use crate::time::clock::{Clock, Tick};
 use crate::time::sleep::Sleep;
 use crate::validity::{ReadStamp, Validity, next_id};
 
-pub(crate) use bus_worker::{first_of, system_sleep};
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Ending;
 pub(crate) use deadlock::{Blocked, BulkKeys, Edge, repeated_bulk_load};
@@ -96,6 +97,7 @@ use second_tier::SecondTier;
 pub(crate) use second_tier::{FoundInTier, TierAnswer, TierConfig, TierLookup, TierWrite};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
+pub(crate) use unsent::drain_process;
 pub(crate) use write_intent::Intent;
 
 /// The settings of a cache, validated by its builder.
@@ -153,6 +155,8 @@ pub(crate) struct Engine {
     pub(crate) in_a_runtime: OnceLock<()>,
     /// Set by the builder if the cache has an invalidation bus.
     link: OnceLock<bus_worker::Link>,
+    /// Exists if the cache sends anything to other processes.
+    unsent: OnceLock<Arc<unsent::Unsent>>,
     /// Set by the builder if the cache belongs to a cluster.
     session: OnceLock<Arc<Session>>,
     /// Set by the builder if the cache has a second tier.
@@ -300,6 +304,7 @@ impl Engine {
             db_namespaces: PlainMutex::default(),
             in_a_runtime: OnceLock::new(),
             link: OnceLock::new(),
+            unsent: OnceLock::new(),
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
             ledger: OnceLock::new(),

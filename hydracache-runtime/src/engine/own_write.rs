@@ -3,11 +3,15 @@
 //! asks the source, and stores nothing: what it reads may not be committed.
 
 use std::cell::{Cell, RefCell};
+use std::sync::Weak;
+
+use smallvec::SmallVec;
 
 use super::Claim;
 use super::deadlock::cycle;
 use crate::entry::Entry;
 use crate::error::Error;
+use crate::invalidation::CacheInvalidation;
 use crate::key::{covers, without_version};
 use crate::memory::HiddenFront;
 use crate::nested::{Dependencies, Kind, family};
@@ -15,8 +19,8 @@ use crate::sync::{Arc, Ordering, thread_local};
 use crate::tag::Cells;
 
 thread_local! {
-    /// The targets of all writes around the current call.
-    static RUNNING: RefCell<Vec<Arc<[Target]>>> = const { RefCell::new(Vec::new()) };
+    /// The targets of all writes around the current call. A task that a write has spawned may outlive it.
+    static RUNNING: RefCell<Vec<Weak<[Target]>>> = const { RefCell::new(Vec::new()) };
 
     /// The loads between the outermost of these writes and the current call.
     static LOADS: RefCell<Vec<Arc<Claim>>> = const { RefCell::new(Vec::new()) };
@@ -56,25 +60,70 @@ impl Target {
     }
 }
 
-/// Runs the body of a write, or polls it once.
-pub(crate) fn enter<R>(targets: &Arc<[Target]>, body: impl FnOnce() -> R) -> R {
-    struct Leave(bool);
-    impl Drop for Leave {
-        fn drop(&mut self) {
-            let _ = RUNNING.try_with(|all| all.borrow_mut().pop());
-            let _ = IS_RUNNING.try_with(|is_running| is_running.set(self.0));
-        }
+/// Writes that are running, or were.
+#[derive(Debug)]
+pub(crate) struct Writes(SmallVec<[Weak<[Target]>; 1]>);
+
+impl Writes {
+    /// One write. It ends when its targets are dropped.
+    pub(crate) fn of(targets: &Arc<[Target]>) -> Self {
+        Self([Arc::downgrade(targets)].into())
     }
-    let _ = RUNNING.try_with(|all| all.borrow_mut().push(Arc::clone(targets)));
-    let _leave = Leave(IS_RUNNING.try_with(|is_running| is_running.replace(true)).unwrap_or(false));
-    let _front = HiddenFront::new();
-    body()
+
+    /// The writes around the current call, for work that continues in another task.
+    pub(crate) fn for_other_task() -> Self {
+        // The other task cannot tell the loader around it whether it has read something uncommitted.
+        if is_running() {
+            mark_loader_tentative();
+        }
+        Self(RUNNING.try_with(|all| all.borrow().iter().cloned().collect()).unwrap_or_default())
+    }
+
+    /// Runs a part of their bodies.
+    pub(crate) fn enter<R>(&self, body: impl FnOnce() -> R) -> R {
+        struct Leave(usize, bool);
+        impl Drop for Leave {
+            fn drop(&mut self) {
+                let _ = RUNNING.try_with(|all| all.borrow_mut().truncate(self.0));
+                let _ = IS_RUNNING.try_with(|is_running| is_running.set(self.1));
+            }
+        }
+        if !self.0.iter().any(is_alive) {
+            return body();
+        }
+        let outer = RUNNING.try_with(|all| all.borrow().len()).unwrap_or_default();
+        let _ = RUNNING.try_with(|all| all.borrow_mut().extend_from_slice(&self.0));
+        let _leave =
+            Leave(outer, IS_RUNNING.try_with(|is_running| is_running.replace(true)).unwrap_or(false));
+        let _front = HiddenFront::new();
+        body()
+    }
+}
+
+fn is_alive(write: &Weak<[Target]>) -> bool {
+    write.strong_count() > 0
 }
 
 /// Whether the current call is inside a write.
 #[inline]
 pub(crate) fn is_running() -> bool {
-    IS_RUNNING.try_with(Cell::get).unwrap_or(false)
+    #[cold]
+    fn is_any_alive() -> bool {
+        RUNNING.try_with(|all| all.borrow().iter().any(is_alive)).unwrap_or(false)
+    }
+    IS_RUNNING.try_with(Cell::get).unwrap_or(false) && is_any_alive()
+}
+
+/// Whether a write around the current call names the same target, and so invalidates it again later.
+pub(crate) fn repeats(what: &CacheInvalidation) -> bool {
+    any_target(|target| match (target, what) {
+        (Target::Tag(_), CacheInvalidation::Tag(tag)) => target.reaches(Kind::Tag, tag),
+        (Target::Tags(start), CacheInvalidation::Tag(tag)) => {
+            !start.is_empty() && target.reaches(Kind::Tag, tag)
+        }
+        (_, CacheInvalidation::Tag(_)) => false,
+        _ => target.reaches(Kind::Key, &without_version(what.text().unwrap_or_default())),
+    })
 }
 
 /// Whether a write around the current call is going to invalidate the entry.
@@ -130,10 +179,17 @@ impl Claim {
         let is_tentative = is_known
             || self.is_tentative.load(Ordering::Relaxed)
             || (is_running() && any_reaches(self.key.as_str(), cells, self.dependencies().as_deref()));
-        if is_tentative && let Ok(Some(outer)) = LOADS.try_with(|loads| loads.borrow().last().cloned()) {
-            outer.is_tentative.store(true, Ordering::Relaxed);
+        if is_tentative {
+            mark_loader_tentative();
         }
         is_tentative
+    }
+}
+
+/// The result of the innermost load inside a write is for its caller alone.
+fn mark_loader_tentative() {
+    if let Ok(Some(load)) = LOADS.try_with(|loads| loads.borrow().last().cloned()) {
+        load.is_tentative.store(true, Ordering::Relaxed);
     }
 }
 
@@ -148,5 +204,9 @@ fn any_reaches(key: &str, cells: &Cells, dependencies: Option<&Dependencies>) ->
 }
 
 fn any_target(test: impl Fn(&Target) -> bool) -> bool {
-    RUNNING.try_with(|all| all.borrow().iter().any(|targets| targets.iter().any(&test))).unwrap_or(false)
+    RUNNING
+        .try_with(|all| {
+            all.borrow().iter().filter_map(Weak::upgrade).any(|targets| targets.iter().any(&test))
+        })
+        .unwrap_or(false)
 }

@@ -6,7 +6,7 @@ use super::submitted;
 use crate::engine::Engine;
 use crate::invalidation::CacheInvalidation;
 use crate::key::CacheKeyBuilder;
-use crate::tag::Tag;
+use crate::tag::{MAX_TAG_BYTES, Tag};
 
 /// The escaped names of each entity and of its collection.
 static ENTITIES: LazyLock<Vec<(String, Option<String>)>> = LazyLock::new(|| {
@@ -24,22 +24,23 @@ pub fn list_tag(collection: &str) -> Tag {
     Tag::from(format!("%list:{collection}"))
 }
 
-/// What the tag of an entity or a collection means in each namespace of a cache. Nothing for other tags.
+/// What a tag means in each namespace of a cache. That of an entity or a collection also means its lists.
 pub(crate) fn in_namespaces(engine: &Engine, tag: &str) -> Vec<CacheInvalidation> {
+    if engine.db_namespaces.lock().is_empty() {
+        return Vec::new();
+    }
     let name = tag.split_once(':').map(|(name, _)| name);
-    let mut tags = Vec::new();
+    let mut tags = vec![Tag::from(tag)];
     for (entity, collection) in ENTITIES.iter() {
         if name == Some(entity) || collection.as_deref() == Some(tag) {
-            tags.push(Tag::from(tag));
             tags.extend(collection.as_deref().map(list_tag));
         }
-    }
-    if tags.is_empty() {
-        return Vec::new();
     }
     let prefixes: Vec<_> = engine.db_namespaces.lock().iter().map(|namespace| prefix(namespace)).collect();
     prefixes
         .iter()
         .flat_map(|prefix| tags.iter().map(move |tag| CacheInvalidation::Tag(format!("{prefix}{tag}"))))
+        // No entry has a longer one.
+        .filter(|what| what.text().is_some_and(|tag| tag.len() <= MAX_TAG_BYTES))
         .collect()
 }

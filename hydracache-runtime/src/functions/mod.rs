@@ -41,5 +41,6 @@ pub(crate) mod submitted;
 mod suggestion;
 pub(crate) mod tag_template;
 mod tags;
+pub(crate) mod test_failure;
 #[cfg(feature = "tower")]
 pub(crate) mod tower;

@@ -85,6 +85,14 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     /// [`Lagged`](CacheInvalidationReceive::Lagged) if messages were missed.
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver>;
 
+    /// The thread of the application without which [`publish`](Self::publish) cannot finish (default: none).
+    /// That is the thread of a current-thread runtime that runs the connection of the bus.
+    ///
+    /// A blocking write on this thread does not wait for the bus, and logs a warning.
+    fn needs_thread(&self) -> Option<std::thread::ThreadId> {
+        None
+    }
+
     /// Returns earlier messages of one publisher again: all that exist in the range, in order. Returns `None`
     /// unless all of them are available.
     ///

@@ -3,18 +3,28 @@
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use smallvec::SmallVec;
 
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::invalidation::{Ticket, ticket};
 use crate::position::CachePosition;
-use crate::sync::Handle;
+use crate::sync::worker::only_thread_of_runtime;
+use crate::sync::{Handle, block_on};
+use crate::time::sleep::{first_of, system_sleep};
+
+/// How long a blocking wait may stop a current-thread runtime. A bus may need that runtime without saying so.
+/// The buses of this project give up earlier.
+const LONGEST_STANDSTILL: Duration = Duration::from_secs(10);
 
 /// The result of a write or an invalidation, which is already done in this process.
 ///
 /// - `.await` it to get the result and to wait until the invalidation bus has accepted the message. It does
 ///   not wait until other caches have applied it, except in a `HydraCluster`.
+/// - Call [`wait_blocking`](Self::wait_blocking) for the same in code that is not async.
 /// - Call [`fire`](Self::fire) to ignore the result.
-/// - Call [`local`](Self::local) to get the local result in code that is not async.
+/// - Call [`local`](Self::local) to get the result in this process, without waiting.
 ///
 /// Dropping it undoes nothing: the invalidation is published in any case.
 ///
@@ -35,65 +45,70 @@ use crate::sync::Handle;
 #[must_use = "the write is done in this process; `.await` it to learn whether it was published, or call `.fire()` to ignore the result"]
 pub struct WriteReceipt<T = ()> {
     local: Option<CacheResult<T>>,
-    published: Option<Ticket>,
+    /// One for each cache that publishes it.
+    published: SmallVec<[Ticket; 1]>,
 }
 
 impl<T> WriteReceipt<T> {
     pub(crate) fn new(local: CacheResult<T>) -> Self {
-        Self { local: Some(local), published: None }
+        Self { local: Some(local), published: SmallVec::new() }
     }
 
     pub(crate) fn announced(local: CacheResult<T>, published: Option<Ticket>) -> Self {
-        Self { local: Some(local), published }
+        Self { local: Some(local), published: published.into_iter().collect() }
     }
 
     /// A ticket for the publication, if there is one.
     pub(crate) fn ticket(&self) -> Option<Ticket> {
-        self.published.clone()
+        self.published.last().cloned()
     }
 
     pub(crate) fn map<R>(self, change: impl FnOnce(T) -> R) -> WriteReceipt<R> {
         WriteReceipt { local: self.local.map(|local| local.map(change)), published: self.published }
     }
 
-    /// Combines two writes: the first error, and the later publication, which implies the earlier one.
-    pub(crate) fn and(self, later: Self) -> Self {
+    /// Combines two writes: the first error, and the last publication of each cache, which implies its earlier
+    /// ones.
+    pub(crate) fn and(mut self, later: Self) -> Self {
         let local = match (self.local, later.local) {
             (Some(Err(error)), _) => Some(Err(error)),
             (_, later) => later,
         };
-        Self { local, published: later.published.or(self.published) }
+        for ticket in later.published {
+            let (publisher, generation) = (ticket.position().publisher(), ticket.position().generation());
+            self.published.retain(|earlier| {
+                (earlier.position().publisher(), earlier.position().generation()) != (publisher, generation)
+            });
+            self.published.push(ticket);
+        }
+        Self { local, published: self.published }
     }
 
     /// See [`publish_too`](crate::db_support::publish_too).
-    pub(crate) fn publish_too(self, publish: impl Future<Output = CacheResult<()>> + Send + 'static) -> Self {
+    pub(crate) fn publish_too(
+        mut self,
+        publish: impl Future<Output = CacheResult<()>> + Send + 'static,
+    ) -> Self {
         let Ok(runtime) = Handle::try_current() else {
             return self.refused(Error::new(
                 ErrorKind::NotConfirmed,
                 "invalidated in this process, but other processes do not know of it, because publishing it needs a tokio runtime",
             ));
         };
-        let on_bus = self.published;
-        let position = on_bus.as_ref().map(|ticket| ticket.position().clone());
+        let position = self.published.last().map(|ticket| ticket.position().clone());
         let (ticket, resolver) = ticket(position.unwrap_or_else(|| CachePosition::new("", 0, 0)));
         runtime.spawn(async move {
-            let published = publish.await;
-            let on_bus = match on_bus {
-                Some(ticket) => ticket.await,
-                None => Ok(()),
-            };
-            match published {
-                Ok(()) => resolver.finish(on_bus),
-                Err(error) => {
-                    tracing::warn!(%error, "an invalidation could not be published to other processes");
-                    let message = format!(
-                        "invalidated in this process, but other processes do not know of it: {error}; invalidate again"
-                    );
-                    resolver.finish(Err(Error::new(ErrorKind::NotConfirmed, message)));
-                }
-            }
+            resolver.finish(publish.await.map_err(|error| {
+                tracing::warn!(%error, "an invalidation could not be published to other processes");
+                let message = format!(
+                    "invalidated in this process, but other processes do not know of it: {error}; invalidate again"
+                );
+                Error::new(ErrorKind::NotConfirmed, message)
+            }));
         });
-        Self { published: Some(ticket), ..self }
+        // Last, so that its error comes first: unlike that of a bus, it is not retried.
+        self.published.push(ticket.needing(only_thread_of_runtime()));
+        self
     }
 
     /// Replaces the local result by an error.
@@ -114,13 +129,47 @@ impl<T> WriteReceipt<T> {
     }
 }
 
+impl<T: Unpin> WriteReceipt<T> {
+    /// Blocks the thread as long as `.await` would wait, and returns the same result. It needs no async
+    /// runtime, and works inside one.
+    ///
+    /// # Errors
+    ///
+    /// Those of `.await`. On the thread of a current-thread runtime, also
+    /// [`NotConfirmed`](crate::ErrorKind::NotConfirmed) if the bus needs that runtime: at once if the bus
+    /// [says so](crate::CacheInvalidationBus::needs_thread), or else after ten seconds.
+    ///
+    /// ```
+    /// # let cache = hydracache_runtime::HydraCache::local().build();
+    /// cache.invalidate_tag("users").wait_blocking()?;
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    pub fn wait_blocking(mut self) -> CacheResult<T> {
+        let Some(position) = self.published.last().map(|ticket| ticket.position().clone()) else {
+            return self.local();
+        };
+        let waited = if self.published.iter().any(Ticket::needs_this_thread) {
+            None
+        } else if only_thread_of_runtime().is_some() {
+            block_on(first_of(&mut self, system_sleep(LONGEST_STANDSTILL)))
+        } else {
+            Some(block_on(&mut self))
+        };
+        waited.unwrap_or_else(|| {
+            let cause = "this call blocks the only thread of a tokio runtime that publishing may need; call it in \
+                         `spawn_blocking`, or make it async";
+            self.local().and(Err(Error::not_confirmed(position, &cause)))
+        })
+    }
+}
+
 impl<T: Unpin> Future for WriteReceipt<T> {
     type Output = CacheResult<T>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        if let Some(published) = &mut self.published {
+        while let Some(published) = self.published.last_mut() {
             let published = ready!(Pin::new(published).poll(context));
-            self.published = None;
+            self.published.pop();
             if let (Err(error), Some(Ok(_))) = (published, &self.local) {
                 self.local = Some(Err(error));
             }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::thread::{self, ThreadId};
 
 use event_listener::{Event, EventListener};
 
@@ -17,6 +18,8 @@ use crate::sync::{Arc, PlainMutex};
 pub(crate) struct Ticket {
     shared: Arc<Shared>,
     listener: Option<EventListener>,
+    /// A thread without which the message cannot be published.
+    needs: Option<ThreadId>,
 }
 
 /// The sender of a ticket's result. Dropping it reports that the message will not be published.
@@ -33,13 +36,23 @@ struct Shared {
 /// A ticket for the message at `position`, and its sender.
 pub(crate) fn ticket(position: CachePosition) -> (Ticket, Resolver) {
     let shared = Arc::new(Shared { position, outcome: PlainMutex::new(None), resolved: Event::new() });
-    (Ticket { shared: Arc::clone(&shared), listener: None }, Resolver(shared))
+    (Ticket { shared: Arc::clone(&shared), listener: None, needs: None }, Resolver(shared))
 }
 
 impl Ticket {
     /// The position of the message.
     pub(crate) fn position(&self) -> &CachePosition {
         &self.shared.position
+    }
+
+    /// Notes a thread without which the message cannot be published.
+    pub(crate) fn needing(self, thread: Option<ThreadId>) -> Self {
+        Self { needs: thread, ..self }
+    }
+
+    /// Whether this thread would wait in vain if it blocked.
+    pub(crate) fn needs_this_thread(&self) -> bool {
+        self.needs == Some(thread::current().id()) && self.outcome().is_none()
     }
 
     /// The result, if it is known.
@@ -59,7 +72,7 @@ impl Ticket {
 
 impl Clone for Ticket {
     fn clone(&self) -> Self {
-        Self { shared: Arc::clone(&self.shared), listener: None }
+        Self { shared: Arc::clone(&self.shared), listener: None, needs: self.needs }
     }
 }
 

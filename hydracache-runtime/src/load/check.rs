@@ -14,13 +14,14 @@ use super::key_ops::Function;
 use super::loaded::Loaded;
 use super::round::Round;
 use crate::audit::{Auditor, Compare, Comparison, Mode};
-use crate::engine::{Claim, Engine, first_of, system_sleep};
+use crate::engine::{Claim, Engine};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::value::MemoryValue;
 use crate::event::Count;
 use crate::key::KeyRef;
 use crate::sync::Arc;
+use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a sample waits for a source that is usually fast. Its caller could have the answer already.
 const PATIENCE: Duration = Duration::from_secs(1);

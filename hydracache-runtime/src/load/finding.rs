@@ -5,12 +5,13 @@ use std::time::{Duration, Instant};
 use super::key_ops::Function;
 use super::round::Round;
 use crate::audit::{AuditFinding, Auditor, Comparison, Mode, Suspect};
-use crate::engine::{Claim, system_sleep};
+use crate::engine::Claim;
 use crate::entry::cached::Source;
 use crate::entry::{Entry, StoredBy};
 use crate::nested::{Reads, family};
 use crate::observe::journal::{self, Author, Happened, Scope};
 use crate::sync::Arc;
+use crate::time::sleep::system_sleep;
 
 /// How often a test looks whether the invalidation has arrived.
 const PAUSE: Duration = Duration::from_millis(2);

@@ -30,6 +30,7 @@ mod looked;
 mod open_claim;
 mod params;
 mod round;
+pub(crate) mod spawn;
 mod stale_fallback;
 pub(crate) mod task_scope;
 pub(crate) mod value_hook;

@@ -65,6 +65,11 @@ impl TaskScope {
         CURRENT.try_with(|scope| scope.borrow().clone()).unwrap_or_default()
     }
 
+    /// Entering any scope makes all hits of the process slower.
+    pub(super) fn unless_empty(self) -> Option<Self> {
+        (self.scoped.is_some() || self.answers_peer).then_some(self)
+    }
+
     #[inline]
     pub(crate) fn into_scoped(self) -> Option<Scoped> {
         self.scoped

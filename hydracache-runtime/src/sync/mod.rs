@@ -19,8 +19,7 @@ pub(crate) mod model;
 #[cfg(not(hydracache_shuttle))]
 mod park;
 pub(crate) mod stack;
-#[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
-mod worker;
+pub(crate) mod worker;
 
 pub(crate) use std::sync::Arc;
 pub(crate) use std::sync::atomic::Ordering;

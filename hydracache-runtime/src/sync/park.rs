@@ -30,13 +30,15 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
     let unpark = Arc::new(Unpark { thread: thread::current(), woken: AtomicBool::new(false) });
     let waker = Waker::from(Arc::clone(&unpark));
     let mut context = Context::from_waker(&waker);
-    let mut future = pin!(future);
+    // Inside a task, the channels and locks of tokio stay pending once the task has used up its budget. Only
+    // returning to the scheduler would renew it.
+    let mut future = pin!(tokio::task::unconstrained(future));
     loop {
         if let Poll::Ready(output) = future.as_mut().poll(&mut context) {
             return output;
         }
         #[cfg(not(target_family = "wasm"))]
-        super::worker::release_until(&|| unpark.woken.load(Ordering::Acquire));
+        super::worker::release::until(&|| unpark.woken.load(Ordering::Acquire));
         while !unpark.woken.swap(false, Ordering::Acquire) {
             thread::park();
         }
@@ -110,6 +112,16 @@ mod tests {
         assert_eq!(polls, 2, "an unpark from before the call is not a wake-up");
         drop(send);
         waking.join().unwrap();
+    }
+
+    #[tokio::test]
+    async fn the_budget_of_a_task_does_not_stop_a_wait() {
+        for number in 0..1000 {
+            let (send, mut answer) = tokio::sync::oneshot::channel();
+            send.send(number).unwrap();
+            let first_poll = poll_fn(|context| Poll::Ready(std::pin::Pin::new(&mut answer).poll(context)));
+            assert_eq!(block_on(first_poll), Poll::Ready(Ok(number)));
+        }
     }
 
     /// Pending once.

@@ -2,6 +2,9 @@
 
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
+use std::time::SystemTime;
+
+use crate::sync::fork::process_id;
 
 /// A random number that stands for one state of a tag, a key or another group of values.
 ///
@@ -20,9 +23,11 @@ pub struct Marker([u8; 16]);
 impl Marker {
     /// A new marker. No other process gets the same one.
     pub fn random() -> Self {
-        // `RandomState` is seeded by the operating system for each thread, and differs with each call.
-        let random = RandomState::new();
-        Self((u128::from(random.hash_one(0)) << 64 | u128::from(random.hash_one(1))).to_le_bytes())
+        // `RandomState` is seeded by the operating system for each thread, and differs with each call. But the
+        // children of a `fork` inherit it, and a later child can get the id of an earlier one.
+        let (random, process) = (RandomState::new(), (process_id(), SystemTime::now()));
+        let half = |which: u8| u128::from(random.hash_one((process, which)));
+        Self((half(0) << 64 | half(1)).to_le_bytes())
     }
 
     /// A marker with these bytes.

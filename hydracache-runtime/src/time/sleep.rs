@@ -1,11 +1,11 @@
-//! A future that completes when a clock reaches a given time.
+//! Sleeps and timeouts that need no async runtime.
 
-use std::future::Future;
-use std::pin::Pin;
+use std::future::{Future, poll_fn};
+use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use super::clock::{Clock, Tick};
+use super::clock::{Clock, SystemClock, Tick, nanos};
 use super::timer::Alarm;
 use crate::sync::Arc;
 
@@ -35,6 +35,27 @@ impl Future for Sleep {
         this.alarm = Some(this.clock.wake_at(this.until, context.waker().clone()));
         Poll::Pending
     }
+}
+
+/// Sleeps by the clock of the cache.
+pub(crate) fn sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
+    Sleep::until(Arc::clone(clock), Tick::of(&**clock).plus(nanos(duration)))
+}
+
+/// Sleeps by the system clock. Used where the clock of the cache may stand still: it may be a test clock, or
+/// the cache may have been dropped.
+pub(crate) fn system_sleep(duration: Duration) -> Sleep {
+    sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
+}
+
+/// The output of `first`, or `None` if `limit` ends earlier.
+pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
+    let mut first = pin!(first);
+    poll_fn(|context| match first.as_mut().poll(context) {
+        Poll::Ready(output) => Poll::Ready(Some(output)),
+        Poll::Pending => Pin::new(&mut limit).poll(context).map(|()| None),
+    })
+    .await
 }
 
 #[cfg(test)]

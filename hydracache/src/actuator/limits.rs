@@ -18,7 +18,7 @@ use super::problem::Problem;
 const LONGEST_URI: usize = 8 * 1024;
 
 /// The longest body, in bytes.
-const LONGEST_BODY: usize = 16 * 1024;
+pub(super) const LONGEST_BODY: usize = 16 * 1024;
 
 /// Reports that are created at a time.
 const REPORTS: usize = 64;

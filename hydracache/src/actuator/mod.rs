@@ -14,6 +14,9 @@
 //! # let _ = application;
 //! ```
 //!
+//! In actix-web, enable the feature `actix-web`, and add `HydraCacheActuator::discover().actix(path)` as a
+//! service.
+//!
 //! Then open `/actuator/hydracache/ui`. The page answers three questions: is the cache earning its keep, what
 //! is wrong, and which functions cost the most time. Its numbers cover the last 15 minutes.
 //!
@@ -65,6 +68,8 @@
 //! [RFC 9457]: https://www.rfc-editor.org/rfc/rfc9457
 
 mod access;
+#[cfg(feature = "actix-web")]
+mod actix;
 mod events;
 mod limits;
 mod page;
@@ -83,6 +88,8 @@ use hydracache_runtime::insight::Insight;
 use hydracache_runtime::{HydraCacheRegistry, Runtime};
 
 pub use access::{BearerToken, Denied, WriteAccess};
+#[cfg(feature = "actix-web")]
+pub use actix::ActixRoutes;
 use limits::Limits;
 use problem::Problem;
 pub use server::serve;

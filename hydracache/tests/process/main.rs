@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+use std::io::{Read as _, Write as _};
 use std::process::{self, Command};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -120,6 +121,47 @@ fn timers_and_sweeps_continue_after_a_fork() {
             assert!(!stores(&connected), "it would miss invalidations");
         }));
         process::exit(in_child.is_err().into());
+    });
+}
+
+#[test]
+fn the_children_of_a_fork_get_different_markers() {
+    in_own_process("the_children_of_a_fork_get_different_markers", &[], || {
+        hydracache::Marker::random();
+        let markers = [(); 2].map(|()| {
+            let (mut from_child, mut to_parent) = std::io::pipe().unwrap();
+            let fork::Fork::Parent(child) = fork::fork().unwrap() else {
+                to_parent.write_all(hydracache::Marker::random().as_bytes()).unwrap();
+                process::exit(0);
+            };
+            let mut marker = [0; 16];
+            from_child.read_exact(&mut marker).unwrap();
+            assert_eq!(fork::waitpid(child).unwrap(), 0);
+            marker
+        });
+        assert_ne!(markers[0], markers[1]);
+    });
+}
+
+/// Keeps its worker until a caller waits for it, and for longer than a runtime may seem to stall.
+#[cached]
+fn busy() -> u32 {
+    eventually(|| busy::stats().single_flight_joins == 1);
+    let joined = Instant::now();
+    eventually(|| joined.elapsed() > Duration::from_millis(200));
+    1
+}
+
+#[test]
+fn a_wait_in_a_local_set_does_not_panic() {
+    in_own_process("a_wait_in_a_local_set_does_not_panic", &[], || {
+        // As `panic = "abort"` does.
+        panic::set_hook(Box::new(|_| process::abort()));
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
+        runtime.spawn(async { busy() });
+        eventually(|| busy::stats().loads == 1);
+        let local = tokio::task::LocalSet::new();
+        assert_eq!(local.block_on(&runtime, local.spawn_local(async { busy() })).unwrap(), 1);
     });
 }
 

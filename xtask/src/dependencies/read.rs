@@ -60,9 +60,16 @@ fn graph(
         .into_iter()
         .find(|package| package.name == folder)
         .with_context(|| format!("the workspace has no crate `{folder}`"))?;
+    let packages = names(&tree(package, "{p}", selection)?);
+    ensure!(packages.len() > 1, "`cargo tree` listed no dependency of `{folder}`");
+    Ok(Graph { folder, features, packages })
+}
+
+/// A line in this format for each crate that a user of the package compiles.
+pub(super) fn tree(package: &Package, format: &str, selection: &[&str]) -> anyhow::Result<String> {
     let specification = workspace::specification(package);
     let mut command = workspace::cargo(&["tree", "--package", &specification, "--edges", "normal"]);
-    command.args(["--target", "all", "--prefix", "none", "--format", "{p}"]).args(selection);
+    command.args(["--target", "all", "--prefix", "none", "--format", format]).args(selection);
     let output = command.output().with_context(|| format!("cannot start {}", workspace::shown(&command)))?;
     ensure!(
         output.status.success(),
@@ -70,9 +77,7 @@ fn graph(
         workspace::shown(&command),
         String::from_utf8_lossy(&output.stderr).trim_end()
     );
-    let packages = names(&String::from_utf8_lossy(&output.stdout));
-    ensure!(packages.len() > 1, "{} listed no dependency", workspace::shown(&command));
-    Ok(Graph { folder, features, packages })
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// The package names in lines of the form `name vVERSION (source)`, without duplicates.

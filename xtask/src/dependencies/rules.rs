@@ -20,12 +20,16 @@ const USER_OF_ALL: &[&str] = &["hydracache", "hydracache-cluster", "hydracache-d
 const TABLE: &[Row] = &[
     Row { folder: "hydracache-macros", ours: &[], optional: &[] },
     Row { folder: "hydracache-runtime", ours: &[], optional: &[] },
-    Row { folder: "hydracache-db", ours: &["hydracache-runtime", "hydracache-macros"], optional: &[] },
+    Row {
+        folder: "hydracache-db",
+        ours: &["hydracache", "hydracache-runtime", "hydracache-macros"],
+        optional: &[],
+    },
     Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[] },
     Row {
         folder: "hydracache",
         ours: &["hydracache-macros", "hydracache-runtime"],
-        optional: &["hydracache-db", "hydracache-cluster"],
+        optional: &["hydracache-cluster"],
     },
     Row { folder: "ui-tests", ours: USER_OF_DATABASES, optional: &[] },
     Row { folder: "ui-tests/compatibility", ours: USER_OF_ALL, optional: &[] },

@@ -43,7 +43,6 @@ fn the_intended_dependencies_are_allowed() {
     let facade = vec![
         ours("hydracache-macros"),
         ours("hydracache-runtime"),
-        optional(ours("hydracache-db")),
         optional(ours("hydracache-cluster")),
         optional(outside("axum")),
     ];
@@ -92,8 +91,8 @@ fn development_dependencies_count() {
 
 #[test]
 fn database_and_cluster_are_optional_in_the_facade() {
-    let facade = member("hydracache", vec![ours("hydracache-db"), optional(ours("hydracache-cluster"))]);
-    assert_eq!(broken(facade), ["hydracache -> hydracache-db"]);
+    let facade = member("hydracache", vec![ours("hydracache-cluster")]);
+    assert_eq!(broken(facade), ["hydracache -> hydracache-cluster"]);
 }
 
 #[test]

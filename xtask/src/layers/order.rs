@@ -13,20 +13,24 @@ pub(super) struct Layers {
 pub(super) const CRATES: &[Layers] = &[
     Layers {
         folder: "hydracache",
-        rows: &[&[
-            "__private",
-            "actuator",
-            "attributes",
-            "guide",
-            "limits",
-            "moving_over",
-            "nested",
-            "audit",
-            "prelude",
-            "sharing",
-            "telemetry",
-            "upgrading",
-        ]],
+        rows: &[
+            &[
+                "__private",
+                "actuator",
+                "attributes",
+                "guide",
+                "limits",
+                "moving_over",
+                "nested",
+                "audit",
+                "prelude",
+                "sharing",
+                "telemetry",
+                "upgrading",
+            ],
+            &["connection"],
+            &["diesel"],
+        ],
     },
     Layers {
         folder: "hydracache-macros",
@@ -69,7 +73,7 @@ pub(super) const CRATES: &[Layers] = &[
             &["core", "nats_bus", "redis_bus", "redis_tier", "storage"],
             &["numbered_stream", "raft", "redis_server"],
             &["registry"],
-            &["background", "error", "fault_injection", "time_limit", "transport"],
+            &["background", "error", "fault_injection", "time_limit", "tls_provider", "transport"],
         ],
     },
     Layers {

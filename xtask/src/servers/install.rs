@@ -72,7 +72,8 @@ fn refusal(missing: &[&Kind]) -> String {
         }),
     );
     lines.push(format!("To install them on Debian or Ubuntu: sudo {}", install_line(missing).join(" ")));
-    let variables: Vec<&str> = missing.iter().map(|kind| kind.variable).collect();
+    let variables: Vec<&str> =
+        missing.iter().map(|kind| kind.variable).filter(|name| !name.is_empty()).collect();
     lines.push(format!(
         "To use running servers instead, set these variables to their URLs: {}",
         variables.join(", ")

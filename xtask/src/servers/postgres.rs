@@ -82,6 +82,22 @@ pub(super) fn is_installed() -> bool {
     programs().is_some()
 }
 
+/// Whether Diesel can link libpq. The variable and the two programs are the ways in which it searches.
+pub(super) fn has_client_library() -> bool {
+    let ask = |program: &str, arguments: &[&str]| {
+        let output = std::process::Command::new(program).args(arguments).output().ok()?;
+        output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+    let in_folder = |folder: &str| {
+        ["so", "dylib", "a"]
+            .iter()
+            .any(|end| Path::new(folder.trim()).join("libpq").with_extension(end).exists())
+    };
+    std::env::var_os("PQ_LIB_DIR").is_some()
+        || ask("pkg-config", &["--exists", "libpq"]).is_some()
+        || ask("pg_config", &["--libdir"]).is_some_and(|folder| in_folder(&folder))
+}
+
 /// The folder of the programs: one in `PATH`, or Debian's newest version.
 fn programs() -> Option<PathBuf> {
     let names = std::fs::read_dir(DEBIAN).into_iter().flatten().filter_map(|entry| {

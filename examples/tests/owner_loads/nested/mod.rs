@@ -9,8 +9,3 @@ mod in_cluster;
 mod on_redis;
 mod pages;
 mod race;
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../../hydracache-cluster/tests/simulation/random.rs"]
-mod random;
-#[path = "../../../../hydracache-cluster/tests/redis/shared.rs"]
-mod shared;

@@ -9,7 +9,7 @@ use hydracache_cluster::RedisTier;
 use super::audit::finding;
 use super::pages::even_row;
 use super::race::Race;
-use super::shared::redis;
+use crate::shared::redis;
 
 /// The variable with the folder of the race. It marks the process that the test has started.
 const FOLDER: &str = "HYDRACACHE_NESTED_FOLDER";

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 
 use super::counter::Counter;
 use super::pages::{PAGES, ROWS, invalidate, page, rows_of_page, version};
-use super::random::Random;
+use crate::random::Random;
 
 const WRITES_IN_1000_READS: u64 = 20;
 

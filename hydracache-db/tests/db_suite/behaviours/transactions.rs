@@ -38,6 +38,20 @@ pub(crate) async fn only_the_commit_invalidates<A: Adapter>(suite: Suite<A>) {
     assert_eq!(suite.names().await, ["Augusta", "Grace", "Edith"]);
 }
 
+#[hydracache::cached(tags = ["reports"])]
+fn report() -> u32 {
+    1
+}
+
+pub(crate) async fn a_tag_of_a_transaction_reaches_annotated_functions<A: Adapter>(suite: Suite<A>) {
+    let functions = hydracache::Runtime::builder().cache(suite.users.cache().clone()).build().unwrap();
+    functions.sync_scope(report);
+    for (end, expected) in [(End::Rollback, Some(1)), (End::Commit, None)] {
+        suite.transact(Write::default().tag("reports"), end).await.unwrap();
+        assert_eq!(functions.sync_scope(report::peek), expected);
+    }
+}
+
 /// Checks that a transaction which ends without a commit changes neither the database nor the cache.
 async fn assert_changes_nothing<A: Adapter>(suite: &Suite<A>, end: End) {
     suite.name(1).await;

@@ -8,7 +8,7 @@ use crate::cached::args::{Args, Returns};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::return_type::{is_plain, value_part};
 use crate::diagnostics::Errors;
-use crate::parsing::types::{borrowed, borrowed_static, is_transaction, opaque};
+use crate::parsing::types::{borrowed, borrowed_static, opaque};
 
 pub(super) fn check(signature: &Signature, errors: &mut Errors) {
     let item = &signature.item;
@@ -26,23 +26,6 @@ pub(super) fn check(signature: &Signature, errors: &mut Errors) {
             "a method with `&mut self` cannot be cached, because a cache hit would skip its changes: take `&self`, or \
              cache only the part that reads",
         );
-    }
-    for argument in &signature.arguments {
-        if is_transaction(&argument.ty) {
-            errors.on(
-                &argument.ty,
-                "a cached function cannot read in a transaction, because what it reads may never be committed: take the \
-                 connection pool instead, or remove `#[cached]`",
-            );
-        } else if let Type::Reference(reference) = &argument.ty
-            && reference.mutability.is_some()
-        {
-            errors.on(
-                reference,
-                "a cached function cannot take `&mut`, because a cache hit would skip its changes: take `&`, or a handle that \
-                 is cheap to clone, such as a connection pool",
-            );
-        }
     }
     if !signature.is_associated() && mentions_self(item) {
         errors.at(

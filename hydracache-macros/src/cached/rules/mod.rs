@@ -1,6 +1,7 @@
 //! Rules about options that contradict each other or do not fit the function.
 
 mod bulk;
+mod connection;
 mod function;
 mod loader;
 pub(crate) mod refresh;
@@ -12,6 +13,7 @@ use crate::diagnostics::Errors;
 
 pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     function::check(signature, errors);
+    connection::check(args, signature, errors);
     check_skip(args, signature, errors);
     if signature.has_receiver() {
         check_method(args, signature, errors);

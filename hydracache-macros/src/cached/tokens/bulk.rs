@@ -37,6 +37,14 @@ impl Bulk {
     }
 }
 
+/// Statements before all loads of a call, before each of them, and inside its future.
+#[derive(Default)]
+struct Passing {
+    before: TokenStream,
+    for_each_load: TokenStream,
+    in_load: TokenStream,
+}
+
 impl Expansion<'_> {
     /// Look all keys up, and load those that are missing.
     pub(crate) fn bulk_call(&self, bulk: &Bulk) -> TokenStream {
@@ -44,11 +52,8 @@ impl Expansion<'_> {
         let (runtime, returned) = (runtime_at(span), &self.returned);
         let Bulk { name, key, borrowed } = bulk;
         let (entry, sharing, form, site) = (self.entry_of_one(), self.sharing(), self.form(key), self.site());
-        let again =
-            self.signature.arguments.iter().filter(|argument| argument.name != *name).map(|argument| {
-                let name = &argument.name;
-                quote_spanned!(generated(argument.ty.span())=> let #name = #runtime::again(&#name);)
-            });
+        let (holds, entry) = self.unless_in_transaction(entry);
+        let Passing { before, for_each_load, in_load } = self.passing_to_loads(name);
         let names = self.signature.arguments.iter().map(|argument| &argument.name);
         let this = self.signature.item.sig.receiver().map(|receiver| &receiver.self_token);
         let this = this.map(|this| quote!(#this,));
@@ -56,7 +61,7 @@ impl Expansion<'_> {
         let held = borrowed.then(|| quote_spanned!(span=> let #name = &#name;));
         let call = self.trusted(quote_spanned!(span=> #body(#this #(#names),*)));
         let (function, called) = if self.signature.is_async() {
-            (quote!(load_many), quote_spanned!(span=> async move { #held #call.await }))
+            (quote!(load_many), quote_spanned!(span=> async move { #held #in_load #call.await }))
         } else {
             (quote!(load_many_blocking), quote_spanned!(span=> { #held #call }))
         };
@@ -67,7 +72,9 @@ impl Expansion<'_> {
         } else {
             quote!(#name)
         };
-        let load = quote_spanned! {span=>
+        let prepare = quote_spanned! {span=>
+            #holds
+            #before
             let __keys: #runtime::Vec<#key> = #all;
             let __bulk = #runtime::Bulk {
                 keys: __keys,
@@ -75,12 +82,47 @@ impl Expansion<'_> {
                 sharing: #sharing,
                 site: #site,
             };
+        };
+        let loading = quote_spanned! {span=>
             #runtime::#function::<#returned, _, _, _ #(, #loading)*>(__bulk, #form, |#name: #runtime::Vec<#key>| {
-                #(#again)*
+                #for_each_load
                 #called
             })
         };
-        if self.signature.is_async() { quote_spanned!(span=> #load.await) } else { load }
+        let loaded = if self.signature.is_async() { quote_spanned!(span=> #loading.await) } else { loading };
+        if before.is_empty() {
+            return quote_spanned!(span=> #prepare #loaded);
+        }
+        // Before the edition 2024, the last expression would borrow the lenders for too long.
+        quote_spanned!(span=> #prepare let __loaded = #loaded; __loaded)
+    }
+
+    /// The statement that asks the connections, and `entry` for a call that may have to bypass the cache.
+    fn unless_in_transaction(&self, entry: TokenStream) -> (TokenStream, TokenStream) {
+        let span = self.output_span();
+        let Some(condition) = self.condition() else { return (TokenStream::new(), entry) };
+        (
+            quote_spanned!(span=> let __holds = #condition;),
+            quote_spanned!(span=> let __looks = __looks && __holds; ({ #entry }).when(__holds)),
+        )
+    }
+
+    /// How the arguments besides `keys` reach each load of a call. They are cloned, and connections are lent.
+    fn passing_to_loads(&self, keys: &Ident) -> Passing {
+        let mut passing = Passing::default();
+        for argument in self.signature.arguments.iter().filter(|argument| argument.name != *keys) {
+            let (name, span) = (&argument.name, generated(argument.ty.span()));
+            let runtime = runtime_at(self.output_span());
+            if !argument.is_exclusive() {
+                passing.for_each_load.extend(quote_spanned!(span=> let #name = #runtime::again(&#name);));
+            } else if self.signature.is_async() {
+                passing.before.extend(quote_spanned!(span=> let #name = &#runtime::Lender::new(#name);));
+                passing.in_load.extend(quote_spanned!(span=> let #name = &mut **#name.lock().await;));
+            } else {
+                passing.for_each_load.extend(quote_spanned!(span=> let #name = &mut *#name;));
+            }
+        }
+        passing
     }
 
     /// How a bulk function returns its values: as a map or as a list.

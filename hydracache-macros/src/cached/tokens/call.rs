@@ -4,6 +4,7 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
+use super::connection::is_outside_transaction;
 use super::{Expansion, runtime_at};
 use crate::cached::args::Adopt;
 use crate::diagnostics::generated;
@@ -122,13 +123,14 @@ impl Expansion<'_> {
         self.trusted(quote_spanned!(self.output_span()=> #body(#this #(#names),*)))
     }
 
-    /// Whether this call uses the cache, if the attribute has conditions.
-    fn condition(&self) -> Option<TokenStream> {
+    /// Whether this call uses the cache, if the attribute has conditions or the function has connections.
+    pub(super) fn condition(&self) -> Option<TokenStream> {
         let conditions = self.args.enabled.iter().chain(&self.args.when);
         let each: Vec<_> = conditions
             .map(|condition| {
                 quote_spanned!(generated(condition.span())=> ({ let __holds: bool = #condition; __holds }))
             })
+            .chain(self.signature.connections().map(is_outside_transaction))
             .collect();
         let patterns = self.borrowed_patterns(&self.condition_uses);
         (!each.is_empty()).then(|| quote!({ #patterns #(#each)&&* }))

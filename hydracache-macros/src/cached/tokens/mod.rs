@@ -9,6 +9,7 @@ pub(crate) mod bulk;
 mod by_reference;
 mod call;
 mod captures;
+pub(crate) mod connection;
 mod deprecated;
 mod description;
 mod handle;

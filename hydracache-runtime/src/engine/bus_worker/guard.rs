@@ -2,7 +2,7 @@
 
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Weak;
 use std::task::Poll;
 use std::time::Duration;
@@ -11,37 +11,12 @@ use tokio::task::spawn_blocking;
 
 use super::MAX_RETRY_DELAY;
 use crate::engine::Engine;
-use crate::entry::load_policy::nanos;
 use crate::error::Error;
 use crate::invalidation::{CacheInvalidationReceive, CacheInvalidationReceiver};
-use crate::sync::Arc;
-use crate::time::clock::{Clock, SystemClock, Tick};
-use crate::time::sleep::Sleep;
 
 /// The next retry delay.
 pub(super) fn double(retry_delay: Duration) -> Duration {
     (2 * retry_delay).min(MAX_RETRY_DELAY)
-}
-
-/// Sleeps by the clock of the cache.
-pub(super) fn sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
-    Sleep::until(Arc::clone(clock), Tick::of(&**clock).plus(nanos(duration)))
-}
-
-/// Sleeps by the system clock. Used where the clock of the cache may stand still: it may be a test clock, or
-/// the cache may have been dropped.
-pub(crate) fn system_sleep(duration: Duration) -> Sleep {
-    sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
-}
-
-/// The output of `first`, or `None` if `limit` ends earlier.
-pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
-    let mut first = pin!(first);
-    poll_fn(|context| match first.as_mut().poll(context) {
-        Poll::Ready(output) => Poll::Ready(Some(output)),
-        Poll::Pending => Pin::new(&mut limit).poll(context).map(|()| None),
-    })
-    .await
 }
 
 /// Awaits a call of the bus. Turns a panic of the call or of its future into an error.

@@ -2,8 +2,8 @@
 //! applies those of other caches.
 //!
 //! The thread has its own small tokio runtime for transports that need one. So a cache with a bus can be
-//! built anywhere. The thread holds the cache weakly. After the cache was dropped, it publishes the remaining
-//! messages and ends. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
+//! built anywhere. The thread holds the cache weakly. After the cache was dropped, it sends the remaining
+//! messages and values, and ends. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
 //!
 //! Known limits:
 //!
@@ -17,23 +17,23 @@ mod publisher;
 mod subscriber;
 
 use std::future::poll_fn;
-use std::hash::{BuildHasher, RandomState};
 use std::pin::pin;
 use std::sync::mpsc;
 use std::task::Poll;
-use std::time::{Duration, SystemTime};
-use std::{process, thread};
+use std::thread::{self, ThreadId};
+use std::time::Duration;
 
 use tokio::runtime::{Builder, Handle, Runtime};
 
-use super::{Engine, next_id};
+use super::Engine;
+use super::unsent::Unsent;
 use crate::error::{Error, ErrorKind};
 use crate::invalidation::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceiver, Positions, PublishQueue, Ticket,
 };
 use crate::sync::Arc;
+use crate::tier::Marker;
 
-pub(crate) use guard::{first_of, system_sleep};
 use publisher::Publisher;
 use subscriber::Subscriber;
 
@@ -52,12 +52,14 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub(super) struct Link {
     queue: Arc<PublishQueue>,
+    /// See [`CacheInvalidationBus::needs_thread`].
+    needs_thread: Option<ThreadId>,
 }
 
 impl Link {
     /// Queues an invalidation that was applied here.
     pub(super) fn announce(&self, what: CacheInvalidation) -> Ticket {
-        self.queue.push(what)
+        self.queue.push(what).needing(self.needs_thread)
     }
 
     /// A ticket for the latest invalidation that is not published yet. `None` if all are.
@@ -140,6 +142,7 @@ impl Engine {
             Builder::new_current_thread().enable_all().build().map_err(|error| refuse("runtime", error))?;
         let bus = bus(runtime.handle().clone());
         let queue = Arc::new(PublishQueue::new(&node, generation));
+        let (needs_thread, unsent) = (bus.needs_thread(), Arc::clone(self.unsent()));
         let receiver = {
             let _in_runtime = runtime.enter();
             bus.subscribe()
@@ -159,18 +162,17 @@ impl Engine {
             bus,
             positions,
         };
-        // Neither can fail: the thread waits in `recv`, and the builder calls this function once.
-        let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver }));
-        let _ = self.link.set(Link { queue });
+        // None can fail: the thread waits in `recv`, and the builder calls this function once.
+        let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver, unsent }));
+        let _ = self.unsent().invalidations.set(Arc::clone(&queue));
+        let _ = self.link.set(Link { queue, needs_thread });
         Ok(())
     }
 }
 
 /// A number that identifies this cache on the bus. A restarted node gets a new one.
 fn new_generation() -> u64 {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    // `RandomState` is seeded with randomness of the operating system.
-    RandomState::new().hash_one((now.as_nanos(), process::id(), next_id()))
+    xxhash_rust::xxh3::xxh3_64(Marker::random().as_bytes())
 }
 
 /// The work of the thread.
@@ -178,6 +180,7 @@ struct BusWorker {
     publisher: Publisher,
     subscriber: Subscriber,
     receiver: Box<dyn CacheInvalidationReceiver>,
+    unsent: Arc<Unsent>,
 }
 
 impl BusWorker {
@@ -196,7 +199,10 @@ impl BusWorker {
     /// Publishes and receives until the cache was dropped and its messages are published, or the bus accepts
     /// no more.
     async fn run(&mut self) {
-        let mut publishing = pin!(self.publisher.run());
+        let mut publishing = pin!(async {
+            self.publisher.run().await;
+            self.unsent.sent().await;
+        });
         let mut gave_up = pin!(self.publisher.give_up_after_close());
         let mut receiving = pin!(self.subscriber.run(&mut self.receiver));
         let mut receives = true;

@@ -9,7 +9,7 @@
 use std::sync::Weak;
 use std::time::{Duration, Instant};
 
-use super::guard::{catch_panics, double, first_of, sleep, system_sleep, with_engine};
+use super::guard::{catch_panics, double, with_engine};
 use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT};
 use crate::engine::Engine;
 use crate::error::Error;
@@ -17,6 +17,7 @@ use crate::event::Count;
 use crate::invalidation::{CacheInvalidationBus, CacheInvalidationMessage, PublishQueue};
 use crate::sync::Arc;
 use crate::time::clock::Clock;
+use crate::time::sleep::{first_of, sleep, system_sleep};
 
 /// How often a cache publishes its position, so that receivers notice the loss of its last message.
 const POSITION_INTERVAL: Duration = Duration::from_secs(5);

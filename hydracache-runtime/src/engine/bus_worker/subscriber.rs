@@ -12,7 +12,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use super::FIRST_RETRY_DELAY;
-use super::guard::{Closed, catch_panics, double, drop_receiver, first_of, sleep, system_sleep, with_engine};
+use super::guard::{Closed, catch_panics, double, drop_receiver, with_engine};
 use crate::engine::{Engine, Initiator};
 use crate::event::Count;
 use crate::invalidation::{
@@ -21,6 +21,7 @@ use crate::invalidation::{
 };
 use crate::sync::Arc;
 use crate::time::clock::Clock;
+use crate::time::sleep::{first_of, sleep, system_sleep};
 
 /// How long the bus may take to replay missing messages.
 const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);

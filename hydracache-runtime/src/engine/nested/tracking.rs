@@ -1,8 +1,9 @@
-//! How a loader leaves calls out of its dependencies, and takes those of other tasks in.
+//! How a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in.
 
 use std::future::{Future, IntoFuture, poll_fn};
 use std::pin::pin;
 
+use crate::engine::own_write::Writes;
 use crate::engine::scope::{track_in, with_reads};
 use crate::nested::Reads;
 use crate::sync::Arc;
@@ -32,10 +33,13 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
     track_in(None, calls)
 }
 
-/// Makes the loader that calls this function depend on the cached calls of a future, also in another task.
+/// Makes a future a part of the loader or the annotated write that calls this function, also in another task.
 ///
-/// Calls after the end of the loader do not count. Outside a loader it changes nothing. It is as cancel safe
+/// The loader depends on its cached calls. Inside the write, they read the new values back. Calls after the
+/// end of the loader or the write are ordinary ones, and outside both it changes nothing. It is as cancel safe
 /// as `calls`.
+///
+/// [`spawn`](crate::spawn) does this for a task of tokio.
 ///
 /// ```
 /// # async fn loader(cache: hydracache_runtime::HydraCache) {
@@ -44,8 +48,11 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 /// # }
 /// ```
 pub fn tracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
-    let (reads, calls) = (with_reads(Arc::clone), calls.into_future());
-    async move { if reads.is_some() { noted_in(reads, calls).await } else { calls.await } }
+    let (caller, calls) = (Caller::current(), calls.into_future());
+    async move {
+        let mut calls = pin!(calls);
+        poll_fn(|context| caller.enter(|| calls.as_mut().poll(context))).await
+    }
 }
 
 /// As [`tracked`], for a closure that runs on another thread.
@@ -55,8 +62,24 @@ pub fn tracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
 /// let name = std::thread::spawn(hydracache_runtime::tracked_sync(move || cache.peek::<String>("name"))).join();
 /// ```
 pub fn tracked_sync<R>(calls: impl FnOnce() -> R) -> impl FnOnce() -> R {
-    let reads = with_reads(Arc::clone);
-    move || if reads.is_some() { track_in(reads.as_ref(), calls) } else { calls() }
+    let caller = Caller::current();
+    move || caller.enter(calls)
+}
+
+/// The loader and the writes around a call.
+struct Caller {
+    reads: Option<Arc<Reads>>,
+    writes: Writes,
+}
+
+impl Caller {
+    fn current() -> Self {
+        Self { reads: with_reads(Arc::clone), writes: Writes::for_other_task() }
+    }
+
+    fn enter<R>(&self, work: impl FnOnce() -> R) -> R {
+        self.writes.enter(|| if self.reads.is_some() { track_in(self.reads.as_ref(), work) } else { work() })
+    }
 }
 
 /// Awaits `calls`, and notes what they read in `reads`, or nowhere.

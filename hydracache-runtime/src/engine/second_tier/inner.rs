@@ -4,12 +4,12 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use super::SecondTier;
-use crate::engine::bus_worker::system_sleep;
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::nested::{Dependencies, Kind, Name};
 use crate::tag::MAX_TAGS;
 use crate::tier::{Marker, SeenMarkers};
+use crate::time::sleep::system_sleep;
 
 impl SecondTier {
     /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the

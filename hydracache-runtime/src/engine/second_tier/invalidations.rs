@@ -37,6 +37,7 @@ impl Engine {
                 counts: Counts::default(),
                 unqueued: AtomicU64::new(0),
                 worker,
+                unsent: Arc::clone(self.unsent()),
             });
             let _ = self.second_tier.set(Arc::clone(&tier));
             Arc::new(Publisher(tier))

@@ -6,13 +6,13 @@ use bytes::Bytes;
 
 use super::store::{Target, TierWrite};
 use super::{MARKER_TTL, SecondTier};
-use crate::engine::bus_worker::{first_of, system_sleep};
 use crate::engine::{Engine, EntrySettings, EntrySpec};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::is_private;
 use crate::nested::Name;
 use crate::sync::{Arc, Ordering};
 use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead, Token, Value};
+use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
 const CLAIM_TTL: Duration = Duration::from_secs(10);

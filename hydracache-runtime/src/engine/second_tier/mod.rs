@@ -32,11 +32,12 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 use super::Engine;
-use super::bus_worker::{first_of, system_sleep};
+use super::unsent::Unsent;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::tier::{Breaker, CopyUse, Counts, Names, Near, SeenMarkers, Tier, TierStatus};
 use crate::time::clock::{SystemClock, Tick, nanos};
+use crate::time::sleep::{first_of, system_sleep};
 
 pub(crate) use look::{FoundInTier, TierAnswer, TierLookup};
 pub(crate) use store::TierWrite;
@@ -72,6 +73,7 @@ pub(crate) struct SecondTier {
     unqueued: AtomicU64,
     /// The runtime of the thread that sends invalidations. It also stores loaded values.
     worker: Handle,
+    unsent: Arc<Unsent>,
 }
 
 impl fmt::Debug for SecondTier {

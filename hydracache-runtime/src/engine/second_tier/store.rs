@@ -123,7 +123,7 @@ impl TierWrite {
                 Ok(payload) => payload,
                 Err(error) => {
                     tracing::debug!(%error, "a value could not be encoded for the second tier");
-                    return target.remove();
+                    return drop(target.give_back().await);
                 }
             };
             match target.store(&entry, inner, copy_use, payload, ttl).await {
@@ -315,8 +315,8 @@ impl SecondTier {
         Ok(())
     }
 
-    /// Runs work on the thread of the tier. After the cache was dropped, it may be lost.
+    /// Runs work on the thread of the tier.
     pub(super) fn in_background(&self, work: impl Future<Output = ()> + Send + 'static) {
-        drop(self.worker.spawn(work));
+        drop(self.worker.spawn(self.unsent.count(work)));
     }
 }

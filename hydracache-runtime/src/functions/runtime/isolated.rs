@@ -6,6 +6,7 @@ use super::{Runtime, RuntimeBuilder};
 use crate::cache::HydraCache;
 use crate::functions::call_site::CacheChoice;
 use crate::functions::submitted;
+use crate::functions::test_failure::TestFailure;
 
 impl Runtime {
     /// A runtime for one test: an empty local cache for each name that the annotated functions of the program
@@ -34,13 +35,19 @@ impl Runtime {
 
     /// Runs a test on one thread. Every task that it spawns uses this runtime as well.
     pub(crate) fn run_test<F: Future>(&self, test: F) -> F::Output {
-        let scope = self.task_scope();
-        let threads = scope.clone();
+        let (scope, failure) = (self.task_scope(), TestFailure::default());
+        let of_threads = (scope.clone(), failure.clone());
         let tokio = tokio::runtime::Builder::new_current_thread()
             .enable_all()
-            .on_thread_start(move || threads.clone().enter_thread())
+            .on_thread_start(move || {
+                of_threads.0.clone().enter_thread();
+                of_threads.1.enter_thread();
+            })
             .build()
             .expect("a runtime with one thread needs no resources that could be missing");
-        scope.enter(|| tokio.block_on(test))
+        failure.enter_thread();
+        let output = scope.enter(|| tokio.block_on(test));
+        failure.finish();
+        output
     }
 }

@@ -40,6 +40,7 @@ pub(crate) struct PublishQueue {
     generation: u64,
     state: PlainMutex<State>,
     work: Event,
+    progress: Event,
 }
 
 #[derive(Debug, Default)]
@@ -100,7 +101,8 @@ impl Queued {
 impl PublishQueue {
     /// An empty queue. The first message gets the number 1.
     pub(crate) fn new(publisher: &str, generation: u64) -> Self {
-        Self { publisher: publisher.into(), generation, state: PlainMutex::default(), work: Event::new() }
+        let (work, progress) = (Event::new(), Event::new());
+        Self { publisher: publisher.into(), generation, state: PlainMutex::default(), work, progress }
     }
 
     /// Queues an invalidation that was already done in this process. The ticket completes when it is
@@ -173,6 +175,23 @@ impl PublishQueue {
         drop(state);
         for resolver in published.iter().flat_map(|queued| &queued.resolvers) {
             resolver.published();
+        }
+        self.progress.notify(usize::MAX);
+    }
+
+    /// Waits until all messages that are queued now are published, also through failed attempts.
+    ///
+    /// Cancel safe.
+    pub(crate) fn wait_until_published(&self) -> impl Future<Output = ()> {
+        let last = self.state.lock().assigned;
+        async move {
+            loop {
+                let progress = self.progress.listen();
+                if self.state.lock().confirmed >= last {
+                    return;
+                }
+                progress.await;
+            }
         }
     }
 

@@ -1,0 +1,23 @@
+//! Blocking code with a real Redis and in a cluster.
+#![cfg(feature = "actix")]
+
+mod executors;
+mod exit;
+mod service;
+
+use std::time::Duration;
+
+use hydracache::{HydraCache, LocalBuilder, Marker};
+use hydracache_cluster::RedisTier;
+
+/// A timeout that only a broken server reaches.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// A name for a database or a prefix.
+fn unique() -> String {
+    format!("test{:x}", u128::from_le_bytes(*Marker::random().as_bytes()))
+}
+
+fn on_redis(url: &str, prefix: &str) -> LocalBuilder {
+    HydraCache::local().tier(RedisTier::connect(url).prefix(prefix)).tier_timeout(PATIENCE)
+}

@@ -1,0 +1,67 @@
+//! Encrypted connections to Redis.
+//!
+//! The client of Redis could open them. But its features for TLS would also change the other connections of
+//! the program, for example from OpenSSL to rustls.
+
+use std::sync::Arc;
+
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::{ClientConfig, RootCertStore};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+
+use crate::tls_provider::provider;
+
+/// The contents of PEM files.
+#[derive(Clone, Default)]
+pub(super) struct Certificates {
+    /// By default, the authorities of the system are trusted.
+    pub(super) authority: Option<Vec<u8>>,
+    /// The chain and the private key of this client.
+    pub(super) own: Option<(Vec<u8>, Vec<u8>)>,
+}
+
+impl Certificates {
+    pub(super) fn is_empty(&self) -> bool {
+        self.authority.is_none() && self.own.is_none()
+    }
+
+    /// Connects to a server whose certificate is valid for `name`.
+    pub(super) async fn connect(&self, to: (&str, u16), name: &str) -> Result<TlsStream<TcpStream>, String> {
+        let name = ServerName::try_from(name.to_owned()).map_err(|error| format!("`{name}`: {error}"))?;
+        let connector = TlsConnector::from(Arc::new(self.config()?));
+        let connected = async { connector.connect(name, TcpStream::connect(to).await?).await };
+        connected.await.map_err(|error| error.to_string())
+    }
+
+    pub(super) fn config(&self) -> Result<ClientConfig, String> {
+        let config = ClientConfig::builder_with_provider(provider()?).with_safe_default_protocol_versions();
+        let config = config.map_err(|error| error.to_string())?.with_root_certificates(self.roots()?);
+        let Some((chain, key)) = &self.own else { return Ok(config.with_no_client_auth()) };
+        let key = PrivateKeyDer::from_pem_slice(key)
+            .map_err(|error| format!("the private key is not in the PEM format: {error}"))?;
+        config.with_client_auth_cert(read(chain, "chain")?, key).map_err(|error| error.to_string())
+    }
+
+    fn roots(&self) -> Result<RootCertStore, String> {
+        let mut roots = RootCertStore::empty();
+        let Some(authority) = &self.authority else {
+            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+            return Ok(roots);
+        };
+        for certificate in read(authority, "authority")? {
+            roots.add(certificate).map_err(|error| format!("the authority is invalid: {error}"))?;
+        }
+        Ok(roots)
+    }
+}
+
+fn read(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+    match CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>() {
+        Ok(all) if !all.is_empty() => Ok(all),
+        Ok(_) => Err(format!("the {what} contains no certificate in the PEM format")),
+        Err(error) => Err(format!("the {what} is not in the PEM format: {error}")),
+    }
+}

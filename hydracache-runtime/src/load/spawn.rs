@@ -1,0 +1,57 @@
+//! Tasks of tokio that stay a part of their caller.
+
+use tokio::task::JoinHandle;
+
+use super::task_scope::{InScope, TaskScope};
+use crate::engine::{tracked, tracked_sync};
+
+/// `tokio::spawn` for a future with cached calls. They behave as if the caller made them:
+///
+/// - A loader around the caller depends on them, so their invalidation reaches its entry.
+/// - Inside an annotated write, they read the new values back.
+/// - They use the caches of the caller's [`Runtime::scope`](crate::Runtime::scope).
+///
+/// The first two hold until the loader or the write has ended. Dropping the handle does not cancel the task.
+///
+/// # Panics
+///
+/// Outside a tokio runtime.
+///
+/// ```
+/// # async fn loader(cache: hydracache_runtime::HydraCache) -> Result<(), Box<dyn std::error::Error>> {
+/// let name = hydracache_runtime::spawn(async move { cache.get::<String>("name").await }).await??;
+/// # Ok(())
+/// # }
+/// ```
+#[track_caller]
+pub fn spawn<F>(task: F) -> JoinHandle<F::Output>
+where
+    F: Future<Output: Send + 'static> + Send + 'static,
+{
+    match TaskScope::current().unless_empty() {
+        Some(scope) => tokio::spawn(InScope::new(scope, tracked(task))),
+        None => tokio::spawn(tracked(task)),
+    }
+}
+
+/// As [`spawn`], for `tokio::task::spawn_blocking` and for `web::block` of actix-web. Use it where async code
+/// calls blocking cached functions, such as those of Diesel.
+///
+/// # Panics
+///
+/// Outside a tokio runtime.
+///
+/// ```
+/// # async fn loader(cache: hydracache_runtime::HydraCache) -> Result<(), Box<dyn std::error::Error>> {
+/// let name = hydracache_runtime::spawn_blocking(move || cache.peek::<String>("name")).await??;
+/// # Ok(())
+/// # }
+/// ```
+#[track_caller]
+pub fn spawn_blocking<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> JoinHandle<R> {
+    let work = tracked_sync(work);
+    match TaskScope::current().unless_empty() {
+        Some(scope) => tokio::task::spawn_blocking(move || scope.enter(work)),
+        None => tokio::task::spawn_blocking(work),
+    }
+}

@@ -1,0 +1,82 @@
+//! Annotated functions that take a connection to a database, such as `conn: &mut PgConnection`.
+//!
+//! The attributes ask each `&mut` connection whether it is in a transaction when the call begins.
+//!
+//! | attribute | outside a transaction | inside one |
+//! |---|---|---|
+//! | `#[cached(skip(conn))]` | caches as usual | runs the function, and neither reads nor stores an entry |
+//! | `#[invalidates]` | invalidates when it returns | must invalidate after the commit, see below |
+//! | `#[cache_put]` | stores its value | stores nothing, and invalidates its key like `#[invalidates]` |
+//!
+//! A cached function with a connection can have every option except those that run it without its caller:
+//! `refresh_ahead`, `stale_while_revalidate`, `soft_timeout`, `adopt = "clone"` and `loader`. For these, take the
+//! pool.
+//!
+//! # Writes in a transaction
+//!
+//! An invalidation before the commit is too early: a concurrent read would cache the old row again. Choose one
+//! of these:
+//!
+//! - With blocking Diesel, install `hydracache::diesel::CommitHook` once. The invalidation then waits for the
+//!   commit.
+//! - Put `#[invalidates]` with the same targets on the function that commits.
+//! - Write `at = commit(tx)`, with a transaction of `hydracache-db`. Only this one also writes the outbox.
+//!
+//! Otherwise the write fails a test with [`#[hydracache::test]`](macro@crate::test), and logs a warning in
+//! production. Its targets are then invalidated, not cached in this process for the
+//! [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout) (default 10 s), and invalidated
+//! again. Until then, other processes can cache the old row. A later commit leaves it until its `ttl` ends.
+//!
+//! # Which connections are recognised
+//!
+//! | feature of `hydracache` | connections |
+//! |---|---|
+//! | `diesel` | of Diesel 2.3, also from r2d2 |
+//! | `diesel-async` | of diesel-async 0.9, also from a pool |
+//! | `sqlx` | of sqlx 0.9, also from a pool or borrowed from a transaction |
+//! | none | types that implement [`InTransaction`] |
+//!
+//! The features of `hydracache-db` for these drivers enable them too. Generic arguments with the `Connection`
+//! trait of the driver count, and so do your types that dereference to a connection. `#[cached]` refuses every
+//! other `&mut`. A write whose driver lacks its feature logs a warning.
+//!
+//! # Limits
+//!
+//! - Only arguments that are written as `&mut` are asked: not `self`, an `impl Executor` of sqlx or a
+//!   connection of SeaORM.
+//! - A driver does not know of a transaction that a statement such as `BEGIN` has opened.
+//! - In a test transaction of Diesel, cached functions bypass the cache, and writes invalidate at once.
+
+pub(crate) mod probe;
+
+/// A connection of another driver, which annotated functions can then take as `&mut`.
+///
+/// ```
+/// use hydracache::cached;
+/// use hydracache::connection::InTransaction;
+///
+/// struct Session {
+///     depth: u32,
+/// }
+///
+/// impl InTransaction for Session {
+///     fn is_in_transaction(&mut self) -> bool {
+///         self.depth > 0
+///     }
+/// }
+///
+/// #[cached(skip(session))]
+/// fn name(session: &mut Session, id: u64) -> String {
+///     format!("user {id}")
+/// }
+///
+/// name(&mut Session { depth: 1 }, 42);
+/// assert_eq!(name::peek(42), None);
+/// name(&mut Session { depth: 0 }, 42);
+/// assert!(name::peek(42).is_some());
+/// ```
+pub trait InTransaction {
+    /// Whether a transaction is open. Return `true` if that is unknown. Each call of an annotated function asks,
+    /// so it should not ask the server.
+    fn is_in_transaction(&mut self) -> bool;
+}
