@@ -11,8 +11,8 @@ use crate::workspace;
 use deploy::Deploy;
 use program::Program;
 
-/// The releases that changed a stored format.
-const RELEASES: [&str; 2] = ["f0551b1", "f41efbd"];
+/// The releases that changed a stored format or a message.
+const RELEASES: [&str; 3] = ["f0551b1", "f41efbd", "ef48b14"];
 
 /// The default number of writes in each stage.
 const WRITES: usize = 36;

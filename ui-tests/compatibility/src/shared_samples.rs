@@ -24,7 +24,9 @@ pub const SHARED: [(&str, usize); 2] = [("profile:small", 1), ("profile:large", 
 
 /// Writes the samples into a folder.
 pub async fn write(folder: &Path, redis: &str) -> Result<()> {
-    write_records(&folder.join("redis.txt"), redis_records(redis).await?)?;
+    write_records(&folder.join("redis.txt"), redis_records(redis, read_all_shared).await?)?;
+    let nested = redis_records(redis, async |cache| read_page(cache, 1).await.map(drop)).await?;
+    write_records(&folder.join("redis_nested.txt"), nested)?;
     let messages = cluster_messages()?.into_iter().map(|(name, message)| (name, message.encode(CLUSTER)));
     write_records(&folder.join("cluster_messages.txt"), messages)?;
     let cluster = only_node(&folder.join("cluster.log")).await?;
@@ -47,14 +49,30 @@ pub async fn read_shared(cache: &HydraCache, key: &str, length: usize) -> Result
     Ok(cache.get_or_load(key, CacheOptions::new().tag("profiles"), load).await?)
 }
 
-async fn redis_records(url: &str) -> Result<Vec<(String, Vec<u8>)>> {
+/// Reads a value that is made of a shared one, and has no tag of its own.
+pub async fn read_page(cache: &HydraCache, length: usize) -> Result<Profile> {
+    let inner = cache.clone();
+    let load = move || async move { read_shared(&inner, SHARED[0].0, length).await };
+    Ok(cache.get_or_load("page", CacheOptions::new(), load).await?)
+}
+
+async fn read_all_shared(cache: &HydraCache) -> Result<()> {
+    for (key, length) in SHARED {
+        read_shared(cache, key, length).await?;
+    }
+    Ok(())
+}
+
+/// What `read` leaves in Redis.
+async fn redis_records(
+    url: &str,
+    read: impl AsyncFn(&HydraCache) -> Result<()>,
+) -> Result<Vec<(String, Vec<u8>)>> {
     let prefix = unique_name();
     let caches = [with_tier(url, &prefix), with_tier(url, &prefix)];
     // The second cache waits until the first one has stored the values.
     for cache in &caches {
-        for (key, length) in SHARED {
-            read_shared(cache, key, length).await?;
-        }
+        read(cache).await?;
     }
     let mut server = redis::Client::open(url)?.get_connection()?;
     let prefix = format!("{{{prefix}}}:");

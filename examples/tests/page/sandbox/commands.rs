@@ -1,11 +1,14 @@
 //! `sandbox run` and `sandbox export`.
 
-use super::{COURSE, FIXTURES, assert_contains, files, output, sandbox};
+use std::collections::HashSet;
 
-/// Side by side, because clusters mostly wait.
+use super::{COURSE, FIXTURES, RELEASED, assert_contains, files, output, sandbox};
+
+/// Side by side, because clusters mostly wait. A released scenario that has not changed since runs only once.
 #[test]
 fn all_scenarios_pass() {
-    let files = [files(COURSE), files(FIXTURES)].concat();
+    let (mut files, mut texts) = ([COURSE, FIXTURES, RELEASED].map(files).concat(), HashSet::new());
+    files.retain(|file| texts.insert(std::fs::read(file).unwrap()));
     assert!(files.len() > 12, "{files:?}");
     std::thread::scope(|threads| {
         for file in &files {
