@@ -3,6 +3,7 @@
 //!
 //! `ui-tests/compatibility/api` lists each released item with its signature. The lists only grow.
 
+mod hidden;
 mod listing;
 mod rustdoc;
 

@@ -8,18 +8,18 @@ use anyhow::Context as _;
 use public_api::PublicItem;
 use serde_json::Value;
 
-use super::Items;
+use super::{Items, hidden};
 
 /// Traits that programs cannot name, and the switches for this project's own tests.
-const NOT_PROMISED: [&str; 4] = ["Freeze for", "UnsafeUnpin for", "StructuralPartialEq for", "PlantedBug"];
+const NOT_PROMISED: [&str; 4] = ["Freeze for", "UnsafeUnpin for", "StructuralPartialEq for", "Planted"];
 
 /// The public items of the crate that a file describes.
 pub(super) fn items(file: &Path) -> anyhow::Result<Items> {
-    let api =
-        public_api::Builder::from_rustdoc_json(file).omit_blanket_impls(true).build().with_context(|| {
-            format!("cannot read {}; a new toolchain may need a new version of `public-api`", file.display())
-        })?;
-    let json: Value = serde_json::from_slice(&fs::read(file)?)?;
+    let mut json: Value = serde_json::from_slice(&fs::read(file)?)?;
+    hidden::remove_internals(&mut json);
+    let api = public_items(&json).with_context(|| {
+        format!("cannot read {}; a new toolchain may need a new version of `public-api`", file.display())
+    })?;
     let index = Index(&json["index"]);
     let own = index.item(&json["root"])["name"].as_str().context("the crate has no name")?;
     let lines = api.items().filter(|item| index.is_promised(item)).map(|item| {
@@ -36,7 +36,23 @@ pub(super) fn items(file: &Path) -> anyhow::Result<Items> {
             None => line,
         }
     });
+    let lines = lines.chain(api.items().filter_map(|item| foreign_export(&json, item, own)));
     Ok(lines.filter(|line| !NOT_PROMISED.iter().any(|name| line.contains(name))).collect())
+}
+
+fn public_items(json: &Value) -> anyhow::Result<public_api::PublicApi> {
+    // The library reads only files.
+    let file = tempfile::NamedTempFile::new()?;
+    fs::write(&file, json.to_string())?;
+    Ok(public_api::Builder::from_rustdoc_json(file.path()).omit_blanket_impls(true).build()?)
+}
+
+/// A second line for a re-export from a crate of others, because the first one does not name that crate.
+fn foreign_export(json: &Value, item: &PublicItem, own: &str) -> Option<String> {
+    let target = &json["index"][item.id().0.to_string()]["inner"]["use"]["id"];
+    let origin = json["paths"][target.to_string()]["path"][0].as_str()?;
+    (!origin.starts_with("hydracache"))
+        .then(|| format!("{} from {origin}", with_short_paths(&item.to_string(), own)))
 }
 
 /// The items of rustdoc's JSON by their ids.

@@ -9,6 +9,9 @@ use crate::workspace;
 /// it, so cargo would compile all dependencies again.
 const WRAPPER: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n";
 
+/// With hidden items, because old names are among them.
+const FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow";
+
 /// The features of the described crates.
 #[derive(Clone, Copy)]
 pub(super) enum Features {
@@ -36,7 +39,7 @@ pub(super) fn write_json(root: &Path, crates: &[&str], features: Features) -> an
         }
     };
     command.current_dir(root).arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
-    command.env("RUSTDOCFLAGS", "-Z unstable-options --output-format json --cap-lints allow");
+    command.env("RUSTDOCFLAGS", FLAGS);
     workspace::run(command)?;
     Ok(files)
 }
