@@ -56,6 +56,11 @@ pub(crate) fn check_against(commit: &str) -> anyhow::Result<()> {
     ensure_compatible(&of_workspace(&release::unpack(commit)?)?, &of_workspace(&workspace::root())?)
 }
 
+/// The lines of all lists.
+pub(crate) fn recorded_items() -> anyhow::Result<Vec<String>> {
+    Ok(recorded()?.into_iter().flat_map(|api| api.by_default.into_iter().chain(api.with_features)).collect())
+}
+
 fn ensure_compatible(released: &[Api], current: &[Api]) -> anyhow::Result<()> {
     let mut broken = Vec::new();
     for ((name, released), current) in CRATES.iter().zip(released).zip(current) {
