@@ -1,100 +1,58 @@
-//! `cargo xtask check-licences`: every package in the lockfile needs a licence that we accept.
+//! `cargo xtask check-licences`: lets cargo-deny check the lockfile against `deny.toml`.
 
-mod expression;
-mod versions;
+use std::path::PathBuf;
+use std::process::Command;
 
-use anyhow::bail;
+use anyhow::Context as _;
 
 use crate::workspace;
 
-/// The accepted licences. `deny.toml` has the same list for cargo-deny; a test compares them.
-const ALLOWED: &[&str] = &[
-    "0BSD",
-    "Apache-2.0",
-    "Apache-2.0 WITH LLVM-exception",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "BSL-1.0",
-    "CC0-1.0",
-    "CDLA-Permissive-2.0",
-    "ISC",
-    "MIT",
-    "PostgreSQL",
-    "Unicode-3.0",
-    "Unlicense",
-    "Zlib",
-];
+const PROGRAM: &str = "cargo-deny";
 
-/// Reports every package without an accepted licence, and lists packages in several versions.
+/// The package of conda-forge, which is ready in seconds. `cargo install` compiles for minutes.
+const PACKAGE: &str = "cargo-deny=0.19";
+
+/// CI sets this variable, so that nothing is left out for lack of a program.
+const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
+
+/// Fails if cargo-deny is missing and cannot be installed.
 pub(crate) fn check() -> anyhow::Result<()> {
-    let metadata = workspace::metadata()?;
-    let refused: Vec<String> = metadata
-        .packages
-        .iter()
-        .filter_map(|package| {
-            let reason = refusal(package.license.as_deref())?;
-            Some(format!("  {} {}: {reason}", package.name, package.version))
-        })
-        .collect();
-    if !refused.is_empty() {
-        bail!("packages without an accepted licence: {}\n{}", refused.len(), refused.join("\n"));
-    }
-    println!("check-licences: {} packages have an accepted licence", metadata.packages.len());
+    run(provide()?)
+}
 
-    let packages = metadata.packages.iter().map(|package| (package.name.as_str(), &package.version));
-    for (name, versions) in versions::duplicates(packages) {
-        println!("  in several versions: {name} {}", versions.join(", "));
+/// Outside of CI, warns instead if cargo-deny is missing and cannot be installed.
+pub(crate) fn check_if_possible() -> anyhow::Result<()> {
+    match provide() {
+        Err(error) if std::env::var_os(REQUIRED).is_none() => {
+            eprintln!("warning: the licences are not checked: {error:#}");
+            Ok(())
+        }
+        program => run(program?),
     }
+}
 
-    if workspace::has_cargo_subcommand("deny") {
-        // No advisories: they need the network, and new ones would fail the check without any change here.
-        let arguments = ["deny", "--all-features", "check", "bans", "licenses", "sources"];
-        workspace::run(workspace::cargo(&arguments))?;
-    }
+fn run(program: PathBuf) -> anyhow::Result<()> {
+    let mut command = Command::new(program);
+    // Without `--log-level`, each crate in several versions prints a paragraph. No advisories: they need the
+    // network, and new ones would fail the check without any change here.
+    command.args(["--log-level=error", "check", "--show-stats", "bans", "licenses", "sources"]);
+    println!("{}", workspace::output(command.current_dir(workspace::root()))?);
     Ok(())
 }
 
-/// The reason to refuse the licence field of a manifest, or `None` to accept it.
-fn refusal(field: Option<&str>) -> Option<String> {
-    let Some(text) = field else { return Some("its manifest has no licence".to_owned()) };
-    match expression::satisfiable(text, |licence| ALLOWED.contains(&licence)) {
-        Ok(true) => None,
-        Ok(false) => Some(format!("`{text}` allows no accepted licence")),
-        Err(problem) => Some(format!("`{text}` is not a licence expression: {problem}")),
+/// The user's cargo-deny, or else one from conda-forge in `target/tools`.
+fn provide() -> anyhow::Result<PathBuf> {
+    if workspace::output(Command::new(PROGRAM).arg("--version")).is_ok() {
+        return Ok(PROGRAM.into());
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_package_is_refused_for_each_reason() {
-        assert_eq!(refusal(Some("MIT OR GPL-3.0-only")), None);
-        assert!(refusal(None).unwrap().contains("has no licence"));
-        assert!(refusal(Some("GPL-3.0-only")).unwrap().contains("no accepted licence"));
-        assert!(refusal(Some("MIT OR")).unwrap().contains("not a licence expression"));
+    let folder = workspace::root().join("target/tools").join(PROGRAM);
+    let program = folder.join("bin").join(PROGRAM);
+    if !program.is_file() {
+        let mut install = Command::new("micromamba");
+        install.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
+        workspace::output(install.arg(folder).arg(PACKAGE)).context(
+            "cargo-deny is missing; install micromamba, or run `cargo install --locked cargo-deny`",
+        )?;
     }
-
-    #[test]
-    fn cargo_deny_is_given_the_same_list() {
-        let configuration = include_str!("../../deny.toml");
-        let (_, licences) = configuration.split_once("[licenses]").unwrap();
-        let (_, list) = licences.split_once("allow = [").unwrap();
-        let (list, _) = list.split_once(']').unwrap();
-        let listed: Vec<&str> = list.split('"').skip(1).step_by(2).collect();
-        assert_eq!(listed, ALLOWED);
-    }
-
-    #[test]
-    fn the_real_workspace_is_accepted() {
-        let refused: Vec<String> = workspace::metadata()
-            .unwrap()
-            .packages
-            .iter()
-            .filter(|package| refusal(package.license.as_deref()).is_some())
-            .map(|package| package.name.to_string())
-            .collect();
-        assert_eq!(refused, [""; 0]);
-    }
+    Ok(program)
 }

@@ -23,7 +23,7 @@ const CHECKS: &[Step] = &[
     Step { name: "check-comments", run: |_| comments::check(false).map(|()| 0) },
     Step { name: "check-dependencies", run: |_| dependencies::check().map(|()| 0) },
     Step { name: "check-layers", run: |_| layers::check().map(|()| 0) },
-    Step { name: "check-licences", run: |_| licences::check().map(|()| 0) },
+    Step { name: "check-licences", run: |_| licences::check_if_possible().map(|()| 0) },
     Step { name: "check-public-api", run: |_| public_api::check().map(|()| 0) },
 ];
 
