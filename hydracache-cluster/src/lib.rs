@@ -30,8 +30,8 @@
 //! | `redb` | `RedbLogStore`, a log on the disk |
 //! | `redis` | `RedisTier`, and `RedisBus`, an invalidation bus |
 //! | `nats` | `NatsBus`, an invalidation bus over NATS JetStream |
-//!
-//! The feature `planted-bugs` adds switches that break the rules, for the tests of this project only.
+
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(any(feature = "http", feature = "nats", feature = "redis"))]
 mod background;
@@ -75,6 +75,7 @@ pub use async_nats;
 pub use deprecated::{Candidate, owner_for_key};
 pub use error::{Error, ErrorKind};
 #[cfg(feature = "planted-bugs")]
+#[doc(hidden)]
 pub use fault_injection::{Planted, PlantedBug, plant, planted};
 #[cfg(feature = "nats")]
 pub use nats_bus::NatsBus;

@@ -134,9 +134,10 @@
 //! | `diesel-async` | cached reads and transactions with `diesel-async` |
 //! | `diesel-async-postgres`, `diesel-async-mysql` | this connection type, and writing its outbox |
 //! | `diesel-async-deadpool` | cached reads on deadpool pools, and classification of their errors |
-//! | `planted-bugs` | switches for bugs, for the tests of this project |
 //!
 //! The SQLite library is compiled once and shared by all drivers.
+
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 // `cache`, `query` and `transaction` know no driver. They access the engine through
 // `hydracache_runtime::db_support`.
@@ -173,6 +174,7 @@ pub use cache::DbCache;
 pub use connection_queue::queue_for_connection;
 pub use error::{DbError, DbErrorKind, Result};
 #[cfg(feature = "planted-bugs")]
+#[doc(hidden)]
 pub use fault_injection::{Planted, PlantedBug, plant};
 pub use hydracache_macros::{HydraCacheEntity, prepared_query_policy, query_cache_policy};
 pub use hydracache_runtime::{CacheEntity, HydraCache, IgnoreCase, RefreshOptions as RefreshPolicy};

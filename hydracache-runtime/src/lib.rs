@@ -29,30 +29,7 @@
 //! invalidated with a higher number than its read stamp.
 //!
 //! `load/mod.rs` shows a whole call. `ARCHITECTURE.md` in the repository is the map of the code.
-//!
-//! # Glossary
-//!
-//! | you search for | here it is |
-//! |---|---|
-//! | cache stampede, thundering herd, dogpile | prevented by single-flight, the default of every load |
-//! | request coalescing, single-flight | `engine/single_flight.rs`; off with [`RefreshOptions::single_flight`] |
-//! | read-through | [`HydraCache::get_or_load`], [`HydraCache::get_or_insert_with`] |
-//! | cache-aside | [`HydraCache::get`] and [`HydraCache::put`]; without stale writes: [`HydraCache::fill_token`] and [`HydraCache::fill`] |
-//! | refresh-ahead | [`RefreshOptions::refresh_ahead`] |
-//! | stale-while-revalidate | [`RefreshOptions::stale_while_revalidate`] |
-//! | stale-on-error, stale-if-error | [`RefreshOptions::stale_on_loader_error`] |
-//! | back-off after a failed load | [`RefreshOptions::retry_after`] |
-//! | negative caching | [`CacheOptions::none_ttl`], [`CacheOptions::skip_none`], [`HydraCache::get_or_load_optional`] |
-//! | error caching | [`CacheOptions::cache_errors`] |
-//! | tag, cache dependency | [`Tag`], [`CacheOptions::tag`], [`HydraCache::invalidate_tag`] |
-//! | TTL, expiration | [`CacheOptions::ttl`] |
-//! | time to idle, sliding expiration | [`CacheOptions::time_to_idle`] |
-//! | TTL jitter | [`CacheOptions::jitter`] |
-//! | eviction policy | [`Eviction::Clock`] (default), [`Eviction::S3Fifo`], [`Eviction::TinyLfu`] (W-TinyLFU) |
-//! | second tier, L2, hybrid cache | [`LocalBuilder::tier`], [`Tier`] |
-//! | invalidation bus, backplane | [`CacheInvalidationBus`], [`InMemoryInvalidationBus`] |
-//! | invalidation at commit, outbox | [`CommitList`]; the outbox itself is in `hydracache-db` |
-//! | fencing, read stamp | `validity::ReadStamp`; by hand: [`FillToken`], [`WriteIntent`] |
+//! The front page of `hydracache` has the glossary.
 //!
 //! # Features
 //!
@@ -62,8 +39,8 @@
 //! | `insight` (default) | reports; `hydracache` enables it only for the actuator and for telemetry |
 //! | `toml` | `HydraCacheConfig` from a file |
 //! | `test-util` | `testing::ManualClock`, `testing::FaultyBus`, `testing::InMemoryTier`, `store_suite!`, `bus_suite!` and `tier_suite!` |
-//! | `planted-bugs` | deliberate bugs, for the tests of this project only |
 
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![cfg_attr(
     not(feature = "insight"),
     allow(dead_code, unused_imports, reason = "only reports read some records")
@@ -145,6 +122,7 @@ pub use event::{
     CacheStats, EventListener, ListenerHandle,
 };
 #[cfg(feature = "planted-bugs")]
+#[doc(hidden)]
 pub use fault_injection::{Planted, PlantedBug, plant};
 pub use functions::cache_registry::{CacheSnapshot, HydraCacheRegistry};
 pub use functions::call_site::{CacheChoice, CallSite};

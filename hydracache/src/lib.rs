@@ -49,6 +49,8 @@
 //!
 //! # Where to find what
 //!
+//! The root and the [`prelude`] have what most programs need. The modules have the rest.
+//!
 //! | task | see |
 //! |---|---|
 //! | learn it step by step | [`guide`] |
@@ -56,14 +58,16 @@
 //! | all options of the attributes | [`macro@cached`], [`macro@invalidates`], [`macro@cache_put`], [`attributes`] |
 //! | use a cache without attributes | [`HydraCache`], [`CacheOptions`], [`TypedCache`], [`cacheable!`] |
 //! | choose caches at start-up, isolate tests | [`Runtime`], [`macro@test`] |
-//! | list all annotated functions | [`Registry`], [`CallSite`] |
+//! | call cached functions from cached functions | [`nested`] |
+//! | find a forgotten invalidation | [`audit`] |
+//! | list all annotated functions | [`registry`] |
 //! | load many keys at once | [`load_each`], [`warm`], [`HydraCache::get_many_or_load`] |
 //! | see in production why calls miss, and what to do | [`actuator`] |
-//! | change settings without a rebuild | [`HydraCacheConfig`] |
-//! | statistics, events, diagnostics | [`HydraCache::stats`], [`HydraCache::subscribe`], [`HydraCache::diagnostics`] |
-//! | share invalidations between caches, find the owner of a key | [`HydraCache::member`], [`InMemoryCluster`] |
-//! | share values between processes, load each key once for all of them | [`sharing`], [`LocalBuilder::tier`] |
-//! | use your own store, clock or codec | [`Store`], [`Clock`], [`CacheCodec`] |
+//! | change settings without a rebuild | [`config::HydraCacheConfig`] |
+//! | statistics, events, diagnostics | [`HydraCache::stats`], [`event`] |
+//! | share values or invalidations between processes | [`sharing`], [`tier`], [`bus`] |
+//! | connect processes without a server between them | `HydraCluster` of the crate `hydracache-cluster`: [`guide::several_processes`], [`cluster`] |
+//! | use your own store, clock or codec | [`store`], [`clock`], [`value`] |
 //! | know what the cache does not do | [`limits`] |
 //! | move to a new release | [`upgrading`] |
 //!
@@ -71,31 +75,37 @@
 //!
 //! | you search for | here it is |
 //! |---|---|
-//! | cache stampede, thundering herd, request coalescing | single-flight is the default: [`RefreshOptions::single_flight`] |
+//! | cache stampede, thundering herd, dogpile, request coalescing | single-flight is the default: [`RefreshOptions::single_flight`] |
 //! | read-through | [`macro@cached`], [`HydraCache::get_or_load`] |
 //! | cache-aside | [`HydraCache::get`] and [`HydraCache::put`], or [`HydraCache::fill`] against stale writes |
-//! | refresh-ahead, stale-while-revalidate, stale-on-error | [`RefreshOptions`], [`HydraCache::get_or_load_with_refresh`] |
-//! | negative caching, error caching | [`CacheOptions::none_ttl`], [`CacheOptions::cache_errors`] |
+//! | refresh-ahead, stale-while-revalidate | [`RefreshOptions::refresh_ahead`], [`RefreshOptions::stale_while_revalidate`] |
+//! | stale-on-error, stale-if-error, back-off | [`RefreshOptions::stale_on_loader_error`], [`RefreshOptions::retry_after`] |
+//! | negative caching, error caching | [`CacheOptions::none_ttl`], [`CacheOptions::skip_none`], [`CacheOptions::cache_errors`] |
 //! | tag, cache dependency | [`Tag`], [`HydraCache::invalidate_tag`] |
-//! | TTL, time to idle, jitter | [`CacheOptions::ttl`], [`CacheOptions::time_to_idle`], [`CacheOptions::jitter`] |
-//! | eviction policy: clock, S3-FIFO, W-TinyLFU | [`Eviction`] |
-//! | second tier, L2, hybrid cache, Redis | [`sharing`], [`Tier`] |
-//! | invalidation bus, backplane | [`CacheInvalidationBus`], [`InMemoryInvalidationBus`] |
-//! | invalidation after a commit, outbox | [`CommitList`], [`AtCommit`], and the crate `hydracache-db` |
-//! | fencing | [`FillToken`], [`WriteIntent`] |
-//! | cluster, near cache | [`HydraCache::member`], [`HydraCache::client`], [`ClusterControlPlane`] |
+//! | TTL, time to idle, sliding expiration, jitter | [`CacheOptions::ttl`], [`CacheOptions::time_to_idle`], [`CacheOptions::jitter`] |
+//! | eviction policy: clock, S3-FIFO, W-TinyLFU | [`store::Eviction`] |
+//! | second tier, L2, hybrid cache, Redis | [`sharing`], [`LocalBuilder::tier`] |
+//! | invalidation bus, backplane | [`bus`] |
+//! | invalidation after a commit, outbox | [`writes::CommitList`], [`writes::AtCommit`], and the crate `hydracache-db` |
+//! | fencing, read stamp | [`writes::FillToken`], [`writes::WriteIntent`] |
+//! | cluster, near cache | `HydraCluster`, [`HydraCache::member`], [`HydraCache::client`] |
 //!
 //! # Features
 //!
-//! | feature | default | adds |
-//! |---|---|---|
-//! | `actuator` | no | HTTP endpoints and a live page for operators, see [`actuator`] |
-//! | `chrono`, `time`, `uuid` | no | dates, times and ids of these crates in keys and tags |
-//! | `metrics`, `opentelemetry` | no | passes all numbers on to these libraries, see `telemetry` |
-//! | `toml` | no | [`HydraCacheConfig`] from a TOML file |
-//! | `test-util` | no | `testing::ManualClock`, `testing::FaultyBus`, `testing::InMemoryTier`, `store_suite!`, `bus_suite!` and `tier_suite!` for tests |
+//! No feature is on by default. The default build contains no database driver, no HTTP and no consensus code.
 //!
-//! The default build contains no database driver, no HTTP and no consensus code.
+//! | feature | adds |
+//! |---|---|
+//! | `actuator` | the module `actuator`: HTTP endpoints and a live page for operators |
+//! | `actix-web` | the actuator as a service of actix-web |
+//! | `diesel`, `diesel-async`, `sqlx` | annotated functions can take a [`connection`] of these drivers; the module `diesel` |
+//! | `chrono`, `time`, `uuid` | dates, times and ids of these crates in keys and tags |
+//! | `metrics`, `opentelemetry` | the module `telemetry`, which passes all numbers on to these libraries |
+//! | `toml` | [`config::HydraCacheConfig`] from a TOML file |
+//! | `tower` | `config::ScopeLayer`, which chooses the caches of each request, and `tier::ServiceTier`, for middleware around a tier |
+//! | `test-util` | the module `testing` with a manual clock, a faulty bus and a tier in memory; `store_suite!`, `bus_suite!` and `tier_suite!` |
+
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 // Generated code refers to `::hydracache`, also in the tests and examples of this crate.
 extern crate self as hydracache;
@@ -104,11 +114,25 @@ extern crate self as hydracache;
 pub mod __private;
 #[cfg(feature = "actuator")]
 pub mod actuator;
+pub mod audit;
+pub mod bulk;
+pub mod bus;
+pub mod clock;
+pub mod cluster;
+pub mod config;
 pub mod connection;
 #[cfg(feature = "diesel")]
 pub mod diesel;
+pub mod event;
 pub mod guide;
+pub mod key;
+pub mod nested;
 pub mod prelude;
+pub mod registry;
+pub mod store;
+pub mod tier;
+pub mod value;
+pub mod writes;
 
 #[cfg(any(feature = "metrics", feature = "opentelemetry"))]
 pub mod telemetry;
@@ -122,12 +146,6 @@ pub mod moving_over {}
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}
 
-#[doc = include_str!("docs/nested.md")]
-pub mod nested {}
-
-#[doc = include_str!("docs/audit.md")]
-pub mod audit {}
-
 #[doc = include_str!("docs/limits.md")]
 pub mod limits {}
 
@@ -138,33 +156,42 @@ pub use hydracache_macros::{
     HydraCacheEntity, KeySegment, cache_put, cacheable, cacheable_infallible, cached, cached_defaults,
     cached_impl, invalidates, test,
 };
+#[cfg(feature = "test-util")]
+pub use hydracache_runtime::testing;
+pub use hydracache_runtime::{
+    CacheEntity, CacheKey, CacheOptions, CacheResult, CacheStats, Cached, Error, ErrorKind, HydraCache,
+    IgnoreCase, KeySegment, LoadError, LocalBuilder, RefreshOptions, Runtime, RuntimeBuilder, Source, Tag,
+    TypedCache, WriteReceipt, drain, drain_blocking, load_each, spawn, spawn_blocking, warm,
+};
+
+// The paths of earlier releases. They work without a warning. Do not add new names here.
+#[doc(hidden)]
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use hydracache_runtime::Applied;
+#[doc(hidden)]
 pub use hydracache_runtime::{
     Alarm, AtCommit, Audit, AuditFinding, AuditReport, AuditedFunction, BulkKey, CacheChoice, CacheCodec,
-    CacheDiagnostics, CacheEntity, CacheError, CacheEvent, CacheEventKind, CacheEventOrigin,
-    CacheEventRecvError, CacheEvents, CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame,
-    CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver, CacheKey, CacheKeyBuilder,
-    CacheOptions, CacheResult, CacheSnapshot, CacheStats, CacheValue, Cached, CallSite,
-    ChitchatStyleDiscovery, Clock, ClusterBuilder, ClusterCandidate, ClusterChange, ClusterControlPlane,
-    ClusterDiagnostics, ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease,
-    ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
-    ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
-    ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, CodecError, CommitList,
-    Displaced, EntityDescriptor, Entry, Error, ErrorKind, EventListener, Eviction, FillToken, HydraCache,
-    HydraCacheConfig, HydraCacheRegistry, IgnoreCase, InMemoryCluster, InMemoryClusterDiscovery,
+    CacheDiagnostics, CacheError, CacheEvent, CacheEventKind, CacheEventOrigin, CacheEventRecvError,
+    CacheEvents, CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
+    CacheInvalidationReceive, CacheInvalidationReceiver, CacheKeyBuilder, CacheSnapshot, CacheValue,
+    CallSite, ChitchatStyleDiscovery, Clock, ClusterBuilder, ClusterCandidate, ClusterChange,
+    ClusterControlPlane, ClusterDiagnostics, ClusterDiscovery, ClusterDiscoveryDiagnostics,
+    ClusterGeneration, ClusterLease, ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership,
+    ClusterMembershipEvent, ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner,
+    ClusterOwnershipDiagnostics, ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse,
+    ClusterRole, CodecError, CommitList, Displaced, EntityDescriptor, Entry, EventListener, Eviction,
+    FillToken, HydraCacheConfig, HydraCacheRegistry, InMemoryCluster, InMemoryClusterDiscovery,
     InMemoryFramedInvalidationBus, InMemoryInvalidationBus, InMemoryPeerFetch, Invalidator, KeyRef,
-    KeySegment, ListenerHandle, LoadError, Loader, LocalBuilder, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS,
-    Marker, MemoryValue, NearCopies, NearLease, PeerCall, PeerFunctions, PeerValue, PostcardCodec,
-    RaftStyleMetadataControlPlane, ReadValue, RefreshOptions, Registry, Renewal, Runtime, RuntimeBuilder,
-    RuntimeCache, SegmentWriter, Source, Store, StoreKey, SystemClock, Tag, TagSet, Tier, TierRead,
-    TierStatus, TypedCache, Warmed, WriteIntent, WriteReceipt, load_each, load_each_infallible, tracked,
-    tracked_sync, untracked, untracked_sync, warm,
+    ListenerHandle, Loader, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS, Marker, MemoryValue, NearCopies,
+    NearLease, PeerCall, PeerFunctions, PeerValue, PostcardCodec, RaftStyleMetadataControlPlane, ReadValue,
+    Registry, Renewal, RuntimeCache, SegmentWriter, Store, StoreKey, SystemClock, TagSet, Tier, TierRead,
+    TierStatus, Warmed, WriteIntent, load_each_infallible, tracked, tracked_sync, untracked, untracked_sync,
 };
 #[cfg(feature = "tower")]
+#[doc(hidden)]
 pub use hydracache_runtime::{
     ScopeFuture, ScopeLayer, ScopeService, ServiceTier, TierRequest, TierResponse, TierService,
 };
 #[cfg(feature = "test-util")]
-pub use hydracache_runtime::{bus_suite, store_suite, testing, tier_suite};
-pub use hydracache_runtime::{drain, drain_blocking, spawn, spawn_blocking};
+#[doc(hidden)]
+pub use hydracache_runtime::{bus_suite, store_suite, tier_suite};

@@ -12,7 +12,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hydracache::{ClusterControlPlane as _, Runtime, cached};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{Runtime, cached};
 use hydracache_cluster::HydraCluster;
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;

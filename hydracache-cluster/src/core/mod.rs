@@ -41,8 +41,8 @@
 //!
 //! # Rules
 //!
-//! Each rule can be switched off by a `PlantedBug` (feature `planted-bugs`). A scenario in
-//! `tests/simulation/scenarios` then finds a stale read.
+//! For each rule, a scenario in `tests/simulation/scenarios` finds a stale read when the rule is switched
+//! off.
 //!
 //! **1. Apply, then report.** A process executes an invalidation, also for loads that are running, before it
 //! reports the position. If it skips entries, also by starting from a checkpoint, it invalidates everything.

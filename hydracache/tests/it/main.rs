@@ -17,6 +17,7 @@ mod draining;
 mod entangled;
 mod entities;
 mod events_of_functions;
+mod front_page;
 mod isolated;
 mod loaders;
 mod many_keys;

@@ -1,0 +1,15 @@
+//! Caches that belong to a cluster: membership, the owners of keys, and loads at the owner.
+//!
+//! To connect processes, use `HydraCluster` of the crate `hydracache-cluster`, as
+//! [the guide](crate::guide::several_processes) shows. This module has what a cache reports of its cluster,
+//! the traits for a cluster of your own, and [`InMemoryCluster`] for tests.
+
+pub use hydracache_runtime::{
+    ChitchatStyleDiscovery, ClusterBuilder, ClusterCandidate, ClusterChange, ClusterControlPlane,
+    ClusterDiagnostics, ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease,
+    ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
+    ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
+    ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, InMemoryCluster,
+    InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
+    RaftStyleMetadataControlPlane,
+};

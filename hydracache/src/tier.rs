@@ -1,0 +1,10 @@
+//! The second tier, a store behind the memory that several processes share.
+//!
+//! [`sharing`](crate::sharing) says when to use one. `RedisTier` of the crate `hydracache-cluster` implements
+//! [`Tier`] for Redis and Valkey.
+
+#[cfg(feature = "test-util")]
+pub use hydracache_runtime::tier_suite;
+pub use hydracache_runtime::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierStatus};
+#[cfg(feature = "tower")]
+pub use hydracache_runtime::{ServiceTier, TierRequest, TierResponse, TierService};
