@@ -12,9 +12,8 @@ use anyhow::{Context as _, ensure};
 
 use crate::workspace;
 
-/// Build results, programs whose line numbers are in expected errors, and frozen programs.
-const SKIPPED: [&str; 4] =
-    ["target", "ui-tests/tests/fail", "ui-tests/tests/pass", "ui-tests/compatibility/tests"];
+/// Programs whose line numbers are in expected errors, and frozen programs.
+const SKIPPED: [&str; 3] = ["ui-tests/tests/fail", "ui-tests/tests/pass", "ui-tests/compatibility/tests"];
 
 /// Lists the comment lines that are too long. With `fix`, wraps their paragraphs instead.
 pub(crate) fn check(fix: bool) -> anyhow::Result<()> {
@@ -46,21 +45,8 @@ fn max_width(root: &Path) -> anyhow::Result<usize> {
     width.context("rustfmt.toml needs a line such as `max_width = 110`")
 }
 
-fn rust_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
-    let mut files = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let path = entry.path();
-        let is_hidden = entry.file_name().to_string_lossy().starts_with('.');
-        if is_hidden || SKIPPED.iter().any(|skipped| path == workspace::root().join(skipped)) {
-            continue;
-        }
-        if entry.file_type()?.is_dir() {
-            files.extend(rust_files(&path)?);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            files.push(path);
-        }
-    }
-    files.sort();
+fn rust_files(root: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut files = workspace::files(root, "rs")?;
+    files.retain(|file| !SKIPPED.iter().any(|skipped| file.starts_with(root.join(skipped))));
     Ok(files)
 }

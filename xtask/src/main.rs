@@ -8,6 +8,7 @@ mod dependencies;
 mod features;
 mod layers;
 mod licences;
+mod links;
 mod prove;
 mod public_api;
 mod release;
@@ -19,25 +20,14 @@ mod workspace;
 
 use std::process::ExitCode;
 
-use cli::{Parsed, USAGE_ERROR};
+use clap::Parser as _;
 
 fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    match cli::parse(&arguments) {
-        Ok(Parsed::Help(text)) => {
-            println!("{text}");
-            ExitCode::SUCCESS
-        }
-        Ok(Parsed::Run(task, flags)) => match (task.run)(&flags) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("error: {error:#}");
-                ExitCode::FAILURE
-            }
-        },
-        Err(message) => {
-            eprintln!("error: {message}");
-            ExitCode::from(USAGE_ERROR)
+    match cli::Task::parse().run() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
         }
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::{comments, dependencies, layers, licences, public_api, workspace};
+use crate::{comments, dependencies, layers, licences, links, public_api, workspace};
 
 /// One step of the test command.
 struct Step {
@@ -24,6 +24,7 @@ const CHECKS: &[Step] = &[
     Step { name: "check-dependencies", run: |_| dependencies::check().map(|()| 0) },
     Step { name: "check-layers", run: |_| layers::check().map(|()| 0) },
     Step { name: "check-licences", run: |_| licences::check_if_possible().map(|()| 0) },
+    Step { name: "check-links", run: |_| links::check().map(|()| 0) },
     Step { name: "check-public-api", run: |_| public_api::check().map(|()| 0) },
 ];
 

@@ -13,6 +13,25 @@ pub(crate) fn root() -> PathBuf {
     own.parent().expect("the xtask package lies in a folder of the workspace").to_path_buf()
 }
 
+/// The files with this extension in a folder and below, without hidden ones and build results.
+pub(crate) fn files(folder: &Path, extension: &str) -> std::io::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        let path = entry.path();
+        if entry.file_name().to_string_lossy().starts_with('.') || entry.file_name() == "target" {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            found.extend(files(&path, extension)?);
+        } else if path.extension().is_some_and(|own| own == extension) {
+            found.push(path);
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
 /// A cargo command that runs in the workspace root.
 pub(crate) fn cargo(arguments: &[&str]) -> Command {
     let mut command = Command::new(cargo_program());
