@@ -29,6 +29,8 @@ mod write;
 
 use proc_macro::TokenStream;
 
+/// [cached_impl]: macro@cached_impl
+///
 #[doc = include_str!("docs/cached.md")]
 #[proc_macro_attribute]
 pub fn cached(attribute: TokenStream, item: TokenStream) -> TokenStream {
@@ -165,6 +167,8 @@ pub fn query_cache_policy(tokens: TokenStream) -> TokenStream {
     policy::expand(input(tokens), policy::Kind::Query).into()
 }
 
+/// [`query_cache_policy!`]: macro@query_cache_policy
+///
 #[doc = include_str!("docs/prepared_query_policy.md")]
 #[proc_macro]
 pub fn prepared_query_policy(tokens: TokenStream) -> TokenStream {

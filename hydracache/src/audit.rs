@@ -1,3 +1,7 @@
+//! [`audit_loads`]: crate::CacheStats::audit_loads
+//! [`LocalBuilder::audit`]: crate::LocalBuilder::audit
+//! [`audit_report`]: crate::HydraCache::audit_report
+//!
 #![doc = include_str!("docs/audit.md")]
 
 pub use hydracache_runtime::{Audit, AuditFinding, AuditReport, AuditedFunction};

@@ -137,18 +137,54 @@ pub mod writes;
 #[cfg(any(feature = "metrics", feature = "opentelemetry"))]
 pub mod telemetry;
 
+/// [guide]: crate::guide
+/// [cached]: macro@crate::cached
+/// [cached_impl]: macro@crate::cached_impl
+/// [invalidates]: macro@crate::invalidates
+/// [cache_put]: macro@crate::cache_put
+/// [`cached_defaults!`]: crate::cached_defaults
+/// [KeySegment]: macro@crate::KeySegment
+/// [HydraCacheEntity]: macro@crate::HydraCacheEntity
+/// [`cacheable!`]: crate::cacheable
+/// [test]: macro@crate::test
+/// [templates]: macro@crate::cached#templates
+/// [the handle]: macro@crate::cached#the-handle
+/// [options]: macro@crate::cached#options
+/// [many keys]: macro@crate::cached#many-keys
+/// [cached values]: macro@crate::cached#cached-values
+/// [transactions]: macro@crate::invalidates#transactions
+/// [calls by name]: macro@crate::cached#calls-by-name
+///
 #[doc = include_str!("docs/attributes.md")]
 pub mod attributes {}
 
+/// [second tier]: crate::guide::several_processes
+/// [`Tier`]: crate::tier::Tier
+/// [`CacheOptions`]: crate::CacheOptions
+/// [`max_bytes`]: crate::LocalBuilder::max_bytes
+/// [`subscribe`]: crate::HydraCache::subscribe
+/// [cached_impl]: macro@crate::cached_impl
+/// [`at = commit(tx)`]: macro@crate::invalidates#transactions
+///
 #[doc = include_str!("docs/moving_over.md")]
 pub mod moving_over {}
 
+/// [invalidation bus]: crate::bus::CacheInvalidationBus
+/// [`near_lease`]: crate::LocalBuilder::near_lease
+/// [`compress_from`]: crate::LocalBuilder::compress_from
+/// [`tier_timeout`]: crate::LocalBuilder::tier_timeout
+/// [`tier_status`]: crate::HydraCache::tier_status
+///
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}
 
+/// [nested]: crate::nested
+///
 #[doc = include_str!("docs/limits.md")]
 pub mod limits {}
 
+/// [`nested`]: crate::nested
+///
 #[doc = include_str!("docs/upgrading.md")]
 pub mod upgrading {}
 

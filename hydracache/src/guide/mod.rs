@@ -11,30 +11,53 @@
 
 // Pages with `not(doctest)` need further crates or features. The package of the examples runs them.
 
+/// [cached]: macro@crate::cached
+///
 #[doc = include_str!("first_cache.md")]
 pub mod first_cache {}
 
+/// [cached_impl]: macro@crate::cached_impl
+/// [many keys]: crate::attributes#many-keys-at-once
+///
 #[doc = include_str!("repository_methods.md")]
 pub mod repository_methods {}
 
 #[cfg(not(doctest))]
+/// [`at = commit(tx)`]: macro@crate::invalidates#transactions
+///
 #[doc = include_str!("databases.md")]
 pub mod databases {}
 
+/// [invalidates]: macro@crate::invalidates
+/// [`install`]: crate::RuntimeBuilder::install
+/// [`HydraCacheEntity`]: macro@crate::HydraCacheEntity
+///
 #[doc = include_str!("invalidation.md")]
 pub mod invalidation {}
 
+/// [option]: macro@crate::cached#options
+///
 #[doc = include_str!("slow_source.md")]
 pub mod slow_source {}
 
 #[cfg(not(doctest))]
+/// [the audit]: crate::audit
+/// [test]: macro@crate::test
+///
 #[doc = include_str!("testing.md")]
 pub mod testing {}
 
 #[cfg(not(doctest))]
+/// [`cluster_cache`]: crate::RuntimeBuilder::cluster_cache
+/// [`sharing`]: crate::sharing
+///
 #[doc = include_str!("several_processes.md")]
 pub mod several_processes {}
 
 #[cfg(not(doctest))]
+/// [environment]: crate::config::HydraCacheConfig
+/// [actuator]: crate::actuator
+/// [limits]: crate::limits
+///
 #[doc = include_str!("production.md")]
 pub mod production {}
