@@ -63,7 +63,7 @@
 //! | list all annotated functions | [`registry`] |
 //! | load many keys at once | [`load_each`], [`warm`], [`HydraCache::get_many_or_load`] |
 //! | see in production why calls miss, and what to do | [`actuator`] |
-//! | change settings without a rebuild | [`config::HydraCacheConfig`] |
+//! | change settings without a rebuild | [`settings::HydraCacheConfig`] |
 //! | statistics, events, diagnostics | [`HydraCache::stats`], [`event`] |
 //! | share values or invalidations between processes | [`sharing`], [`tier`], [`bus`] |
 //! | connect processes without a server between them | `HydraCluster` of the crate `hydracache-cluster`: [`guide::several_processes`], [`cluster`] |
@@ -98,11 +98,11 @@
 //! |---|---|
 //! | `actuator` | the module `actuator`: HTTP endpoints and a live page for operators |
 //! | `actix-web` | the actuator as a service of actix-web |
-//! | `diesel`, `diesel-async`, `sqlx` | annotated functions can take a [`connection`] of these drivers; the module `diesel` |
+//! | `diesel`, `diesel-async`, `sqlx` | annotated functions can take a [`connection`] of these drivers |
 //! | `chrono`, `time`, `uuid` | dates, times and ids of these crates in keys and tags |
 //! | `metrics`, `opentelemetry` | the module `telemetry`, which passes all numbers on to these libraries |
-//! | `toml` | [`config::HydraCacheConfig`] from a TOML file |
-//! | `tower` | `config::ScopeLayer`, which chooses the caches of each request, and `tier::ServiceTier`, for middleware around a tier |
+//! | `toml` | [`settings::HydraCacheConfig`] from a TOML file |
+//! | `tower` | `settings::ScopeLayer`, which chooses the caches of each request, and `tier::ServiceTier`, for middleware around a tier |
 //! | `test-util` | the module `testing` with a manual clock, a faulty bus and a tier in memory; `store_suite!`, `bus_suite!` and `tier_suite!` |
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -119,16 +119,14 @@ pub mod bulk;
 pub mod bus;
 pub mod clock;
 pub mod cluster;
-pub mod config;
 pub mod connection;
-#[cfg(feature = "diesel")]
-pub mod diesel;
 pub mod event;
 pub mod guide;
 pub mod key;
 pub mod nested;
 pub mod prelude;
 pub mod registry;
+pub mod settings;
 pub mod store;
 pub mod tier;
 pub mod value;

@@ -172,14 +172,14 @@ const SOAKS: &[Soak] = &[
         what: "writers killed after a commit, for each database",
         in_ci: "20",
         count: ("HYDRACACHE_OUTBOX_KILLS", "200"),
-        arguments: of_databases!("--test", "killed"),
+        arguments: of_databases!("--test", "feeds", "killed::"),
         needs_servers: true,
     },
     Soak {
         what: "connection cuts of the change feed under load",
         in_ci: "5",
         count: ("HYDRACACHE_FEED_CUTS", "50"),
-        arguments: of_databases!("--test", "pg_change_feed", "cut"),
+        arguments: of_databases!("--test", "feeds", "cut"),
         needs_servers: true,
     },
     Soak {

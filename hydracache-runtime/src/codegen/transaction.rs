@@ -95,7 +95,7 @@ impl Connections {
 fn report_open_transaction(place: &'static Location<'static>) {
     let message = format!(
         "the write at {place} has returned inside an open transaction, so a read could cache the old rows again before \
-         the commit; with Diesel, install `hydracache::diesel::CommitHook`; with any driver, use `at = commit(tx)`, or put \
+         the commit; with Diesel, install `hydracache::connection::CommitHook`; with any driver, use `at = commit(tx)`, or put \
          `#[invalidates]` with the same targets on the function that commits"
     );
     test_failure::report(&message);

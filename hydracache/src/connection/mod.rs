@@ -17,7 +17,7 @@
 //! An invalidation before the commit is too early: a concurrent read would cache the old row again. Choose one
 //! of these:
 //!
-//! - With blocking Diesel, install `hydracache::diesel::CommitHook` once. The invalidation then waits for the
+//! - With blocking Diesel, install `hydracache::connection::CommitHook` once. The invalidation then waits for the
 //!   commit.
 //! - Put `#[invalidates]` with the same targets on the function that commits.
 //! - Write `at = commit(tx)`, with a transaction of `hydracache-db`. Only this one also writes the outbox.
@@ -47,7 +47,12 @@
 //! - A driver does not know of a transaction that a statement such as `BEGIN` has opened.
 //! - In a test transaction of Diesel, cached functions bypass the cache, and writes invalidate at once.
 
+#[cfg(feature = "diesel")]
+mod of_diesel;
 pub(crate) mod probe;
+
+#[cfg(feature = "diesel")]
+pub use of_diesel::CommitHook;
 
 /// A connection of another driver, which annotated functions can then take as `&mut`.
 ///

@@ -52,15 +52,15 @@ macro_rules! kind {
 
 kind!(&&&&&&Probe<C> where [C: InTransaction + ?Sized] => |connection| open_if(connection.is_in_transaction()));
 #[cfg(feature = "diesel")]
-kind!(&&&&&Probe<C> where [C: diesel::Connection] => crate::diesel::state);
+kind!(&&&&&Probe<C> where [C: diesel::Connection] => super::of_diesel::state);
 #[cfg(feature = "diesel-async")]
-kind!(&&&&Probe<C> where [C: diesel_async::AsyncConnection] => crate::diesel::state_of_async);
+kind!(&&&&Probe<C> where [C: diesel_async::AsyncConnection] => super::of_diesel::state_of_async);
 #[cfg(feature = "sqlx")]
 kind!(&&&Probe<C> where [C: sqlx::Connection] => |connection| open_if(connection.is_in_transaction()));
 // The connections of pools, and types of the program around a connection.
 #[cfg(feature = "diesel")]
 kind!(&&Probe<C> where [C: std::ops::DerefMut<Target: diesel::Connection + Sized>] => |outer| {
-    crate::diesel::state(&mut **outer)
+    super::of_diesel::state(&mut **outer)
 });
 #[cfg(feature = "sqlx")]
 kind!(&Probe<C> where [C: std::ops::Deref<Target: sqlx::Connection>] => |outer| {

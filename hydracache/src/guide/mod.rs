@@ -55,7 +55,7 @@ pub mod testing {}
 pub mod several_processes {}
 
 #[cfg(not(doctest))]
-/// [environment]: crate::config::HydraCacheConfig
+/// [environment]: crate::settings::HydraCacheConfig
 /// [actuator]: crate::actuator
 /// [limits]: crate::limits
 ///

@@ -146,7 +146,7 @@ fn the_children_of_a_fork_get_different_markers() {
 /// Keeps its worker until a caller waits for it, and for longer than a runtime may seem to stall.
 #[cached]
 fn busy() -> u32 {
-    eventually(|| busy::stats().single_flight_joins == 1);
+    eventually(|| busy::stats().joins == 1);
     let joined = Instant::now();
     eventually(|| joined.elapsed() > Duration::from_millis(200));
     1

@@ -23,7 +23,7 @@ pub(super) const CRATES: &[Layers] = &[
                 "bus",
                 "clock",
                 "cluster",
-                "config",
+                "settings",
                 "event",
                 "guide",
                 "key",
@@ -41,7 +41,6 @@ pub(super) const CRATES: &[Layers] = &[
                 "writes",
             ],
             &["connection"],
-            &["diesel"],
         ],
     },
     Layers {

@@ -23,13 +23,19 @@ const LEFT_OUT: &[LeftOut] = &[
         what: "databases other than SQLite, and Diesel and SeaORM",
         why: "need servers, or drivers that take minutes to compile",
         packages: &[],
-        programs: &["db_suite", "drivers", "killed", "outbox", "pg_change_feed"],
+        programs: &["db_suite", "drivers", "feeds"],
     },
     LeftOut {
         what: "races, planted bugs, models and simulations",
         why: "take minutes to run",
         packages: &[],
         programs: &["concurrency", "models", "planted_bugs", "simulation"],
+    },
+    LeftOut {
+        what: "Redis, NATS and the network of the cluster",
+        why: "need servers, or take minutes to compile",
+        packages: &[],
+        programs: &["http", "nats", "network", "redis"],
     },
     LeftOut {
         what: "exports to monitoring libraries",
@@ -115,6 +121,28 @@ fn programs(metadata: &Metadata) -> BTreeSet<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Cargo refuses a test program that is named on the command line and lacks a feature.
+    #[test]
+    fn each_program_has_the_features_that_it_requires() {
+        let metadata = workspace::metadata().unwrap();
+        let run = programs(&metadata);
+        for package in metadata.workspace_packages().into_iter().filter(|package| package.publish.is_none()) {
+            for target in
+                package.targets.iter().filter(|target| target.is_test() && run.contains(&*target.name))
+            {
+                for feature in
+                    target.required_features.iter().map(|feature| format!("{}/{feature}", package.name))
+                {
+                    assert!(
+                        FEATURES.split(',').any(|known| known == feature),
+                        "{} needs {feature}",
+                        target.name
+                    );
+                }
+            }
+        }
+    }
 
     #[test]
     fn everything_that_is_left_out_exists_and_the_rest_is_run() {

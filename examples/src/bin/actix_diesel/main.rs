@@ -19,7 +19,7 @@ use actix_web::{App, HttpServer, guard, web};
 use diesel::connection::{SimpleConnection as _, set_default_instrumentation};
 use diesel::r2d2::ConnectionManager;
 use hydracache::actuator::HydraCacheActuator;
-use hydracache::diesel::CommitHook;
+use hydracache::connection::CommitHook;
 use hydracache::prelude::*;
 use hydracache_cluster::RedisTier;
 

@@ -10,7 +10,7 @@ use diesel::prelude::*;
 use diesel::r2d2::{ConnectionManager, Pool, PooledConnection};
 use diesel::result::Error;
 use diesel::sql_types::Integer;
-use hydracache::diesel::CommitHook;
+use hydracache::connection::CommitHook;
 use hydracache::prelude::*;
 
 use crate::servers;
@@ -98,7 +98,7 @@ fn sqlite() -> SqliteConnection {
 }
 
 #[hydracache::test]
-#[should_panic(expected = "install `hydracache::diesel::CommitHook`")]
+#[should_panic(expected = "install `hydracache::connection::CommitHook`")]
 async fn without_the_hook_a_write_in_a_transaction_fails_its_test() {
     sqlite().transaction(increment).unwrap();
 }

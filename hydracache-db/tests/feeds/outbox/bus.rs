@@ -1,0 +1,81 @@
+//! The outbox as an invalidation bus, on each database.
+
+use std::sync::LazyLock;
+use std::thread;
+use std::time::Duration;
+
+use hydracache_db::outbox::{self, OutboxBus, OutboxDatabase, OutboxFollower};
+use hydracache_runtime::{CacheOptions, HydraCache};
+use sqlx::Pool;
+use tokio::runtime::Runtime;
+
+use crate::outbox::servers;
+
+/// The runtime of the buses. It lasts longer than each test.
+static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
+    tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap()
+});
+
+/// Runs a future on a thread of its own, because some tests already run in a runtime.
+fn run<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> T {
+    thread::spawn(|| RUNTIME.block_on(future)).join().unwrap()
+}
+
+async fn bus<DB: OutboxDatabase>(url: String) -> OutboxBus<DB> {
+    let pool = Pool::<DB>::connect(&url).await.unwrap();
+    outbox::migrate(&pool).await.unwrap();
+    OutboxBus::start(pool).await.unwrap().poll_every(Duration::from_millis(1))
+}
+
+hydracache_runtime::bus_suite!(sqlite, |_capacity: usize| {
+    // In the build folder, because nobody says when the bus is dropped.
+    let file = format!("{}/{}.db", env!("CARGO_TARGET_TMPDIR"), servers::unique("bus"));
+    run(bus::<sqlx::Sqlite>(format!("sqlite://{file}?mode=rwc")))
+});
+
+hydracache_runtime::bus_suite!(
+    postgres,
+    |_capacity: usize| run(async { bus::<sqlx::Postgres>(servers::postgres().await.unwrap()).await }),
+    if servers::fresh_postgres().is_some()
+);
+
+hydracache_runtime::bus_suite!(
+    mariadb,
+    |_capacity: usize| run(async { bus::<sqlx::MySql>(servers::mariadb().await.unwrap()).await }),
+    if servers::fresh_mariadb().is_some()
+);
+
+/// Two processes, and a follower that reads the same table.
+#[tokio::test]
+async fn invalidations_reach_other_processes_and_followers_ignore_their_rows() {
+    let (url, _folder) = servers::sqlite();
+    let pool = Pool::<sqlx::Sqlite>::connect(&url).await.unwrap();
+    outbox::migrate(&pool).await.unwrap();
+    let followed = HydraCache::local().build();
+    let follower = OutboxFollower::new(pool.clone()).apply_to_cache(&followed).start().await.unwrap();
+    let mut caches = Vec::new();
+    for _ in 0..2 {
+        let bus = OutboxBus::start(pool.clone()).await.unwrap().poll_every(Duration::from_millis(1));
+        caches.push(HydraCache::local().invalidation_bus(bus).build());
+    }
+    for cache in caches.iter().chain([&followed]) {
+        cache.put("user:1", 1, CacheOptions::new().tag("users")).await.unwrap();
+    }
+    caches[0].invalidate_tag("users").await.unwrap();
+    let gone = async {
+        while caches[1].contains_key("user:1").await {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), gone).await.expect("the invalidation does not arrive");
+    follower.caught_up().await.unwrap();
+    assert!(followed.contains_key("user:1").await);
+    assert_eq!(follower.status().unknown, 0);
+}
+
+#[tokio::test]
+async fn a_database_without_an_outbox_is_an_error() {
+    let (url, _folder) = servers::sqlite();
+    let error = OutboxBus::start(Pool::<sqlx::Sqlite>::connect(&url).await.unwrap()).await.unwrap_err();
+    assert_eq!(error.kind(), hydracache_db::DbErrorKind::Outbox);
+}

@@ -1,0 +1,52 @@
+//! Relays, which publish the rows on an invalidation bus.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hydracache_db::DbCache;
+use hydracache_db::outbox::OutboxRelay;
+use hydracache_runtime::{HydraCache, InMemoryInvalidationBus};
+use sqlx::Pool;
+
+use crate::outbox::{NEVER, Statements, cache, commit, follow, following, is_cached, process, trim};
+
+pub(crate) async fn a_relay_publishes_each_row_once_and_deletes_old_ones<DB: Statements>(pool: Pool<DB>) {
+    let bus = Arc::new(InMemoryInvalidationBus::default());
+    let on_bus = |node: &str| {
+        let cache =
+            HydraCache::local().shared_invalidation_bus(bus.clone()).invalidation_node_id(node).build();
+        DbCache::new(cache, "db")
+    };
+    let (publisher, other) = (on_bus("publisher"), on_bus("other"));
+    cache(&other, "a").await;
+    let mut events = other.cache().subscribe_tag("db:db:a");
+    commit(&pool, &process(), "b").await;
+    DB::run(&pool, "update hydracache_outbox set kind = 'order placed'").await;
+    commit(&pool, &process(), "a").await;
+    let relay = OutboxRelay::new(pool.clone()).publish_for(&publisher).keep(NEVER);
+    let relayed = relay.run_once().await.unwrap();
+    assert_eq!((relayed.published, relayed.unknown, relayed.trimmed), (1, 1, 0));
+    events.recv().await.unwrap();
+    assert!(!is_cached(&other, "a").await);
+    cache(&other, "a").await;
+    let relayed = relay.keep(Duration::ZERO).run_once().await.unwrap();
+    assert_eq!(
+        (relayed.published, relayed.unknown, relayed.skipped),
+        (0, 0, 0),
+        "each row is published once"
+    );
+    assert!(is_cached(&other, "a").await);
+    assert_eq!(relayed.trimmed + trim(&pool).await, 2);
+}
+
+pub(crate) async fn an_outbox_row_with_a_too_long_tag_is_skipped<DB: Statements>(pool: Pool<DB>) {
+    let reader = process();
+    let follower = follow(following(&pool, &reader)).await;
+    cache(&reader, "a").await;
+    commit(&pool, &process(), &"x".repeat(300)).await;
+    commit(&pool, &process(), "a").await;
+    follower.caught_up().await.unwrap();
+    assert!(!is_cached(&reader, "a").await);
+    let relayed = OutboxRelay::new(pool).publish_for(&reader).run_once().await.unwrap();
+    assert_eq!(relayed.published, 2);
+}

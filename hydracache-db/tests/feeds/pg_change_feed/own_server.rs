@@ -1,0 +1,111 @@
+//! Servers that belong to one test: a new cluster of PostgreSQL with its default settings, and PgBouncer.
+
+use std::net::TcpListener;
+use std::os::unix::fs::{MetadataExt as _, chown};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use sqlx::{Connection as _, PgConnection, PgPool};
+use tempfile::TempDir;
+
+use crate::pg_change_feed::{servers, until};
+
+/// The user who runs a server in place of root, which the servers refuse.
+const NOBODY: u32 = 65_534;
+
+/// Dropping it stops the server.
+pub(crate) struct OwnServer {
+    pub(crate) url: String,
+    process: Child,
+    _folder: TempDir,
+}
+
+/// `None`, unless CI requires all servers, if there is no such program.
+fn installed(program: PathBuf) -> Option<PathBuf> {
+    if !program.is_file() {
+        assert!(
+            std::env::var_os("HYDRACACHE_TEST_ALL_SERVERS").is_none(),
+            "{} is missing",
+            program.display()
+        );
+        eprintln!("skipped: {} is not installed", program.display());
+    }
+    program.is_file().then_some(program)
+}
+
+/// A program of the shared server.
+pub(crate) async fn program(name: &str) -> Option<PathBuf> {
+    let pool = PgPool::connect(&servers::fresh_postgres()?.server).await.unwrap();
+    let folder: String = sqlx::query_scalar("select setting from pg_config where name = 'BINDIR'")
+        .fetch_one(&pool)
+        .await
+        .unwrap();
+    installed(Path::new(&folder).join(name))
+}
+
+fn command(program: &Path, folder: &TempDir) -> Command {
+    let mut command = Command::new(program);
+    if matches!(folder.path().metadata().unwrap().uid(), 0 | NOBODY) {
+        chown(folder.path(), Some(NOBODY), None).unwrap();
+        command.uid(NOBODY);
+    }
+    command.current_dir(folder.path()).env("LC_ALL", "C").stdout(Stdio::null());
+    command
+}
+
+fn free_port() -> u16 {
+    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+}
+
+impl OwnServer {
+    pub(crate) async fn postgres() -> Option<Self> {
+        // Not in `TMPDIR`, which another user may be unable to enter.
+        let (initdb, folder) = (program("initdb").await?, tempfile::tempdir_in("/tmp").unwrap());
+        let settings = ["-D", "data", "-A", "trust", "-U", "postgres", "-E", "UTF8", "--no-sync"];
+        assert!(command(&initdb, &folder).args(settings).status().unwrap().success());
+        let (mut server, port) = (command(&initdb.with_file_name("postgres"), &folder), free_port());
+        server.args(["-D", "data", "-F", "-k", "", "-h", "127.0.0.1", "-p", &port.to_string()]);
+        Some(Self::start(server, port, folder).await)
+    }
+
+    /// A pooler in transaction mode in front of this server. It has one connection to it, because before
+    /// version 1.21 it does not carry prepared statements to another.
+    pub(crate) async fn pgbouncer(&self) -> Option<Self> {
+        let path = std::env::var_os("PATH").unwrap_or_default();
+        let mut in_path = std::env::split_paths(&path).map(|folder| folder.join("pgbouncer"));
+        let program =
+            installed(in_path.find(|path| path.is_file()).unwrap_or_else(|| "/usr/sbin/pgbouncer".into()))?;
+        let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+        let user = if folder.path().metadata().unwrap().uid() == 0 { "user = nobody" } else { "" };
+        let settings = format!(
+            "[databases]\npostgres = host=127.0.0.1 port={} user=postgres\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
+             unix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n\
+             ignore_startup_parameters = extra_float_digits\n{user}\n",
+            self.pool().await.connect_options().get_port()
+        );
+        std::fs::write(folder.path().join("pgbouncer.ini"), settings).unwrap();
+        let mut pooler = Command::new(program);
+        pooler.arg(folder.path().join("pgbouncer.ini"));
+        Some(Self::start(pooler, port, folder).await)
+    }
+
+    async fn start(mut command: Command, port: u16, folder: TempDir) -> Self {
+        let url = format!("postgres://postgres@127.0.0.1:{port}/postgres");
+        let server = Self { url, process: command.spawn().unwrap(), _folder: folder };
+        until("the server starts", async || PgConnection::connect(&server.url).await.is_ok()).await;
+        server
+    }
+
+    pub(crate) async fn pool(&self) -> PgPool {
+        PgPool::connect(&self.url).await.unwrap()
+    }
+}
+
+impl Drop for OwnServer {
+    fn drop(&mut self) {
+        // Unlike `kill`, this lets PostgreSQL end its other processes.
+        Command::new("sh").args(["-c", &format!("kill -QUIT {}", self.process.id())]).status().unwrap();
+        self.process.wait().unwrap();
+    }
+}

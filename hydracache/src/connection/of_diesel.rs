@@ -1,0 +1,141 @@
+//! The transactions of Diesel's connections.
+
+use std::fmt;
+
+use diesel::Connection;
+use diesel::connection::{
+    Instrumentation, InstrumentationEvent, TransactionManager, TransactionManagerStatus,
+};
+use diesel::result::{DatabaseErrorKind, Error};
+use hydracache_runtime::CommitList;
+use hydracache_runtime::codegen::TransactionState;
+
+/// Makes `#[invalidates]` and `#[cache_put]` inside a transaction of Diesel wait for its commit. Needs the
+/// feature `diesel`.
+///
+/// The outermost `transaction` then returns after the invalidation, also in other processes. A rollback
+/// invalidates nothing. A commit with an unknown outcome invalidates, and pauses the caching of its targets.
+///
+/// Diesel reports commits only to the instrumentation of a connection, and a connection has only one. So your
+/// program sets it, before it opens its pool. It does not apply to diesel-async, and does not write the outbox
+/// of `hydracache-db`.
+///
+/// ```
+/// use diesel::connection::set_default_instrumentation;
+/// use hydracache::connection::CommitHook;
+///
+/// set_default_instrumentation(|| Some(Box::new(CommitHook::new())))?;
+/// # Ok::<(), diesel::result::Error>(())
+/// ```
+#[derive(Default)]
+pub struct CommitHook {
+    inner: Option<Box<dyn Instrumentation>>,
+    /// What the writes in the open transaction invalidate. `None` if the hook has seen none begin.
+    invalidations: Option<CommitList>,
+    /// The next statement is the commit.
+    is_committing: bool,
+}
+
+impl CommitHook {
+    /// A hook for a connection without other instrumentation.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// A hook that passes all events on to instrumentation of your own.
+    ///
+    /// ```
+    /// use diesel::connection::InstrumentationEvent;
+    /// use hydracache::connection::CommitHook;
+    ///
+    /// # fn example(conn: &mut impl diesel::Connection) {
+    /// conn.set_instrumentation(CommitHook::around(|event: InstrumentationEvent<'_>| println!("{event:?}")));
+    /// # }
+    /// ```
+    pub fn around(instrumentation: impl Instrumentation) -> Self {
+        Self { inner: Some(Box::new(instrumentation)), invalidations: None, is_committing: false }
+    }
+
+    fn finish_commit(&mut self, error: Option<&Error>) {
+        let invalidations = self.invalidations.as_ref().filter(|list| !list.is_empty());
+        let published = match (invalidations, error) {
+            (None, _) => return,
+            (Some(list), None) => list.commit(),
+            (Some(list), Some(error)) if is_refusal(error) => return list.roll_back(),
+            (Some(list), Some(_)) => list.commit_in_doubt(),
+        };
+        if let Err(error) = published.wait_blocking() {
+            tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
+        }
+    }
+}
+
+impl Instrumentation for CommitHook {
+    fn on_connection_event(&mut self, event: InstrumentationEvent<'_>) {
+        match &event {
+            InstrumentationEvent::BeginTransaction { depth, .. } if depth.get() == 1 => {
+                self.invalidations.get_or_insert_default();
+            }
+            InstrumentationEvent::CommitTransaction { depth, .. } => self.is_committing = depth.get() == 1,
+            InstrumentationEvent::RollbackTransaction { depth, .. } if depth.get() == 1 => {
+                self.invalidations.iter().for_each(CommitList::roll_back);
+            }
+            InstrumentationEvent::FinishQuery { error, .. } if self.is_committing => {
+                self.is_committing = false;
+                self.finish_commit(*error);
+            }
+            _ => {}
+        }
+        self.inner.on_connection_event(event);
+    }
+}
+
+impl Drop for CommitHook {
+    /// Other instrumentation may have replaced the hook inside a transaction.
+    fn drop(&mut self) {
+        self.invalidations.iter().for_each(|list| list.commit_in_doubt().fire());
+    }
+}
+
+impl fmt::Debug for CommitHook {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("CommitHook").field("invalidations", &self.invalidations).finish_non_exhaustive()
+    }
+}
+
+/// Whether the database has certainly not committed.
+fn is_refusal(error: &Error) -> bool {
+    use DatabaseErrorKind::{CheckViolation, ForeignKeyViolation, SerializationFailure, UniqueViolation};
+    matches!(
+        error,
+        Error::DatabaseError(
+            CheckViolation | ForeignKeyViolation | SerializationFailure | UniqueViolation,
+            _
+        )
+    )
+}
+
+pub(super) fn state<C: Connection>(connection: &mut C) -> TransactionState {
+    let state = of_status(C::TransactionManager::transaction_manager_status_mut(connection));
+    let TransactionState::Open = state else { return state };
+    // Diesel hides this method from its documentation, but every connection implements it.
+    let hook = connection.instrumentation().downcast_mut::<CommitHook>();
+    hook.and_then(|hook| hook.invalidations.clone()).map_or(state, TransactionState::Watched)
+}
+
+#[cfg(feature = "diesel-async")]
+pub(super) fn state_of_async<C: diesel_async::AsyncConnection>(connection: &mut C) -> TransactionState {
+    use diesel_async::TransactionManager as _;
+    of_status(C::TransactionManager::transaction_manager_status_mut(connection))
+}
+
+#[inline]
+fn of_status(status: &TransactionManagerStatus) -> TransactionState {
+    match status.transaction_depth() {
+        Ok(None) => TransactionState::Closed,
+        // Diesel shows this flag nowhere else.
+        Ok(Some(_)) if format!("{status:?}").contains("test_transaction: true") => TransactionState::OfTest,
+        // After an error, the status is unknown.
+        _ => TransactionState::Open,
+    }
+}
