@@ -2,7 +2,7 @@
 
 #![deny(warnings)]
 
-use hydracache::{HydraCache, Runtime, cached};
+use hydracache::{Runtime, cached};
 
 #[cached(
     name = "all.keys",
@@ -26,10 +26,10 @@ fn none() -> u64 {
     1
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
-    let sessions = HydraCache::local().name("sessions").build();
-    let runtime = Runtime::builder().named("sessions", sessions.clone()).build().unwrap();
+#[hydracache::test]
+async fn runs() {
+    let runtime = Runtime::isolated();
+    let sessions = runtime.cache("sessions").unwrap();
     runtime
         .scope(async {
             assert_eq!((get(1, true).await, get(1, false).await), (Ok("1".into()), Ok("1".into())));

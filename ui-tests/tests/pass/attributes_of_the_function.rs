@@ -35,7 +35,7 @@ fn outside(id: u64) -> u64 {
 }
 
 #[cached(name = "there")]
-#[cfg(all())]
+#[cfg(not(any()))]
 fn there() -> u64 {
     3
 }
@@ -58,8 +58,11 @@ fn inner(id: u64) -> u64 {
     4
 }
 
-fn main() {
-    assert_eq!((before(1), before(1), before::stats().loads), (1, 1, 1));
-    assert_eq!((after(1), after(1), after::stats().loads), (1, 1, 1));
-    assert_eq!((unused(1), outside(1), there(), inner(1)), (1, 2, 3, 4));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!((before(1), before(1), before::stats().loads), (1, 1, 1));
+        assert_eq!((after(1), after(1), after::stats().loads), (1, 1, 1));
+        assert_eq!((unused(1), outside(1), there(), inner(1)), (1, 2, 3, 4));
+    });
 }

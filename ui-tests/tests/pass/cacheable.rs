@@ -17,8 +17,8 @@ impl std::fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let cache = &HydraCache::local().build();
     for _ in 0..2 {
         let value = cacheable!(

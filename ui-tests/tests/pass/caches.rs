@@ -43,8 +43,8 @@ fn by_pattern((cache, id): (&HydraCache, u64)) -> u64 {
     id
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((by_reference(1), by_reference(1), by_reference::stats().loads), (1, 1, 1));
     assert_eq!((by_name(1).await, by_name(1).await, by_name::stats().loads), (1, 1, 1));
     assert_eq!((by_call(1).await, by_call(1).await, by_call::stats().loads), (1, 1, 1));

@@ -46,8 +46,8 @@ async fn loops(limit: u64) -> u64 {
     sum + block
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((parsed(""), parsed("1"), parsed("1")), (Ok(0), Ok(2), Ok(2)));
     assert!(parsed("x").is_err());
     assert_eq!(parsed::stats().loads, 3);

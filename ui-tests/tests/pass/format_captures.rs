@@ -16,11 +16,17 @@ fn save() -> String {
     "a".to_owned()
 }
 
-fn main() {
-    assert_eq!(found::key("a", 1, 3).as_str(), "found@0:a/001");
-    assert_eq!((found("a", 1, 3), length("a".into()), length("bc".into())), (1, 1, 2));
-    save();
-    assert_eq!((found::peek("a", 1, 3), length::peek("a".into()), length::peek("bc".into())), (None, None, Some(2)));
-    Runtime::current().default_cache().invalidate_tag("value:2").fire();
-    assert_eq!(length::peek("bc".into()), None);
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!(found::key("a", 1, 3).as_str(), "found@0:a/001");
+        assert_eq!((found("a", 1, 3), length("a".into()), length("bc".into())), (1, 1, 2));
+        save();
+        assert_eq!(
+            (found::peek("a", 1, 3), length::peek("a".into()), length::peek("bc".into())),
+            (None, None, Some(2))
+        );
+        Runtime::current().default_cache().invalidate_tag("value:2").fire();
+        assert_eq!(length::peek("bc".into()), None);
+    });
 }

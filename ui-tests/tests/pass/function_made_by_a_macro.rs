@@ -16,6 +16,9 @@ macro_rules! getter {
 
 getter!(get, id: u64, "value".to_owned());
 
-fn main() {
-    assert_eq!((get(1, 2), get(1, 2), get::stats().loads), ("value".to_owned(), "value".to_owned(), 1));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!((get(1, 2), get(1, 2), get::stats().loads), ("value".to_owned(), "value".to_owned(), 1));
+    });
 }

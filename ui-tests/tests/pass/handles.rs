@@ -23,8 +23,8 @@ fn without(id: u64) -> u64 {
 
 mod without {}
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(get_user::NAME, "users.get");
     assert_eq!(get_user::key(1).as_str(), "users.get@0:user:1");
     assert_eq!(get_user::peek(1), None);

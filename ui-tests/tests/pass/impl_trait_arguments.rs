@@ -23,8 +23,8 @@ async fn pointed(
     make(id) + boxed("x")
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((sync(1_u8, |id| id + 1), sync(1_u8, |_| 9), sync::stats().loads), (2, 2, 1));
     let load = async |id: u64| id + 1;
     assert_eq!((awaited(1, load).await, awaited(1, load).await), (Ok(2), Ok(2)));

@@ -55,24 +55,27 @@ fn float(price: f64) -> f64 {
     price
 }
 
-fn main() {
-    let id = Id(NonZeroU64::MIN);
-    let call = || numbers(u128::MAX / 2, -1, 1, NonZeroU8::MIN, id);
-    assert_eq!((call(), numbers::stats().loads), (call(), 1));
-    let call = |e| texts('x', "y", "z".into(), "w".into(), &e, true);
-    assert_eq!(
-        (call("e"), call("e"), call("f")),
-        ("xyzwetrue".into(), "xyzwetrue".into(), "xyzwftrue".into())
-    );
-    let call = |none| collected(None, (1, none), &[1, 2], vec![None, Some("a".into())], [1, 2], ());
-    assert_eq!((call(None), call(None)), (call(None), call(None)));
-    assert_ne!(call(Some("")), call(None));
-    assert_eq!(collected::stats().loads, 2);
-    assert_eq!((pointed("a".into(), Arc::new(1), Box::new(1), &0), pointed::stats().loads), (3, 1));
-    assert_eq!(expressions(id, 1, " A "), expressions(id, 1, "a"));
-    assert_eq!(
-        expressions::key(id, 1, "A ").as_str().split_once(':').map(|(_, key)| key),
-        Some("user:1:100:a")
-    );
-    assert!((float(0.5) - float(0.5)).abs() < f64::EPSILON);
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let id = Id(NonZeroU64::MIN);
+        let call = || numbers(u128::MAX / 2, -1, 1, NonZeroU8::MIN, id);
+        assert_eq!((call(), numbers::stats().loads), (call(), 1));
+        let call = |e| texts('x', "y", "z".into(), "w".into(), &e, true);
+        assert_eq!(
+            (call("e"), call("e"), call("f")),
+            ("xyzwetrue".into(), "xyzwetrue".into(), "xyzwftrue".into())
+        );
+        let call = |none| collected(None, (1, none), &[1, 2], vec![None, Some("a".into())], [1, 2], ());
+        assert_eq!((call(None), call(None)), (call(None), call(None)));
+        assert_ne!(call(Some("")), call(None));
+        assert_eq!(collected::stats().loads, 2);
+        assert_eq!((pointed("a".into(), Arc::new(1), Box::new(1), &0), pointed::stats().loads), (3, 1));
+        assert_eq!(expressions(id, 1, " A "), expressions(id, 1, "a"));
+        assert_eq!(
+            expressions::key(id, 1, "A ").as_str().split_once(':').map(|(_, key)| key),
+            Some("user:1:100:a")
+        );
+        assert!((float(0.5) - float(0.5)).abs() < f64::EPSILON);
+    });
 }

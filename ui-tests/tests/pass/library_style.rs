@@ -19,6 +19,9 @@ pub mod api {
     }
 }
 
-fn main() {
-    assert_eq!(api::uncalled::key(5).as_str(), concat!(module_path!(), "%3A%3Aapi%3A%3Auncalled@2:5"));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!(api::uncalled::key(5).as_str(), "pass%3A%3Alibrary_style%3A%3Aapi%3A%3Auncalled@2:5");
+    });
 }

@@ -34,8 +34,8 @@ fn named_in_the_key<const N: usize>(id: u64) -> usize {
     N + usize::try_from(id).unwrap_or(0)
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let all = HashMap::from([("a", 1)]);
     assert_eq!((named(&all, "a", "x".into()), named(&HashMap::new(), "a", "x".into())), (Some(1), Some(1)));
     assert_eq!(named::stats().loads, 1);

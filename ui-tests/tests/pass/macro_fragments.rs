@@ -25,8 +25,8 @@ macro_rules! repository {
 
 repository!(users, "user:{id}", "id:{id}", "5m", ["user:{id}"], name = "users", &str, 1 + 1);
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((users::get::key(1).as_str(), users::get::SITE.ttl()), ("users@0:id:1", Some("5m")));
     assert_eq!((users::get(1), users::get(2), users::named(1, "a").await), (1, 2, 1));
     assert_eq!(users::named::peek(1, "a"), Some(1));

@@ -29,8 +29,8 @@ fn in_parentheses(id: u64) -> Result<u64, String> {
     if id == 0 { Err("zero".to_owned()) } else { Ok(id) }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert!(by_macro(0).is_err() && by_macro(0).is_err() && by_macro(1).is_ok());
     assert_eq!(by_macro::stats().loads, 3);
     assert!(by_path(0).await.is_err() && by_path(1).await.is_ok() && by_path(1).await.is_ok());

@@ -25,7 +25,7 @@ fn length(text: &str) -> Result<usize, io::Error> {
 
 struct Orders(u64);
 
-#[cached_impl(name = "orders")]
+#[cached_impl(name = "many_orders")]
 impl Orders {
     #[cached(receiver = skip)]
     async fn find(self: Arc<Self>, id: u64) -> Option<u64> {
@@ -42,8 +42,8 @@ fn is_send<T: Send>(value: T) -> T {
     value
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let (db, trace) = (Db, "trace".to_owned());
     let names = is_send(load_each([3, 1, 2], |id| name(&db, id, trace.clone()))).await.unwrap();
     assert_eq!(names, ["3", "1", "2"]);

@@ -38,8 +38,8 @@ fn failing_forever(id: u64) -> Result<u64, &'static str> {
     if id == 0 { Err("zero") } else { Ok(id) }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let (one, two) = (greeter("Ada"), greeter("Ada"));
     assert!(Arc::ptr_eq(&one, &two));
     assert_eq!(one.greet(), "good day, Ada");

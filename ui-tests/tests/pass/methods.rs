@@ -57,7 +57,7 @@ impl Repo {
         RUNS.fetch_add(1, Ordering::SeqCst) + id
     }
 
-    #[cached(name = "generic", receiver = skip, skip(make))]
+    #[cached(name = "generic_method", receiver = skip, skip(make))]
     fn generic<T: Into<u64>, const N: u64>(&self, make: impl Fn() -> T, id: u64) -> u64 {
         make().into() + N + id
     }
@@ -83,8 +83,8 @@ impl Provided for Repo {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let one = Repo { tenant: 1, cache: HydraCache::local().build() };
     let two = Repo { tenant: 2, cache: HydraCache::local().build() };
     assert_eq!((one.skip(1), two.skip(1)), (2, 2));

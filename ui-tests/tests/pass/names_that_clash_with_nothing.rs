@@ -51,8 +51,8 @@ mod shadows {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((get(1, 2, 3, 4, 5, 6).await, get(1, 2, 3, 4, 5, 6).await), (Ok(21), Ok(21)));
     assert_eq!(get::stats().loads, 1);
     assert_eq!(

@@ -5,7 +5,7 @@
 mod outer {
     pub(super) mod inner {
         #[hydracache::cached]
-        pub(in crate::outer) fn get(id: u64) -> u64 {
+        pub(in crate::nested_and_local::outer) fn get(id: u64) -> u64 {
             id
         }
     }
@@ -30,8 +30,11 @@ fn local(id: u64) -> (u64, u64) {
     (get(id), get::stats().loads)
 }
 
-fn main() {
-    assert_eq!((outer::get(1), outer::get(1)), ((1, 1), (1, 1)));
-    assert_eq!((local(0), local(0)), ((0, 1), (0, 1)));
-    assert_eq!((local(1), local(1)), ((101, 1), (101, 1)));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!((outer::get(1), outer::get(1)), ((1, 1), (1, 1)));
+        assert_eq!((local(0), local(0)), ((0, 1), (0, 1)));
+        assert_eq!((local(1), local(1)), ((101, 1), (101, 1)));
+    });
 }

@@ -39,8 +39,8 @@ fn all_of_them((a, b): (u64, u64), _unused: bool) -> u64 {
     a + b
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let call = |b| sync((1, b), Point { x: 2, y: 3 }, Id(4), [5, 6, 7], "x");
     assert_eq!((call(0), call(9), sync::stats().loads), (16, 16, 1));
     assert_eq!((mutable(vec![], 1).await, mutable(vec![1, 2], 1).await), (1, 1));

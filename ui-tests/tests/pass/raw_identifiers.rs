@@ -24,8 +24,8 @@ impl Repo {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((r#fn(1, 2, 3, 4), r#fn(1, 2, 3, 5), r#fn::stats().loads), (10, 10, 1));
     assert!(r#fn::NAME.ends_with("::fn"), "{}", r#fn::NAME);
     assert_eq!((r#async("a", 1).await, r#async("b", 1).await, r#async::stats().loads), (1, 1, 1));

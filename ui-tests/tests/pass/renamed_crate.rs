@@ -8,14 +8,14 @@ mod vendored {
 
 use hydracache::cached;
 
-#[cached(tags = ["user:{id}"], cache = "main", crate = crate::vendored::cache_framework)]
+#[cached(tags = ["user:{id}"], cache = "main", crate = crate::renamed_crate::vendored::cache_framework)]
 async fn get(id: u64) -> Result<u64, String> {
     Ok(id)
 }
 
 macro_rules! annotated {
     ($name:ident) => {
-        #[cached(key = "{id}", crate = $crate::vendored::cache_framework)]
+        #[cached(key = "{id}", crate = $crate::renamed_crate::vendored::cache_framework)]
         fn $name(id: u64) -> u64 {
             id
         }
@@ -24,8 +24,8 @@ macro_rules! annotated {
 
 annotated!(made);
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((get(1).await, get(1).await), (Ok(1), Ok(1)));
     assert_eq!((made(1), made(1), made::stats().loads), (1, 1, 1));
 }

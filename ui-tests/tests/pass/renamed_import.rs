@@ -12,12 +12,15 @@ mod users {
 }
 
 mod api {
-    pub(crate) use crate::users::get as get_user;
+    pub(crate) use crate::renamed_import::users::get as get_user;
 }
 
 use api::get_user as find;
 
-fn main() {
-    assert_eq!((find(1), find(1), find::stats().loads), (1, 1, 1));
-    assert_eq!(find::peek(1), Some(1));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!((find(1), find(1), find::stats().loads), (1, 1, 1));
+        assert_eq!(find::peek(1), Some(1));
+    });
 }

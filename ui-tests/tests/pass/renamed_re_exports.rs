@@ -4,12 +4,12 @@
 
 mod storage {
     pub(crate) mod users {
-        #[hydracache::cached(name = "users.find")]
+        #[hydracache::cached(name = "storage.find")]
         pub(crate) async fn find(id: u64) -> Option<u64> {
             Some(id)
         }
 
-        #[hydracache::cached(name = "users.count", bulk = ids)]
+        #[hydracache::cached(name = "storage.count", bulk = ids)]
         pub(crate) fn count(ids: &[u64]) -> std::collections::BTreeMap<u64, u64> {
             ids.iter().map(|id| (*id, 1)).collect()
         }
@@ -37,8 +37,8 @@ async fn get_all(ids: &[u64]) -> std::collections::HashMap<u64, Option<u64>> {
     ids.iter().map(|id| (*id, Some(*id))).collect()
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((get(1).await, get::peek(1)), (Some(1), Some(Some(1))));
     assert_eq!(counted(&[1])[&1], 1);
     remove(1).await;

@@ -74,8 +74,8 @@ fn tuple(id: u64) -> (u64, [u8; 2]) {
     (id, [1, 2])
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert!(nothing(0).await.is_err() && nothing(1).await.is_ok() && nothing(1).await.is_ok());
     assert_eq!(nothing::stats().loads, 2);
     assert!(boxed(0).await.is_err() && boxed(1).await.is_ok() && boxed(1).await.is_ok());

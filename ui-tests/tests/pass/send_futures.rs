@@ -29,8 +29,8 @@ fn is_send<T: Send>(value: T) -> T {
     value
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((is_send(owned(1)).await, tokio::spawn(owned(1)).await.unwrap()), (Ok(1), Ok(1)));
     assert_eq!((is_send(borrowing("a", 1)).await, borrowing("b", 1).await), (2, 2));
     assert_eq!((not_send(1).await, not_send(1).await, not_send::stats().loads), (1, 1, 1));

@@ -33,8 +33,8 @@ async fn shared(id: u64) -> Option<Arc<User>> {
     Some(Arc::new(user(id).await))
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((all(&[1, 2]).await, all(&[1, 2]).await.map(|all| all.len())), (all(&[1, 2]).await, Ok(2)));
     assert_eq!((user::stats().loads, all::stats().loads), (2, 1));
     let (one, two) = (shared(1).await, shared(1).await);

@@ -27,7 +27,7 @@ pub(crate) async fn of_the_crate(id: u64) -> Result<u64, String> {
 #[cached(skip(unused_by_the_body))]
 fn private(id: u64, unused_by_the_body: &str) -> Option<u64> {
     let _ = unused_by_the_body;
-    Some(id * 2)
+    id.checked_mul(2)
 }
 
 /// A public module.
@@ -42,20 +42,20 @@ pub mod users {
 
     impl Users {
         /// Gets one.
-        #[hydracache::cached(name = "users.get", receiver = skip, tags = ["user:{id}"], ttl = "5m")]
+        #[hydracache::cached(name = "strict_users.get", receiver = skip, tags = ["user:{id}"], ttl = "5m")]
         pub async fn get(&self, id: u64) -> Result<User, String> {
             Ok(User(id))
         }
 
-        #[hydracache::cached(name = "users.count", receiver = skip)]
+        #[hydracache::cached(name = "strict_users.count", receiver = skip)]
         pub(super) fn count(self) -> u64 {
             7
         }
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(public(1), public(1));
     assert_eq!(public::stats().loads, 1);
     assert_eq!(of_the_crate(1).await, of_the_crate(1).await);

@@ -40,8 +40,8 @@ fn fixed(seconds: Duration) -> u64 {
     seconds.as_secs()
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((arguments(1, "eu").await, arguments(1, "eu").await), (Ok("1eu".into()), Ok("1eu".into())));
     hydracache::Runtime::current().default_cache().invalidate_tag("region:eu").fire();
     assert_eq!((arguments(1, "eu").await, arguments::stats().loads), (Ok("1eu".into()), 2));

@@ -22,8 +22,8 @@ async unsafe fn not_safe_either(id: u64) -> Result<u64, String> {
     Ok(id)
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     // SAFETY: the functions have no requirements.
     unsafe {
         assert_eq!((not_safe(1), not_safe(1), not_safe::stats().loads), (1, 1, 1));

@@ -4,7 +4,12 @@ use hydracache::prelude::*;
 use strict::{pattern, write};
 
 #[cached(name = "total", skip(trace))]
-fn total(cents: u64, #[cfg(all())] tip: u64, #[cfg(any())] discount: Unknown, #[cfg(any())] trace: &str) -> u64 {
+fn total(
+    cents: u64,
+    #[cfg(not(any()))] tip: u64,
+    #[cfg(any())] discount: Unknown,
+    #[cfg(any())] trace: &str,
+) -> u64 {
     cents + tip
 }
 
@@ -53,8 +58,8 @@ impl Rates for Bank {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((total(1, 2), total::key(1, 2).as_str()), (3, "total@0:1:2"));
     assert_eq!((pattern((1, 2)), write(1).await, pattern::peek((1, 2))), (1, Ok(1), None));
     assert_eq!(generic(7).await, Ok(1));

@@ -21,7 +21,7 @@ async fn write() -> Result<Cached<String>, io::Error> {
 
 struct Orders;
 
-#[cached_impl(name = "orders")]
+#[cached_impl(name = "sourced_orders")]
 impl Orders {
     #[cached(receiver = skip, ttl = "5m", refresh_ahead = "1m")]
     async fn find(self: std::sync::Arc<Self>, id: u64) -> hydracache::Cached<u64> {
@@ -29,8 +29,8 @@ impl Orders {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(name(1).await.unwrap().source, Source::Loaded);
     let again = name(1).await.unwrap();
     assert_eq!((again.value.as_str(), again.source), ("1", Source::Hit));
@@ -45,5 +45,8 @@ async fn main() {
     write().await.unwrap();
     assert_eq!(name::peek(1), None);
     let orders = std::sync::Arc::new(Orders);
-    assert_eq!((orders.clone().find(1).await.source, orders.find(1).await.source), (Source::Loaded, Source::Hit));
+    assert_eq!(
+        (orders.clone().find(1).await.source, orders.find(1).await.source),
+        (Source::Loaded, Source::Hit)
+    );
 }

@@ -17,6 +17,9 @@ const USER_OF_DATABASES: &[&str] = &["hydracache", "hydracache-db"];
 
 const USER_OF_ALL: &[&str] = &["hydracache", "hydracache-cluster", "hydracache-db"];
 
+const USER_OF_LIBRARIES: &[&str] =
+    &["hydracache", "ui-tests/discovery/forgotten", "ui-tests/discovery/library"];
+
 const TABLE: &[Row] = &[
     Row { folder: "hydracache-macros", ours: &[], optional: &[] },
     Row { folder: "hydracache-runtime", ours: &[], optional: &[] },
@@ -33,6 +36,10 @@ const TABLE: &[Row] = &[
     },
     Row { folder: "ui-tests", ours: USER_OF_DATABASES, optional: &[] },
     Row { folder: "ui-tests/compatibility", ours: USER_OF_ALL, optional: &[] },
+    Row { folder: "ui-tests/discovery/application", ours: USER_OF_LIBRARIES, optional: &[] },
+    Row { folder: "ui-tests/discovery/forgotten", ours: USER_OF_THE_FACADE, optional: &[] },
+    Row { folder: "ui-tests/discovery/library", ours: USER_OF_THE_FACADE, optional: &[] },
+    Row { folder: "ui-tests/edition-2021", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "examples", ours: USER_OF_DATABASES, optional: &["hydracache-cluster"] },
     Row { folder: "benches", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },

@@ -46,7 +46,7 @@ const LEFT_OUT: &[LeftOut] = &[
     LeftOut {
         what: "the compile-fail suite",
         why: "compiles hundreds of programs",
-        packages: &["hydracache-ui-tests"],
+        packages: &["discovery-application", "hydracache-ui-tests"],
         programs: &[],
     },
     LeftOut {

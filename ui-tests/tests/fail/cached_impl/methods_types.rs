@@ -25,7 +25,7 @@ mod body_has_a_type_error {
     impl Repo {
         #[cached(receiver = skip)]
         async fn find(&self, id: u64) -> u64 {
-            id + self.tenant.len()
+            id + self.tenant.letters()
         }
     }
 }

@@ -8,7 +8,7 @@ mod body_has_a_type_error {
 
     #[invalidates(get_user(id))]
     async fn save_user(id: u64) -> Result<String, String> {
-        Ok(id)
+        id
     }
 }
 

@@ -34,8 +34,8 @@ where
     ids.iter().map(|id| (*id, make(*id))).collect()
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(owned(vec![Id(1), Id(2), Id(1)]).await.unwrap().len(), 2);
     assert_eq!(owned::peek(&Id(2)).as_deref(), Some("2"));
     assert_eq!(pairs(&[(1, 2), (1, 3)]), BTreeMap::from([((1, 2), 3), ((1, 3), 4)]));

@@ -21,7 +21,7 @@ fn user(id: u64) -> User {
 
 struct Db;
 
-#[cached(name = "users.get", key = "user:{id}", tags = ["users", "user:{id}"], ttl = "5m")]
+#[cached(name = "users.one", key = "user:{id}", tags = ["users", "user:{id}"], ttl = "5m")]
 async fn get_user(db: &Db, id: u64) -> Result<User, io::Error> {
     let _ = db;
     Ok(user(id))
@@ -59,8 +59,8 @@ impl Repository {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() -> CacheResult<()> {
+#[hydracache::test]
+async fn runs() -> CacheResult<()> {
     let db = Db;
     get_user(&db, 1).await.unwrap();
     let users = get_users(&db, &[1, 2, 3, 2, 200]).await.unwrap();

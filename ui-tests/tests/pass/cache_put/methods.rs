@@ -32,8 +32,8 @@ impl Repo {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((get(2), Repo.write(1).await, get(1)), (Some(2), Ok(Some(2)), Some(2)));
     Arc::new(Repo).delete(1);
     assert_eq!((get::peek(1), get::peek(2)), (Some(None), None));

@@ -57,8 +57,8 @@ fn generic<T: ToString>(name: T) -> Vec<String> {
     vec![name.to_string()]
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let stored = |id| get::peek(id).map(|user| user.name);
     assert_eq!((rename(1, "a").await.unwrap().name, stored(1)), ("a".to_owned(), Some("a".to_owned())));
     assert!(rename(1, "").await.is_err());

@@ -31,14 +31,14 @@ fn by_block(id: u64) -> u64 {
 struct Repo(bool);
 
 impl Repo {
-    #[cached(name = "repo.find", receiver = skip, when = self.0)]
+    #[cached(name = "conditional.repo", receiver = skip, when = self.0)]
     fn find(&self, id: u64) -> u64 {
         id
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(by_field(&Request { id: 1, fresh: true }), 1);
     assert_eq!(by_field::stats().loads, 0);
     assert_eq!(by_field(&Request { id: 1, fresh: false }), 1);

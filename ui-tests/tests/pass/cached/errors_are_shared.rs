@@ -44,8 +44,8 @@ async fn by_generic(id: u64) -> Result<u64, Failure> {
     Err(Failure(id))
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((by_method(1), by_method(1), by_method::stats().loads), (Err(Failure(1)), Err(Failure(1)), 1));
     assert_eq!((by_function(1).await, by_function(1).await), (Err(Failure(1)), Err(Failure(1))));
     assert_eq!(by_generic(1).await, Err(Failure(1)));

@@ -4,5 +4,3 @@ use hydracache::cached;
 async fn f(id: u64) -> Result<u64, String> {
     Ok(id)
 }
-
-fn main() {}

@@ -19,8 +19,8 @@ async fn aliased(id: u64) -> Loaded<Option<u64>> {
     Ok(id.checked_sub(1))
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((shown::<_, 2>(5_u64), shown::<_, 3>(5_u64)), (Ok("55".to_owned()), Ok("555".to_owned())));
     assert_eq!(shown::stats().loads, 2);
     assert_eq!((aliased(0).await.unwrap(), aliased::peek(0)), (None, None));

@@ -37,8 +37,8 @@ impl Pool {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let repo = Repo { tenant: 5 };
     assert_eq!((repo.find(1).await, repo.find(1).await), (Ok(6), Ok(6)));
     assert_eq!((repo.blocking("a"), repo.blocking("a")), ("5a".to_owned(), "5a".to_owned()));

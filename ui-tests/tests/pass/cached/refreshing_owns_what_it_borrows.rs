@@ -38,8 +38,8 @@ unsafe fn unchecked(id: &u64) -> u64 {
     *id
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((borrowed(&Db(1), "ab", &[1, 2]).await, borrowed::stats().loads), (6, 1));
     assert_eq!(blocking(Path::new("p"), 1, &"t".to_owned()), "p1t");
     assert_eq!(by_value(Ticket(1), Arc::new(|id| id + 1)).await, 2);

@@ -40,14 +40,21 @@ async fn everything(id: u64) -> Result<Option<u64>, Failure> {
     }
 }
 
-#[cached(ttl = "5m", stale_on_error = "1h", adopt = false, single_flight = false, errors = "skip", none = "cache")]
+#[cached(
+    ttl = "5m",
+    stale_on_error = "1h",
+    adopt = false,
+    single_flight = false,
+    errors = "skip",
+    none = "cache"
+)]
 async fn alone(id: u64) -> Result<Option<u64>, Failure> {
     Ok(Some(id))
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
-    let runtime = Runtime::builder().build().unwrap();
+#[hydracache::test]
+async fn runs() {
+    let runtime = Runtime::isolated();
     let calls = async {
         assert_eq!((everything(1).await, everything(1).await), (Ok(Some(1)), Ok(Some(1))));
         assert_eq!(everything(8).await, everything(8).await);

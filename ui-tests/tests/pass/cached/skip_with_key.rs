@@ -4,5 +4,3 @@ use hydracache::cached;
 fn f(id: u64, trace: bool) -> u64 {
     id + u64::from(trace)
 }
-
-fn main() {}

@@ -59,8 +59,8 @@ impl NowhereEither {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((Shop::here(1), Shop::here_cache().peek(1)), (1, Some(1)));
     assert_eq!((Shop::twice(1).await, Shop::twice_cache().peek(1)), (2, Some(2)));
     assert_eq!(Shop::inlined("abc".to_owned()), 3);

@@ -24,8 +24,8 @@ impl<const WIDTH: usize, const HEIGHT: usize> Grid<WIDTH, HEIGHT> {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((Grid::<2, 3>::area(), Grid::<3, 3>::area()), (6, 9));
     assert_eq!(Grid::<2, 3>::area_cache().peek(), Some(6));
     assert_eq!(Grid::<3, 2>::area_cache().peek(), None);

@@ -9,7 +9,9 @@ pub struct Repository<T, const SHARDS: usize> {
     of: PhantomData<T>,
 }
 
-pub trait Entity: Clone + Send + Sync + Debug + PartialEq + serde::Serialize + serde::de::DeserializeOwned + 'static {
+pub trait Entity:
+    Clone + Send + Sync + Debug + PartialEq + serde::Serialize + serde::de::DeserializeOwned + 'static
+{
     fn made(id: u64) -> Self;
 }
 
@@ -63,8 +65,8 @@ impl Borrowing<'_> {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() -> CacheResult<()> {
+#[hydracache::test]
+async fn runs() -> CacheResult<()> {
     let (numbers, texts) = (Repository::<u64, 4>::new(), Repository::<String, 4>::new());
     assert_eq!(numbers.get(1).await.unwrap(), 1);
     assert_eq!(texts.get(1).await.unwrap(), "1");

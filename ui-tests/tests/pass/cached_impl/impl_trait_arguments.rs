@@ -17,7 +17,7 @@ struct Query {
     size: u32,
 }
 
-#[cached_impl(name = "shop")]
+#[cached_impl(name = "generic_shop")]
 impl Shop {
     #[cached(receiver = self.tenant)]
     async fn shown(&self, id: impl KeySegment + Display + Send) -> String {
@@ -42,14 +42,17 @@ impl Shop {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let shop = Shop { tenant: 7 };
     assert_eq!((shop.shown(1_u8).await, shop.shown("a").await), ("7/1".to_owned(), "7/a".to_owned()));
     assert_eq!(Shop::shown_cache().peek(&shop, "a").as_deref(), Some("7/a"));
     let logged = RefCell::new(Vec::new());
     for _ in 0..2 {
-        assert_eq!(shop.traced(1, &"trace", &|text: &str| logged.borrow_mut().push(text.to_owned())), Some(8));
+        assert_eq!(
+            shop.traced(1, &"trace", &|text: &str| logged.borrow_mut().push(text.to_owned())),
+            Some(8)
+        );
     }
     assert_eq!(*logged.borrow(), ["trace"]);
     assert_eq!(shop.page(Query { page: 2, size: 10 }, [3, 4]).await, 23);

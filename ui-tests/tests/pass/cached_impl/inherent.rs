@@ -69,8 +69,8 @@ impl Orders {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() -> CacheResult<()> {
+#[hydracache::test]
+async fn runs() -> CacheResult<()> {
     let orders = Orders::new(7);
     let find = Orders::find_cache();
     assert_eq!(find.name(), "orders.find");

@@ -35,10 +35,10 @@ macro_rules! repository {
 }
 
 repository!(Users, "users", u64 => String, |id| format!("user {id}"));
-repository!(Orders, "orders", (u8, u8) => u16, |id| u16::from(id.0) + u16::from(id.1));
+repository!(Orders, "made_orders", (u8, u8) => u16, |id| u16::from(id.0) + u16::from(id.1));
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let (users, orders) = (Users { tenant: 1 }, Orders { tenant: 2 });
     assert_eq!(users.find(7).await.unwrap(), "user 7");
     assert_eq!(orders.find((1, 2)).await.unwrap(), 3);

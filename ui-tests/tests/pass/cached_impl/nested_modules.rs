@@ -5,7 +5,7 @@
 mod shop {
     pub(crate) mod types {
         #[derive(Clone)]
-        pub(crate) struct Shop(pub(in crate::shop) u32);
+        pub(crate) struct Shop(pub(in crate::cached_impl::nested_modules::shop) u32);
     }
 
     pub(crate) trait Prices {
@@ -42,7 +42,7 @@ mod shop {
         #[cached_impl]
         impl Shop {
             #[cached]
-            pub(in crate::shop) fn opened(number: u32) -> u32 {
+            pub(in crate::cached_impl::nested_modules::shop) fn opened(number: u32) -> u32 {
                 number
             }
         }
@@ -56,20 +56,23 @@ mod shop {
 use shop::types::Shop;
 use shop::{Prices, Stock};
 
-fn main() {
-    let shop = shop::open(7);
-    assert_eq!((Prices::find(&shop, 1), Stock::find(&shop, 2)), (8, 9));
-    assert_eq!((Shop::prices().peek(&shop, 1), Shop::stock().peek(&shop, 2)), (Some(8), Some(9)));
-    assert!(Shop::stock().name().contains("shop::stock"), "{}", Shop::stock().name());
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let shop = shop::open(7);
+        assert_eq!((Prices::find(&shop, 1), Stock::find(&shop, 2)), (8, 9));
+        assert_eq!((Shop::prices().peek(&shop, 1), Shop::stock().peek(&shop, 2)), (Some(8), Some(9)));
+        assert!(Shop::stock().name().contains("shop::stock"), "{}", Shop::stock().name());
 
-    struct Local;
+        struct Local;
 
-    #[hydracache::cached_impl(name = "local")]
-    impl Local {
-        #[cached]
-        fn find(id: u64) -> u64 {
-            id
+        #[hydracache::cached_impl(name = "local")]
+        impl Local {
+            #[cached]
+            fn find(id: u64) -> u64 {
+                id
+            }
         }
-    }
-    assert_eq!((Local::find(1), Local::find_cache().peek(1)), (1, Some(1)));
+        assert_eq!((Local::find(1), Local::find_cache().peek(1)), (1, Some(1)));
+    });
 }

@@ -8,10 +8,10 @@ mod vendored {
 
 use vendored::cache_framework::{CacheEntity, HydraCacheEntity, cached_impl};
 
-vendored::cache_framework::cached_defaults! { ttl = "1h", crate = crate::vendored::cache_framework }
+vendored::cache_framework::cached_defaults! { ttl = "1h", crate = crate::cached_impl::renamed_crate::vendored::cache_framework }
 
 #[derive(HydraCacheEntity)]
-#[hydracache(entity = "user", tags = ["all:users"], crate = crate::vendored::cache_framework)]
+#[hydracache(entity = "user", tags = ["all:users"], crate = crate::cached_impl::renamed_crate::vendored::cache_framework)]
 struct User {
     #[hydracache(id)]
     id: u64,
@@ -19,7 +19,7 @@ struct User {
 
 struct Shop;
 
-#[cached_impl(name = "shop", crate = crate::vendored::cache_framework)]
+#[cached_impl(name = "vendored_shop", crate = crate::cached_impl::renamed_crate::vendored::cache_framework)]
 impl Shop {
     #[cached(receiver = skip)]
     async fn find(&self, id: u64) -> Result<u64, String> {
@@ -37,8 +37,8 @@ impl Shop {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!(Shop.find(1).await, Ok(1));
     assert_eq!(Shop::find_cache().site().ttl(), Some("1h"));
     assert_eq!((Shop::count(2), Shop::all(&[3])[&3]), (2, 3));

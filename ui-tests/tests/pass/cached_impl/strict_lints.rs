@@ -1,6 +1,15 @@
 //! The code generated for an impl block passes strict lints.
 
-#![forbid(non_snake_case, non_camel_case_types, unsafe_code, missing_docs, unreachable_pub, unused_imports, unused_mut, missing_debug_implementations)]
+#![forbid(
+    non_snake_case,
+    non_camel_case_types,
+    unsafe_code,
+    missing_docs,
+    unreachable_pub,
+    unused_imports,
+    unused_mut,
+    missing_debug_implementations
+)]
 #![deny(warnings, unused, nonstandard_style, dead_code, clippy::pedantic)]
 
 /// A public module.
@@ -16,7 +25,7 @@ pub mod orders {
         pub tenant: u32,
     }
 
-    #[cached_impl(name = "orders", ttl = "5m")]
+    #[cached_impl(name = "strict_orders", ttl = "5m")]
     impl Orders {
         /// Finds one.
         ///
@@ -69,8 +78,8 @@ pub mod orders {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let orders = orders::Orders { tenant: 1 };
     assert_eq!(orders.find(1, 2, "").await.unwrap(), Some(3));
     orders.update(1, 2).await.unwrap();

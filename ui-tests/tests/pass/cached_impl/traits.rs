@@ -76,8 +76,8 @@ impl Outside for Database {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() -> CacheResult<()> {
+#[hydracache::test]
+async fn runs() -> CacheResult<()> {
     let database = Database(7);
     assert_eq!(database.native(1).await.unwrap(), "7 1");
     assert_eq!(Database::native_cache().peek(&database, 1), Some("7 1".to_owned()));

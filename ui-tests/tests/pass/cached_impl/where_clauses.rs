@@ -56,13 +56,16 @@ where
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let reader = Reader(Table);
     assert_eq!((reader.text(1), reader.text(1)), ("2 2".to_owned(), "2 2".to_owned()));
     assert_eq!(Reader::<Table>::text_cache().peek(1).as_deref(), Some("2 2"));
     assert_eq!(reader.labelled(1, "a").await.unwrap(), "a 2");
-    assert_eq!(Reader::<Table>::labelled_cache().fetch(&reader, 2, "b".to_owned()).await.unwrap().value, "b 4");
+    assert_eq!(
+        Reader::<Table>::labelled_cache().fetch(&reader, 2, "b".to_owned()).await.unwrap().value,
+        "b 4"
+    );
     assert_eq!(Reader::<Table>::of_key("abc"), 3);
     assert_eq!(Reader::<Table>::of_key_cache().peek("abc"), Some(3));
 }

@@ -18,5 +18,3 @@ impl Users for Repo {
         id
     }
 }
-
-fn main() {}

@@ -24,6 +24,9 @@ fn derived(tenant: &Tenant, id: u64) -> u64 {
     u64::from(tenant.0) + id
 }
 
-fn main() {
-    assert_eq!(derived(&Tenant(1), 2), 3);
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!(derived(&Tenant(1), 2), 3);
+    });
 }

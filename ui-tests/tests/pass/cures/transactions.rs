@@ -25,5 +25,3 @@ async fn commits_itself(tx: Transaction<'_>, id: u64) {
     drop(tx);
     let _ = id;
 }
-
-fn main() {}

@@ -29,18 +29,24 @@ mod inner {
     pub(crate) enum Never {}
 }
 
-fn main() {
-    let shared = Shared { id: "a", r#type: Some(1), names: ["x", "y"] };
-    assert_eq!(shared.cache_id(), Some(&"a"));
-    let tags = format!("{:?}", shared.cache_tags());
-    for tag in ["shared:a", "tenant:1", "kind:1", "first:2"] {
-        assert!(tags.contains(tag), "{tag} in {tags}");
-    }
-    assert_eq!(inner::Unit::entity_tag(&(1, "b".to_owned())), inner::Unit::entity_key(&(1, "b".to_owned())).as_str());
-    assert_eq!(<inner::Never as CacheEntity>::ENTITY, "never");
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let shared = Shared { id: "a", r#type: Some(1), names: ["x", "y"] };
+        assert_eq!(shared.cache_id(), Some(&"a"));
+        let tags = format!("{:?}", shared.cache_tags());
+        for tag in ["shared:a", "tenant:1", "kind:1", "first:2"] {
+            assert!(tags.contains(tag), "{tag} in {tags}");
+        }
+        assert_eq!(
+            inner::Unit::entity_tag(&(1, "b".to_owned())),
+            inner::Unit::entity_key(&(1, "b".to_owned())).as_str()
+        );
+        assert_eq!(<inner::Never as CacheEntity>::ENTITY, "never");
 
-    #[derive(HydraCacheEntity)]
-    #[hydracache(entity = "local")]
-    struct Local(#[hydracache(id, tenant)] u8);
-    assert_eq!(Local(3).cache_id(), Some(&3));
+        #[derive(HydraCacheEntity)]
+        #[hydracache(entity = "local")]
+        struct Local(#[hydracache(id, tenant)] u8);
+        assert_eq!(Local(3).cache_id(), Some(&3));
+    });
 }

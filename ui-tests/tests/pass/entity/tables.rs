@@ -49,23 +49,33 @@ fn columns<E: CacheEntity>() -> Columns {
     [E::TABLE, E::ID_COLUMN, E::TENANT_COLUMN]
 }
 
-fn main() {
-    assert_eq!(columns::<User>(), [Some("app.users"), Some("user_id"), Some("type")]);
-    assert_eq!(columns::<Order>(), [Some("orders"), Some("number"), None]);
-    assert_eq!(columns::<Pair>(), [Some("pairs"), Some("left"), Some("right")]);
-    assert_eq!(columns::<Tenant>(), [None, Some("key"), Some("key")]);
-    assert_eq!(columns::<Bare>(), [None; 3]);
-    assert_eq!(columns::<ByHand>(), [None; 3]);
-    let registry = Registry::of_this_program();
-    for entity in registry.entities() {
-        let known: Columns = match entity.entity() {
-            "user" => columns::<User>(),
-            "order" => columns::<Order>(),
-            "pair" => columns::<Pair>(),
-            "tenant" => columns::<Tenant>(),
-            _ => columns::<Bare>(),
-        };
-        assert_eq!([entity.table(), entity.id_column(), entity.tenant_column()], known, "{entity}");
-    }
-    let _ = (User { id: 1, r#type: 2 }.cache_tags(), Order::Open, Pair(1, 2).cache_id(), Tenant(1).0, Bare(1).0, ByHand);
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!(columns::<User>(), [Some("app.users"), Some("user_id"), Some("type")]);
+        assert_eq!(columns::<Order>(), [Some("orders"), Some("number"), None]);
+        assert_eq!(columns::<Pair>(), [Some("pairs"), Some("left"), Some("right")]);
+        assert_eq!(columns::<Tenant>(), [None, Some("key"), Some("key")]);
+        assert_eq!(columns::<Bare>(), [None; 3]);
+        assert_eq!(columns::<ByHand>(), [None; 3]);
+        let registry = Registry::of_this_program();
+        for entity in registry.entities().filter(|entity| entity.to_string().contains(file!())) {
+            let known: Columns = match entity.entity() {
+                "user" => columns::<User>(),
+                "order" => columns::<Order>(),
+                "pair" => columns::<Pair>(),
+                "tenant" => columns::<Tenant>(),
+                _ => columns::<Bare>(),
+            };
+            assert_eq!([entity.table(), entity.id_column(), entity.tenant_column()], known, "{entity}");
+        }
+        let _ = (
+            User { id: 1, r#type: 2 }.cache_tags(),
+            Order::Open,
+            Pair(1, 2).cache_id(),
+            Tenant(1).0,
+            Bare(1).0,
+            ByHand,
+        );
+    });
 }

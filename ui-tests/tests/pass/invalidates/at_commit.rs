@@ -50,7 +50,7 @@ struct Repo {
     tx: Tx,
 }
 
-#[cached_impl(name = "repo")]
+#[cached_impl(name = "committing_repo")]
 impl Repo {
     #[cached(receiver = skip)]
     async fn find(&self, id: u64) -> u64 {
@@ -89,8 +89,8 @@ fn is_send<T: Send>(value: T) -> T {
     value
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     get(1);
     let mut tx = Tx::default();
     assert_eq!(is_send(exclusive(&mut tx, 1)).await, Ok(2));

@@ -43,9 +43,12 @@ fn forgotten() {
 #[cache_put(get(1) = 5)]
 fn returns_nothing() {}
 
-fn main() {
-    assert_eq!((before(1), after(1), get::peek(1)), (1, 1, None));
-    forgotten();
-    returns_nothing();
-    assert_eq!(get::peek(1), Some(5));
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        assert_eq!((before(1), after(1), get::peek(1)), (1, 1, None));
+        forgotten();
+        returns_nothing();
+        assert_eq!(get::peek(1), Some(5));
+    });
 }

@@ -64,8 +64,8 @@ impl<T: Clone + Send + Sync> Repo<T> {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     get(1).await.unwrap();
     let mut repo = Repo::without(1_u64);
     assert_eq!(get::peek(1), None);

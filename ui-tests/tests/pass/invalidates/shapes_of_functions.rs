@@ -83,11 +83,14 @@ fn diverges(id: u64) -> u64 {
     panic!("there is no zero")
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     assert_eq!((get(1), generic::<_, 2>(1, 5)), (1, Ok([5, 5])));
     assert_eq!((get::peek(1), generic::<_, 0>(1, 5)), (None, Err(5)));
-    assert_eq!((borrows("a"), borrows_a_part("12").await, borrows_a_part("x").await.is_err()), ("a".into(), Ok("2"), true));
+    assert_eq!(
+        (borrows("a"), borrows_a_part("12").await, borrows_a_part("x").await.is_err()),
+        ("a".into(), Ok("2"), true)
+    );
     assert_eq!((opaque(1).sum::<u64>(), opaque_in_a_result(1).map(|it| it.to_string())), (1, Ok("1".into())));
     assert_eq!(patterns((1, 2), [3, 4], 5), 10);
     // SAFETY: the function has no requirements.

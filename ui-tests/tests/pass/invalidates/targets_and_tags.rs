@@ -49,14 +49,14 @@ fn in_a_cache(cache: &HydraCache, id: u64) -> bool {
     cache.name().is_empty() && id > 0
 }
 
-#[invalidates(get_user(id),)]
+#[invalidates(get_user(id))]
 #[invalidates(all(list), returns = "plain")]
 fn twice(id: u64) -> Result<u64, String> {
     Ok(id)
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[hydracache::test]
+async fn runs() {
     let fill = async || {
         get_user("db", 1).await.unwrap();
         list(1);

@@ -30,7 +30,11 @@ impl<T: Clone + ToString + Send + Sync + 'static> Shelf<T> {
         format!("{}/{id}", self.0.to_string())
     }
 
-    #[invalidates(Self::label(self, id), users::Users::all(1), crate::users::find(id))]
+    #[invalidates(
+        Self::label(self, id),
+        users::Users::all(1),
+        crate::invalidates::targets_of_all_kinds::users::find(id)
+    )]
     fn rename(&self, id: u64) {
         let _ = id;
     }
@@ -45,15 +49,24 @@ fn local(id: u64) -> u64 {
 #[invalidates(Shelf::<u8>::label(&Shelf(1), id))]
 fn change(id: u64) {}
 
-fn main() {
-    let shelf = Shelf(1_u8);
-    let fill = || (local(7), users::find(7), users::Users::all(1), shelf.label(7));
-    fill();
-    change(7);
-    assert_eq!((local::peek(7), users::find::peek(7), users::Users::all_cache().peek(1)), (None, None, None));
-    assert_eq!(Shelf::<u8>::label_cache().peek(&shelf, 7), None);
-    fill();
-    shelf.rename(7);
-    assert_eq!((local::peek(7), users::find::peek(7), users::Users::all_cache().peek(1)), (Some(7), None, None));
-    assert_eq!(Shelf::<u8>::label_cache().peek(&shelf, 7), None);
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let shelf = Shelf(1_u8);
+        let fill = || (local(7), users::find(7), users::Users::all(1), shelf.label(7));
+        fill();
+        change(7);
+        assert_eq!(
+            (local::peek(7), users::find::peek(7), users::Users::all_cache().peek(1)),
+            (None, None, None)
+        );
+        assert_eq!(Shelf::<u8>::label_cache().peek(&shelf, 7), None);
+        fill();
+        shelf.rename(7);
+        assert_eq!(
+            (local::peek(7), users::find::peek(7), users::Users::all_cache().peek(1)),
+            (Some(7), None, None)
+        );
+        assert_eq!(Shelf::<u8>::label_cache().peek(&shelf, 7), None);
+    });
 }

@@ -61,16 +61,19 @@ fn save(id: UserId) -> u64 {
     id.0
 }
 
-fn main() {
-    let named = || Named { r#type: "a", ids: vec![None, Some(UserId(1))], last: () };
-    let page = Page { of: [1, 2], unit: Unit };
-    let () = named().last;
-    let Unit = page.unit;
-    let scope = Scope::Region { name: "eu".to_owned(), r#in: Some(Box::new(Scope::Public)) };
-    assert_eq!(find(UserId(1), named(), &page, &scope), find(UserId(1), named(), &page, &scope));
-    assert_eq!((find(UserId(1), named(), &page, &Scope::Public), find::stats().loads), (4, 2));
-    assert!(one(&Scope::Team(UserId(1)), None));
-    assert_ne!(one::key(&Scope::Team(UserId(1))).as_str(), one::key(&Scope::Team(UserId(2))).as_str());
-    assert_eq!(save(UserId(3)), 3);
-    let _: fn(&Unsized<str>) -> usize = wide;
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let named = || Named { r#type: "a", ids: vec![None, Some(UserId(1))], last: () };
+        let page = Page { of: [1, 2], unit: Unit };
+        let () = named().last;
+        let Unit = page.unit;
+        let scope = Scope::Region { name: "eu".to_owned(), r#in: Some(Box::new(Scope::Public)) };
+        assert_eq!(find(UserId(1), named(), &page, &scope), find(UserId(1), named(), &page, &scope));
+        assert_eq!((find(UserId(1), named(), &page, &Scope::Public), find::stats().loads), (4, 2));
+        assert!(one(&Scope::Team(UserId(1)), None));
+        assert_ne!(one::key(&Scope::Team(UserId(1))).as_str(), one::key(&Scope::Team(UserId(2))).as_str());
+        assert_eq!(save(UserId(3)), 3);
+        let _: fn(&Unsized<str>) -> usize = wide;
+    });
 }

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use hydracache::TagSet;
 use hydracache_db::{
-    HydraCacheEntity, PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, prepared_query_policy, query_cache_policy,
+    HydraCacheEntity, PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, prepared_query_policy,
+    query_cache_policy,
 };
 
 #[derive(HydraCacheEntity)]
@@ -51,18 +52,36 @@ fn same(one: &QueryCachePolicy, other: &QueryCachePolicy) {
     assert_eq!(format!("{one:?}"), format!("{other:?}"));
 }
 
-fn main() {
-    let user = User { id: 7, note: String::new() };
-    assert!(user.note.is_empty());
-    let minute = Duration::from_secs(60);
-    let called = QueryCachePolicy::named("load-user").for_cache_entity::<User<String>>(7).tag("tenant:7").ttl(minute);
-    same(&of_a_user(user.id), &called);
-    same(&living!("1m", "a"), &QueryCachePolicy::new().key("handed on").tag("a").ttl(minute).jitter(10));
-    same(&living!(minute, String::from("a")), &living!("60s", "a"));
-    same(&query_cache_policy!(), &QueryCachePolicy::new());
-    same(&query_cache_policy!(crate = again::database, preset = negative_cache), &QueryCachePolicy::negative_cache());
-    same(&query_cache_policy!(collection = "users", no_ttl), &QueryCachePolicy::new().collection("users").no_ttl());
-    let tags = query_cache_policy!(key = "a", tag = "a", tags = ["b", format!("c:{}", 1)], tag = "d", global_tag = "e");
-    same(&tags, &QueryCachePolicy::new().key("a").tags(["a", "b", "c:1", "d"]).global_tag("e"));
-    let _ = of_users();
+#[test]
+fn runs() {
+    crate::isolated(|| {
+        let user = User { id: 7, note: String::new() };
+        assert!(user.note.is_empty());
+        let minute = Duration::from_mins(1);
+        let called = QueryCachePolicy::named("load-user")
+            .for_cache_entity::<User<String>>(7)
+            .tag("tenant:7")
+            .ttl(minute);
+        same(&of_a_user(user.id), &called);
+        same(&living!("1m", "a"), &QueryCachePolicy::new().key("handed on").tag("a").ttl(minute).jitter(10));
+        same(&living!(minute, String::from("a")), &living!("60s", "a"));
+        same(&query_cache_policy!(), &QueryCachePolicy::new());
+        same(
+            &query_cache_policy!(crate = again::database, preset = negative_cache),
+            &QueryCachePolicy::negative_cache(),
+        );
+        same(
+            &query_cache_policy!(collection = "users", no_ttl),
+            &QueryCachePolicy::new().collection("users").no_ttl(),
+        );
+        let tags = query_cache_policy!(
+            key = "a",
+            tag = "a",
+            tags = ["b", format!("c:{}", 1)],
+            tag = "d",
+            global_tag = "e"
+        );
+        same(&tags, &QueryCachePolicy::new().key("a").tags(["a", "b", "c:1", "d"]).global_tag("e"));
+        let _ = of_users();
+    });
 }

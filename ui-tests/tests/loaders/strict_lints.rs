@@ -23,7 +23,7 @@ pub struct User {
     pub name: String,
 }
 
-struct Db;
+pub(crate) struct Db;
 
 #[cached(name = "find", skip(_db), loader)]
 async fn find(_db: &Db, tenant: u32, name: &str) -> Result<User, std::io::Error> {
@@ -35,10 +35,13 @@ fn count(of: Vec<u64>) -> usize {
     of.len()
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
-    let runtime = Runtime::builder().provide(Arc::new(Db)).install().unwrap();
-    let user: User = runtime.registry().load("find", (7_u32, "ada")).await.unwrap();
-    assert_eq!((user.name.as_str(), find(&Db, 7, "ada").await.unwrap().tenant), ("ada", 7));
-    assert_eq!((find::stats().loads, count(vec![1, 2])), (1, 2));
+#[hydracache::test]
+async fn runs() {
+    let runtime = Runtime::builder().provide(Arc::new(Db)).build().unwrap();
+    let calls = async {
+        let user: User = runtime.registry().load("find", (7_u32, "ada")).await.unwrap();
+        assert_eq!((user.name.as_str(), find(&Db, 7, "ada").await.unwrap().tenant), ("ada", 7));
+        assert_eq!((find::stats().loads, count(vec![1, 2])), (1, 2));
+    };
+    runtime.scope(calls).await;
 }

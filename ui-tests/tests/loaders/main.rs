@@ -1,4 +1,10 @@
 //! Functions and methods that can be called by name.
+//!
+//! A program of its own, because it installs the runtime of the process.
+
+#![allow(clippy::pedantic, reason = "the functions have each form that is accepted")]
+
+pub mod strict_lints;
 
 use std::sync::Arc;
 
@@ -32,7 +38,13 @@ async fn plain(db: &Db, tenant: Tenant, name: &str) -> Result<String, std::io::E
 }
 
 #[cached(name = "given", key = (ids,), loader)]
-async fn given(shared: Arc<Db>, borrowed: &Arc<Db>, pool: Pool, mailer: &dyn Mailer, ids: &[u64]) -> Option<String> {
+async fn given(
+    shared: Arc<Db>,
+    borrowed: &Arc<Db>,
+    pool: Pool,
+    mailer: &dyn Mailer,
+    ids: &[u64],
+) -> Option<String> {
     tokio::task::yield_now().await;
     Some(format!("{} {} {} {} {ids:?}", shared.0, borrowed.0, pool.0.0, mailer.sender()))
 }
@@ -95,14 +107,15 @@ impl Find for Orders {
     }
 }
 
-#[tokio::main(flavor = "current_thread")]
-async fn main() {
+#[tokio::test]
+async fn functions_are_called_by_name() {
     let runtime = Runtime::builder()
         .cache(HydraCache::local().build())
         .provide(Arc::new(Db(7)))
         .provide(Arc::new(Pool(Arc::new(Db(8)))))
         .provide::<dyn Mailer>(Arc::new(Db(9)))
         .provide(Arc::new(Orders { region: "north".to_owned() }))
+        .provide(Arc::new(strict_lints::Db))
         .install()
         .unwrap();
     let registry = runtime.registry();

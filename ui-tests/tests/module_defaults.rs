@@ -1,4 +1,6 @@
 //! `cached_defaults!` applies to the functions of its module. Nested modules have their own.
+//!
+//! A program of its own, because it installs the runtime of the process.
 
 use hydracache::{HydraCache, Registry, Runtime, cached};
 
@@ -35,17 +37,30 @@ mod reports {
     }
 }
 
-fn main() {
+#[test]
+fn defaults_apply_to_their_module() {
     let (reports, others) = (HydraCache::local().build(), HydraCache::local().build());
-    let runtime = Runtime::builder().named("reports", reports.clone()).named("others", others.clone()).install().unwrap();
+    let runtime = Runtime::builder()
+        .named("reports", reports.clone())
+        .named("others", others.clone())
+        .install()
+        .unwrap();
     assert_eq!((outside(), reports::own(), reports::daily::today(), reports::yearly(2026)), (0, 1, 2, 2026));
     assert_eq!(runtime.default_cache().stats().loads, 1);
     assert_eq!((reports.stats().loads, others.stats().loads), (2, 1));
-    let ttl = |name: &str| Registry::of_this_program().functions().find(|site| site.name().ends_with(name)).unwrap().ttl();
-    assert_eq!((ttl("outside"), ttl("yearly"), ttl("own"), ttl("today")), (None, Some("1h"), Some("5m"), Some("1m")));
+    let ttl = |name: &str| {
+        Registry::of_this_program().functions().find(|site| site.name().ends_with(name)).unwrap().ttl()
+    };
+    assert_eq!(
+        (ttl("outside"), ttl("yearly"), ttl("own"), ttl("today")),
+        (None, Some("1h"), Some("5m"), Some("1m"))
+    );
     reports::close();
     assert_eq!(reports::yearly::peek(2026), None);
     let writers: Vec<_> = runtime.registry().invalidators().collect();
     assert_eq!(writers.len(), 1);
-    assert_eq!((writers[0].function(), writers[0].tags(), writers[0].at()), ("close", &["years"][..], "always"));
+    assert_eq!(
+        (writers[0].function(), writers[0].tags(), writers[0].at()),
+        ("close", &["years"][..], "always")
+    );
 }
