@@ -124,7 +124,7 @@ impl Entity<'_> {
                 #all_tags
             }
             const _: () = {
-                #private::inventory::submit! {
+                #private::register! {
                     #private::EntityDescriptor::new(#private::EntityFacts {
                         entity: #entity,
                         collection: #collection,
