@@ -82,6 +82,14 @@ async fn the_manual_clock_gives_the_same_report_each_time() {
 }
 
 #[tokio::test]
+async fn the_manual_clock_gives_no_rate() {
+    let answer = Server::start(&[]).post("/demo/benchmarks/compare", "").await;
+    assert_eq!(answer["verdict"], "candidate-better");
+    assert_eq!(answer["baseline"].get("requests_per_second"), Some(&Value::Null));
+    assert_eq!(answer.get("requests_per_second_delta"), Some(&Value::Null));
+}
+
+#[tokio::test]
 async fn each_miss_has_its_reason() {
     let report = Server::start(&[]).post(RUN, include_str!("scenarios/eviction.yaml")).await;
     let misses = list(&report["timeline"]).iter().filter(|event| event["kind"] == "cache-miss");

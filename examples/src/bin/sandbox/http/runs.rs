@@ -13,6 +13,9 @@ use crate::settings::setup_of;
 
 const MAX_SUITE: usize = 50;
 
+/// Work takes no time on the manual clock, so a rate would mean nothing. Its fields stay for older clients.
+const NO_RATE: Value = Value::Null;
+
 impl App {
     pub(super) async fn answer(&self, route: &Route, arguments: Value) -> Result<Value> {
         match route.view {
@@ -115,7 +118,7 @@ impl App {
             "verdict": verdict,
             "loader_call_ratio_delta": costs[0],
             "p95_delta_ms": costs[1],
-            "requests_per_second_delta": delta("requests_per_second"),
+            "requests_per_second_delta": NO_RATE,
             "baseline": baseline,
             "candidate": candidate,
         }))
@@ -131,7 +134,7 @@ impl App {
             "p95_ms": latency["p95_ms"],
             "loader_calls": loads,
             "loader_call_ratio": number(loads) / number(&latency["count"]),
-            "requests_per_second": 1000.0 * number(&latency["count"]) / number(&report["duration_ms"]),
+            "requests_per_second": NO_RATE,
         }))
     }
 }

@@ -1,4 +1,4 @@
-//! The routes of the sandbox as functions, for the page and for scripts.
+//! The routes of the sandbox that the page calls.
 
 export const getToken = () => sessionStorage.getItem('sandbox-token');
 export const setToken = (token) => sessionStorage.setItem('sandbox-token', token);
@@ -19,10 +19,3 @@ async function call(method, path, body) {
 export const catalog = () => call('GET', '/demo/scenarios/catalog');
 export const run = (text) => call('POST', '/demo/scenarios/document/run-alone', text);
 export const rustTest = (text) => call('POST', '/demo/scenarios/document/export', text);
-export const runSuite = (suite) => call('POST', '/demo/scenarios/suite/run', JSON.stringify(suite));
-export const flows = () => call('GET', '/demo/flows');
-export const product = (id) => call('POST', `/demo/query/products/${id}/load`);
-export const order = (id) => call('POST', `/demo/query/orders/${id}/summary/load`);
-export const compare = (sides) => call('POST', '/demo/benchmarks/compare', JSON.stringify(sides));
-export const exportLog = () => call('GET', '/demo/export');
-export const importLog = (bundle) => call('POST', '/demo/import', JSON.stringify(bundle));

@@ -124,8 +124,8 @@
       - { action: invalidate, tag: $tag }
       - { action: heard, caller: Mutations, expected_value: Stored TagInvalidated }
       - { action: heard, caller: Access, expected_value: Hit }
-      - { action: heard, caller: Key }
-      - { action: heard, caller: Tag }
+      - { action: heard, caller: Key, expected_value: Stored Hit }
+      - { action: heard, caller: Tag, expected_value: Stored Hit TagInvalidated }
       - { action: heard, caller: Callback, expected_value: Stored TagInvalidated, eventually: true }
   answer:
     mutation_events: /steps/8/value
