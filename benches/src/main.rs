@@ -16,6 +16,7 @@ mod readme;
 mod rounds;
 mod rows;
 mod table;
+#[path = "../../examples/src/bin/airports/trace.rs"]
 mod trace;
 mod workload;
 

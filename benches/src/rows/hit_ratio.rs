@@ -10,8 +10,11 @@ use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, median, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
-use crate::trace::{OLTP, P3, Source, Trace};
+use crate::trace::{OLTP, Source, Trace};
 use crate::workload::key;
+
+/// The disk requests of a workstation.
+const P3: Source = Source { name: "P3", compressed: include_bytes!("../../../examples/data/P3.lis.zst") };
 
 /// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in
 /// six runs of P3 with 262,144 entries, mini-moka had 62.5 to 63.9 percent.
@@ -170,6 +173,13 @@ fn count_hits(trace: &Trace, request: impl Fn(&str, u32) -> bool) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_trace_p3_has_its_documented_size() {
+        let trace = P3.read().unwrap();
+        assert_eq!((trace.requests.len(), trace.pages), (3_912_296, 762_543));
+        assert_eq!(trace.requests.iter().max(), Some(&762_542));
+    }
 
     #[test]
     fn a_cache_that_holds_all_pages_misses_each_page_once() {

@@ -109,7 +109,7 @@ async fn replay(airports: &Airports, plan: Plan) -> Result<(), Failure> {
 
 /// The calls of the trace.
 async fn calls(airports: &Airports) -> Result<Calls, Failure> {
-    let trace = trace::oltp().map_err(Failure::new)?;
+    let trace = trace::OLTP.read().map_err(Failure::new)?;
     let codes = airports.codes().await.map_err(Failure::new)?;
     Calls::new(trace, codes).map_err(Failure::new)
 }

@@ -1,4 +1,4 @@
-//! Decodes the OLTP trace: 914,145 page requests of a real database.
+//! Decodes real traces of page requests. The benchmarks use this file too.
 //!
 //! N. Megiddo, D. S. Modha, "ARC: A Self-Tuning, Low Overhead Replacement Cache", FAST 2003.
 
@@ -8,7 +8,16 @@ use std::io::Read;
 
 use ruzstd::decoding::StreamingDecoder;
 
-const OLTP: &[u8] = include_bytes!("../../../data/OLTP.lis.zst");
+/// A compressed trace, embedded into the program.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Source {
+    pub(crate) name: &'static str,
+    pub(crate) compressed: &'static [u8],
+}
+
+/// 914,145 page requests of a real database.
+pub(crate) const OLTP: Source =
+    Source { name: "OLTP", compressed: include_bytes!("../../../data/OLTP.lis.zst") };
 
 /// The decoded page requests.
 #[derive(Debug, PartialEq)]
@@ -29,10 +38,13 @@ pub(crate) enum TraceError {
 impl Display for TraceError {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Compressed(reason) => write!(formatter, "cannot decompress OLTP.lis.zst: {reason}"),
+            Self::Compressed(reason) => write!(formatter, "cannot decompress the trace {reason}"),
             Self::Line { line, text } => {
                 let expected = "first-page count ignored request-number";
-                write!(formatter, "OLTP.lis, line {line}: \"{text}\" does not have the form \"{expected}\"")
+                write!(
+                    formatter,
+                    "line {line} of the trace: \"{text}\" does not have the form \"{expected}\""
+                )
             }
         }
     }
@@ -40,14 +52,15 @@ impl Display for TraceError {
 
 impl std::error::Error for TraceError {}
 
-/// Decodes the embedded trace.
-pub(crate) fn oltp() -> Result<Trace, TraceError> {
-    let mut text = String::new();
-    StreamingDecoder::new(OLTP)
-        .map_err(|error| TraceError::Compressed(error.to_string()))?
-        .read_to_string(&mut text)
-        .map_err(|error| TraceError::Compressed(error.to_string()))?;
-    parse(&text)
+impl Source {
+    /// Decompresses and parses the trace.
+    pub(crate) fn read(&self) -> Result<Trace, TraceError> {
+        let damaged = |reason: &dyn Display| TraceError::Compressed(format!("{}: {reason}", self.name));
+        let mut decoder = StreamingDecoder::new(self.compressed).map_err(|error| damaged(&error))?;
+        let mut text = String::new();
+        decoder.read_to_string(&mut text).map_err(|error| damaged(&error))?;
+        parse(&text)
+    }
 }
 
 /// Parses the text. Each line represents `count` requests for consecutive pages.
@@ -83,7 +96,7 @@ mod tests {
 
     #[test]
     fn the_trace_has_914145_requests_for_186880_pages() {
-        let trace = oltp().unwrap();
+        let trace = OLTP.read().unwrap();
         assert_eq!((trace.requests.len(), trace.pages), (914_145, 186_880));
         assert_eq!(trace.requests.iter().max(), Some(&186_879));
     }
