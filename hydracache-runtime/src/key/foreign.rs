@@ -128,7 +128,7 @@ impl KeySegment for time::OffsetDateTime {
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        let utc = self.to_utc();
+        let utc = self.to_offset(time::UtcOffset::UTC);
         time::PrimitiveDateTime::new(utc.date(), utc.time()).write_segment(out);
     }
 }
