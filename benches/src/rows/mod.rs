@@ -13,6 +13,7 @@ pub(crate) mod instructions;
 mod memory;
 mod miss;
 mod overtaken;
+mod service;
 mod shared_writes;
 mod tags;
 mod tier;
@@ -28,7 +29,8 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 18] = [
+pub(crate) const ROWS: [Row; 19] = [
+    Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row { name: "hit", about: "a hit on one thread", measure: hit::measure },
     Row { name: "few", about: "a hit among few entries", measure: hit::measure_few_entries },
     Row { name: "far", about: "a hit among many entries", measure: hit::measure_many_entries },
