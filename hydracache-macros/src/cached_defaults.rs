@@ -69,7 +69,7 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
     let facade = Facade::new(defaults.facade.as_ref());
     quote! {
         const _: () = {
-            #facade::__private::register! {
+            #facade::__private::inventory::submit! {
                 #facade::__private::ModuleDefaults {
                     module: ::core::module_path!(),
                     ttl: #ttl,

@@ -124,7 +124,7 @@ impl Entity<'_> {
                 #all_tags
             }
             const _: () = {
-                #private::register! {
+                #private::inventory::submit! {
                     #private::EntityDescriptor::new(#private::EntityFacts {
                         entity: #entity,
                         collection: #collection,

@@ -194,7 +194,7 @@ impl Wrapping {
         let function = signature.item.sig.ident.unraw().to_string();
         quote! {
             const _: () = {
-                #runtime::register! {
+                #runtime::inventory::submit! {
                     #runtime::Invalidator::new(#runtime::InvalidatorFacts {
                         function: #function,
                         #facts

@@ -98,7 +98,6 @@ pub use self::return_type::{
 pub use self::transaction::TransactionState;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
-pub use crate::__register as register;
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{
@@ -119,7 +118,6 @@ pub use crate::functions::entity::{CacheEntity, EntityDescriptor, EntityFacts, e
 pub use crate::functions::invalidator::{Invalidator, InvalidatorFacts};
 pub use crate::functions::loader::{Loader, Loading, Need};
 pub use crate::functions::module_defaults::ModuleDefaults;
-pub use crate::functions::registration::Registration;
 pub use crate::functions::runtime::Runtime;
 pub use crate::functions::submitted::Submitted;
 pub use crate::invalidation::receipt::WriteReceipt;

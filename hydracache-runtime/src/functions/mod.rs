@@ -9,7 +9,6 @@
 //! | `invalidator.rs` | the descriptor of `#[invalidates]` and `#[cache_put]` |
 //! | `entity.rs` | the descriptor of `#[derive(HydraCacheEntity)]`, and the trait `CacheEntity` |
 //! | `module_defaults.rs` | `cached_defaults!` |
-//! | `registration.rs` | how descriptors become known before `main` |
 //! | `submitted.rs`, `registry.rs` | all descriptors of the program |
 //! | `tags.rs`, `tag_template.rs` | tags that are invalidated although nothing carries them |
 //! | `config/` | settings that operators change without a rebuild |
@@ -35,7 +34,6 @@ pub(crate) mod loader;
 pub(crate) mod module_defaults;
 mod namesakes;
 mod process_caches;
-pub(crate) mod registration;
 pub(crate) mod registry;
 pub(crate) mod runtime;
 mod source_location;

@@ -1,6 +1,6 @@
 //! Collects the descriptors that the attributes of this program have registered, and checks them.
 //!
-//! Their order depends on the linker. They are sorted here, so that the order is always the same.
+//! `inventory` returns them in link order. They are sorted here, so that the order is always the same.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -8,7 +8,6 @@ use std::sync::LazyLock;
 use super::call_site::{CacheChoice, CallSite};
 use super::entity::EntityDescriptor;
 use super::invalidator::Invalidator;
-use super::registration::descriptors;
 use super::{module_defaults, namesakes};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::Function;
@@ -23,7 +22,8 @@ inventory::collect!(Submitted);
 
 /// All functions of the program, sorted.
 static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
-    let mut functions: Vec<_> = descriptors::<Submitted>().into_iter().map(|submitted| submitted.0).collect();
+    let mut functions: Vec<_> =
+        inventory::iter::<Submitted>.into_iter().map(|submitted| submitted.0).collect();
     functions.sort_by_key(|site| (site.name(), site.version(), site.file(), site.line()));
     namesakes::set_prefixes(&functions);
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
@@ -202,7 +202,7 @@ fn unknown_cache(site: &CallSite, names: &[&str]) -> Option<String> {
 
 /// All registered descriptors of one type, sorted by `key`.
 pub(super) fn sorted<T: inventory::Collect, K: Ord>(key: impl Fn(&'static T) -> K) -> Vec<&'static T> {
-    let mut all = descriptors::<T>();
+    let mut all: Vec<&'static T> = inventory::iter::<T>.into_iter().collect();
     all.sort_by_key(|item| key(item));
     all
 }

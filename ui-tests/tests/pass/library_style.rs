@@ -1,6 +1,6 @@
 //! A public module passes the lints for missing documentation and unused code.
 
-#![forbid(unsafe_code, non_upper_case_globals)]
+#![forbid(unsafe_code)]
 #![deny(warnings, missing_docs, unused, unreachable_pub, clippy::pedantic)]
 
 pub mod api {

@@ -80,7 +80,7 @@ impl Expansion<'_> {
                     let __tell = (&&&__probe).tell();
                     ::core::result::Result::Ok(#begun)
                 }
-                #runtime::register! {
+                #runtime::inventory::submit! {
                     #runtime::Loader::new(#site, &[#(#names),*], &[#(#runtime::Need::of::<#needs>()),*], __begin)
                 }
             };

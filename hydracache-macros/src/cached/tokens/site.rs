@@ -40,7 +40,7 @@ impl Expansion<'_> {
         quote_spanned! {span=> {
             enum __Here {}
             static __SITE: #runtime::CallSite = #runtime::CallSite::new(#facts);
-            #runtime::register! { #runtime::Submitted(&__SITE) }
+            #runtime::inventory::submit! { #runtime::Submitted(&__SITE) }
             &__SITE
         }}
     }
