@@ -124,3 +124,27 @@ fn actuator() {
     assert!(flag.ends_with("🇫🇷") && again.ends_with("🇫🇷"), "{flag}");
     assert!(functions.contains(r#""name":"flags.get""#) && functions.contains(r#""hits":1"#), "{functions}");
 }
+
+/// With a free port, and a short replay.
+#[test]
+fn airports_runs_with_the_arguments_of_the_readme() {
+    let lines = include_str!("../../README.md").lines().filter(|line| line.contains("--bin airports -- "));
+    assert_eq!(lines.clone().count(), 3);
+    for line in lines {
+        let (before, arguments) = line.split('#').next().unwrap().split_once(" -- ").unwrap();
+        let mut program = Command::new(env!("CARGO_BIN_EXE_airports"));
+        program
+            .envs(before.split(' ').filter_map(|word| word.split_once('=')))
+            .args(arguments.split_whitespace());
+        if arguments.contains("--replay") {
+            assert!(program.args(["--requests", "200"]).output().unwrap().status.success(), "{line}");
+            continue;
+        }
+        let mut server = program.args(["--port", "0"]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut printed = BufReader::new(server.stdout.take().unwrap()).lines().map(Result::unwrap);
+        let serves = printed.any(|printed| printed.ends_with("/actuator/hydracache/ui/"));
+        server.kill().unwrap();
+        server.wait().unwrap();
+        assert!(serves, "{line}");
+    }
+}

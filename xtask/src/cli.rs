@@ -5,7 +5,7 @@ use clap::Parser;
 use crate::suite::quick;
 use crate::{
     build_time, comments, compatibility, dependencies, features, layers, licences, links, prove, public_api,
-    servers, soak, suite, upgrade,
+    readme, servers, soak, suite, upgrade,
 };
 
 /// The details of all `keep-` tasks.
@@ -20,7 +20,7 @@ const KEEPER: &str = "The other tasks start this one for you. It starts the serv
 pub(crate) enum Task {
     /// Runs the checks and all tests of the workspace
     ///
-    /// Runs check-comments, check-dependencies, check-layers, check-licences, check-links and
+    /// Runs check-comments, check-dependencies, check-layers, check-licences, check-links, check-readme and
     /// check-public-api. Then starts PostgreSQL, MariaDB and a browser and runs all tests (with cargo-nextest
     /// if it is installed), the models and the documentation tests. Stops at the first step that fails. After
     /// a success the last line is `N passed, 0 failed`.
@@ -136,6 +136,10 @@ pub(crate) enum Task {
     /// Each link must lead to a file and a heading that exist. In a page that rustdoc shows too, a comment
     /// before its `include_str!` must give each link to a file another target. URLs are not fetched.
     CheckLinks,
+    /// Checks that cargo and xtask accept each command of the README
+    ///
+    /// Finds unknown tasks, packages, programs and features, and missing features. Compiles nothing.
+    CheckReadme,
     /// Keeps implementation crates out of public signatures
     ///
     /// A public item must not name a type of a crate that is an implementation detail. The check searches the
@@ -188,6 +192,7 @@ impl Task {
             Self::CheckLayers => layers::check(),
             Self::CheckLicences => licences::check(),
             Self::CheckLinks => links::check(),
+            Self::CheckReadme => readme::check(),
             Self::CheckPublicApi => public_api::check(),
             Self::CheckCompatibility { commit: Some(commit), .. } => compatibility::check_against(&commit),
             Self::CheckCompatibility { commit: None, record } => compatibility::check(record),

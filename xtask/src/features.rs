@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use cargo_metadata::Package;
 
+use crate::suite::quick;
 use crate::workspace;
 
 /// Runs `cargo check` without features, with the default features, and with each single feature.
@@ -28,6 +29,10 @@ pub(crate) fn check() -> anyhow::Result<()> {
             builds += 1;
         }
     }
+    // `cargo xtask test --quick` has features of its own, for which each test needs the right `cfg`.
+    let mut quick_tests = quick::command("check", &metadata);
+    quick_tests.args(["--quiet", "--locked"]);
+    workspace::run(quick_tests)?;
     anyhow::ensure!(builds > 0, "no crate of the workspace can be published");
     println!("check-features: {builds} builds succeeded");
     Ok(())

@@ -11,6 +11,7 @@ mod licences;
 mod links;
 mod prove;
 mod public_api;
+mod readme;
 mod release;
 mod servers;
 mod soak;

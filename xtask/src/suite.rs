@@ -1,6 +1,7 @@
 //! `cargo xtask test`: the one command that runs every check and every test.
 
 mod count;
+mod progress;
 pub(crate) mod quick;
 mod tee;
 
@@ -9,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::{comments, dependencies, layers, licences, links, public_api, workspace};
+use crate::{comments, dependencies, layers, licences, links, public_api, readme, workspace};
 
 /// One step of the test command.
 struct Step {
@@ -25,19 +26,26 @@ const CHECKS: &[Step] = &[
     Step { name: "check-layers", run: |_| layers::check().map(|()| 0) },
     Step { name: "check-licences", run: |_| licences::check_if_possible().map(|()| 0) },
     Step { name: "check-links", run: |_| links::check().map(|()| 0) },
+    Step { name: "check-readme", run: |_| readme::check().map(|()| 0) },
     Step { name: "check-public-api", run: |_| public_api::check().map(|()| 0) },
 ];
 
 /// All tests.
 const TESTS: &[Step] = &[
     Step { name: "servers", run: start_servers },
+    Step { name: "build", run: |_| progress::build(cargo_test()).map(|()| 0) },
     Step { name: "tests", run: |servers| tests(servers) },
     Step { name: "models", run: |_| models() },
     Step { name: "documentation tests", run: |servers| documentation_tests(servers) },
 ];
 
-const QUICK_TESTS: &[Step] =
-    &[Step { name: "quick tests", run: |_| tee::count_passed(quick::command(&workspace::metadata()?)) }];
+const QUICK_TESTS: &[Step] = &[
+    Step {
+        name: "build",
+        run: |_| progress::build(quick::command("test", &workspace::metadata()?)).map(|()| 0),
+    },
+    Step { name: "quick tests", run: |_| tee::count_passed(quick::run_command(&workspace::metadata()?)) },
+];
 
 /// Runs every check and every test. The last line of a success is `N passed, 0 failed`.
 pub(crate) fn run() -> anyhow::Result<()> {
@@ -90,12 +98,14 @@ fn tests(servers: &Servers) -> anyhow::Result<u64> {
         let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get() + 1);
         workspace::cargo(&["nextest", "run", "--workspace", "--all-features", "--no-fail-fast", &threads])
     } else {
-        let mut command = workspace::cargo(&["test", "--workspace", "--all-features", "--no-fail-fast"]);
-        command.args(["--lib", "--bins", "--tests", "--examples"]);
-        command
+        cargo_test()
     };
     command.envs(servers.variables());
     tee::count_passed(command)
+}
+
+fn cargo_test() -> std::process::Command {
+    workspace::cargo(&["test", "--workspace", "--all-features", "--no-fail-fast", "--tests"])
 }
 
 /// `cargo xtask models`.

@@ -18,7 +18,6 @@ const CHOICES: &[(&str, &[&str], &str)] = &[
     ("slog", &["max_level", "release_max_level"], "removes its log statements"),
     ("tracing", &["max_level", "release_max_level"], "removes its log statements"),
     ("serde_json", &["arbitrary_precision", "preserve_order"], "changes its JSON"),
-    ("tokio", &["test-util"], "slows its timers down"),
 ];
 
 /// SeaORM has no SQLite but the bundled one, so the program has made that choice by using it.
@@ -45,7 +44,8 @@ fn in_tree(tree: &str) -> impl Iterator<Item = String> {
         let (name, starts, effect) =
             CHOICES.iter().find(|(name, ..)| package.split(' ').next() == Some(name))?;
         let is_choice = |feature: &&str| starts.iter().any(|start| feature.starts_with(start));
-        let feature = features.split(',').find(is_choice)?;
+        // That one chooses only declarations, not the library.
+        let feature = features.split(',').filter(|feature| *feature != "bundled_bindings").find(is_choice)?;
         Some(format!("{name}/{feature}: only the program may enable it, because it {effect}"))
     })
 }

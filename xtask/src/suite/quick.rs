@@ -71,8 +71,7 @@ const FEATURES: &str = "hydracache/actuator,hydracache/chrono,hydracache/time,hy
 /// The explanation of the flag.
 pub(crate) fn details() -> String {
     format!(
-        "for daily work, runs the checks and only those tests that compile and run fast and need no server. \
-         Takes less than two minutes once the dependencies are compiled. Leaves out:\n{}",
+        "for daily work, runs the checks and only those tests that compile and run fast and need no server. Leaves out:\n{}",
         left_out()
     )
 }
@@ -84,21 +83,26 @@ pub(super) fn left_out() -> String {
     lines.join("\n")
 }
 
-/// The command that runs the tests. It is not cargo-nextest: with a process for each test they take twice as
-/// long.
-pub(super) fn command(metadata: &Metadata) -> Command {
-    let mut command =
-        workspace::cargo(&["test", "--workspace", "--no-fail-fast", "--features", FEATURES, "--lib"]);
+/// A command of cargo for these tests, such as `test`.
+pub(crate) fn command(verb: &str, metadata: &Metadata) -> Command {
+    let mut command = workspace::cargo(&[verb, "--workspace", "--features", FEATURES, "--lib"]);
     for package in LEFT_OUT.iter().flat_map(|left_out| left_out.packages) {
         command.args(["--exclude", package]);
     }
     for program in programs(metadata) {
         command.args(["--test", program]);
     }
+    command
+}
+
+/// The command that runs the tests. It is not cargo-nextest: with a process for each test they take twice as
+/// long.
+pub(super) fn run_command(metadata: &Metadata) -> Command {
+    let mut command = command("test", metadata);
     // Some tests wait for timeouts, so more threads than cores save time.
     let threads = 2 * thread::available_parallelism().map_or(1, NonZero::get);
     // `--quiet` prints one line for each program instead of one for each test.
-    command.args(["--", "--quiet", &format!("--test-threads={threads}")]);
+    command.args(["--no-fail-fast", "--", "--quiet", &format!("--test-threads={threads}")]);
     command
 }
 

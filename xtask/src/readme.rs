@@ -1,0 +1,67 @@
+//! `cargo xtask check-readme`: cargo and xtask accept each command of the README.
+//!
+//! It compiles nothing. The tests of the examples run the programs, and `check-features` compiles the quick
+//! tests.
+
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, ensure};
+use clap::Parser as _;
+
+use crate::cli::Task;
+use crate::suite::quick;
+use crate::workspace;
+
+pub(crate) fn check() -> anyhow::Result<()> {
+    let metadata = workspace::metadata()?;
+    let readme = std::fs::read_to_string(metadata.workspace_root.join("README.md"))?;
+    let commands = commands(&readme);
+    ensure!(commands.len() > 2, "README.md has lost its commands");
+    for words in &commands {
+        let accepted = match words[0] {
+            "xtask" => Task::try_parse_from(words).map_err(Into::into).and_then(|task| match task {
+                Task::Test { quick: true } => plan(quick::command("test", &metadata)),
+                _ => Ok(()),
+            }),
+            _ => plan(workspace::cargo(words)),
+        };
+        accepted.with_context(|| format!("README.md: `cargo {}` does not work", words.join(" ")))?;
+    }
+    println!("check-readme: {} commands are accepted", commands.len());
+    Ok(())
+}
+
+/// Lets cargo select the packages, targets and features of a command, without building them.
+fn plan(mut command: Command) -> anyhow::Result<()> {
+    // The variable lets a stable cargo accept the option.
+    command.args(["--unit-graph", "-Zunstable-options"]).env("RUSTC_BOOTSTRAP", "1").stdout(Stdio::null());
+    workspace::run(command)
+}
+
+/// The words after `cargo` of each command for this workspace, without the arguments of its program.
+fn commands(readme: &str) -> Vec<Vec<&str>> {
+    let rests = readme.split("cargo ").skip(1).filter_map(|rest| rest.split(['`', '#', '\n']).next());
+    let all = rests.map(|rest| rest.split_whitespace().take_while(|word| *word != "--").collect::<Vec<_>>());
+    all.filter(|words| words.first() == Some(&"xtask") || words.contains(&"-p")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_are_found_in_blocks_and_in_the_text() {
+        let readme =
+            "A=1 cargo run -p a -- --replay # why\ncargo xtask test\n`cargo add b`, `cargo doc -p c` or";
+        assert_eq!(commands(readme), [&["run", "-p", "a"][..], &["xtask", "test"], &["doc", "-p", "c"]]);
+    }
+
+    #[test]
+    fn a_program_without_its_feature_is_refused() {
+        let run = |features| {
+            plan(workspace::cargo(&["run", "-p", "hydracache-examples", "--bin", "sandbox", features]))
+        };
+        run("--features=sandbox").unwrap();
+        run("--features=redis").unwrap_err();
+    }
+}
