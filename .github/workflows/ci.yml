@@ -1,0 +1,62 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+env:
+  # The minimum version. The expected errors of the compiler and its JSON are those of this one.
+  RUSTUP_TOOLCHAIN: "1.95"
+
+jobs:
+  linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lints, features, tests]
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    # Debian has the servers and the browser as packages, and the tests install them as root.
+    container:
+      image: rust:1.95-bookworm
+      options: --init
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-nextest
+      - run: git config --global --add safe.directory "$PWD" && apt-get update
+      - run: .ci/run ${{ matrix.part }}
+
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-latest, windows-latest]
+    name: check on ${{ matrix.system }}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install 1.95 --profile minimal
+      # raft brings no `protoc` for macOS on ARM, and needs version 3.
+      - if: runner.os == 'macOS'
+        uses: arduino/setup-protoc@v1
+        with:
+          version: "3.x"
+          repo-token: ${{ secrets.GITHUB_TOKEN }}
+      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
