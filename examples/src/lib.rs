@@ -17,3 +17,7 @@ mod several_processes {}
 
 #[doc = include_str!("../../hydracache/src/guide/production.md")]
 mod production {}
+
+#[cfg(all(feature = "actix", feature = "diesel"))]
+#[doc = include_str!("../../hydracache/src/guide/actix_diesel.md")]
+mod actix_diesel {}

@@ -8,6 +8,7 @@
 //! 6. [Testing](testing)
 //! 7. [Several processes](several_processes)
 //! 8. [In production](production)
+//! 9. [actix-web with Diesel](actix_diesel)
 
 // Pages with `not(doctest)` need further crates or features. The package of the examples runs them.
 
@@ -61,3 +62,11 @@ pub mod several_processes {}
 ///
 #[doc = include_str!("production.md")]
 pub mod production {}
+
+#[cfg(not(doctest))]
+/// [`connection`]: crate::connection
+/// [spawn_blocking]: crate::spawn_blocking
+/// [spawn]: crate::spawn
+///
+#[doc = include_str!("actix_diesel.md")]
+pub mod actix_diesel {}
