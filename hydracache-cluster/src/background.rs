@@ -6,7 +6,6 @@ use std::{io, thread};
 
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::Notify;
-use tokio::task::JoinHandle;
 
 /// The thread. Dropping it ends the thread and all its tasks.
 #[derive(Debug)]
@@ -51,7 +50,19 @@ impl Background {
         &self.runtime
     }
 
-    pub(crate) fn spawn<F>(&self, task: F) -> JoinHandle<F::Output>
+    /// Awaits work whose tasks and sockets belong to this runtime.
+    #[cfg(feature = "http")]
+    pub(crate) async fn inside<F: Future>(&self, work: F) -> F::Output {
+        let mut work = std::pin::pin!(work);
+        std::future::poll_fn(|context| {
+            let _in_runtime = self.runtime.enter();
+            work.as_mut().poll(context)
+        })
+        .await
+    }
+
+    #[cfg(any(feature = "nats", feature = "redis"))]
+    pub(crate) fn spawn<F>(&self, task: F) -> tokio::task::JoinHandle<F::Output>
     where
         F: Future<Output: Send + 'static> + Send + 'static,
     {

@@ -67,13 +67,14 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
 /// its cache drops all entries.
 ///
-/// If the client runs in a current-thread runtime, a blocking write on that thread cannot wait for the stream.
-/// It logs a warning, and its invalidation is sent when the thread is free. Call it in `spawn_blocking`.
+/// If the client runs in a current-thread runtime, a blocking write on that thread cannot wait for the
+/// stream. It logs a warning, and its invalidation is sent when the thread is free. Call it in
+/// `spawn_blocking`.
 ///
 /// # Requirements
 ///
-/// NATS 2.9 or newer with JetStream (`nats-server --jetstream`). For TLS, the program needs `async-nats` among
-/// its own dependencies, with the feature `ring` (a default) or `aws-lc-rs`.
+/// NATS 2.9 or newer with JetStream (`nats-server --jetstream`). For TLS, the program needs `async-nats`
+/// among its own dependencies, with the feature `ring` (a default) or `aws-lc-rs`.
 pub struct NatsBus {
     shared: Arc<Shared>,
     background: Background,

@@ -25,7 +25,7 @@ use crate::notifier::Notifier;
 ///
 /// | target | functions |
 /// |---|---|
-/// | a tag, an entity, a collection | the entries with that tag |
+/// | a tag, an entity, a collection | the entries with that tag, and so also queries with that `global_tag` |
 /// | a key | the entry, if the key is that of a function, such as `get_user::key(42)` |
 /// | the whole namespace | all functions that have tags |
 #[derive(Clone)]
@@ -242,6 +242,7 @@ impl DbCache {
 
     /// What the invalidation of the namespace means in the cache. A function with tags may depend on any row.
     pub(crate) fn namespace_invalidations(&self) -> Vec<CacheInvalidation> {
-        functions_with_tags().chain([CacheInvalidation::Namespace(self.0.escaped.to_string())]).collect()
+        let own = CacheInvalidation::Namespace(self.0.escaped.to_string());
+        std::iter::once(own).chain(functions_with_tags()).collect()
     }
 }

@@ -24,6 +24,7 @@
 //! ```toml
 //! hydracache = { path = "../hydracache/hydracache" }
 //! hydracache-db = { path = "../hydracache/hydracache-db", features = ["sqlx-sqlite"] }
+//! sqlx = { version = "0.9", features = ["runtime-tokio", "sqlite"] }
 //! ```
 //!
 //! Describe the entity once, and give the repository a [`DbCache`]:
@@ -129,13 +130,15 @@
 //! | `sea-orm` | the module `sea_orm`: cached reads and transactions with SeaORM |
 //! | `sea-orm-sqlite`, `sea-orm-postgres`, `sea-orm-mysql` | this database for SeaORM |
 //! | `diesel` | the module `diesel`: cached reads with blocking closures, and transactions, with any backend of Diesel |
-//! | `diesel-sqlite`, `diesel-postgres` | this backend with its C library, and writing its outbox |
+//! | `diesel-sqlite`, `diesel-postgres` | this backend, and writing its outbox |
 //! | `diesel-r2d2` | classification of the errors of r2d2 pools |
 //! | `diesel-async` | cached reads and transactions with `diesel-async` |
 //! | `diesel-async-postgres`, `diesel-async-mysql` | this connection type, and writing its outbox |
 //! | `diesel-async-deadpool` | cached reads on deadpool pools, and classification of their errors |
 //!
-//! The SQLite library is compiled once and shared by all drivers.
+//! No feature chooses a C library or TLS: that is left to the program. Diesel and `sqlx-sqlite` link the
+//! libpq and the SQLite of the system, unless the program enables `sqlite` of sqlx, or `bundled` of `pq-sys`
+//! or `libsqlite3-sys`. SeaORM always bundles SQLite.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 

@@ -45,7 +45,8 @@ pub fn from_hex(text: &str) -> Vec<u8> {
     digits.chunks_exact(2).filter_map(|pair| u8::try_from(pair[0] * 16 + pair[1]).ok()).collect()
 }
 
-/// This thread, if it runs a current-thread runtime. For [`needs_thread`](crate::CacheInvalidationBus::needs_thread).
+/// This thread, if it runs a current-thread runtime. For
+/// [`needs_thread`](crate::CacheInvalidationBus::needs_thread).
 pub fn only_thread_of_runtime() -> Option<std::thread::ThreadId> {
     crate::sync::worker::only_thread_of_runtime()
 }

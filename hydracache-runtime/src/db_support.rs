@@ -187,11 +187,9 @@ pub fn functions_with_tags() -> impl Iterator<Item = CacheInvalidation> {
     with_tags.map(|site| CacheInvalidation::Namespace(site.escaped_namespace().to_owned()))
 }
 
-/// Whether this is the whole key of an entry of an annotated function.
+/// Whether a key begins with the name and version of an annotated function, which this program need not have.
 pub fn is_key_of_function(key: &str) -> bool {
-    let key = crate::key::without_version(key);
-    let mut functions = crate::functions::submitted::functions().iter();
-    functions.any(|site| crate::key::covers(site.escaped_namespace(), &key))
+    crate::key::without_version(key) != key
 }
 
 /// As [`TypedCache::get_many_or_load`], with additional settings for each entry. Returns each key once.

@@ -1,5 +1,5 @@
-//! What a call costs in a service: skewed keys, rows with strings, a time to live and a tag, and a cache that is
-//! not much larger than its contents. Each peer uses the argument itself as its key.
+//! What a call costs in a service: skewed keys, rows with strings, a time to live and a tag, and a cache that
+//! is not much larger than its contents. Each peer uses the argument itself as its key.
 
 use std::convert::Infallible;
 use std::hint::black_box;

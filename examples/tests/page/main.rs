@@ -190,13 +190,15 @@ async fn pause_and_theme() {
 async fn a_key_is_explained_and_removed() {
     Browser::test(async |browser| {
         browser.show("explain/").await;
-        browser.write("#key", "country:US\n").await;
+        // A country in which the traffic renames no airport. That would invalidate the key at any moment.
+        browser.run("return fetch('/countries/NU/airports').then((answer) => answer.status)").await;
+        browser.write("#key", "country:NU\n").await;
         let verdict = "document.querySelector('.verdict')?.textContent";
         browser.until(&format!("{verdict}?.startsWith('In memory')")).await;
         browser.click("Live").await;
         browser.click("Invalidate this key…").await;
         browser
-            .until("document.querySelector('dialog[open] h2').textContent === 'Invalidate country:US?'")
+            .until("document.querySelector('dialog[open] h2').textContent === 'Invalidate country:NU?'")
             .await;
         browser.click("Cancel").await;
         browser.until("!document.querySelector('dialog[open]')").await;

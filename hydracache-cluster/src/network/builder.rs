@@ -306,8 +306,7 @@ impl HydraClusterBuilder {
         }
         let listener = listener.into_std().map_err(|error| cannot_listen(&error))?;
         let (network, application) = (Arc::new(network_threads().map_err(no_thread)?), Handle::current());
-        let running = self.run(listener, address, identity, tls, Arc::clone(&network), application);
-        network.spawn(running).await.map_err(no_thread)?
+        network.inside(self.run(listener, address, identity, tls, Arc::clone(&network), application)).await
     }
 
     /// Starts the parts of a node whose settings are valid, in the runtime of `network`.

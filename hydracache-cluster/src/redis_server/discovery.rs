@@ -1,17 +1,13 @@
 //! The way to the server that accepts writes.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use redis::{AsyncConnectionConfig, Cmd, ConnectionInfo, RedisConnectionInfo};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-use super::node::{Node, at};
+use super::node::{Node, SERVER_TIMEOUT, at};
 use super::{Link, RedisServer};
-
-/// How long one server may take to accept a connection and to answer the first commands.
-pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a connection follows the way that a cluster shows.
 const REDIRECTIONS: usize = 4;

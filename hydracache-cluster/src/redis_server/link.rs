@@ -11,9 +11,8 @@ use tokio::time::timeout;
 
 use super::RedisServer;
 use super::answers::is_refused;
-use super::discovery::SERVER_TIMEOUT;
 use super::identity::Identity;
-use super::node::{Node, Opened};
+use super::node::{Node, Opened, SERVER_TIMEOUT};
 
 pub(crate) struct Link {
     server: RedisServer,

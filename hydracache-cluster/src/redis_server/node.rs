@@ -3,6 +3,7 @@
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
 use redis::{
@@ -13,6 +14,9 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::RedisServer;
+
+/// How long one server may take to accept a connection and to answer the first commands.
+pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The address of one server.
 #[derive(Clone)]
@@ -162,13 +166,11 @@ pub(super) fn at(like: ConnectionInfo, host: String, port: u16) -> ConnectionInf
 
 #[cfg(test)]
 mod tests {
-    use redis::IntoConnectionInfo as _;
-
     use super::*;
 
     #[test]
     fn a_cluster_may_refer_to_a_server_without_its_name() {
-        let from = || "rediss://a:1".into_connection_info().unwrap();
+        let from = || super::super::connection_info("rediss", "a:1").unwrap();
         for (to, expected) in [("b:2", "b:2"), (":2", "a:2"), ("?:2", "a:2"), ("::1:2", "::1:2")] {
             assert_eq!(moved(from(), to).unwrap().addr().to_string(), expected);
         }

@@ -32,15 +32,15 @@
 //!
 //! A transaction may read rows that are never committed, so these must not be cached.
 //!
-//! - Diesel's own connections have no cached reads on `&mut connection`: such a load would block its thread,
-//!   and with it all callers that wait for the load. In a [`transaction`](DbCache::transaction), run the
-//!   query on the connection as usual.
+//! - For a cached read on one of Diesel's own connections, put `#[cached(skip(conn))]` on a blocking
+//!   function. It bypasses the cache in a transaction: see [`hydracache::connection`].
 //! - Reads with `diesel-async` bypass the cache while the connection is in a transaction.
 //!
 //! # Features
 //!
 //! - `diesel` works with every backend.
-//! - `diesel-sqlite` and `diesel-postgres` add Diesel's own backends, with their C libraries compiled in.
+//! - `diesel-sqlite` and `diesel-postgres` add Diesel's own backends. They link the C library of the system,
+//!   unless the program enables `bundled` of `libsqlite3-sys` or `pq-sys`.
 //! - `diesel-async-postgres` and `diesel-async-mysql` add the backends of `diesel-async`, which need no C
 //!   library.
 //! - Each of these four also adds the [`outbox`](crate::outbox) of its database.

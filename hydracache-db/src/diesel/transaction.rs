@@ -17,8 +17,9 @@ impl DbCache {
     ///
     /// It works like `Connection::transaction` of Diesel. If the closure returns an error or panics, the
     /// transaction is rolled back, and nothing is invalidated. After it returns, no read in this process
-    /// returns what the transaction has invalidated. It also waits until a bus, a second tier or a cluster has
-    /// confirmed the invalidations. A failure there is logged and retried, and is not an error of the commit.
+    /// returns what the transaction has invalidated. It also waits until a bus, a second tier or a cluster
+    /// has confirmed the invalidations. A failure there is logged and retried, and is not an error of the
+    /// commit.
     ///
     /// With [`DbCache::with_outbox`], the invalidations are also written to the database, in the same
     /// transaction.

@@ -44,8 +44,8 @@ macro_rules! invalidates_methods {
             self
         }
 
-        /// Invalidates all results with this tag when the transaction commits, also those of annotated functions
-        /// on the same cache.
+        /// Invalidates all results with this tag when the transaction commits, also those of annotated
+        /// functions on the same cache.
         #[track_caller]
         pub fn invalidates_tag(&mut self, tag: impl AsRef<str>) -> &mut Self {
             self.pending().add(|db| db.tag_invalidations(tag.as_ref()));
@@ -73,8 +73,8 @@ macro_rules! invalidates_methods {
             self
         }
 
-        /// Invalidates the whole namespace when the transaction commits, and the annotated functions with tags
-        /// on the same cache.
+        /// Invalidates the whole namespace when the transaction commits, and the annotated functions with
+        /// tags on the same cache.
         #[track_caller]
         pub fn invalidates_all(&mut self) -> &mut Self {
             self.pending().add(DbCache::namespace_invalidations);

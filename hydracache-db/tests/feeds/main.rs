@@ -1,7 +1,7 @@
 //! Invalidations between processes: the outbox and the change feed of PostgreSQL.
 //!
-//! Apart from the tests of the drivers, because one commit with an unknown outcome changes the followers of its
-//! whole process.
+//! Apart from the tests of the drivers, because one commit with an unknown outcome changes the followers of
+//! its whole process.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod killed;

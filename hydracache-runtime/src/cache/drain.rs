@@ -10,9 +10,9 @@ use crate::sync::block_on;
 /// Waits until all caches of the process have sent what they have queued: invalidations for a bus, a second
 /// tier, a cluster or an outbox, and loaded values for a second tier. Call it last in a graceful shutdown.
 ///
-/// A process that returns from `main` or calls `process::exit` waits by itself, for up to five seconds, or one
-/// if the server fails. With this function you choose the time and see the result. You need it for `NatsBus`
-/// and `with_outbox_on`, whose connections end with your tokio runtime.
+/// A process that returns from `main` or calls `process::exit` waits by itself, for up to five seconds, or
+/// one if the server fails. With this function you choose the time and see the result. You need it for
+/// `NatsBus` and `with_outbox_on`, whose connections end with your tokio runtime.
 ///
 /// Work that is queued during the call is not waited for, and the caches stay usable. The invalidations of
 /// writes that may still happen, such as cancelled ones, are sent once more. It is cancel safe.

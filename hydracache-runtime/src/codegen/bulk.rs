@@ -84,8 +84,8 @@ impl Missed {
 }
 
 impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
-    /// The entry for a call that uses the cache only if `holds` is true. It must not have looked for its value
-    /// otherwise.
+    /// The entry for a call that uses the cache only if `holds` is true. It must not have looked for its
+    /// value otherwise.
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
         let Some(at) = self.at.as_ref().ok().filter(|_| !holds) else { return self };

@@ -85,8 +85,8 @@ impl Unsent {
         }
     }
 
-    /// Waits for what is unsent at the first poll. Later work does not count, so steady traffic cannot keep it
-    /// waiting.
+    /// Waits for what is unsent at the first poll. Later work does not count, so steady traffic cannot keep
+    /// it waiting.
     pub(super) async fn sent(&self) {
         let next = self.tasks.lock().next;
         if let Some(queue) = self.invalidations.get() {

@@ -67,8 +67,8 @@ impl<T> WriteReceipt<T> {
         WriteReceipt { local: self.local.map(|local| local.map(change)), published: self.published }
     }
 
-    /// Combines two writes: the first error, and the last publication of each cache, which implies its earlier
-    /// ones.
+    /// Combines two writes: the first error, and the last publication of each cache, which implies its
+    /// earlier ones.
     pub(crate) fn and(mut self, later: Self) -> Self {
         let local = match (self.local, later.local) {
             (Some(Err(error)), _) => Some(Err(error)),

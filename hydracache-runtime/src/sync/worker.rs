@@ -1,8 +1,8 @@
 //! What a blocking wait means for the tokio runtime of its thread.
 //!
 //! A worker of a multi-thread runtime is released, because the load that the caller waits for may need it.
-//! `block_in_place` does that. It panics in a `LocalSet` and in a current-thread runtime, so it is called only
-//! on a worker.
+//! `block_in_place` does that. It panics in a `LocalSet` and in a current-thread runtime, so it is called
+//! only on a worker.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -59,7 +59,8 @@ pub(super) mod release {
         park_for(SHORT_WAIT, is_woken);
         let Some(runtime) = (!is_woken()).then(runtime_of_scheduler).flatten() else { return };
         // A task of a current-thread runtime that has entered the handle of a multi-thread one looks like a
-        // worker, and tokio panics there. Where that cannot be caught, the runtime must also need this thread.
+        // worker, and tokio panics there. Where that cannot be caught, the runtime must also need this
+        // thread.
         if cfg!(panic = "abort") {
             park_while_tasks_run(&runtime, is_woken);
         }

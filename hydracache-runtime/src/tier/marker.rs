@@ -23,8 +23,8 @@ pub struct Marker([u8; 16]);
 impl Marker {
     /// A new marker. No other process gets the same one.
     pub fn random() -> Self {
-        // `RandomState` is seeded by the operating system for each thread, and differs with each call. But the
-        // children of a `fork` inherit it, and a later child can get the id of an earlier one.
+        // `RandomState` is seeded by the operating system for each thread, and differs with each call. But
+        // the children of a `fork` inherit it, and a later child can get the id of an earlier one.
         let (random, process) = (RandomState::new(), (process_id(), SystemTime::now()));
         let half = |which: u8| u128::from(random.hash_one((process, which)));
         Self((half(0) << 64 | half(1)).to_le_bytes())

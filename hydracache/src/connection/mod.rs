@@ -9,16 +9,16 @@
 //! | `#[cache_put]` | stores its value | stores nothing, and invalidates its key like `#[invalidates]` |
 //!
 //! A cached function with a connection can have every option except those that run it without its caller:
-//! `refresh_ahead`, `stale_while_revalidate`, `soft_timeout`, `adopt = "clone"` and `loader`. For these, take the
-//! pool.
+//! `refresh_ahead`, `stale_while_revalidate`, `soft_timeout`, `adopt = "clone"` and `loader`. For these, take
+//! the pool.
 //!
 //! # Writes in a transaction
 //!
-//! An invalidation before the commit is too early: a concurrent read would cache the old row again. Choose one
-//! of these:
+//! An invalidation before the commit is too early: a concurrent read would cache the old row again. Choose
+//! one of these:
 //!
-//! - With blocking Diesel, install `hydracache::connection::CommitHook` once. The invalidation then waits for the
-//!   commit.
+//! - With blocking Diesel, install `hydracache::connection::CommitHook` once. The invalidation then waits for
+//!   the commit.
 //! - Put `#[invalidates]` with the same targets on the function that commits.
 //! - Write `at = commit(tx)`, with a transaction of `hydracache-db`. Only this one also writes the outbox.
 //!
@@ -37,8 +37,8 @@
 //! | none | types that implement [`InTransaction`] |
 //!
 //! The features of `hydracache-db` for these drivers enable them too. Generic arguments with the `Connection`
-//! trait of the driver count, and so do your types that dereference to a connection. `#[cached]` refuses every
-//! other `&mut`. A write whose driver lacks its feature logs a warning.
+//! trait of the driver count, and so do your types that dereference to a connection. `#[cached]` refuses
+//! every other `&mut`. A write whose driver lacks its feature logs a warning.
 //!
 //! # Limits
 //!
@@ -81,7 +81,7 @@ pub use of_diesel::CommitHook;
 /// assert!(name::peek(42).is_some());
 /// ```
 pub trait InTransaction {
-    /// Whether a transaction is open. Return `true` if that is unknown. Each call of an annotated function asks,
-    /// so it should not ask the server.
+    /// Whether a transaction is open. Return `true` if that is unknown. Each call of an annotated function
+    /// asks, so it should not ask the server.
     fn is_in_transaction(&mut self) -> bool;
 }

@@ -17,8 +17,8 @@ use hydracache_runtime::codegen::TransactionState;
 /// invalidates nothing. A commit with an unknown outcome invalidates, and pauses the caching of its targets.
 ///
 /// Diesel reports commits only to the instrumentation of a connection, and a connection has only one. So your
-/// program sets it, before it opens its pool. It does not apply to diesel-async, and does not write the outbox
-/// of `hydracache-db`.
+/// program sets it, before it opens its pool. It does not apply to diesel-async, and does not write the
+/// outbox of `hydracache-db`.
 ///
 /// ```
 /// use diesel::connection::set_default_instrumentation;

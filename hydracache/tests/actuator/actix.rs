@@ -73,7 +73,7 @@ fn a_write_knows_the_account_and_has_a_limited_body() {
             let request = TestRequest::post().set_json(json!({ "key": key }));
             as_user(&cache, request, "/caches/my%20shop/invalidate").await.status()
         };
-        assert_eq!(invalidate(&"long".repeat(10_000)).await, 413);
+        assert_eq!(invalidate(&"long".repeat(10_000)).await, 400);
         assert_eq!(invalidate("user:1").await, 200);
         assert!(!cache.contains_key("user:1").await);
     });

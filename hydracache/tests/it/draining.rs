@@ -34,8 +34,8 @@ impl Gated {
         (bus.clone(), HydraCache::local().invalidation_bus(bus).build())
     }
 
-    /// Runs `call`, and accepts its invalidation only after that has arrived. Returns how many were accepted when
-    /// it returned.
+    /// Runs `call`, and accepts its invalidation only after that has arrived. Returns how many were accepted
+    /// when it returned.
     fn accepted_during(&self, call: impl FnOnce()) -> usize {
         let (arrived, accepted) = (self.arrived.load(SeqCst), self.accepted.load(SeqCst));
         thread::scope(|scope| {

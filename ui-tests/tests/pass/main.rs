@@ -1,7 +1,7 @@
 //! Every form that the attributes accept. Each module must compile, and its test must pass.
 //!
-//! All modules are linked into one program, so each `name` may occur only once. Tests have caches of their own:
-//! use `#[hydracache::test]`, or [`isolated`] without `async`.
+//! All modules are linked into one program, so each `name` may occur only once. Tests have caches of their
+//! own: use `#[hydracache::test]`, or [`isolated`] without `async`.
 
 #![allow(dead_code, reason = "most functions are written to be annotated, and never called")]
 #![allow(

@@ -98,6 +98,25 @@ impl Checker {
         [accounts.len(), stale]
     }
 
+    /// A planted bug. An invalidation from the load may still remove the entry, so there are several
+    /// attempts.
+    async fn notices_a_write_without_an_invalidation(&self, database: &str) -> bool {
+        for version in 1_000_000..1_000_100 {
+            self.request(0, Method::GET, "/accounts/7").await;
+            let update = format!("update accounts set version = {version}");
+            PgConnection::establish(database).unwrap().batch_execute(&update).unwrap();
+            self.writes.lock().unwrap().entry(7).or_default().push(Written {
+                version,
+                by: 0,
+                at: Instant::now(),
+            });
+            if self.request(0, Method::GET, "/accounts/7").await == [1, 1] {
+                return true;
+            }
+        }
+        false
+    }
+
     async fn run_client(self: Arc<Self>, seed: u64) -> [usize; 2] {
         let (mut random, mut counts, began, mut sent) = (Random::new(seed), [0; 2], Instant::now(), 0);
         while sent < REQUESTS || began.elapsed() < 3 * LEASE {
@@ -129,7 +148,11 @@ async fn no_answer_is_stale_and_the_tier_never_fails() {
     let database = format!("{}/{name}", postgres.rsplit_once('/').unwrap().0);
     let mut processes = [(); 2].map(|()| Process::start(&database, &redis));
     let urls = processes.each_ref().map(|process| process.url.clone());
-    let checker = Arc::new(Checker { client: Client::new(), urls, writes: Mutex::default() });
+    let checker = Arc::new(Checker {
+        client: Client::builder().pool_max_idle_per_host(0).build().unwrap(),
+        urls,
+        writes: Mutex::default(),
+    });
     // A cold list is 40 blocking misses in one poll.
     assert_eq!(checker.request(0, Method::GET, "/accounts").await, [40, 0]);
 
@@ -144,23 +167,7 @@ async fn no_answer_is_stale_and_the_tier_never_fails() {
         assert!(tier["failures"] == 0 && tier["hits"].as_u64() > Some(0), "{tier}");
     }
 
-    // A planted bug: a write that does not invalidate.
-    while checker.ask(0, Method::GET, "/admin/cache/caches/default/explain?key=accounts.find:7").await["state"]
-        != "fresh"
-    {
-        checker.request(0, Method::GET, "/accounts/7").await;
-    }
-    PgConnection::establish(&database)
-        .unwrap()
-        .batch_execute("update accounts set version = 1000000")
-        .unwrap();
-    let forgotten = Written { version: 1_000_000, by: 0, at: Instant::now() };
-    checker.writes.lock().unwrap().entry(7).or_default().push(forgotten);
-    assert_eq!(checker.request(0, Method::GET, "/accounts/7").await, [1, 1], "the checker notices it");
+    assert!(checker.notices_a_write_without_an_invalidation(&database).await);
 
-    drop(checker);
-    for process in &mut processes {
-        tokio::task::yield_now().await;
-        process.stop_gracefully();
-    }
+    processes.iter_mut().for_each(Process::stop_gracefully);
 }

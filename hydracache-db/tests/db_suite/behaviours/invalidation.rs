@@ -99,8 +99,6 @@ pub(crate) async fn a_global_tag_invalidates_in_every_namespace<A: Adapter>(suit
         ("Ada".to_owned(), "Ada".to_owned(), "Grace".to_owned())
     });
     suite.other_program().run("update users set name = 'new'").await;
-    // The same text as a tag of a namespace is another tag.
-    other.invalidate_tag("tenant:7").await.unwrap();
     assert_eq!(read(&other).await, "Ada");
     cache.invalidate_tag("tenant:7").await.unwrap();
     assert_eq!((read(&suite.users).await, read(&other).await), ("new".to_owned(), "new".to_owned()));

@@ -239,7 +239,9 @@ async fn the_outbox_is_committed_with_the_data() {
             rename(connection)
         })
         .unwrap();
-    let rows = rows(&mut connection);
+    let mut rows = rows(&mut connection);
+    // Those of the annotated functions of this program.
+    rows.retain(|(_, _, name)| !name.ends_with("@0"));
     assert_eq!(rows.len(), 251, "`user:42` is written only once");
     assert_eq!(rows[0], ("key".into(), Some("main".into()), "db:user:42".into()));
     assert_eq!(rows[1], ("namespace".into(), Some("main".into()), "db".into()));

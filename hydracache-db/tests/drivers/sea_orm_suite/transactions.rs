@@ -131,16 +131,19 @@ pub(crate) async fn the_outbox_contains_committed_invalidations(place: Place) {
     tx.invalidates_tag("reports").invalidates_key("user:42");
     tx.commit().await.unwrap();
     let rows = place.outbox().await;
-    assert_eq!(rows.len(), 2);
+    assert_eq!(rows.len(), 3, "a tag has a row for queries, and one for annotated functions");
     assert!(rows[0].0 == "tag" && rows[0].1.ends_with("reports"), "{rows:?}");
-    assert_eq!(rows[1], ("key".to_owned(), "db:user:42".to_owned()));
+    assert_eq!(rows[2], ("key".to_owned(), "db:user:42".to_owned()));
     // More rows than one statement inserts, in the right order.
     let mut tx = cache.begin(&place.db).await.unwrap();
     tx.invalidates_tags((0..250).map(|number| format!("tag-{number}")));
     tx.commit().await.unwrap();
     let rows = place.outbox().await;
-    assert_eq!(rows.len(), 252);
-    assert!(rows[2..].iter().enumerate().all(|(at, row)| row.1.ends_with(&format!("tag-{at}"))), "{rows:?}");
+    assert_eq!(rows.len(), 503);
+    assert!(
+        rows[3..].iter().enumerate().all(|(at, row)| row.1.ends_with(&format!("tag-{}", at / 2))),
+        "{rows:?}"
+    );
     // Without the table, the commit fails.
     place.run("drop table hydracache_outbox").await;
     let mut tx = cache.begin(&place.db).await.unwrap();

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use hydracache_db::outbox::{self, FollowerHandle, OutboxDatabase, OutboxFollower};
 use hydracache_db::{DbCache, DbTransaction, Result};
-use hydracache_runtime::HydraCache;
+use hydracache_runtime::{CacheInvalidation, HydraCache};
 use sqlx::{AssertSqlSafe, Pool, Transaction};
 
 /// An hour. The follower reads the outbox only when a test requests it.
@@ -32,7 +32,8 @@ trait Statements: OutboxDatabase {
     ) -> impl Future<Output = DbTransaction<Transaction<'static, Self>>> + Send;
     fn commit(tx: DbTransaction<Transaction<'static, Self>>) -> impl Future<Output = Result<()>> + Send;
     fn rollback(tx: DbTransaction<Transaction<'static, Self>>) -> impl Future<Output = ()> + Send;
-    fn invalidates(tx: &mut DbTransaction<Transaction<'static, Self>>, tag: &str);
+    /// Adds one row, which invalidates the queries with this tag.
+    fn invalidates(tx: &mut DbTransaction<Transaction<'static, Self>>, db: &DbCache, tag: &str);
 }
 
 macro_rules! statements {
@@ -58,8 +59,8 @@ macro_rules! statements {
                 tx.rollback().await.unwrap();
             }
 
-            fn invalidates(tx: &mut DbTransaction<Transaction<'static, Self>>, tag: &str) {
-                tx.invalidates_tag(tag);
+            fn invalidates(tx: &mut DbTransaction<Transaction<'static, Self>>, db: &DbCache, tag: &str) {
+                tx.invalidations().add(db.cache(), CacheInvalidation::Tag(format!("db:db:{tag}")));
             }
         }
     )*};
@@ -73,7 +74,7 @@ fn process() -> DbCache {
 
 async fn commit<DB: Statements>(pool: &Pool<DB>, db: &DbCache, tag: &str) {
     let mut tx = DB::begin(pool, db).await;
-    DB::invalidates(&mut tx, tag);
+    DB::invalidates(&mut tx, db, tag);
     DB::commit(tx).await.unwrap();
 }
 

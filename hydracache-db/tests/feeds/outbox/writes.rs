@@ -11,11 +11,11 @@ pub(crate) async fn outbox_rows_exist_exactly_if_the_data_was_committed<DB: Stat
     let db = process();
     let count = || DB::count(&pool, "select count(*) from hydracache_outbox");
     let mut tx = DB::begin(&pool, &db).await;
-    DB::invalidates(&mut tx, "a");
+    DB::invalidates(&mut tx, &db, "a");
     DB::rollback(tx).await;
     assert_eq!(count().await, 0);
     let mut tx = DB::begin(&pool, &db).await;
-    (0..250).for_each(|at| DB::invalidates(&mut tx, &format!("tag {at}")));
+    (0..250).for_each(|at| DB::invalidates(&mut tx, &db, &format!("tag {at}")));
     DB::commit(tx).await.unwrap();
     assert_eq!(count().await, 250);
     commit(&pool, &db, "one more").await;
@@ -31,7 +31,7 @@ pub(crate) async fn without_outbox_tables_nothing_is_committed<DB: Statements>(p
     cache(&db, "a").await;
     DB::run(&pool, "drop table hydracache_outbox").await;
     let mut tx = DB::begin(&pool, &db).await;
-    DB::invalidates(&mut tx, "a");
+    DB::invalidates(&mut tx, &db, "a");
     let error = DB::commit(tx).await.unwrap_err();
     assert_eq!((error.kind(), error.operation()), (DbErrorKind::Outbox, "write_outbox"));
     assert!(error.to_string().contains("outbox::migrate(&pool)"), "{error}");

@@ -34,7 +34,8 @@ async fn each_method_that_adds_a_tag_allows_invalidation() {
     assert!(!is_cached(&db, "a").await);
     load(db.cached().key("a").global_tag("everywhere")).await;
     db.invalidate_tag("everywhere").await.unwrap();
-    assert!(is_cached(&db, "a").await, "this tag is outside the namespace");
+    assert!(!is_cached(&db, "a").await, "annotated functions have the same tag");
+    load(db.cached().key("a").global_tag("everywhere")).await;
     db.cache().invalidate_tag("everywhere").await.unwrap();
     assert!(!is_cached(&db, "a").await);
 }

@@ -13,8 +13,8 @@ use crate::parsing::types::opaque;
 use crate::parsing::values::mentions;
 
 impl Expansion<'_> {
-    /// Both functions. Nothing if the key has no arguments, if the type of an argument has no name, or if one is
-    /// a connection.
+    /// Both functions. Nothing if the key has no arguments, if the type of an argument has no name, or if one
+    /// is a connection.
     pub(crate) fn for_many_keys(&self) -> Option<TokenStream> {
         let keys: Vec<&Argument> = self.key.uses.of(self.signature).collect();
         let has_opaque = self.signature.arguments.iter().any(|argument| opaque(&argument.ty).is_some());

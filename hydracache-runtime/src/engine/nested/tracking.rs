@@ -36,8 +36,8 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 /// Makes a future a part of the loader or the annotated write that calls this function, also in another task.
 ///
 /// The loader depends on its cached calls. Inside the write, they read the new values back. Calls after the
-/// end of the loader or the write are ordinary ones, and outside both it changes nothing. It is as cancel safe
-/// as `calls`.
+/// end of the loader or the write are ordinary ones, and outside both it changes nothing. It is as cancel
+/// safe as `calls`.
 ///
 /// [`spawn`](crate::spawn) does this for a task of tokio.
 ///

@@ -1,4 +1,5 @@
-//! Settings for refreshes, failures and time limits work with type parameters, const generics and `where` clauses.
+//! Settings for refreshes, failures and time limits work with type parameters, const generics and `where`
+//! clauses.
 
 #![deny(warnings)]
 

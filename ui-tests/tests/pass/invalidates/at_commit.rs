@@ -1,4 +1,5 @@
-//! Invalidation at commit, in functions, methods and traits. The transaction is borrowed, owned, or in a field.
+//! Invalidation at commit, in functions, methods and traits. The transaction is borrowed, owned, or in a
+//! field.
 
 #![deny(warnings)]
 

@@ -1,4 +1,5 @@
-//! Methods with all kinds of receivers, associated functions, methods of trait impls, and default methods of traits.
+//! Methods with all kinds of receivers, associated functions, methods of trait impls, and default methods of
+//! traits.
 
 #![deny(warnings)]
 

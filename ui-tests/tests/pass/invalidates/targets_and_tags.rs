@@ -1,4 +1,5 @@
-//! Entries, all entries of a function, and tags. Before and after the body, with conditions, async and blocking.
+//! Entries, all entries of a function, and tags. Before and after the body, with conditions, async and
+//! blocking.
 
 #![deny(warnings)]
 

@@ -1,4 +1,5 @@
-//! Targets by any path: functions of modules, methods of this type and of others, generic functions, `self::`.
+//! Targets by any path: functions of modules, methods of this type and of others, generic functions,
+//! `self::`.
 
 #![deny(warnings)]
 

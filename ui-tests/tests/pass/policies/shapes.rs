@@ -1,4 +1,5 @@
-//! Policies of database results: all settings in all forms, through other macros, and under another crate name.
+//! Policies of database results: all settings in all forms, through other macros, and under another crate
+//! name.
 
 #![deny(warnings)]
 #![deny(clippy::pedantic)]
