@@ -1,10 +1,12 @@
 //! Caching for Rust services: put an attribute on a function and get a correct, fast cache.
 //!
 //! - **Invalidation is final.** After an invalidation has returned, no read returns a value whose load began
-//!   before it. In many caches a slow load stores the old row after its entry was invalidated.
+//!   before it. In many caches a slow load stores the old row after its entry was invalidated. A source that
+//!   lags, such as a read replica, can still return an old row: see [`limits`].
 //! - **Tags are invalidated in constant time**, for one entry and for a million.
 //! - **Each key is loaded once**, no matter how many callers wait for it (single-flight). If the caller that
-//!   runs the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`.
+//!   runs the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`. Only a
+//!   load that takes too long gets a second one beside it.
 //! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its
 //!   errors are passed through unchanged.
 //! - **A hit is cheap.** It allocates nothing, takes no write lock and decodes nothing. It never yields
@@ -59,6 +61,9 @@
 //! | use a cache without attributes | [`HydraCache`], [`CacheOptions`], [`TypedCache`], [`cacheable!`] |
 //! | choose caches at start-up, isolate tests | [`Runtime`], [`macro@test`] |
 //! | call cached functions from cached functions | [`nested`] |
+//! | pass a `&mut` connection, write in a transaction | [`connection`] |
+//! | call them in another task or thread | [`spawn`], [`spawn_blocking`] |
+//! | shut down without losing an invalidation | [`drain`] |
 //! | find a forgotten invalidation | [`audit`] |
 //! | list all annotated functions | [`registry`] |
 //! | load many keys at once | [`load_each`], [`warm`], [`HydraCache::get_many_or_load`] |

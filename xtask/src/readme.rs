@@ -23,12 +23,18 @@ pub(crate) fn check() -> anyhow::Result<()> {
                 Task::Test { quick: true } => plan(quick::command("test", &metadata)),
                 _ => Ok(()),
             }),
-            _ => plan(workspace::cargo(words)),
+            _ => plan(without_running(words)),
         };
         accepted.with_context(|| format!("README.md: `cargo {}` does not work", words.join(" ")))?;
     }
     println!("check-readme: {} commands are accepted", commands.len());
     Ok(())
+}
+
+/// The same command without starting a program or a browser.
+fn without_running(words: &[&str]) -> Command {
+    let words = words.iter().filter(|word| **word != "--open");
+    workspace::cargo(&words.map(|word| if *word == "run" { "build" } else { word }).collect::<Vec<_>>())
 }
 
 /// Lets cargo select the packages, targets and features of a command, without building them.
@@ -59,7 +65,7 @@ mod tests {
     #[test]
     fn a_program_without_its_feature_is_refused() {
         let run = |features| {
-            plan(workspace::cargo(&["run", "-p", "hydracache-examples", "--bin", "sandbox", features]))
+            plan(without_running(&["run", "-p", "hydracache-examples", "--bin", "sandbox", features]))
         };
         run("--features=sandbox").unwrap();
         run("--features=redis").unwrap_err();

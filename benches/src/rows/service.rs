@@ -109,7 +109,7 @@ fn run(workload: &Workload, first: u64, effort: Effort) -> ([Figures; 5], f64) {
                 async |id| drop(quick.remove(&id)),
             ),
             replay(&calls, peer, async |id| {
-                drop(PEER.get().expect("it has read").async_cache_remove(&id).await)
+                drop(PEER.get().expect("it has read").async_cache_remove(&id).await);
             }),
             replay(
                 &calls,

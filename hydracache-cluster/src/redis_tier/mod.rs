@@ -74,6 +74,10 @@ pub struct RedisTier {
     has_noloop: bool,
 }
 
+// The state of the connection is on its own thread, so a panic of a caller cannot leave it half changed.
+impl std::panic::UnwindSafe for RedisTier {}
+impl std::panic::RefUnwindSafe for RedisTier {}
+
 impl RedisTier {
     /// Uses a server, usually given by its URL, such as `redis://user:password@host:6379/0`. [`RedisServer`]
     /// lists all forms, also for Sentinel, cluster mode and TLS. Does not wait for the server.

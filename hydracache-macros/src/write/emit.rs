@@ -9,6 +9,7 @@ use syn::{Expr, Ident};
 
 use super::cache_put::Put;
 use super::invalidates::{Invalidates, Tag};
+use super::lending::gives_connections_back;
 use super::timing::At;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::connection::state_of;
@@ -28,6 +29,8 @@ pub(crate) struct Wrapping {
     before: TokenStream,
     /// What cached calls in the body must not take from the cache.
     targets: Option<TokenStream>,
+    /// The variable that wants to know the state of the connections.
+    guard: Option<Ident>,
     /// Statements after success. `result` is the returned value.
     after_ok: TokenStream,
     /// Statements after an error.
@@ -62,6 +65,7 @@ impl Wrapping {
                 returns: args.returns,
                 before,
                 targets: None,
+                guard: None,
                 after_ok: nothing.clone(),
                 after_err: nothing,
                 facts,
@@ -97,7 +101,8 @@ impl Wrapping {
         };
         let before = quote_spanned!(span=> let __guard = #guard;);
         let targets = args.transaction.is_none().then(|| targets_of_guard(args, span));
-        Self { facade, returns: args.returns, before, targets, after_ok, after_err, facts }
+        let guard = args.transaction.is_none().then(|| Ident::new("__guard", span));
+        Self { facade, returns: args.returns, before, targets, guard, after_ok, after_err, facts }
     }
 
     pub(crate) fn of_put(args: &Put, signature: &Signature) -> Self {
@@ -134,7 +139,8 @@ impl Wrapping {
         let after_err = quote_spanned!(span=> __writing.fail() #publish;);
         let facts = facts(args.target.iter().map(Target::shown).collect(), Vec::new(), At::AfterOk, true);
         let targets = Some(quote_spanned!(span=> __writing.targets()));
-        Self { facade, returns: args.returns, before, targets, after_ok, after_err, facts }
+        let guard = Some(Ident::new("__writing", span));
+        Self { facade, returns: args.returns, before, targets, guard, after_ok, after_err, facts }
     }
 
     /// The function with its own signature, and this around its body.
@@ -165,12 +171,14 @@ impl Wrapping {
             (None, true) => quote_spanned!(span=> #future.await),
             (None, false) => quote_spanned!(span=> #runtime::run(move || #body)),
         };
+        let (run, ask_again) = self.lending_connections(run, signature);
         let returned = returned_as(self.returns, signature, &output);
         let (before, after_ok, after_err) = (&self.before, &self.after_ok, &self.after_err);
         let result = result_name();
         let wrapped = quote_spanned! {generated(signature.output_span())=>
             #before
             let __output: #output = #run;
+            #ask_again
             match <#returned as #runtime::Returned>::value(&__output) {
                 #runtime::Some(#result) => { let _ = #result; #after_ok }
                 #runtime::None => { #after_err }
@@ -186,6 +194,19 @@ impl Wrapping {
                 #wrapped
             }
         }
+    }
+
+    /// The body on borrowed connections, and a statement that asks them again: the body may have begun or ended
+    /// a transaction.
+    fn lending_connections(&self, run: TokenStream, signature: &Signature) -> (TokenStream, TokenStream) {
+        let Some(guard) = self.guard.as_ref().filter(|_| gives_connections_back(signature)) else {
+            return (run, TokenStream::new());
+        };
+        let span = generated(signature.span());
+        let names = signature.connections().map(|connection| &connection.name);
+        let asked = on_connections(quote_spanned!(span=> #guard.again()), signature);
+        let run = quote_spanned!(span=> { #(#[allow(unused_variables)] let #names = &mut *#names;)* #run });
+        (run, quote_spanned!(span=> let #guard = #asked;))
     }
 
     /// Tells the registry of the function.

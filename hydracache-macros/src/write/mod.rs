@@ -3,6 +3,7 @@
 mod cache_put;
 mod emit;
 mod invalidates;
+mod lending;
 mod timing;
 
 use proc_macro2::TokenStream;

@@ -95,7 +95,7 @@ pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
-pub use self::transaction::TransactionState;
+pub use self::transaction::{TransactionState, TransactionWatch};
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};

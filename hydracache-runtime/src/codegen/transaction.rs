@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 use std::panic::Location;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -20,8 +22,8 @@ pub enum TransactionState {
     Closed,
     /// In a transaction whose end nobody reports.
     Open,
-    /// In a transaction whose commit applies this list.
-    Watched(CommitList),
+    /// A connection that reports its transactions, with its phase when it was asked.
+    Watched(TransactionWatch, u64),
     /// In the transaction around a test, which is never committed.
     OfTest,
     /// The argument has this type, of which nothing is known.
@@ -32,11 +34,16 @@ impl TransactionState {
     /// Whether a read on the connection may use the cache.
     #[inline]
     pub fn is_closed(&self) -> bool {
-        matches!(self, Self::Closed)
+        !self.is_in_transaction() && !matches!(self, Self::Unknown(_))
     }
 
+    #[inline]
     pub(super) fn is_in_transaction(&self) -> bool {
-        matches!(self, Self::Open | Self::Watched(_) | Self::OfTest)
+        match self {
+            Self::Open | Self::OfTest => true,
+            Self::Watched(_, phase) => is_open(*phase),
+            Self::Closed | Self::Unknown(_) => false,
+        }
     }
 
     /// Warns once about a connection of a driver whose feature is missing.
@@ -49,16 +56,54 @@ impl TransactionState {
         {
             tracing::warn!(
                 "the write at {place} cannot tell whether its `{name}` is in a transaction, where it would invalidate too \
-                 early; enable the feature `{feature}` of `hydracache`, and use the version of the driver that it supports"
+                 early; take the type of the connection or `impl Connection`, enable the feature `{feature}` of `hydracache`, \
+                 and use the version of the driver that it supports"
             );
         }
     }
 }
 
-/// The connections of a write, as they were when it began.
+/// The transactions of one connection, as its driver reports them.
+#[derive(Debug, Clone, Default)]
+pub struct TransactionWatch {
+    invalidations: CommitList,
+    /// Counts the begins and the ends, so it is odd inside a transaction.
+    phase: Arc<AtomicU64>,
+}
+
+impl TransactionWatch {
+    /// What the writes in the open transaction invalidate.
+    pub fn invalidations(&self) -> &CommitList {
+        &self.invalidations
+    }
+
+    /// Notes that the outermost transaction begins or has ended.
+    pub fn set_open(&self, open: bool) {
+        if is_open(self.phase()) != open {
+            self.phase.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// The state of the connection now.
+    pub fn state(&self) -> TransactionState {
+        TransactionState::Watched(self.clone(), self.phase())
+    }
+
+    fn phase(&self) -> u64 {
+        // Whoever changes or reads the phase has exclusive access to the connection.
+        self.phase.load(Ordering::Relaxed)
+    }
+}
+
+#[inline]
+fn is_open(phase: u64) -> bool {
+    phase % 2 == 1
+}
+
+/// The connections of a write.
 #[derive(Debug, Default)]
 pub(super) struct Connections {
-    watched: Vec<CommitList>,
+    watched: Vec<(TransactionWatch, u64)>,
     is_any_open: bool,
     /// The write may be visible before the commits of `watched`.
     is_any_other: bool,
@@ -69,9 +114,14 @@ impl Connections {
         match state {
             TransactionState::Closed | TransactionState::OfTest => self.is_any_other = true,
             TransactionState::Open => (self.is_any_open, self.is_any_other) = (true, true),
-            TransactionState::Watched(list) => self.watched.push(list),
+            TransactionState::Watched(watch, phase) => self.watched.push((watch, phase)),
             TransactionState::Unknown(_) => state.warn_if_unknown(place),
         }
+    }
+
+    /// The body has returned, and all connections will be added again.
+    pub(super) fn ask_again(&mut self) {
+        self.is_any_open = false;
     }
 
     /// Applies an invalidation after the write, or leaves it to the commit.
@@ -80,14 +130,20 @@ impl Connections {
         pending: PendingInvalidation,
         place: &'static Location<'static>,
     ) -> Vec<WriteReceipt> {
-        for list in &self.watched {
-            list.add_pending(pending.clone(), place);
+        for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
+            watch.invalidations.add_pending(pending.clone(), place);
         }
         if self.is_any_open && !pending.each().all(own_write::repeats) {
             pending.doubt(Doubt::Abandoned);
             report_open_transaction(place);
         }
-        if self.watched.is_empty() || self.is_any_other { pending.apply(place) } else { Vec::new() }
+        if self.may_be_visible() { pending.apply(place) } else { Vec::new() }
+    }
+
+    /// A write is invisible only if it ran entirely in transactions that are still open.
+    fn may_be_visible(&self) -> bool {
+        let is_in_one = |(watch, phase): &(TransactionWatch, u64)| is_open(*phase) && watch.phase() == *phase;
+        self.is_any_other || self.watched.is_empty() || !self.watched.iter().all(is_in_one)
     }
 }
 

@@ -4,7 +4,7 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
 use super::function::Values;
-use super::transaction::{Connections, TransactionState};
+use super::transaction::{Connections, TransactionState, TransactionWatch};
 use super::write_body::WriteTargets;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
@@ -64,6 +64,12 @@ impl Guard {
     /// Adds an argument of the write that may be a connection.
     pub fn on(mut self, connection: TransactionState) -> Self {
         self.connections.add(connection, self.place);
+        self
+    }
+
+    /// The body has returned. Each connection follows again with `on`.
+    pub fn again(mut self) -> Self {
+        self.connections.ask_again();
         self
     }
 
@@ -153,6 +159,8 @@ pub struct Writing<V> {
     /// Invalidates instead of storing. Other spellings of the key may or may not be the same row, and a value
     /// that was written in a transaction may never be committed.
     instead: Option<Guard>,
+    /// The connections that would report a transaction which the write begins.
+    watched: Vec<TransactionWatch>,
 }
 
 impl<V: Clone + Send + Sync + 'static> Writing<V> {
@@ -162,7 +170,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
         options: CacheOptions,
         instead: Option<Guard>,
     ) -> Self {
-        Self { of, values, options, instead }
+        Self { of, values, options, instead, watched: Vec::new() }
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -175,10 +183,17 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
             let key = CacheInvalidation::Key(intent.key.as_str().to_owned());
             self.instead = Some(Guard::new([PendingInvalidation::new(Ok((Arc::clone(engine), key)))]));
         }
-        match &mut self.instead {
-            Some(guard) => guard.connections.add(connection, Location::caller()),
-            None => connection.warn_if_unknown(Location::caller()),
+        match (&mut self.instead, connection) {
+            (Some(guard), connection) => guard.connections.add(connection, Location::caller()),
+            (None, TransactionState::Watched(watch, _)) => self.watched.push(watch),
+            (None, connection) => connection.warn_if_unknown(Location::caller()),
         }
+        self
+    }
+
+    /// The body has returned. Each connection follows again with `on`.
+    pub fn again(mut self) -> Self {
+        self.instead = self.instead.take().map(Guard::again);
         self
     }
 
@@ -190,7 +205,11 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
     }
 
     /// Stores the written value. If there was another write in between, removes the key instead.
+    #[track_caller]
     pub fn put(mut self, value: V) -> Published {
+        for watch in mem::take(&mut self.watched) {
+            self = self.on(watch.state());
+        }
         let (engine, intent) = match &mut self.of {
             Err(error) => return Published(vec![WriteReceipt::new(Err(error.clone()))]),
             Ok((engine, intent)) => (Arc::clone(engine), intent),

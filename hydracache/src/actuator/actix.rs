@@ -74,6 +74,9 @@ impl ActixRoutes {
             .to_bytes_limited(LONGEST_BODY)
             .await
             .unwrap_or_else(|_| Ok(vec![0; LONGEST_BODY + 1].into()))?;
+        if request.match_info().unprocessed() == "/ui" {
+            return Ok(redirect_to_page(&request));
+        }
         let request = self.translate(&request, body.into()).map_err(actix_web::error::ErrorBadRequest)?;
         let Ok(response) = self.routes.call(request).await;
         translate_back(response).await
@@ -98,6 +101,13 @@ impl ActixRoutes {
         }
         Ok(translated)
     }
+}
+
+/// `NormalizePath` turns `ui/` into `ui`, so the browser may be at either, and only a whole path is right for both.
+fn redirect_to_page(request: &HttpRequest) -> HttpResponse {
+    // With two slashes at its start, a path would name a host.
+    let page = format!("/{}/index.html", request.uri().path().trim_start_matches(['/', '\\']));
+    HttpResponse::TemporaryRedirect().insert_header(("location", page)).finish()
 }
 
 async fn translate_back(response: Response) -> actix_web::Result<HttpResponse> {

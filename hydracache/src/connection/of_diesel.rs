@@ -7,8 +7,7 @@ use diesel::connection::{
     Instrumentation, InstrumentationEvent, TransactionManager, TransactionManagerStatus,
 };
 use diesel::result::{DatabaseErrorKind, Error};
-use hydracache_runtime::CommitList;
-use hydracache_runtime::codegen::TransactionState;
+use hydracache_runtime::codegen::{TransactionState, TransactionWatch};
 
 /// Makes `#[invalidates]` and `#[cache_put]` inside a transaction of Diesel wait for its commit. Needs the
 /// feature `diesel`.
@@ -30,8 +29,7 @@ use hydracache_runtime::codegen::TransactionState;
 #[derive(Default)]
 pub struct CommitHook {
     inner: Option<Box<dyn Instrumentation>>,
-    /// What the writes in the open transaction invalidate. `None` if the hook has seen none begin.
-    invalidations: Option<CommitList>,
+    watch: TransactionWatch,
     /// The next statement is the commit.
     is_committing: bool,
 }
@@ -53,16 +51,21 @@ impl CommitHook {
     /// # }
     /// ```
     pub fn around(instrumentation: impl Instrumentation) -> Self {
-        Self { inner: Some(Box::new(instrumentation)), invalidations: None, is_committing: false }
+        Self {
+            inner: Some(Box::new(instrumentation)),
+            watch: TransactionWatch::default(),
+            is_committing: false,
+        }
     }
 
     fn finish_commit(&mut self, error: Option<&Error>) {
-        let invalidations = self.invalidations.as_ref().filter(|list| !list.is_empty());
-        let published = match (invalidations, error) {
-            (None, _) => return,
-            (Some(list), None) => list.commit(),
-            (Some(list), Some(error)) if is_refusal(error) => return list.roll_back(),
-            (Some(list), Some(_)) => list.commit_in_doubt(),
+        self.watch.set_open(false);
+        let invalidations = self.watch.invalidations();
+        let published = match error {
+            _ if invalidations.is_empty() => return,
+            None => invalidations.commit(),
+            Some(error) if is_refusal(error) => return invalidations.roll_back(),
+            Some(_) => invalidations.commit_in_doubt(),
         };
         if let Err(error) = published.wait_blocking() {
             tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
@@ -74,11 +77,12 @@ impl Instrumentation for CommitHook {
     fn on_connection_event(&mut self, event: InstrumentationEvent<'_>) {
         match &event {
             InstrumentationEvent::BeginTransaction { depth, .. } if depth.get() == 1 => {
-                self.invalidations.get_or_insert_default();
+                self.watch.set_open(true);
             }
             InstrumentationEvent::CommitTransaction { depth, .. } => self.is_committing = depth.get() == 1,
             InstrumentationEvent::RollbackTransaction { depth, .. } if depth.get() == 1 => {
-                self.invalidations.iter().for_each(CommitList::roll_back);
+                self.watch.set_open(false);
+                self.watch.invalidations().roll_back();
             }
             InstrumentationEvent::FinishQuery { error, .. } if self.is_committing => {
                 self.is_committing = false;
@@ -93,13 +97,14 @@ impl Instrumentation for CommitHook {
 impl Drop for CommitHook {
     /// Other instrumentation may have replaced the hook inside a transaction.
     fn drop(&mut self) {
-        self.invalidations.iter().for_each(|list| list.commit_in_doubt().fire());
+        self.watch.set_open(false);
+        self.watch.invalidations().commit_in_doubt().fire();
     }
 }
 
 impl fmt::Debug for CommitHook {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("CommitHook").field("invalidations", &self.invalidations).finish_non_exhaustive()
+        f.debug_struct("CommitHook").field("watch", &self.watch).finish_non_exhaustive()
     }
 }
 
@@ -117,10 +122,18 @@ fn is_refusal(error: &Error) -> bool {
 
 pub(super) fn state<C: Connection>(connection: &mut C) -> TransactionState {
     let state = of_status(C::TransactionManager::transaction_manager_status_mut(connection));
-    let TransactionState::Open = state else { return state };
     // Diesel hides this method from its documentation, but every connection implements it.
-    let hook = connection.instrumentation().downcast_mut::<CommitHook>();
-    hook.and_then(|hook| hook.invalidations.clone()).map_or(state, TransactionState::Watched)
+    let Some(CommitHook { watch, .. }) = connection.instrumentation().downcast_mut() else { return state };
+    match state {
+        TransactionState::Closed => {
+            // Diesel reports a `BEGIN` also if it fails.
+            watch.set_open(false);
+            watch.state()
+        }
+        // A hook that has not seen the transaction begin may not see its end either.
+        TransactionState::Open => Some(watch.state()).filter(|seen| !seen.is_closed()).unwrap_or(state),
+        _ => state,
+    }
 }
 
 #[cfg(feature = "diesel-async")]

@@ -21,7 +21,7 @@ pub fn probe<C: ?Sized>(_: &C) -> Probe<C> {
 
 /// Chooses how to ask an argument.
 pub trait Recognise {
-    /// [`Known`] or [`Unknown`].
+    /// `Known` or `Unknown`.
     type Kind;
 
     /// How to ask the argument.

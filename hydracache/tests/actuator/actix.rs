@@ -54,7 +54,7 @@ fn the_page_and_the_reports_are_behind_the_authentication() {
         }
         assert_eq!(
             as_user(&cache, TestRequest::get(), "/ui").await.headers().get("location").unwrap(),
-            "ui/"
+            "/admin/cache/ui/index.html"
         );
 
         cache.put("a/b c", 1, CacheOptions::new()).await.unwrap();
@@ -90,5 +90,19 @@ fn events_are_streamed() {
             }
         }
         panic!("the stream has ended");
+    });
+}
+
+#[test]
+fn the_page_opens_in_an_application_that_trims_slashes() {
+    run(async |cache| {
+        let page =
+            HydraCacheActuator::new(HydraCacheRegistry::new().with_cache("shop", cache)).actix("/cache");
+        let app =
+            init_service(App::new().wrap(actix_web::middleware::NormalizePath::trim()).service(page)).await;
+        let get = async |path: &str| app.call(TestRequest::get().uri(path).to_request()).await.unwrap();
+        let moved = get("/cache/ui/").await;
+        let page = get(moved.headers().get("location").unwrap().to_str().unwrap()).await;
+        assert_eq!((page.status().as_u16(), page.request().path()), (200, "/cache/ui/index.html"));
     });
 }

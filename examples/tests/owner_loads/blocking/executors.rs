@@ -52,7 +52,7 @@ fn a_healthy_tier_never_times_out() {
         let caches = Runtime::builder().cache(cache.clone()).build().unwrap();
         Box::new(move || {
             caches.sync_scope(|| {
-                assert_eq!(rows(&Vec::from_iter(CALLS..2 * CALLS)).len(), CALLS as usize);
+                assert_eq!(rows(&(CALLS..2 * CALLS).collect::<Vec<_>>()).len(), CALLS as usize);
                 for id in 0..CALLS {
                     assert_eq!(row(id, 1), 1);
                     write(id);

@@ -4,7 +4,9 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::mpsc;
 
-use diesel::connection::{InstrumentationEvent, SimpleConnection as _};
+use diesel::connection::{
+    AnsiTransactionManager as Manager, InstrumentationEvent, SimpleConnection as _, TransactionManager as _,
+};
 use diesel::dsl::sql;
 use diesel::prelude::*;
 use diesel::r2d2::{ConnectionManager, Pool, PooledConnection};
@@ -69,6 +71,73 @@ async fn with_the_hook_a_transaction_that_fails_invalidates_nothing() {
     assert_eq!(counter::peek(), Some(0));
     increment(&mut writer).unwrap();
     assert_eq!(counter(&mut other), Ok(1), "outside a transaction nothing waits");
+}
+
+/// With this result, the attribute cannot ask the connection again.
+#[invalidates(tags = ["counter"])]
+fn write_with(conn: &mut PgConnection, step: fn(&mut PgConnection) -> QueryResult<()>) -> Option<()> {
+    step(conn).ok()
+}
+
+#[invalidates(tags = ["counter"])]
+fn begin(conn: &mut SqliteConnection) -> QueryResult<()> {
+    Manager::begin_transaction(conn)
+}
+
+#[invalidates(tags = ["counter"])]
+fn commit(conn: &mut SqliteConnection) -> QueryResult<()> {
+    Manager::commit_transaction(conn)
+}
+
+#[hydracache::test]
+async fn with_the_hook_a_write_may_begin_or_commit_its_transaction() {
+    let Some(([mut writer, mut other], _)) = connections() else { return };
+    writer.set_instrumentation(CommitHook::new());
+    write_with(&mut writer, |conn| Manager::begin_transaction(conn).and(add_one(conn))).unwrap();
+    assert_eq!(counter(&mut other), Ok(0));
+    Manager::commit_transaction(&mut writer).unwrap();
+    assert_eq!(counter(&mut other), Ok(1));
+
+    Manager::begin_transaction(&mut writer).unwrap();
+    write_with(&mut writer, |conn| add_one(conn).and(Manager::commit_transaction(conn))).unwrap();
+    assert_eq!(counter(&mut other), Ok(2));
+
+    Manager::begin_transaction(&mut writer).unwrap();
+    write_with(&mut writer, |conn| {
+        add_one(conn).and(Manager::commit_transaction(conn)).and(Manager::begin_transaction(conn))
+    })
+    .unwrap();
+    Manager::rollback_transaction(&mut writer).unwrap();
+    assert_eq!(counter(&mut other), Ok(3));
+
+    begin_and_set(&mut writer, 9).unwrap();
+    Manager::rollback_transaction(&mut writer).unwrap();
+    assert_eq!(counter(&mut other), Ok(3));
+}
+
+type Count = i32;
+
+#[cache_put(counter())]
+fn begin_and_set(conn: &mut PgConnection, n: Count) -> QueryResult<Count> {
+    Manager::begin_transaction(conn)?;
+    conn.batch_execute(&format!("update counter set n = {n}")).map(|()| n)
+}
+
+fn add_one(conn: &mut PgConnection) -> QueryResult<()> {
+    conn.batch_execute("update counter set n = n + 1")
+}
+
+#[hydracache::test]
+#[should_panic(expected = "has returned inside an open transaction")]
+async fn without_the_hook_a_write_that_begins_a_transaction_fails_its_test() {
+    begin(&mut sqlite()).unwrap();
+}
+
+#[hydracache::test]
+async fn without_the_hook_a_write_that_commits_is_no_mistake() {
+    let mut conn = sqlite();
+    Manager::begin_transaction(&mut conn).unwrap();
+    assert_eq!(commit(&mut conn), Ok(()));
 }
 
 #[hydracache::test]

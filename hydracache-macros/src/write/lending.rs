@@ -1,0 +1,74 @@
+//! Whether a write can use its connections again after its body.
+//!
+//! The result may borrow a connection, and its type need not show that. Using the connection would then not
+//! compile. So this accepts only signatures that leave no doubt.
+
+use quote::ToTokens;
+use syn::{FnArg, GenericArgument, Pat, PathArguments, Type};
+
+use crate::cached::signature::{Argument, Signature};
+use crate::parsing::types::{borrowed, opaque};
+
+const PLAIN: [&str; 7] = ["bool", "usize", "u32", "u64", "i32", "i64", "String"];
+
+pub(super) fn gives_connections_back(signature: &Signature) -> bool {
+    let mut connections = signature.connections().peekable();
+    connections.peek().is_some()
+        && connections.all(|connection| is_lent(connection, signature))
+        && signature
+            .output_type
+            .as_ref()
+            .is_none_or(|ty| borrowed(ty).is_none() && opaque(ty).is_none() && is_plain(ty))
+}
+
+/// With a named lifetime, the body could store the connection in another argument.
+fn is_lent(connection: &Argument, signature: &Signature) -> bool {
+    let is_reassigned = signature.item.sig.inputs.iter().any(|input| {
+        let FnArg::Typed(typed) = input else { return false };
+        matches!(&*typed.pat, Pat::Ident(name) if name.ident == connection.name && name.mutability.is_some())
+    });
+    let Type::Reference(reference) = &connection.ty else { return false };
+    !is_reassigned
+        && reference.lifetime.is_none()
+        && reference.elem.to_token_stream().to_string().contains("Conn")
+}
+
+/// Nothing, a plain value, or a `Result` of these.
+fn is_plain(ty: &Type) -> bool {
+    let path = match ty {
+        Type::Tuple(tuple) => return tuple.elems.iter().all(is_plain),
+        Type::Path(path) => &path.path,
+        _ => return false,
+    };
+    path.segments.last().is_some_and(|last| match &last.arguments {
+        PathArguments::AngleBracketed(given) if last.ident.to_string().ends_with("Result") => {
+            matches!(given.args.first(), Some(GenericArgument::Type(value)) if is_plain(value))
+        }
+        _ => PLAIN.iter().any(|name| last.ident == name),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn accepts(function: &str) -> bool {
+        gives_connections_back(&Signature::new(syn::parse_str(&format!("{function} {{}}")).unwrap(), None))
+    }
+
+    #[test]
+    fn only_a_connection_that_nothing_can_keep_is_asked_again() {
+        assert!(accepts("fn f(conn: &mut PgConnection)"));
+        assert!(accepts("async fn f(conn: &mut impl Connection) -> sqlx::Result<(u64, bool)>"));
+        for kept in [
+            "fn f(conn: &mut PgConnection) -> Result<Transaction<Postgres>, Error>",
+            "fn f(conn: &mut PgConnection) -> Result<(), &str>",
+            "fn f<'a>(conn: &'a mut PgConnection, all: &mut Vec<&'a mut PgConnection>)",
+            "fn f(mut conn: &mut PgConnection)",
+            "fn f(parser: &mut Parser) -> Result<(), SyntaxError>",
+            "fn f(id: u64)",
+        ] {
+            assert!(!accepts(kept), "{kept}");
+        }
+    }
+}
