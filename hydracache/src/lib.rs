@@ -5,8 +5,8 @@
 //!   lags, such as a read replica, can still return an old row: see [`limits`].
 //! - **Tags are invalidated in constant time**, for one entry and for a million.
 //! - **Each key is loaded once**, no matter how many callers wait for it (single-flight). If the caller that
-//!   runs the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`. Only a
-//!   load that takes too long gets a second one beside it.
+//!   runs the load is cancelled, the load continues if it owns its arguments, or has `adopt = "clone"`. Only
+//!   a load that takes too long gets a second one beside it.
 //! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its
 //!   errors are passed through unchanged.
 //! - **A hit is cheap.** It allocates nothing, takes no write lock and decodes nothing. It never yields

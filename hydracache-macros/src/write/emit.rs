@@ -196,8 +196,8 @@ impl Wrapping {
         }
     }
 
-    /// The body on borrowed connections, and a statement that asks them again: the body may have begun or ended
-    /// a transaction.
+    /// The body on borrowed connections, and a statement that asks them again: the body may have begun or
+    /// ended a transaction.
     fn lending_connections(&self, run: TokenStream, signature: &Signature) -> (TokenStream, TokenStream) {
         let Some(guard) = self.guard.as_ref().filter(|_| gives_connections_back(signature)) else {
             return (run, TokenStream::new());

@@ -7,7 +7,7 @@
 //! - [`bus`]: the trait for transports; [`in_memory`] and [`framed`]: the two in-process buses, both based on
 //!   [`log`].
 //! - [`publish_queue`]: what a cache still has to publish; [`positions`]: what it has received. Neither does
-//!   any I/O. `engine/bus_worker.rs` is the only file that drives them.
+//!   any I/O. `engine/bus_worker` is the only module that drives them.
 
 mod bus;
 mod frame;

@@ -103,7 +103,8 @@ impl ActixRoutes {
     }
 }
 
-/// `NormalizePath` turns `ui/` into `ui`, so the browser may be at either, and only a whole path is right for both.
+/// `NormalizePath` turns `ui/` into `ui`, so the browser may be at either, and only a whole path is right for
+/// both.
 fn redirect_to_page(request: &HttpRequest) -> HttpResponse {
     // With two slashes at its start, a path would name a host.
     let page = format!("/{}/index.html", request.uri().path().trim_start_matches(['/', '\\']));

@@ -42,17 +42,17 @@
 //!
 //! # Limits
 //!
-//! - Only arguments that are written as `&mut T` are asked. That excludes `self`, `Option<&mut _>`, an alias of
-//!   a reference, an `impl Executor` of sqlx and a connection of SeaORM.
-//! - `impl SimpleConnection` and `dyn BoxableConnection` cannot tell: take `impl Connection`. For a struct that
-//!   contains a connection, implement [`InTransaction`].
+//! - Only arguments that are written as `&mut T` are asked. That excludes `self`, `Option<&mut _>`, an alias
+//!   of a reference, an `impl Executor` of sqlx and a connection of SeaORM.
+//! - `impl SimpleConnection` and `dyn BoxableConnection` cannot tell: take `impl Connection`. For a struct
+//!   that contains a connection, implement [`InTransaction`].
 //! - A driver does not know of a transaction that a statement such as `BEGIN` has opened.
-//! - A write may begin or end a transaction and leave it so. `CommitHook` sees that. Otherwise the connection is
-//!   asked again only if its type has `Conn` in its name, and the write returns nothing, a number, a `bool`, a
-//!   `String` or a `Result` of these. Another result might still borrow the connection.
+//! - A write may begin or end a transaction and leave it so. `CommitHook` sees that. Otherwise the connection
+//!   is asked again only if its type has `Conn` in its name, and the write returns nothing, a number, a
+//!   `bool`, a `String` or a `Result` of these. Another result might still borrow the connection.
 //! - A write with `at = "before"` does not ask.
-//! - After Diesel's `begin_test_transaction`, cached functions bypass the cache, and writes invalidate at once.
-//!   The closure of `test_transaction` runs in an ordinary transaction, and needs the hook.
+//! - After Diesel's `begin_test_transaction`, cached functions bypass the cache, and writes invalidate at
+//!   once. The closure of `test_transaction` runs in an ordinary transaction, and needs the hook.
 
 #[cfg(feature = "diesel")]
 mod of_diesel;
