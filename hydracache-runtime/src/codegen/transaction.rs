@@ -90,7 +90,7 @@ impl TransactionWatch {
     }
 
     fn phase(&self) -> u64 {
-        // Whoever changes or reads the phase has exclusive access to the connection.
+        // The phase is changed and read only with exclusive access to the connection.
         self.phase.load(Ordering::Relaxed)
     }
 }

@@ -39,5 +39,6 @@ mod tags_in_caches;
 mod thin_path;
 mod threads;
 mod tier_only;
+#[cfg(feature = "tower")]
 mod tier_service;
 mod writes;
