@@ -69,9 +69,12 @@ pub(crate) async fn no_row_is_lost_while_programs_migrate_and_old_ones_write<DB:
 
 pub(crate) async fn an_interrupted_upgrade_is_completed<DB: Statements>(pool: Pool<DB>) {
     let steps = DB::DIALECT.upgrade_from(1);
+    // This test takes the tables back to format 1. A connection to SQLite checks `add column` against the
+    // schema that it last read, and reads it again only when a statement runs.
+    let read_schema = "select count(*) from hydracache_outbox_head";
     for done in 1..=steps.len() {
         // MySQL commits each change of a table.
-        DB::run(&pool, &format!("begin;\n{};\nrollback", steps[..done].join(";\n"))).await;
+        DB::run(&pool, &format!("{read_schema};\nbegin;\n{};\nrollback", steps[..done].join(";\n"))).await;
         format_1::commit(&pool, "old").await;
         outbox::migrate(&pool).await.unwrap();
         commit(&pool, &process(), "new").await;
