@@ -9,7 +9,7 @@ pub use crate::cache::commit_list::CommitItem;
 pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
-pub use crate::key::KeyBuf;
+pub use crate::key::{KeyBuf, STORED_KEY_BYTES};
 pub use crate::load::Bypass;
 pub use crate::load::value_hook::{EntryOverrides, ValueHook};
 pub use crate::validity::ReadStamp;
@@ -25,6 +25,7 @@ use crate::entry::value::{CacheValue, MemoryValue};
 use crate::error::{CacheResult, Error};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
+use crate::key::KeyRoom;
 use crate::load::detached::Adoptable;
 use crate::sync::Arc;
 use crate::tag::Tag;
@@ -189,7 +190,7 @@ pub fn functions_with_tags() -> impl Iterator<Item = CacheInvalidation> {
 
 /// Whether a key begins with the name and version of an annotated function, which this program need not have.
 pub fn is_key_of_function(key: &str) -> bool {
-    crate::key::without_version(key) != key
+    crate::key::version_of(key).is_some()
 }
 
 /// As [`TypedCache::get_many_or_load`], with additional settings for each entry. Returns each key once.
@@ -318,8 +319,11 @@ pub fn bypass<V: MemoryValue>(
     since: Option<ReadStamp>,
     request: &Request<'_, V>,
 ) -> Option<Box<Bypass>> {
-    let bypass =
-        view.with_key(key, |ops, text| Bypass::begin(&ops, Some(text), since.map(|since| since.stamp)))?;
+    let bypass = view.with_key(key, |ops, text| {
+        let mut room = KeyRoom::new();
+        let key = ops.key(text, &mut room).ok();
+        Bypass::begin(&ops, key.map(|key| key.as_str()), since.map(|since| since.stamp))
+    })?;
     bypass.note_tags(&request.options.tags);
     bypass.note_tags(&request.tags.map(|tags| tags()).unwrap_or_default());
     Some(bypass)

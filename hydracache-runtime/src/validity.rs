@@ -11,11 +11,14 @@ use crate::entry::Entry;
 use crate::error::Error;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
-use crate::tag::{Cells, MAX_TAG_BYTES, Tag, TagCell, TagTable, check_count};
+use crate::tag::{Cells, Tag, TagCell, TagTable, check_count, check_text, forms};
 use crate::time::clock::Tick;
 
 /// The number of the flush that has switched a cache off.
 const OFF: u64 = u64::MAX;
+
+/// Up to this many tags, comparing each with all others finds duplicates fastest.
+const FEW_TAGS: usize = 16;
 
 /// Marks the moment before a source is read. Invalidations after it make the value invalid.
 #[derive(Debug, Clone, Copy)]
@@ -101,15 +104,22 @@ impl Validity {
 
     /// Adds the cells of `tags`. If some tags are invalid, adds the cells of the others and returns an error.
     pub(crate) fn take_cells(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
-        let mut too_long = None;
-        for tag in tags {
-            match tag.as_str() {
-                text if text.len() <= MAX_TAG_BYTES => cells.add(text, || self.tags.take(text)),
-                _ => too_long = too_long.or(Some(tag)),
-            }
+        if tags.len() > FEW_TAGS || !tags.iter().all(|tag| forms::is_simple(tag.as_str())) {
+            return self.take_all_forms(cells, tags);
         }
-        check_count(cells.tag_count())?;
-        too_long.map_or(Ok(()), Tag::check)
+        for tag in tags {
+            cells.add(tag.as_str(), || self.tags.take(tag.as_str()));
+        }
+        check_count(cells)
+    }
+
+    #[inline(never)]
+    fn take_all_forms(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
+        let texts = || tags.iter().map(Tag::as_str);
+        let valid = texts().filter(|text| check_text(text).is_ok());
+        cells.add_many(valid.flat_map(forms::all).map(|form| self.tags.take(&form)));
+        check_count(cells)?;
+        texts().try_for_each(check_text)
     }
 
     pub(crate) fn tag_cell(&self, tag: &str) -> Arc<TagCell> {

@@ -11,8 +11,8 @@ const ROWS_PER_INSERT: usize = 100;
 pub(super) const MYSQL_NAME: usize = 1024;
 pub(super) const MYSQL_CACHE: usize = 255;
 
-// Every key that can be cached fits.
-const _: () = assert!(hydracache_runtime::MAX_KEY_BYTES <= MYSQL_NAME);
+// The stored form of every key fits.
+const _: () = assert!(hydracache_runtime::db_support::STORED_KEY_BYTES <= MYSQL_NAME);
 
 /// Wakes the change feeds of PostgreSQL. The server delivers it only if the transaction commits.
 const NOTIFY: &str = "select pg_notify('hydracache_outbox', '')";

@@ -77,7 +77,9 @@ impl CommitList {
     pub fn add(&self, cache: &HydraCache, what: CacheInvalidation) {
         let place = Location::caller();
         for one in what.each() {
-            self.push(Item { engine: Arc::clone(&cache.engine), what: one.clone(), place });
+            for what in [one.clone()].into_iter().chain(one.of_imitation()) {
+                self.push(Item { engine: Arc::clone(&cache.engine), what, place });
+            }
         }
     }
 
@@ -90,6 +92,7 @@ impl CommitList {
     }
 
     fn push(&self, item: Item) {
+        let item = Item { what: item.what.outgoing(), ..item };
         let mut items = self.0.lock();
         let engine = Arc::as_ptr(&item.engine).addr();
         if items.known.insert((engine, item.what.clone())) {

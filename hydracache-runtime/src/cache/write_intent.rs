@@ -44,8 +44,7 @@ pub struct WriteIntent {
 
 impl WriteIntent {
     pub(crate) fn open(cache: &HydraCache, key: &str) -> CacheResult<Self> {
-        let engine = &cache.engine;
-        let intent = engine.open_intent(engine.checked_key(key)?.to_owned());
+        let intent = cache.engine.open_intent(cache.ops().owned_key(key)?);
         Ok(Self { cache: cache.clone(), intent: Some(intent) })
     }
 

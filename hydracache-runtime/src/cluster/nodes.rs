@@ -136,7 +136,7 @@ impl ClusterNodes {
 
     /// The member that owns `key`, by rendezvous hashing. `None` without ready members. O(members).
     pub fn owner(&self, key: &str) -> Option<&ClusterNode> {
-        ownership::owner(key, self.owners())
+        ownership::owner(&crate::key::stored::of(key), self.owners())
     }
 
     /// A generation that is higher than that of every node so far, also of those that have left.

@@ -116,7 +116,7 @@ impl<F: CachedFn> EntryRef<F> {
         let values = self.function.describe().values;
         let of = with(values.site, self.cache.as_ref(), |located| {
             let located = located.ok_or_else(|| no_cache(values.site))?;
-            let key = located.engine.checked_key(self.key.as_str())?.to_owned();
+            let key = located.ops().owned_key(self.key.as_str())?;
             Ok((Arc::clone(located.engine), Some(located.engine.open_intent(key))))
         });
         let all_spellings = self.spellings.is_some().then(|| Guard::new([self.pending()]));

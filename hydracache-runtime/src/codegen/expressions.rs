@@ -12,7 +12,7 @@ use crate::tag::Tag;
 pub fn tag(write: impl FnOnce(&mut KeyBuf)) -> Tag {
     let mut text = KeyBuf::for_tag();
     write(&mut text);
-    Tag::from(text.as_str())
+    Tag::written(&text)
 }
 
 /// Calls a closure with the value. The result may borrow from the value.

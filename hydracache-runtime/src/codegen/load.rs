@@ -96,6 +96,7 @@ impl<V: Clone + Send + Sync + 'static> Values<V> {
         }
         let policy = self.configure(&mut options);
         let mut cells = Cells::new(Some(namespace));
+        missing.engine.take_zone_cell(missing.key.as_str(), &mut cells);
         let tagged = missing.engine.validity.take_cells(&mut cells, &options.tags);
         let settings = match tagged.and_then(|()| missing.engine.settings(&options, self.site.version())) {
             Ok(settings) => settings,

@@ -127,8 +127,11 @@ pub(super) fn reach<'a, 'k>(
     if function.state.is_bypassed() {
         return Err(bypass(&function, Some(written)));
     }
-    match function.engine.checked_key(written.as_str()) {
-        Ok(key) => Ok((function, key)),
+    match written.stored() {
+        Ok(text) => {
+            let key = function.engine.key(text);
+            Ok((function, key))
+        }
         Err(error) => {
             log_bypass(site, &error);
             Err(bypass(&function, None))
@@ -158,7 +161,11 @@ pub(super) fn missed(
 
 #[cold]
 pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
-    bypass_key(&function.ops(), key.map(KeyBuf::as_str), key.and_then(KeyBuf::tag_of_spellings).as_deref())
+    bypass_key(
+        &function.ops(),
+        key.and_then(|key| key.stored().ok()),
+        key.and_then(KeyBuf::tag_of_spellings).as_deref(),
+    )
 }
 
 #[cold]

@@ -22,10 +22,7 @@ impl WriteTargets {
         tags: &[&'static str],
     ) -> Self {
         let keys = |start| Target::Keys(without_version(start).into());
-        let known = known.map(|what| match what {
-            CacheInvalidation::Tag(tag) => Target::Tag(tag.clone()),
-            _ => keys(what.text().unwrap_or_default()),
-        });
+        let known = known.flat_map(Target::all_of);
         let late = functions.iter().map(|site| keys(site.escaped_namespace()));
         Self(known.chain(late).chain(tags.iter().copied().map(Target::Tags)).collect())
     }

@@ -1,9 +1,12 @@
 //! Sends invalidations to other caches, and applies theirs.
 
+use std::borrow::Cow;
+
 use super::{Doubt, Engine, Initiator, Intent};
 use crate::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::key::{Writer, check_key, stored};
 
 impl Engine {
     /// Adds the publication of `what` to the result of an invalidation that was applied here. Without a bus,
@@ -22,7 +25,7 @@ impl Engine {
     }
 
     fn announce(&self, what: impl FnOnce() -> CacheInvalidation) -> Option<Ticket> {
-        self.link.get().map(|link| link.announce(what()))
+        self.link.get().map(|link| link.announce(what().outgoing()))
     }
 
     /// Invalidates a namespace here and in the other caches. `namespace` is escaped, as in keys.
@@ -75,8 +78,8 @@ impl Engine {
 
     pub(super) fn carry_out(&self, what: &CacheInvalidation, by: Initiator<'_>) -> CacheResult<()> {
         match what {
-            CacheInvalidation::Key(key) => _ = self.remove(self.checked_key(key)?, by),
-            CacheInvalidation::Expire(key) => _ = self.expire(self.checked_key(key)?, by),
+            CacheInvalidation::Key(key) => _ = self.remove(self.key(&checked(key)?), by),
+            CacheInvalidation::Expire(key) => _ = self.expire(self.key(&checked(key)?), by),
             CacheInvalidation::Tag(tag) => self.invalidate_tag(tag, by)?,
             CacheInvalidation::Namespace(namespace) => self.invalidate_namespace(namespace, by),
             CacheInvalidation::Prefix(prefix) => _ = self.invalidate_prefix(prefix, by),
@@ -93,4 +96,9 @@ impl Engine {
         }
         Ok(())
     }
+}
+
+/// The stored form of the key of an invalidation, or an error if it is too long.
+fn checked(key: &str) -> CacheResult<Cow<'_, str>> {
+    check_key(key, Writer::Cache).map(|()| stored::of(key))
 }

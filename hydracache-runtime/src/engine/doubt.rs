@@ -8,9 +8,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::{Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
-use crate::key::{whole_segments, without_version};
+use crate::key::{covers, stored, whole_segments, without_version};
 use crate::sync::{Ordering, PlainMutex};
-use crate::tag::Cells;
+use crate::tag::{Cells, forms};
 use crate::time::clock::Tick;
 
 /// Why a write may still happen.
@@ -58,15 +58,19 @@ impl Engine {
             return;
         }
         let until = self.now().plus(self.config.abandoned_write_timeout);
+        let what = &what.clone().outgoing();
         let mut state = self.doubts.state.lock();
         state.repeats.entry(what.clone()).or_insert((until, until)).1 = until;
         if doubt == Doubt::Abandoned {
             match what {
-                CacheInvalidation::Tag(tag) => state.tags.insert(tag.clone(), until),
-                _ => state
-                    .prefixes
-                    .insert(without_version(whole_segments(what.text().unwrap_or_default())).into(), until),
-            };
+                CacheInvalidation::Tag(tag) => {
+                    state.tags.extend(forms::all(tag).map(|form| (form.into_owned(), until)))
+                }
+                _ => {
+                    let prefix = without_version(whole_segments(what.text().unwrap_or_default()));
+                    state.prefixes.insert(prefix.into(), until);
+                }
+            }
             self.doubts.has_abandoned.store(true, Ordering::Release);
         }
     }
@@ -79,6 +83,7 @@ impl Engine {
         let (key, state) = (without_version(key), self.doubts.state.lock());
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
+            || (stored::looks_stored(&key) && state.prefixes.keys().any(|prefix| covers(prefix, &key)))
             || cells.tag_names().any(|tag| state.tags.contains_key(tag))
     }
 

@@ -12,7 +12,7 @@ use crate::entry::Entry;
 use crate::error::Error;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::key::{KeyRef, covers, in_other_versions, whole_segments};
+use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
 use crate::nested::Written;
 use crate::observe::journal::Scope;
 use crate::store::Displaced;
@@ -27,6 +27,7 @@ impl Engine {
         let removed = self.remove_one(key, by);
         self.remove_other_versions(key.as_str(), by);
         let removed = removed.filter(|entry| self.is_usable(entry, || self.now()));
+        self.remove_other_zones(key.as_str(), by);
         self.record_invalidation(Scope::Key, key.as_str(), Some(removed.iter().len() as u64), by);
         removed
     }
@@ -38,7 +39,7 @@ impl Engine {
         }
     }
 
-    fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
+    pub(super) fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let removed = self.locked(key, |shard, displaced| {
             shard.note_write(key, self.validity.next_seq());
             self.take_out(key, by, displaced)
@@ -100,6 +101,7 @@ impl Engine {
         for other in in_other_versions(key.as_str()) {
             self.expire_one(self.key(&other), by);
         }
+        self.remove_other_zones(key.as_str(), by);
         self.sweep.note_dead();
         self.record_invalidation(Scope::Key, key.as_str(), Some(expired.iter().len() as u64), by);
         expired
@@ -133,9 +135,12 @@ impl Engine {
     /// Invalidates every entry with this tag, in constant time.
     pub(crate) fn invalidate_tag(&self, tag: &str, by: Initiator<'_>) -> Result<(), Error> {
         tag::check_text(tag)?;
-        let writing = self.writing(Written::Tag(tag));
-        let is_carried = self.validity.invalidate_tag(tag);
-        drop(writing);
+        let tag = &*tag::forms::stored(tag);
+        let mut is_carried = false;
+        for form in tag::forms::all(tag) {
+            let _writing = self.writing(Written::Tag(&form));
+            is_carried |= self.validity.invalidate_tag(&form);
+        }
         self.sweep.note_dead();
         self.tally.direct.raise(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
@@ -167,7 +172,7 @@ impl Engine {
     /// The flight table is updated before the store is searched. So a load that was stored before that is
     /// found in the store, and a load that ends later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
-        let prefix = whole_segments(prefix);
+        let prefix = &*stored::of(whole_segments(prefix));
         let _writing = self.writing(Written::Prefix(prefix));
         self.tally.direct.raise(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)

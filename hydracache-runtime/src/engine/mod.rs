@@ -21,6 +21,7 @@
 //! | `new_entry.rs` | from options and a value to an entry |
 //! | `put.rs`, `write_intent.rs` | values that do not come from a load |
 //! | `invalidate.rs` | remove, expire, tag, namespace, prefix, flush |
+//! | `zones.rs` | the entries of a key in other time zones |
 //! | `own_write.rs` | reads inside a write that has not invalidated yet |
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
@@ -56,6 +57,7 @@ mod stats;
 mod sweeper;
 mod unsent;
 mod write_intent;
+mod zones;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -71,7 +73,7 @@ use crate::error::Error;
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::flights::Flights;
-use crate::key::{KeyRef, check_key};
+use crate::key::KeyRef;
 use crate::memory::Memory;
 use crate::nested::Ledger;
 use crate::observe::Recorder;
@@ -149,6 +151,7 @@ pub(crate) struct Engine {
     events: EventHub,
     sweep: sweeper::State,
     doubts: doubt::Doubts,
+    zones: zones::Zones,
     /// The namespaces of `hydracache-db` in this cache.
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
     /// Set when the cache is passed to a runtime.
@@ -301,6 +304,7 @@ impl Engine {
             events,
             sweep: sweeper::State::default(),
             doubts: doubt::Doubts::default(),
+            zones: zones::Zones::default(),
             db_namespaces: PlainMutex::default(),
             in_a_runtime: OnceLock::new(),
             link: OnceLock::new(),
@@ -347,17 +351,10 @@ impl Engine {
         ReadStamp { stamp: self.validity.seq(), reading: next_id(), at: self.now() }
     }
 
-    /// A key with its hash. Does not check the length.
+    /// A key in its stored form, with its hash.
     #[inline]
     pub(crate) fn key<'a>(&self, text: &'a str) -> KeyRef<'a> {
         KeyRef::new(self.hasher.hash_one(text), text)
-    }
-
-    /// A key with its hash, or an error if it is too long.
-    #[inline]
-    pub(crate) fn checked_key<'a>(&self, text: &'a str) -> Result<KeyRef<'a>, Error> {
-        check_key(text)?;
-        Ok(self.key(text))
     }
 
     /// Sleeps until the clock of the cache reaches `tick`.

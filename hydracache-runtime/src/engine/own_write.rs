@@ -5,18 +5,18 @@
 use std::cell::{Cell, RefCell};
 use std::sync::Weak;
 
-use smallvec::SmallVec;
+use smallvec::{SmallVec, smallvec};
 
 use super::Claim;
 use super::deadlock::cycle;
 use crate::entry::Entry;
 use crate::error::Error;
 use crate::invalidation::CacheInvalidation;
-use crate::key::{covers, without_version};
+use crate::key::{begins_with, covers, stored, without_version};
 use crate::memory::HiddenFront;
 use crate::nested::{Dependencies, Kind, family};
 use crate::sync::{Arc, Ordering, thread_local};
-use crate::tag::Cells;
+use crate::tag::{Cells, forms, in_db};
 
 thread_local! {
     /// The targets of all writes around the current call. A task that a write has spawned may outlive it.
@@ -40,17 +40,29 @@ pub(crate) enum Target {
 }
 
 impl Target {
+    /// The targets of an invalidation.
+    pub(crate) fn all_of(what: &CacheInvalidation) -> SmallVec<[Self; 2]> {
+        match what.clone().outgoing() {
+            CacheInvalidation::Tag(tag) => {
+                forms::all(&tag).map(|form| Self::Tag(form.into_owned())).collect()
+            }
+            what => smallvec![Self::Keys(without_version(what.text().unwrap_or_default()).into())],
+        }
+    }
+
     fn reaches(&self, kind: Kind, text: &str) -> bool {
         match (self, kind) {
             (Self::Keys(start), Kind::Key | Kind::RewrittenKey) => covers(start, text),
-            (Self::Keys(start), Kind::KeyFamily) => start == text || family(start) == text,
+            (Self::Keys(start), Kind::KeyFamily) => {
+                start == text || family(start) == text || stored::cut_first_segment(start) == Some(text)
+            }
             (Self::Tag(tag), Kind::Tag) => tag == text,
             (Self::Tag(tag), Kind::TagFamily) => family(tag) == text,
             (Self::Tags(start), Kind::Tag) => {
                 // A `DbCache` puts its namespace before a tag, and the tag of a row also ends its lists.
-                let in_db = text.strip_prefix("db:").and_then(|rest| rest.split_once(':'));
-                text.starts_with(start)
-                    || in_db.is_some_and(|(_, tag)| tag.starts_with(start) || tag.starts_with("%list:"))
+                forms::may_start_with(text, start)
+                    || in_db(text)
+                        .is_some_and(|tag| forms::may_start_with(tag, start) || tag.starts_with("%list:"))
             }
             (Self::Tags(start), Kind::TagFamily) => {
                 !start.contains(':') || [family(start), "db"].contains(&text)
@@ -116,13 +128,14 @@ pub(crate) fn is_running() -> bool {
 
 /// Whether a write around the current call names the same target, and so invalidates it again later.
 pub(crate) fn repeats(what: &CacheInvalidation) -> bool {
+    let what = &what.clone().outgoing();
     any_target(|target| match (target, what) {
         (Target::Tag(_), CacheInvalidation::Tag(tag)) => target.reaches(Kind::Tag, tag),
         (Target::Tags(start), CacheInvalidation::Tag(tag)) => {
             !start.is_empty() && target.reaches(Kind::Tag, tag)
         }
-        (_, CacheInvalidation::Tag(_)) => false,
-        _ => target.reaches(Kind::Key, &without_version(what.text().unwrap_or_default())),
+        (_, CacheInvalidation::Tag(_)) | (Target::Tag(_) | Target::Tags(_), _) => false,
+        (Target::Keys(start), _) => begins_with(&without_version(what.text().unwrap_or_default()), start),
     })
 }
 

@@ -46,6 +46,7 @@ impl Engine {
         if let Some(entry) = &outcome {
             self.note_own_entry(key.as_str(), entry);
         }
+        self.remove_other_zones(key.as_str(), Initiator::Caller);
         let stored = self.locked(key, |shard, displaced| {
             let alone = shard.close_intent(key, intent.epoch);
             shard.note_write(key, self.validity.next_seq());

@@ -148,7 +148,7 @@ pub(super) enum Concerns {
 impl Parts {
     /// One entry.
     pub(crate) fn entry(key: CacheKey, cells: &Cells) -> Self {
-        Self::of(Concerns::Entry { key, tags: cells.tag_names().map(SmolStr::new).collect() })
+        Self::of(Concerns::Entry { key, tags: cells.given_tag_names().map(SmolStr::new).collect() })
     }
 
     /// A key whose entry is unknown.

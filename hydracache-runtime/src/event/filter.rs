@@ -4,7 +4,8 @@ use smol_str::SmolStr;
 
 use super::cache_event::{CacheEvent, Concerns};
 use super::kind::Kinds;
-use crate::key::{covers, lies_under};
+use crate::key::{covers, lies_under, stored};
+use crate::tag::forms;
 
 /// Selects events by kind, by key or tag, and by key prefix. An event must pass all three.
 #[derive(Debug, Clone)]
@@ -47,12 +48,12 @@ impl Filter {
     ///
     /// Invalidations of tags are excluded, because there is no index from a tag to its keys.
     pub(crate) fn key(self, key: &str) -> Self {
-        Self { subject: Subject::Key(key.into()), ..self }
+        Self { subject: Subject::Key(stored::of_caller(key).into()), ..self }
     }
 
     /// Only events of entries with this tag, the invalidation of the tag, and a flush.
     pub(crate) fn tag(self, tag: &str) -> Self {
-        Self { subject: Subject::Tag(tag.into()), ..self }
+        Self { subject: Subject::Tag(forms::stored(tag).into()), ..self }
     }
 
     /// Only events of keys that start with `prefix`, which ends with a separator, and invalidations that may
@@ -92,8 +93,8 @@ fn reaches_key(event: &CacheEvent, wanted: &str) -> bool {
 
 fn reaches_tag(event: &CacheEvent, wanted: &str) -> bool {
     match event.concerns() {
-        Concerns::Entry { tags, .. } => tags.iter().any(|tag| tag == wanted),
-        Concerns::Tag(tag) => tag == wanted,
+        Concerns::Entry { tags, .. } => tags.iter().any(|tag| forms::are_same(tag, wanted)),
+        Concerns::Tag(tag) => forms::are_same(tag, wanted),
         Concerns::Namespace(_) | Concerns::Prefix(_) => false,
         Concerns::Everything => true,
     }

@@ -6,7 +6,7 @@ use super::submitted;
 use crate::engine::Engine;
 use crate::invalidation::CacheInvalidation;
 use crate::key::CacheKeyBuilder;
-use crate::tag::{MAX_TAG_BYTES, Tag};
+use crate::tag::{Tag, check_text};
 
 /// The escaped names of each entity and of its collection.
 static ENTITIES: LazyLock<Vec<(String, Option<String>)>> = LazyLock::new(|| {
@@ -41,6 +41,6 @@ pub(crate) fn in_namespaces(engine: &Engine, tag: &str) -> Vec<CacheInvalidation
         .iter()
         .flat_map(|prefix| tags.iter().map(move |tag| CacheInvalidation::Tag(format!("{prefix}{tag}"))))
         // No entry has a longer one.
-        .filter(|what| what.text().is_some_and(|tag| tag.len() <= MAX_TAG_BYTES))
+        .filter(|what| what.text().is_some_and(|tag| check_text(tag).is_ok()))
         .collect()
 }

@@ -13,6 +13,7 @@ use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyBuf, StoreKey, covers, whole_segments};
+use crate::tag::forms;
 
 /// What an operator invalidates.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,7 +80,10 @@ impl Insight {
                 (entries, keys.into_iter().map(CacheInvalidation::Key).collect())
             }
             What::Tag(tag) => {
-                let entries = count(known, |_, entry| entry.cells.tag_names().any(|name| name == tag));
+                let stored = forms::stored(tag);
+                let entries = count(known, |_, entry| {
+                    entry.cells.tag_names().any(|name| forms::are_same(name, &stored))
+                });
                 (entries, vec![CacheInvalidation::Tag(tag.clone())])
             }
             What::Namespace(name) => {

@@ -11,9 +11,11 @@ use crate::engine::{Engine, EntryState, RunningLoad};
 use crate::entry::{EntryFacts, StoredBy};
 use crate::event::MissReason;
 use crate::functions::call_site::CallSite;
+use crate::key::zones::without_zones;
 use crate::key::{KeyRef, covers};
 use crate::observe::journal::{self, Happened, JournalEvent, Scope};
 use crate::sync::Arc;
+use crate::tag::forms;
 use crate::time::clock::Tick;
 use crate::time::text::read_duration;
 
@@ -142,9 +144,10 @@ impl Insight {
         let tags: Vec<_> = found
             .entry
             .iter()
-            .flat_map(|entry| entry.facts.cells.tag_names())
+            .flat_map(|entry| entry.facts.cells.given_tag_names())
             .map(|tag| {
-                let event = latest(&journal, |scope, target| scope == Scope::Tag && target == tag);
+                let event =
+                    latest(&journal, |scope, target| scope == Scope::Tag && forms::are_same(target, tag));
                 TagReport {
                     tag: tag.to_owned(),
                     invalidated_at: event.map(|event| calendar.unix(event.tick)),
@@ -180,7 +183,7 @@ impl Insight {
             tags.iter().any(|tag| tag.invalidated_at.is_some() && tag.invalidated_at == entry.removed_at)
         });
         let removal = latest(&journal, |scope, target| match scope {
-            Scope::Key => target == stored_key,
+            Scope::Key => without_zones(target) == without_zones(&stored_key),
             Scope::Namespace | Scope::Prefix => covers(target, &stored_key),
             Scope::Everything => true,
             Scope::Tag => false,

@@ -9,6 +9,8 @@ use std::sync::OnceLock;
 
 use crate::functions::call_site::CallSite;
 use crate::functions::tag_template::TagTemplate;
+use crate::key::digest::head_of;
+use crate::key::stored;
 
 /// Translates between stored and shown keys.
 #[derive(Debug)]
@@ -65,10 +67,14 @@ impl KeyNames {
     /// The stored keys that somebody may mean by a text: the text itself, and that key of each function.
     pub(crate) fn meant(&self, text: &str) -> Vec<String> {
         let wanted = KeyTemplate(text.split(':').map(TagTemplate::exact).collect());
+        // The digest of a long key hides its other segments.
+        let is_shortened = head_of(text).is_some();
         let of_function = |function: &Function| {
-            function.template.meets(&wanted).then(|| format!("{}{text}", function.site.prefix()))
+            (is_shortened || function.template.meets(&wanted))
+                .then(|| format!("{}{text}", function.site.prefix()))
         };
-        std::iter::once(text.to_owned()).chain(self.functions.iter().filter_map(of_function)).collect()
+        let keys = std::iter::once(text.to_owned()).chain(self.functions.iter().filter_map(of_function));
+        keys.map(|key| stored::of(&key).into_owned()).collect()
     }
 
     fn is_unique(&self, at: usize) -> bool {

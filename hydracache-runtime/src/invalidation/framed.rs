@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn publishing_a_message_that_is_too_long_is_an_error() {
         let bus = InMemoryFramedInvalidationBus::for_cluster("orders", 8);
-        let huge = CacheInvalidationMessage::new("a", 7, 1, CacheInvalidation::Tag("t".repeat(1_000)));
+        let huge = CacheInvalidationMessage::new("a", 7, 1, CacheInvalidation::Tag("t".repeat(10_000)));
         let error = bus.publish(huge).now_or_never().unwrap().unwrap_err();
         assert_eq!(error.kind(), crate::ErrorKind::Encode);
     }

@@ -3,7 +3,7 @@
 //! Each message has a publisher, a generation and a number. So a receiver can detect lost messages on any
 //! transport. It then requests a replay, or flushes its cache.
 //!
-//! - [`message`]: the messages; [`frame`]: their encoding as bytes.
+//! - [`message`]: the messages; [`outgoing`]: their keys and tags; [`frame`]: their encoding as bytes.
 //! - [`bus`]: the trait for transports; [`in_memory`] and [`framed`]: the two in-process buses, both based on
 //!   [`log`].
 //! - [`publish_queue`]: what a cache still has to publish; [`positions`]: what it has received. Neither does
@@ -17,6 +17,7 @@ mod heads;
 mod in_memory;
 mod log;
 mod message;
+mod outgoing;
 mod positions;
 mod publish_queue;
 pub(crate) mod receipt;

@@ -2,14 +2,16 @@
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
+use std::sync::OnceLock;
+
 use arrayvec::ArrayString;
 
 use super::compact::{CompactKey, Kind};
-use super::{CacheKey, MAX_KEY_BYTES, spelling};
+use super::{CacheKey, STORED_KEY_BYTES, Writer, check_key, spelling, stored, zones};
+use crate::error::Error;
 
-/// Bytes kept on the stack: the maximum length of a valid key. A longer key moves to the heap, so that the
-/// error message can report its length.
-const INLINE: usize = MAX_KEY_BYTES;
+/// Bytes kept on the stack: the longest key that is stored as it is. A longer key moves to the heap.
+const INLINE: usize = STORED_KEY_BYTES;
 
 /// A key under construction.
 ///
@@ -21,7 +23,22 @@ pub struct KeyBuf {
     case: Case,
     compact: CompactKey,
     inline: ArrayString<INLINE>,
-    spilled: Option<String>,
+    spilled: Option<Box<Spilled>>,
+}
+
+/// A long key.
+#[derive(Debug)]
+struct Spilled {
+    text: String,
+    stored: OnceLock<String>,
+}
+
+impl Spilled {
+    #[cold]
+    fn stored(&self) -> Result<&str, Error> {
+        check_key(&self.text, Writer::Cache)?;
+        Ok(self.stored.get_or_init(|| stored::of(&self.text).into_owned()))
+    }
 }
 
 /// The forms of a key that are written.
@@ -144,7 +161,18 @@ impl KeyBuf {
     /// The key so far.
     #[inline]
     pub fn as_str(&self) -> &str {
-        self.spilled.as_deref().unwrap_or(&self.inline)
+        self.spilled.as_ref().map_or(&self.inline, |spilled| &spilled.text)
+    }
+
+    /// The stored form of the key, or an error if it is too long.
+    #[inline]
+    pub(crate) fn stored(&self) -> Result<&str, Error> {
+        self.spilled.as_ref().map_or(Ok(&self.inline), |spilled| spilled.stored())
+    }
+
+    /// The key so far, with its date-times in UTC.
+    pub fn to_key_in_utc(&self) -> CacheKey {
+        CacheKey::from_text(&zones::without_zones(self.as_str()))
     }
 
     /// The key so far, owned.
@@ -158,9 +186,10 @@ impl KeyBuf {
         let spilled = self.spilled.get_or_insert_with(|| {
             let mut heap = String::with_capacity(2 * INLINE);
             heap.push_str(inline);
-            heap
+            Box::new(Spilled { text: heap, stored: OnceLock::new() })
         });
-        spilled.push_str(text);
+        spilled.text.push_str(text);
+        spilled.stored.take();
     }
 }
 

@@ -1,7 +1,6 @@
 //! Key segments for IP addresses, and for types of the crates `uuid`, `chrono` and `time`.
 //!
-//! Date-times with an offset are written in UTC. So equal points in time give the same key in every time
-//! zone.
+//! Date-times with an offset are written in UTC. Outside UTC the zone follows, see `zones.rs`.
 
 use std::fmt::{self, Display, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -96,6 +95,33 @@ impl<Zone: chrono::TimeZone> KeySegment for chrono::DateTime<Zone> {
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
         self.naive_utc().write_segment(out);
+        let seconds = chrono::Offset::fix(self.offset()).local_minus_utc();
+        // An offset that is more than its seconds has a name, as those of `chrono-tz` do.
+        if size_of::<Zone::Offset>() > size_of::<chrono::FixedOffset>() {
+            write_named_offset(seconds, &format!("{:?}", self.offset()), out);
+        } else {
+            write_offset(seconds, out);
+        }
+    }
+}
+
+/// Writes an offset with its abbreviation, which a result may contain.
+#[cfg(feature = "chrono")]
+fn write_named_offset(seconds: i32, name: &str, out: &mut SegmentWriter<'_>) {
+    if seconds != 0 || name != "UTC" {
+        let name = name.replace(|c| ['%', ':', super::zones::END].contains(&c), "_");
+        out.already_escaped(&super::zones::mark(format_args!("{seconds} {name}")));
+    }
+}
+
+/// Writes the seconds that a zone is ahead of UTC.
+#[cfg(any(feature = "chrono", feature = "time"))]
+#[inline]
+fn write_offset(seconds: i32, out: &mut SegmentWriter<'_>) {
+    if seconds != 0 {
+        // No character has this bit, so the two can share a kind.
+        let word = 1 << 32 | u64::from(seconds.cast_unsigned());
+        out.value(Kind::CHAR, [word], |out| out.raw(&super::zones::mark(seconds)));
     }
 }
 
@@ -130,6 +156,7 @@ impl KeySegment for time::OffsetDateTime {
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
         let utc = self.to_offset(time::UtcOffset::UTC);
         time::PrimitiveDateTime::new(utc.date(), utc.time()).write_segment(out);
+        write_offset(self.offset().whole_seconds(), out);
     }
 }
 
@@ -157,7 +184,7 @@ mod tests {
 
     #[cfg(feature = "chrono")]
     #[test]
-    fn equal_chrono_times_give_the_same_key() {
+    fn a_chrono_time_is_written_in_utc_with_its_zone() {
         let date = chrono::NaiveDate::from_ymd_opt(2026, 11, 21).unwrap();
         let noon = date.and_hms_nano_opt(12, 30, 0, 5).unwrap();
         assert_eq!(text(date), "2026-11-21");
@@ -165,20 +192,20 @@ mod tests {
         let utc = noon.and_utc();
         let east = utc.with_timezone(&chrono::FixedOffset::east_opt(3_600).unwrap());
         assert_eq!(text(utc), text(noon));
-        assert_eq!(text(east), text(utc));
+        assert_eq!(text(east), text(utc) + "%zone(3600)");
         assert_ne!(text(utc), text(utc + chrono::Duration::nanoseconds(1)));
     }
 
     #[cfg(feature = "time")]
     #[test]
-    fn equal_offset_date_times_give_the_same_key() {
+    fn an_offset_date_time_is_written_in_utc_with_its_zone() {
         let date = time::Date::from_calendar_date(2026, time::Month::November, 21).unwrap();
         let noon = date.with_hms_nano(12, 30, 0, 5).unwrap();
         assert_eq!(text(date), "2026-11-21");
         let utc = noon.assume_utc();
         let east = utc.to_offset(time::UtcOffset::from_hms(1, 0, 0).unwrap());
         assert_eq!(text(utc), text(noon));
-        assert_eq!(text(east), text(utc));
+        assert_eq!(text(east), text(utc) + "%zone(3600)");
         assert_ne!(text(utc), text(utc + time::Duration::NANOSECOND));
     }
 }

@@ -3,11 +3,15 @@
 mod buffer;
 mod builder;
 mod compact;
+pub(crate) mod digest;
 mod foreign;
 mod ignore_case;
+mod limit;
 mod segment;
 pub(crate) mod spelling;
+pub(crate) mod stored;
 mod versions;
+pub(crate) mod zones;
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -19,19 +23,18 @@ use smol_str::SmolStr;
 pub use buffer::KeyBuf;
 pub use builder::CacheKeyBuilder;
 pub use ignore_case::{EntityId, IgnoreCase};
+pub use limit::MAX_KEY_BYTES;
 pub use segment::{KeySegment, SegmentWriter};
+pub use stored::STORED_KEY_BYTES;
 
 pub(crate) use compact::{CompactKey, KeyHead, KeyParts, KeyRest};
+pub(crate) use limit::{Writer, check_key, is_within};
 pub(crate) use segment::escape_into;
+pub(crate) use stored::KeyRoom;
 pub(crate) use versions::{
-    PRIVATE_LABEL, in_all_versions, in_other_versions, is_private, register as register_versions,
+    PRIVATE_LABEL, in_all_versions, in_other_versions, is_private, register as register_versions, version_of,
     without_version,
 };
-
-use crate::error::{Error, ErrorKind, preview};
-
-/// The maximum length of a key in bytes.
-pub const MAX_KEY_BYTES: usize = 1024;
 
 /// The key of a cache entry: segments joined by `:`. Segments are escaped, so different lists of segments
 /// give different keys.
@@ -191,26 +194,14 @@ pub(crate) fn whole_segments(prefix: &str) -> &str {
     prefix.strip_suffix(':').unwrap_or(prefix)
 }
 
-/// Whether `key` equals `prefix` or has further segments after it.
+/// Whether a prefix reaches a stored key: the key equals it or has further segments after it, in any time zone.
+/// Of a long key only the head is known, so every prefix that begins with that head reaches it.
 pub(crate) fn covers(prefix: &str, key: &str) -> bool {
-    key == prefix || lies_under(key, prefix)
+    let (prefix, key) = (zones::without_zones(prefix), zones::without_zones(key));
+    begins_with(&key, &prefix) || stored::head_of(&key).is_some_and(|head| prefix.starts_with(head))
 }
 
-/// Returns an error if the key is longer than [`MAX_KEY_BYTES`].
-#[inline]
-pub(crate) fn check_key(text: &str) -> Result<(), Error> {
-    if text.len() <= MAX_KEY_BYTES { Ok(()) } else { Err(too_long(text)) }
-}
-
-#[cold]
-fn too_long(text: &str) -> Error {
-    Error::new(
-        ErrorKind::KeyTooLong,
-        format!(
-            "the key has {} bytes, but at most {MAX_KEY_BYTES} are allowed; it starts with `{}`; \
-             use a hash of the long part instead",
-            text.len(),
-            preview(text),
-        ),
-    )
+/// Whether `text` equals `prefix` or has further segments after it.
+pub(crate) fn begins_with(text: &str, prefix: &str) -> bool {
+    text == prefix || lies_under(text, prefix)
 }

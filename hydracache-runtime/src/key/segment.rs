@@ -306,7 +306,7 @@ impl KeySegment for super::CacheKey {
         if self.1.0 {
             out.note_ignored_case();
         }
-        out.text(self.as_str());
+        super::zones::write_key(self.as_str(), out);
     }
 }
 

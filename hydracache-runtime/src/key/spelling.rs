@@ -13,6 +13,9 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::versions::without_version;
 
+/// The begin of the tags that the spellings of a key share.
+pub(crate) const TAG: &str = "%spellings:";
+
 /// Whether a key has other spellings. Comparisons and hashes ignore it, because a key equals its text.
 #[derive(Debug, Clone, Copy, Eq)]
 pub(super) struct HasSpellings(pub(super) bool);
@@ -80,7 +83,7 @@ pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
 pub(super) fn tag_of_key(key: &str) -> String {
     let mut letters: Vec<char> = in_tag(&without_version(key)).chars().filter(|c| *c != ' ').collect();
     letters.dedup_by(|next, before| matches!((before, next), ('s', 's') | ('a' | 'o' | 'u', 'e')));
-    format!("%spellings:{:016x}", xxh3_64(String::from_iter(letters).as_bytes()))
+    format!("{TAG}{:016x}", xxh3_64(String::from_iter(letters).as_bytes()))
 }
 
 /// An escaped `:` is the only escape with a letter.

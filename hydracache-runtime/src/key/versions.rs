@@ -9,6 +9,8 @@ use std::collections::HashMap;
 use std::iter;
 use std::sync::OnceLock;
 
+use super::zones::without_zones;
+
 /// The namespaces `name@version` of all functions of this process, by their escaped name.
 static NAMESPACES: OnceLock<HashMap<&'static str, Vec<&'static str>>> = OnceLock::new();
 
@@ -50,9 +52,19 @@ pub(crate) fn is_private(key: &str) -> bool {
     })
 }
 
-/// A key, prefix or namespace without the version of its function. Other texts stay as they are.
+/// The version in a key, prefix or namespace of a function.
+pub(crate) fn version_of(text: &str) -> Option<&str> {
+    split(text).map(|(name, namespace, _)| &namespace[name.len() + 1..])
+}
+
+/// A key, prefix or namespace as invalidations mean it: without the version of its function, and without time
+/// zones.
 pub(crate) fn without_version(text: &str) -> Cow<'_, str> {
-    split(text).map_or(Cow::Borrowed(text), |(name, _, rest)| Cow::Owned(format!("{name}{rest}")))
+    let text = without_zones(text);
+    match split(&text) {
+        Some((name, _, rest)) => Cow::Owned(format!("{name}{rest}")),
+        None => text,
+    }
 }
 
 /// What [`without_version`] turns into `text`, as far as this process can have it: the text itself, and the

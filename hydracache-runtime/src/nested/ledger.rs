@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::ClusterLease;
-use crate::key::{covers, without_version};
+use crate::key::{covers, stored, without_version};
 use crate::sync::{Arc, Ordering, PlainMutex};
 use crate::tag::{TagCell, TagTable};
 use crate::time::clock::{Clock, Tick};
@@ -144,6 +144,9 @@ impl Ledger {
                 self.rewritten_keys.raise_all(|key| covers(&prefix, key), number);
                 self.key_families.raise(family(&prefix), number);
                 self.key_families.raise(&prefix, number);
+                if let Some(cut) = stored::cut_first_segment(&prefix) {
+                    self.key_families.raise(cut, number);
+                }
             }
             Written::Tag(tag) => _ = self.tag_families.raise(family(tag), number),
             Written::Namespace => {}

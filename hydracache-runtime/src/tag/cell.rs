@@ -1,9 +1,13 @@
 //! Tag cells: the number that tells whether the entries with a tag are still valid.
 
+use std::collections::HashSet;
+
 use smallvec::SmallVec;
 use smol_str::SmolStr;
 
+use super::forms;
 use crate::fault_injection::{PlantedBug, planted};
+use crate::key::zones;
 use crate::sync::{Arc, AtomicU64, Ordering};
 
 /// A tag or namespace that is in use, with the sequence number of its latest invalidation.
@@ -37,7 +41,7 @@ impl TagCell {
         self.last_invalidated.load(Ordering::Acquire)
     }
 
-    pub(super) fn raise(&self, seq: u64) {
+    pub(crate) fn raise(&self, seq: u64) {
         self.last_invalidated.fetch_max(seq, Ordering::Release);
     }
 
@@ -89,6 +93,13 @@ impl Cells {
         }
     }
 
+    /// Adds the cells of tags, without duplicates, in linear time.
+    pub(crate) fn add_many(&mut self, cells: impl Iterator<Item = Arc<TagCell>>) {
+        // A tag has one cell as long as something holds it.
+        let mut known: HashSet<_> = self.tags.iter().map(Arc::as_ptr).collect();
+        self.tags.extend(cells.filter(|cell| known.insert(Arc::as_ptr(cell))));
+    }
+
     pub(crate) fn namespace(&self) -> Option<&Arc<TagCell>> {
         self.namespace.as_ref()
     }
@@ -125,6 +136,16 @@ impl Cells {
 
     pub(crate) fn tag_names(&self) -> impl Iterator<Item = &str> {
         self.tags.iter().map(|cell| cell.text())
+    }
+
+    /// The tags for people: without the plain form that follows a tag with escapes, and without that of time
+    /// zones.
+    pub(crate) fn given_tag_names(&self) -> impl Iterator<Item = &str> {
+        let mut before = None;
+        self.tag_names().filter(move |tag| {
+            before.replace(*tag).is_none_or(|before| forms::plain(before) != *tag)
+                && !tag.starts_with(zones::TAG)
+        })
     }
 
     pub(crate) fn tag_count(&self) -> usize {

@@ -1,6 +1,8 @@
 //! Tags (cache dependencies): invalidate many entries at once, in constant time.
 
 mod cell;
+pub(crate) mod forms;
+mod limit;
 mod list;
 mod set;
 mod table;
@@ -10,23 +12,24 @@ use std::fmt;
 use smol_str::SmolStr;
 
 pub(crate) use cell::{Cells, TagCell};
+pub use limit::{MAX_TAG_BYTES, MAX_TAGS};
+pub(crate) use limit::{check_count, check_text, counted, in_db};
 pub use list::TagList;
 pub use set::TagSet;
 pub(crate) use table::TagTable;
 
-use crate::error::preview;
-use crate::error::{Error, ErrorKind};
+use crate::key::zones::without_zones;
 use crate::key::{KeyBuf, KeySegment, spelling};
 
-/// The maximum length of a tag in bytes.
-pub const MAX_TAG_BYTES: usize = 256;
-
-/// The maximum number of tags of one entry.
-pub const MAX_TAGS: usize = 64;
+/// The begin of the tags of `hydracache-db`.
+const DB_PREFIX: &str = "db:";
 
 /// A tag (cache dependency): a name shared by entries that are invalidated together.
 ///
 /// Invalidate all entries with a tag with [`HydraCache::invalidate_tag`](crate::HydraCache::invalidate_tag).
+///
+/// Escapes make no difference to an invalidation: `format!("page:{url}")` reaches `Tag::entity("page", url)`
+/// and `tags = ["page:{url}"]`, and they reach it.
 ///
 /// ```
 /// use hydracache_runtime::{CacheOptions, Tag};
@@ -52,7 +55,7 @@ impl Tag {
         text.push_segment(name);
         text.push_raw(":");
         text.push_segment(&id);
-        Self::from(text.as_str())
+        Self::written(&text)
     }
 
     /// The tag of [`entity`](Self::entity). For an id that ignores case, also the tags of its other
@@ -66,7 +69,7 @@ impl Tag {
         if key.has_spellings() {
             Self::entity(name, id).and_spellings_of(key.as_str())
         } else {
-            vec![key.as_str().into()]
+            vec![Self::written(&key)]
         }
     }
 
@@ -84,7 +87,7 @@ impl Tag {
         };
         let others = spelling::in_all_tags(id).into_iter().map(|id| Self::from(format!("{name}:{id}")));
         std::iter::once(self.clone())
-            .chain(others.filter(|other| *other != self && other.check().is_ok()))
+            .chain(others.filter(|other| *other != self && check_text(other.as_str()).is_ok()))
             .collect()
     }
 
@@ -93,40 +96,10 @@ impl Tag {
         &self.0
     }
 
-    /// Returns an error if the tag is longer than [`MAX_TAG_BYTES`].
-    pub(crate) fn check(&self) -> Result<(), Error> {
-        check_text(&self.0)
+    /// The tag with this text. It names instants, whatever their time zones.
+    pub(crate) fn written(text: &KeyBuf) -> Self {
+        Self::from(without_zones(text.as_str()))
     }
-}
-
-/// Returns an error if the tag is longer than [`MAX_TAG_BYTES`].
-pub(crate) fn check_text(tag: &str) -> Result<(), Error> {
-    if tag.len() <= MAX_TAG_BYTES {
-        return Ok(());
-    }
-    Err(Error::new(
-        ErrorKind::TagTooLong,
-        format!(
-            "a tag has {} bytes, but at most {MAX_TAG_BYTES} are allowed; it starts with `{}`; use a hash of the \
-             long part instead",
-            tag.len(),
-            preview(tag),
-        ),
-    ))
-}
-
-/// Returns an error if an entry has more than [`MAX_TAGS`] tags.
-pub(crate) fn check_count(count: usize) -> Result<(), Error> {
-    if count <= MAX_TAGS {
-        return Ok(());
-    }
-    Err(Error::new(
-        ErrorKind::TooManyTags,
-        format!(
-            "the entry has {count} tags, but at most {MAX_TAGS} are allowed; \
-             replace several of them by one common tag"
-        ),
-    ))
 }
 
 impl fmt::Display for Tag {

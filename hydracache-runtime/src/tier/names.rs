@@ -1,11 +1,12 @@
 //! The names of values and markers in a tier.
 //!
-//! Each name begins with the name of the cache, so that caches of one tier do not meet.
+//! Each name begins with the name of the cache, so that caches of one tier do not meet. Keys and tags are in their
+//! stored forms, so names stay short.
 //!
 //! | name | is |
 //! |---|---|
 //! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values |
-//! | `cache:k:<key>` | the marker of a key, without the version of its function: an invalidation concerns all versions |
+//! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
 //! | `cache:a` | the marker of all values |
@@ -14,7 +15,8 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::invalidation::CacheInvalidation;
-use crate::key::{escape_into, in_all_versions, without_version};
+use crate::key::{escape_into, in_all_versions, stored, without_version};
+use crate::tag::forms;
 
 /// The number of epochs.
 const EPOCHS: u64 = 16;
@@ -86,12 +88,15 @@ impl Names {
         match what {
             CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => vec![self.key(key)],
             CacheInvalidation::Tag(tag) => {
-                vec![self.name('e', &Self::epoch_of(tag).to_string()), self.tag(tag)]
+                let of_form =
+                    |form: &str| [self.name('e', &Self::epoch_of(form).to_string()), self.tag(form)];
+                forms::all(tag).flat_map(|form| of_form(&form)).collect()
             }
             // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
             // prefixes would need a marker for each segment of each key.
             CacheInvalidation::Namespace(prefix) | CacheInvalidation::Prefix(prefix) => {
-                vec![self.namespace(prefix)]
+                let firsts = [prefix.as_str()].into_iter().chain(stored::cut_first_segment(prefix));
+                firsts.map(|first| self.namespace(first)).collect()
             }
             CacheInvalidation::Flush => vec![self.all()],
             CacheInvalidation::Position => Vec::new(),

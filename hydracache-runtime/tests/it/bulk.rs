@@ -251,7 +251,7 @@ async fn invalid_bulk_calls_do_not_run_the_loader(eviction: Eviction) {
     cache.put("a", 1_u32, plain()).await.unwrap();
     let never = async |_| panic!("the loader must not run") as io::Result<Vec<(String, u32)>>;
     let keys = |last: &str| ["b".to_owned(), last.to_owned()];
-    let long: CacheResult<_> = cache.get_many_or_load(keys(&"k".repeat(2_000)), plain(), never).await;
+    let long: CacheResult<_> = cache.get_many_or_load(keys(&"k".repeat(2 << 20)), plain(), never).await;
     assert_says(long, ErrorKind::KeyTooLong, &[]);
     let zero = cache.get_many_or_load(keys("c"), plain().ttl(seconds(0)), never).await;
     assert_says(zero, ErrorKind::InvalidTtl, &["no_ttl"]);

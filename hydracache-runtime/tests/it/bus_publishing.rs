@@ -215,7 +215,7 @@ async fn a_message_that_is_too_long_for_the_bus_is_published_as_a_flush() {
     let bus = framed(4_096);
     let (a, mut b) = two(&bus);
     b.hold(&["k"]);
-    let _ = driven(&a.clock, a.cache.invalidate_prefix("p".repeat(2_000))).await;
+    let _ = driven(&a.clock, a.cache.invalidate_prefix("p".repeat(2 << 20))).await;
     assert_eq!(b.remote_of(Flushed).await.source(), Some("a"));
     assert_eq!(b.held(&["k"]), [""; 0]);
     assert_eq!(a.stats().distributed_invalidations_replaced, 1);

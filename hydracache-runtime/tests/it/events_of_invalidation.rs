@@ -114,7 +114,7 @@ async fn invalidated_entries_have_no_events_of_their_own(eviction: Eviction) {
 async fn a_rejected_invalidation_has_no_event(eviction: Eviction) {
     let cache = cache(eviction);
     let mut events = cache.subscribe();
-    let long = "t".repeat(300);
+    let long = "t".repeat(5_000);
     assert!(cache.invalidate_tag(&long).await.is_err());
     assert_eq!(kinds(&mut events), []);
     assert!(cache.invalidate_tags([&*long, "t"]).await.is_err());

@@ -91,7 +91,7 @@ async fn peeking_has_no_event(eviction: Eviction) {
         let _ = cache.fill_token(key).unwrap();
     }
     cache.diagnostics().await;
-    assert!(cache.get::<u8>("k".repeat(2_000)).await.is_err(), "a rejected key is not a miss");
+    assert!(cache.get::<u8>("k".repeat(2 << 20)).await.is_err(), "a rejected key is not a miss");
     assert_eq!(kinds(&mut events), []);
 }
 

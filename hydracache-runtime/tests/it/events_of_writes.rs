@@ -76,11 +76,11 @@ async fn rejected_writes_have_no_event(eviction: Eviction) {
     let mut events = cache.subscribe();
     assert!(!cache.fill(&token, 3_u8, plain()).unwrap(), "the fill was superseded");
     assert!(cache.put("absent", 3_u8, plain().ttl(seconds(0))).await.is_err());
-    assert!(cache.put("k".repeat(2_000), 3_u8, plain()).await.is_err());
-    assert!(cache.put("absent", 3_u8, plain().tag("t".repeat(300))).await.is_err());
+    assert!(cache.put("k".repeat(2 << 20), 3_u8, plain()).await.is_err());
+    assert!(cache.put("absent", 3_u8, plain().tag("t".repeat(5_000))).await.is_err());
     assert!(cache.put_encoded("k", "noise", plain()).await.is_err());
-    assert!(cache.remove("k".repeat(2_000)).await.is_err());
-    assert!(cache.expire_key("k".repeat(2_000)).await.is_err());
+    assert!(cache.remove("k".repeat(2 << 20)).await.is_err());
+    assert!(cache.expire_key("k".repeat(2 << 20)).await.is_err());
     cache.write_intent("k").unwrap().cancel();
     assert_eq!(kinds(&mut events), []);
     assert_eq!(cache.stats().events_published, 0);

@@ -65,6 +65,7 @@ mod key_text;
 mod listeners;
 mod load_timeouts;
 mod loading;
+mod long_keys;
 mod manual_bulk_source;
 mod negative_caching;
 mod never_serve_invalidated;

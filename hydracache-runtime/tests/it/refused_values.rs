@@ -145,7 +145,7 @@ async fn a_refused_put_removes_the_old_value(eviction: Eviction) {
     let refused: [(_, CacheOptions, _); 3] = [
         ("x".repeat(5_000), plain(), ErrorKind::TooLarge),
         ("new".to_owned(), plain().ttl(seconds(0)), ErrorKind::InvalidTtl),
-        ("new".to_owned(), plain().tag("t".repeat(300)), ErrorKind::TagTooLong),
+        ("new".to_owned(), plain().tag("t".repeat(5_000)), ErrorKind::TagTooLong),
     ];
     for (value, options, kind) in refused {
         cache.put("k", "old".to_owned(), plain()).await.unwrap();

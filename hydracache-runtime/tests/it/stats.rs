@@ -100,7 +100,7 @@ async fn only_successful_puts_are_counted(eviction: Eviction) {
     let bytes = cache.get_encoded("k").await.unwrap().unwrap();
     cache.put_encoded("l", bytes, plain()).await.unwrap();
     cache.put("k", 4_u8, plain().ttl(seconds(0))).await.unwrap_err();
-    cache.put("x".repeat(2_000), 5_u8, plain()).await.unwrap_err();
+    cache.put("x".repeat(2 << 20), 5_u8, plain()).await.unwrap_err();
     cache.put_encoded("k", "damaged", plain()).await.unwrap_err();
     assert_counted(&cache, |stats| {
         stats.hits = 1;

@@ -68,7 +68,7 @@ async fn functions_are_counted_apart(eviction: Eviction) {
 
 async fn a_call_with_too_long_a_key_runs_without_the_cache_and_is_counted(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
-        let long = "x".repeat(1_100);
+        let long = "x".repeat(2 << 20);
         for value in [1, 2] {
             assert_eq!(call(&USERS, &long, sharing(), ready(Ok(value))).await, Ok(value));
         }

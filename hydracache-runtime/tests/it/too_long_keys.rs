@@ -12,7 +12,7 @@ use crate::support::{assert_says, cache, plain};
 over_all_stores! {
     the_longest_allowed_key_works_in_every_method,
     every_method_rejects_a_key_that_is_too_long,
-    the_namespace_of_a_typed_cache_counts_towards_the_key_length,
+    the_namespace_of_a_typed_cache_does_not_count,
     the_key_length_is_measured_in_bytes,
     the_longest_allowed_tag_works,
     every_method_rejects_a_tag_that_is_too_long,
@@ -75,9 +75,9 @@ async fn use_key_in_every_write(
 }
 
 async fn the_longest_allowed_key_works_in_every_method(eviction: Eviction) {
-    assert_eq!(MAX_KEY_BYTES, 1024);
+    assert_eq!(MAX_KEY_BYTES, 1 << 20);
     let cache = cache(eviction);
-    let key = long(1024);
+    let key = long(MAX_KEY_BYTES);
     for (method, result) in use_key_in_every_method(&cache, &key, &plain()).await {
         assert!(result.is_ok(), "`{method}` rejected the key: {result:?}");
     }
@@ -87,22 +87,22 @@ async fn the_longest_allowed_key_works_in_every_method(eviction: Eviction) {
 
 async fn every_method_rejects_a_key_that_is_too_long(eviction: Eviction) {
     let cache = cache(eviction);
-    cache.put(long(1024), 7_u8, plain()).await.unwrap();
-    let key = long(1025);
+    cache.put(long(MAX_KEY_BYTES), 7_u8, plain()).await.unwrap();
+    let key = long(MAX_KEY_BYTES + 1);
     for (method, result) in use_key_in_every_method(&cache, &key, &plain()).await {
         assert!(result.is_err(), "`{method}` accepted the key");
-        assert_says(result, ErrorKind::KeyTooLong, &["1025", "1024", "user:xxx"]);
+        assert_says(result, ErrorKind::KeyTooLong, &["1048577", "1048576", "user:xxx"]);
     }
     assert!(!cache.contains_key(&key).await);
-    assert_eq!(cache.get::<u8>(long(1024)).await.unwrap(), Some(7));
+    assert_eq!(cache.get::<u8>(long(MAX_KEY_BYTES)).await.unwrap(), Some(7));
     let diagnostics = cache.diagnostics().await;
     assert_eq!((diagnostics.estimated_entries, diagnostics.stats.loads), (1, 0), "the loader must not run");
 }
 
-async fn the_namespace_of_a_typed_cache_counts_towards_the_key_length(eviction: Eviction) {
+async fn the_namespace_of_a_typed_cache_does_not_count(eviction: Eviction) {
     let cache = cache(eviction);
     let view = cache.typed::<u8>("users");
-    let (fits, over) = ("x".repeat(1024 - 6), "x".repeat(1024 - 5));
+    let (fits, over) = ("x".repeat(MAX_KEY_BYTES), "x".repeat(2 * MAX_KEY_BYTES));
     view.put(&fits, 1, plain()).await.unwrap();
     assert_eq!(view.get(&fits).await.unwrap(), Some(1));
     let load = || async { Ok::<_, io::Error>(1_u8) };
@@ -117,7 +117,7 @@ async fn the_namespace_of_a_typed_cache_counts_towards_the_key_length(eviction: 
         view.expire_key(&over).await.map(drop),
     ];
     for result in results {
-        assert_says(result, ErrorKind::KeyTooLong, &["1025", "users:xxx"]);
+        assert_says(result, ErrorKind::KeyTooLong, &["users:xxx"]);
     }
     assert!(!view.contains_key(&over).await);
     assert_eq!(view.get(&fits).await.unwrap(), Some(1));
@@ -125,17 +125,17 @@ async fn the_namespace_of_a_typed_cache_counts_towards_the_key_length(eviction: 
 
 async fn the_key_length_is_measured_in_bytes(eviction: Eviction) {
     let cache = cache(eviction);
-    let crabs = "\u{1F980}".repeat(256);
+    let crabs = "\u{1F980}".repeat(MAX_KEY_BYTES / 4);
     cache.put(&crabs, 1_u8, plain()).await.unwrap();
     let rejected = cache.put(format!("{crabs}x"), 2_u8, plain()).await;
-    assert_says(rejected, ErrorKind::KeyTooLong, &["1025", "\u{1F980}"]);
+    assert_says(rejected, ErrorKind::KeyTooLong, &["1048577", "\u{1F980}"]);
     assert_eq!(cache.get::<u8>(&crabs).await.unwrap(), Some(1));
 }
 
 async fn the_longest_allowed_tag_works(eviction: Eviction) {
-    assert_eq!(MAX_TAG_BYTES, 256);
+    assert_eq!(MAX_TAG_BYTES, 4096);
     let cache = cache(eviction);
-    let tag = "t".repeat(256);
+    let tag = "t".repeat(4096);
     for (method, result) in use_key_in_every_write(&cache, "k", &plain().tag(&tag)).await {
         assert!(result.is_ok(), "`{method}` rejected the tag: {result:?}");
     }
@@ -169,8 +169,8 @@ async fn assert_refused(eviction: Eviction, options: CacheOptions, kind: ErrorKi
 }
 
 async fn every_method_rejects_a_tag_that_is_too_long(eviction: Eviction) {
-    let options = plain().tag("fine").tag("t".repeat(257));
-    assert_refused(eviction, options, ErrorKind::TagTooLong, &["257", "256", "tttt"]).await;
+    let options = plain().tag("fine").tag("t".repeat(4097));
+    assert_refused(eviction, options, ErrorKind::TagTooLong, &["4097", "4096", "tttt"]).await;
 }
 
 fn many_tags(count: usize) -> CacheOptions {
@@ -178,25 +178,25 @@ fn many_tags(count: usize) -> CacheOptions {
 }
 
 async fn the_maximum_number_of_tags_works(eviction: Eviction) {
-    assert_eq!(MAX_TAGS, 64);
+    assert_eq!(MAX_TAGS, 1000);
     let cache = cache(eviction);
-    for (method, result) in use_key_in_every_write(&cache, "k", &many_tags(64)).await {
+    for (method, result) in use_key_in_every_write(&cache, "k", &many_tags(1000)).await {
         assert!(result.is_ok(), "`{method}` rejected the tags: {result:?}");
     }
-    cache.invalidate_tag("tag:63").await.unwrap();
+    cache.invalidate_tag("tag:999").await.unwrap();
     assert!(!cache.contains_key("k").await);
 }
 
 async fn every_method_rejects_too_many_tags(eviction: Eviction) {
-    assert_refused(eviction, many_tags(65), ErrorKind::TooManyTags, &["65", "64"]).await;
+    assert_refused(eviction, many_tags(1001), ErrorKind::TooManyTags, &["1001", "1000"]).await;
 }
 
 /// The error may be read far away from the call, so it must name the entry.
 async fn an_error_about_options_names_the_key(eviction: Eviction) {
     let cache = cache(eviction);
     let wrong = [
-        (plain().tag("t".repeat(257)), ErrorKind::TagTooLong),
-        (many_tags(65), ErrorKind::TooManyTags),
+        (plain().tag("t".repeat(4097)), ErrorKind::TagTooLong),
+        (many_tags(1001), ErrorKind::TooManyTags),
         (plain().ttl(std::time::Duration::ZERO), ErrorKind::InvalidTtl),
     ];
     for (options, kind) in wrong {

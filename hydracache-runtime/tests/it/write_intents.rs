@@ -242,6 +242,6 @@ async fn a_rejected_value_removes_the_key(eviction: Eviction) {
 }
 
 async fn an_intent_for_a_key_that_is_too_long_is_an_error(eviction: Eviction) {
-    let rejected = cache(eviction).write_intent("k".repeat(2_000)).map(drop);
+    let rejected = cache(eviction).write_intent("k".repeat(2 << 20)).map(drop);
     assert_says(rejected, ErrorKind::KeyTooLong, &[]);
 }

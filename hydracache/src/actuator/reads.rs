@@ -158,12 +158,6 @@ async fn explain(
     Name(name): Name,
     Parameters(Explained { key }): Parameters<Explained>,
 ) -> Result<Response, Problem> {
-    if key.len() > hydracache_runtime::MAX_KEY_BYTES {
-        return Err(Problem::bad_request(format!(
-            "a key has at most {} bytes",
-            hydracache_runtime::MAX_KEY_BYTES
-        )));
-    }
     report(&shared, move |insight| insight.explain(&name, &key).ok_or_else(|| no_cache(&name))).await
 }
 

@@ -15,8 +15,8 @@ async fn long_requests_are_refused() {
             assert_eq!(status, StatusCode::URI_TOO_LONG, "{body}");
             let (status, body) =
                 client.get_text(&format!("/caches/main/explain?key={}", "x".repeat(1_025))).await;
-            assert_eq!(status, StatusCode::BAD_REQUEST);
-            assert!(body.contains("a key has at most 1024 bytes"), "{body}");
+            assert_eq!(status, StatusCode::OK);
+            assert!(body.contains(":%sha256="), "{body}");
             let request = Client::write(Method::POST, "/caches/main/invalidate")
                 .header("authorization", format!("Bearer {TOKEN}"))
                 .body(Body::from(vec![b' '; 20_000]));

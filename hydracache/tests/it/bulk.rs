@@ -278,10 +278,10 @@ async fn a_forced_refresh_removes_keys_without_a_value() {
 #[test]
 fn keys_that_cannot_be_cached_are_loaded_each_time() {
     isolated_sync(|| {
-        let names = ["a".to_owned(), "x".repeat(MAX_KEY_BYTES)];
+        let names = ["a".to_owned(), "x".repeat(2 * MAX_KEY_BYTES)];
         for _ in 0..2 {
             let found = lengths(&names);
-            assert_eq!((found.len(), found[&names[0]], found[&names[1]]), (2, 1, MAX_KEY_BYTES));
+            assert_eq!((found.len(), found[&names[0]], found[&names[1]]), (2, 1, 2 * MAX_KEY_BYTES));
         }
         assert_eq!(lengths::peek(&names[0]), Some(1));
         let stats = lengths::stats();

@@ -20,6 +20,7 @@ mod events_of_functions;
 mod front_page;
 mod isolated;
 mod loaders;
+mod long_keys;
 mod many_keys;
 mod methods;
 mod namesakes;

@@ -201,7 +201,7 @@ pub(crate) async fn no_text_rolls_back_a_transaction<DB: Statements>(pool: Pool<
         (process(), DbCache::new(HydraCache::local().name("c".repeat(300)).build(), "db").with_outbox());
     let follower = follow(following(&pool, &reader)).await;
     commit(&pool, &writer, &"é".repeat(5_000)).await;
-    for tag in ["a", "a\0b", "🙂"] {
+    for tag in ["a", "a\0b", "🙂", &"é".repeat(hydracache_runtime::MAX_TAG_BYTES / 2)] {
         cache(&reader, tag).await;
         assert!(is_cached(&reader, tag).await);
         commit(&pool, &writer, tag).await;

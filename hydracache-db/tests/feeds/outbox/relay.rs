@@ -43,7 +43,7 @@ pub(crate) async fn an_outbox_row_with_a_too_long_tag_is_skipped<DB: Statements>
     let reader = process();
     let follower = follow(following(&pool, &reader)).await;
     cache(&reader, "a").await;
-    commit(&pool, &process(), &"x".repeat(300)).await;
+    commit(&pool, &process(), &"x".repeat(5_000)).await;
     commit(&pool, &process(), "a").await;
     follower.caught_up().await.unwrap();
     assert!(!is_cached(&reader, "a").await);

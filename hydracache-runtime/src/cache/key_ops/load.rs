@@ -8,6 +8,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::ValueFormat;
 use crate::error::{CacheResult, Error};
+use crate::key::KeyRoom;
 use crate::load::error_sharing::Sharing;
 use crate::load::value_hook::ValueHook;
 use crate::load::{Audited, Call, LoadParams, Verdict, decide, look_up};
@@ -24,7 +25,8 @@ impl KeyOps<'_> {
         format: ValueFormat<T>,
         request: &LoadRequest<'_, T>,
     ) -> CacheResult<ReadThrough<T>> {
-        let key = self.engine.checked_key(text)?;
+        let mut room = KeyRoom::new();
+        let key = self.key(text, &mut room)?;
         let policy = match request.refresh {
             None => LoadPolicy::NONE,
             Some(refresh) => LoadPolicy::new(refresh, self.engine.resolve_ttl(request.options.ttl)?)

@@ -3,6 +3,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `front.rs` | hits in the front of the thread |
+//! | `keys.rs` | the stored form of a key |
 //! | `read.rs` | reads that do not load |
 //! | `write.rs` | put, fill, remove, expire, write intents |
 //! | `load.rs` | the first steps of a `get_or_load`: look up and decide |
@@ -10,6 +11,7 @@
 //! | `view.rs` | how caches and typed views turn their keys into texts |
 
 mod front;
+mod keys;
 mod load;
 mod read;
 mod read_through;

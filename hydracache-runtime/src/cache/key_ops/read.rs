@@ -14,7 +14,7 @@ use crate::entry::value::ValueFormat;
 use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Count;
-use crate::key::KeyRef;
+use crate::key::{KeyRef, KeyRoom};
 use crate::load::{Looked, look_up, may_be_due};
 use crate::memory::ThisThread;
 use crate::sync::Arc;
@@ -104,7 +104,9 @@ impl KeyOps<'_> {
             return Ok(None);
         };
         let token = self.fill_token(text)?;
-        let Some(found) = Box::pin(tier.find(self.engine, text, fingerprint)).await else { return Ok(None) };
+        let Some(found) = Box::pin(tier.find(self.engine, token.key(), fingerprint)).await else {
+            return Ok(None);
+        };
         let value = match decode(&found.payload, format, self.engine.codec(), self.version) {
             Ok(value) => value,
             Err(error) => {
@@ -124,7 +126,8 @@ impl KeyOps<'_> {
         text: &str,
         read: impl FnOnce(KeyRef<'_>, &Arc<Entry>, &Looked) -> CacheResult<Option<R>>,
     ) -> CacheResult<Option<R>> {
-        let key = self.engine.checked_key(text)?;
+        let mut room = KeyRoom::new();
+        let key = self.key(text, &mut room)?;
         let looked = look_up(self, key, None);
         let Some((entry, _)) = &looked.found else {
             self.miss(key);
@@ -151,11 +154,13 @@ impl KeyOps<'_> {
         if let Some((_, value)) = self.in_front_if(&ThisThread::take(), text, format, Some(policy), accepts) {
             return Some(value.clone());
         }
-        let key = self.engine.checked_key(text).ok().filter(|_| !may_be_due(self.engine))?;
+        let mut room = KeyRoom::new();
+        let key = self.key(text, &mut room).ok().filter(|_| !may_be_due(self.engine))?;
         let looked = look_up(self, key, Some(policy));
         let Some((entry, Decision::Hit)) = &looked.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
-        let value = (accepts(value) && !own_write::outdates_entry(text, entry)).then(|| value.clone())?;
+        let value =
+            (accepts(value) && !own_write::outdates_entry(key.as_str(), entry)).then(|| value.clone())?;
         self.hit(key, entry);
         self.offer(key, &looked, format);
         Some(value)
@@ -167,7 +172,8 @@ impl KeyOps<'_> {
         text: &str,
         format: &ValueFormat<T>,
     ) -> CacheResult<Option<T>> {
-        let key = self.engine.checked_key(text)?;
+        let mut room = KeyRoom::new();
+        let key = self.key(text, &mut room)?;
         self.peek_fresh(key)
             .map_or(Ok(None), |entry| self.read(key, &entry, format, |_, value| value.clone()))
     }
@@ -197,6 +203,6 @@ impl KeyOps<'_> {
     }
 
     pub(crate) fn contains(&self, text: &str) -> bool {
-        self.engine.checked_key(text).is_ok_and(|key| self.peek_fresh(key).is_some())
+        self.key(text, &mut KeyRoom::new()).is_ok_and(|key| self.peek_fresh(key).is_some())
     }
 }

@@ -12,34 +12,54 @@ use crate::entry::{Entry, Unfinished};
 use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::key::StoreKey;
+use crate::key::{KeyRef, KeyRoom, StoreKey, stored};
 use crate::sync::Arc;
 use crate::validity::ReadStamp;
 
 impl KeyOps<'_> {
     /// Removes a key. Returns `true` if a read would have returned its value.
     pub(crate) fn remove(&self, text: &str, by: Initiator<'_>) -> WriteReceipt<bool> {
-        let _unqueued = self.engine.begin_invalidation();
-        let removed = self
-            .engine
-            .checked_key(text)
-            .map(|key| self.engine.remove(key, by).is_some_and(|entry| self.is_visible(&entry)));
-        self.engine.announced(removed, || CacheInvalidation::Key(text.to_owned()))
+        self.end(text, |key| self.engine.remove(key, by), CacheInvalidation::Key)
     }
 
     /// Ends the time to live of a key. Returns `true` if a read would have returned its value.
     pub(crate) fn expire(&self, text: &str, by: Initiator<'_>) -> WriteReceipt<bool> {
-        let _unqueued = self.engine.begin_invalidation();
-        let expired = self
-            .engine
-            .checked_key(text)
-            .map(|key| self.engine.expire(key, by).is_some_and(|entry| self.is_visible(&entry)));
-        self.engine.announced(expired, || CacheInvalidation::Expire(text.to_owned()))
+        self.end(text, |key| self.engine.expire(key, by), CacheInvalidation::Expire)
     }
 
+    /// Ends the entry of a key, and tells the other caches.
+    fn end(
+        &self,
+        text: &str,
+        end: impl Fn(KeyRef<'_>) -> Option<Arc<Entry>>,
+        kind: fn(String) -> CacheInvalidation,
+    ) -> WriteReceipt<bool> {
+        let _unqueued = self.engine.begin_invalidation();
+        let mut room = KeyRoom::new();
+        let key = match self.key(text, &mut room) {
+            Ok(key) => key,
+            Err(error) => return WriteReceipt::new(Err(error)),
+        };
+        let end_one = |key: KeyRef<'_>, existed: bool| {
+            let ended = end(key).is_some_and(|entry| self.is_visible(&entry));
+            (ended, self.engine.announced(Ok(ended || existed), || kind(key.as_str().to_owned())))
+        };
+        let (existed, receipt) = end_one(key, false);
+        if !stored::looks_stored(text) {
+            return receipt;
+        }
+        // The caller may have this stored form from an event or a report. Messages are published in their
+        // order, so the second receipt stands for both.
+        receipt.fire();
+        end_one(self.engine.key(text), existed).1
+    }
+
+    /// `key` is in its stored form.
     pub(super) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
         let spec = self.engine.spec(options, self.namespace_cell(), self.version);
-        spec.map_err(|error| error.about(key))
+        let mut spec = spec.map_err(|error| error.about(key))?;
+        self.engine.take_zone_cell(key, &mut spec.cells);
+        Ok(spec)
     }
 
     pub(crate) fn put<T: Send + Sync + 'static>(
@@ -63,15 +83,20 @@ impl KeyOps<'_> {
     /// Stores a value, also in the second tier if there is one.
     fn put_new(&self, text: &str, options: &CacheOptions, new: Unfinished) -> WriteReceipt {
         let _unqueued = self.engine.begin_invalidation();
-        let stored = self.put_in_memory(text, options, new);
+        let mut room = KeyRoom::new();
+        let key = match self.key(text, &mut room) {
+            Ok(key) => key,
+            Err(error) => return WriteReceipt::new(Err(error)),
+        };
+        let stored = self.put_in_memory(key, options, new);
         if self.engine.second_tier().is_none() {
             return WriteReceipt::new(stored.map(drop));
         }
         // Also after an error: the value in the tier is outdated too.
-        let receipt = self.engine.announced(Ok(()), || CacheInvalidation::Key(text.to_owned()));
+        let receipt = self.engine.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned()));
         match (stored, receipt.ticket()) {
             (Ok(entry), Some(invalidated)) => {
-                let ticket = self.engine.put_in_tier(self.engine.key(text), entry, invalidated);
+                let ticket = self.engine.put_in_tier(key, entry, invalidated);
                 WriteReceipt::announced(Ok(()), Some(ticket))
             }
             (Ok(_), None) => receipt,
@@ -81,8 +106,14 @@ impl KeyOps<'_> {
 
     /// Stores a value. If that is refused, removes the key, because the stored value is outdated all the
     /// same.
-    fn put_in_memory(&self, text: &str, options: &CacheOptions, new: Unfinished) -> CacheResult<Arc<Entry>> {
-        let key = self.engine.checked_key(text)?;
+    fn put_in_memory(
+        &self,
+        key: KeyRef<'_>,
+        options: &CacheOptions,
+        new: Unfinished,
+    ) -> CacheResult<Arc<Entry>> {
+        let text = key.as_str();
+        self.engine.remove_other_zones(text, Initiator::Caller);
         let entry = self.spec(text, options).and_then(|spec| {
             // The read stamp is taken after the cells (in `spec`) and before the value is encoded. So any
             // later invalidation applies to this value.
@@ -131,7 +162,7 @@ impl KeyOps<'_> {
     }
 
     pub(crate) fn fill_token(&self, text: &str) -> CacheResult<FillToken> {
-        Ok(self.engine.fill_token(self.engine.checked_key(text)?.to_owned()))
+        Ok(self.engine.fill_token(self.owned_key(text)?))
     }
 
     pub(crate) fn fill<T: Send + Sync + 'static>(
@@ -183,13 +214,13 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         options: &CacheOptions,
     ) -> CacheResult<bool> {
-        let key = self.engine.checked_key(text)?.to_owned();
+        let key = self.owned_key(text)?;
         self.fill_read(&key, read_stamp, options, format.enter(value))
     }
 
     /// Removes the entry of a key whose new value, read after `read_stamp`, must not be stored.
     pub(crate) fn refuse_found(&self, text: &str, read_stamp: ReadStamp) -> CacheResult<bool> {
-        let key = self.engine.checked_key(text)?.to_owned();
+        let key = self.owned_key(text)?;
         self.refuse_fill(&key, read_stamp);
         Ok(false)
     }

@@ -3,6 +3,7 @@
 //! The cells remember changes while nothing depends on them. So a name that is learned late counts from the
 //! read stamp of its load, as a tag does that depends on the value.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -91,10 +92,11 @@ impl Claim {
 
 /// The names whose changes do not reach the entry of `key` anyway.
 fn of_others<'a>(names: &'a [Name], key: &str, cells: &Cells) -> impl Iterator<Item = &'a Name> {
-    names.iter().filter(|Name { kind, text }| match kind {
+    let own_tags: HashSet<_> = if names.is_empty() { HashSet::new() } else { cells.tag_names().collect() };
+    names.iter().filter(move |Name { kind, text }| match kind {
         Kind::Flush => false,
         Kind::Namespace => text != cells.namespace_name(),
-        Kind::Tag => cells.tag_names().all(|own| own != text),
+        Kind::Tag => !own_tags.contains(text.as_str()),
         Kind::Key => *text != without_version(key),
         _ => true,
     })

@@ -7,7 +7,7 @@ use super::SecondTier;
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::nested::{Dependencies, Kind, Name};
-use crate::tag::MAX_TAGS;
+use crate::tag::{MAX_TAGS, counted};
 use crate::tier::{Marker, SeenMarkers};
 use crate::time::sleep::system_sleep;
 
@@ -39,7 +39,11 @@ impl SecondTier {
             return Err("its loader makes a call that the tier does not see, such as a bypassed one");
         }
         // A `get` makes all tags of a record those of its entry.
-        if tags.len() > MAX_TAGS { Err("it depends on more than 64 tags") } else { Ok(markers) }
+        if counted(tags.into_iter()) > MAX_TAGS {
+            Err("it depends on more than 1,000 tags")
+        } else {
+            Ok(markers)
+        }
     }
 
     /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has
@@ -47,7 +51,7 @@ impl SecondTier {
     pub(super) async fn add_inner(
         &self,
         markers: &mut Vec<(String, Marker)>,
-        names: BTreeSet<String>,
+        mut names: BTreeSet<String>,
         all: &Dependencies,
     ) -> Option<()> {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
@@ -62,12 +66,12 @@ impl SecondTier {
                 (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;
             }
         }
-        let own = markers.len();
+        for (own, _) in &*markers {
+            names.remove(own);
+        }
         for name in names {
             let marker = *seen.get(&SeenMarkers::hash(&name))?;
-            if markers[..own].iter().all(|(known, _)| *known != name) {
-                markers.push((name, marker));
-            }
+            markers.push((name, marker));
         }
         Some(())
     }

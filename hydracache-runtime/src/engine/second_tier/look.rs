@@ -1,5 +1,6 @@
 //! Reads: a valid value of the tier, or the claim to load the key for all processes.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -210,12 +211,11 @@ impl SecondTier {
         read: &TierRead,
     ) -> Option<FoundInTier> {
         let Value { markers, payload } = value;
-        let current = |name: &String| {
-            let at = declared.iter().position(|known| known == name)?;
-            read.markers.get(at).copied().flatten()
-        };
-        let stored =
-            |name: &String| markers.iter().find(|(known, _)| known == name).map(|(_, marker)| *marker);
+        let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
+        let in_record: HashMap<&String, Marker> =
+            markers.iter().map(|(name, marker)| (name, *marker)).collect();
+        let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
+        let stored = |name: &String| in_record.get(name).copied();
         let mut copy_use = CopyUse::under(read.lease.clone());
         if !planted(PlantedBug::NoMarkerCheck) {
             // Also if the value has no such marker: it was stored by a version of the program with other
@@ -224,7 +224,7 @@ impl SecondTier {
                 return None;
             }
             let (names, expected): (Vec<_>, Vec<_>) =
-                markers.iter().filter(|(name, _)| !declared.contains(name)).cloned().unzip();
+                markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
             if !names.is_empty() {
                 let added = self.call(self.config.tier.read(None, &names)).await.ok()?;
                 let same = added.markers.iter().copied().eq(expected.into_iter().map(Some));
@@ -238,7 +238,7 @@ impl SecondTier {
             markers.iter().filter_map(|(name, _)| self.names.tag_of(name)).map(str::to_owned).collect();
         let inner = markers
             .iter()
-            .filter(|(name, _)| !declared.contains(name))
+            .filter(|(name, _)| !positions.contains_key(name))
             .filter_map(|(name, _)| self.name_of(name))
             .collect();
         Some(FoundInTier { payload, remaining, copy_use, tags, inner, markers: SeenMarkers::new(&markers) })

@@ -168,8 +168,8 @@ impl Target {
             markers = wanted.into_iter().zip(now.into_iter().flatten()).collect();
         }
         let (tier, names) = (&self.tier, &self.tier.names);
-        let is_known = |tag: &&str| markers.iter().any(|(name, _)| names.tag_of(name) == Some(*tag));
-        let added: Vec<&str> = entry.cells.tag_names().filter(|tag| !is_known(tag)).collect();
+        let known: BTreeSet<&str> = markers.iter().filter_map(|(name, _)| names.tag_of(name)).collect();
+        let added: Vec<&str> = entry.cells.tag_names().filter(|tag| !known.contains(tag)).collect();
         if !added.is_empty() {
             // The markers first, then the epochs: an invalidation changes them in the opposite order.
             let mut wanted: Vec<String> = added.iter().map(|tag| names.tag(tag)).collect();

@@ -6,8 +6,8 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::message::{CacheInvalidation, CacheInvalidationMessage};
 use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
-use crate::key::MAX_KEY_BYTES;
-use crate::tag::MAX_TAG_BYTES;
+use crate::key::STORED_KEY_BYTES;
+use crate::tag::forms::STORED_TAG_BYTES;
 
 const MAGIC: [u8; 4] = *b"HCIV";
 const FORMAT: u8 = 1;
@@ -26,8 +26,8 @@ const MAX_NAME_BYTES: usize = 255;
 /// text for each of its invalidations instead. Numbers are little-endian. The checksum covers all other
 /// bytes. It detects damage, not forgery. Each message has exactly one encoding.
 ///
-/// Limits: 255 bytes for cluster names and node ids, [`MAX_KEY_BYTES`] for keys, namespaces and prefixes,
-/// [`MAX_TAG_BYTES`] for tags.
+/// Limits: 255 bytes for cluster names and node ids, 1,024 for keys, namespaces and prefixes, 256 for tags.
+/// Longer [keys](crate::MAX_KEY_BYTES) and [tags](crate::MAX_TAG_BYTES) are encoded in their stored form.
 ///
 /// ```
 /// use hydracache_runtime::{CacheInvalidation, CacheInvalidationFrame, CacheInvalidationMessage};
@@ -109,7 +109,8 @@ impl CacheInvalidationFrame {
 
 /// Encodes a message of a cluster.
 pub(super) fn encode(cluster: &str, message: &CacheInvalidationMessage) -> CacheResult<Bytes> {
-    let invalidation = message.invalidation();
+    let changed = message.invalidation().changed_for_others();
+    let invalidation = changed.as_ref().unwrap_or(message.invalidation());
     let texts: usize = invalidation.each().iter().map(|one| 3 + one.text().map_or(0, str::len)).sum();
     let mut out = Vec::with_capacity(HEADER + 4 + cluster.len() + message.publisher().len() + texts);
     out.extend_from_slice(&MAGIC);
@@ -253,9 +254,9 @@ fn named(kind: u8) -> &'static str {
 /// The maximum length of the text of a kind. An unknown kind is rejected later.
 fn max_len(kind: u8) -> usize {
     match kind {
-        3 => MAX_TAG_BYTES,
+        3 => STORED_TAG_BYTES,
         6 | 7 => 0,
-        _ => MAX_KEY_BYTES,
+        _ => STORED_KEY_BYTES,
     }
 }
 

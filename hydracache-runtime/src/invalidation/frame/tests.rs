@@ -75,21 +75,17 @@ fn a_frame_of_another_cluster_is_an_error() {
 fn texts_longer_than_their_limit_are_an_error() {
     let of = |len: usize| "x".repeat(len);
     let limits = [
-        (CacheInvalidation::Key as Make, MAX_KEY_BYTES),
-        (CacheInvalidation::Expire, MAX_KEY_BYTES),
-        (CacheInvalidation::Tag, MAX_TAG_BYTES),
-        (CacheInvalidation::Namespace, MAX_KEY_BYTES),
-        (CacheInvalidation::Prefix, MAX_KEY_BYTES),
+        (CacheInvalidation::Key as Make, STORED_KEY_BYTES, crate::MAX_KEY_BYTES),
+        (CacheInvalidation::Expire, STORED_KEY_BYTES, crate::MAX_KEY_BYTES),
+        (CacheInvalidation::Tag, STORED_TAG_BYTES, crate::MAX_TAG_BYTES),
+        (CacheInvalidation::Namespace, STORED_KEY_BYTES, crate::MAX_KEY_BYTES),
+        (CacheInvalidation::Prefix, STORED_KEY_BYTES, crate::MAX_KEY_BYTES),
     ];
-    for (make, limit) in limits {
-        let longest = frame(make(of(limit)));
-        assert_eq!(CacheInvalidationFrame::decode(&longest.encode().unwrap()).unwrap(), longest);
-        let error = frame(make(of(limit + 1))).encode().unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::Encode);
-        assert!(
-            error.to_string().contains(&format!("has {} bytes, but at most {limit}", limit + 1)),
-            "{error}"
-        );
+    for (make, stored, limit) in limits {
+        let decoded = |len| CacheInvalidationFrame::decode(&frame(make(of(len))).encode().unwrap()).unwrap();
+        assert_eq!(decoded(stored), frame(make(of(stored))));
+        assert_eq!(decoded(stored + 1), frame(make(of(stored + 1)).outgoing()));
+        assert_eq!(frame(make(of(2 * limit))).encode().unwrap_err().kind(), ErrorKind::Encode);
     }
     let node = |len| CacheInvalidationMessage::new(of(len), 1, 1, CacheInvalidation::Flush);
     assert!(encode(&of(255), &node(255)).is_ok());

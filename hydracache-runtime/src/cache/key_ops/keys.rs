@@ -1,0 +1,26 @@
+//! From the text of a caller to the key that is stored.
+
+use super::{KeyOps, Namespace};
+use crate::error::CacheResult;
+use crate::key::{KeyRef, KeyRoom, StoreKey, Writer, stored};
+
+impl KeyOps<'_> {
+    /// The stored form of a key with its hash, or an error if the key is too long.
+    #[inline]
+    pub(crate) fn key<'a>(&self, text: &'a str, room: &'a mut KeyRoom) -> CacheResult<KeyRef<'a>> {
+        Ok(self.engine.key(stored::checked(text, || self.writer(), room)?))
+    }
+
+    /// As [`key`](Self::key), owned.
+    pub(crate) fn owned_key(&self, text: &str) -> CacheResult<StoreKey> {
+        Ok(self.key(text, &mut KeyRoom::new())?.to_owned())
+    }
+
+    fn writer(&self) -> Writer {
+        match self.namespace {
+            Namespace::None => Writer::Caller,
+            Namespace::Cell(_) => Writer::View,
+            Namespace::Of(_) => Writer::Cache,
+        }
+    }
+}

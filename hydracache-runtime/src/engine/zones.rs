@@ -1,0 +1,53 @@
+//! A write of a key reaches its entries in all time zones, see `key/zones.rs`.
+
+use super::{Engine, Initiator};
+use crate::key::zones::{may_have_time, tag_of_instants, without_zones};
+use crate::sync::PlainMutex;
+use crate::tag::Cells;
+
+/// Raising a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
+#[derive(Debug, Default)]
+pub(super) struct Zones(PlainMutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    are_in_use: bool,
+    /// The number of the last write that has raised no tag. A fill may have read its source before.
+    last_spared: u64,
+}
+
+impl Engine {
+    /// Gives the entry of a key with time zones the tag of its instants. Call it before the read stamp is taken.
+    #[inline]
+    pub(crate) fn take_zone_cell(&self, key: &str, cells: &mut Cells) {
+        if without_zones(key).len() < key.len() {
+            let tag = tag_of_instants(key);
+            let (cell, mut state) = (self.validity.tag_cell(&tag), self.zones.0.lock());
+            state.are_in_use = true;
+            cell.raise(state.last_spared);
+            cells.add(&tag, || cell);
+        }
+    }
+
+    /// Removes the entry of a key in UTC if the key has time zones, and invalidates its entries in all other
+    /// zones. That includes its own.
+    pub(crate) fn remove_other_zones(&self, key: &str, by: Initiator<'_>) {
+        let in_utc = without_zones(key);
+        if in_utc.len() < key.len() {
+            self.remove_one(self.key(&in_utc), by);
+            self.remove_other_versions(&in_utc, by);
+        }
+        if may_have_time(&in_utc) && self.needs_zone_tags() {
+            self.validity.invalidate_tag(&tag_of_instants(key));
+            self.sweep.note_dead();
+        }
+    }
+
+    fn needs_zone_tags(&self) -> bool {
+        let mut state = self.zones.0.lock();
+        if !state.are_in_use {
+            state.last_spared = self.validity.next_seq();
+        }
+        state.are_in_use
+    }
+}

@@ -1,0 +1,52 @@
+//! The longest keys that a cache accepts. A limit counts what the caller has passed, not its escaped text.
+
+use super::versions::version_of;
+use crate::error::{Error, ErrorKind, preview};
+
+/// The maximum length of a key in bytes: 1 MiB.
+///
+/// Escapes do not count, nor does the name of an annotated function or a typed view. A key of more than 1,024
+/// bytes is stored as its first 896 bytes and a SHA-256 digest of the rest. Events and the actuator show that
+/// form, and invalidations accept it.
+pub const MAX_KEY_BYTES: usize = 1 << 20;
+
+/// What a namespace and the constant parts of a template may add to a key.
+const NAME_BYTES: usize = 4096;
+
+/// The most bytes that writing a value adds for each `%` in its text, and for each byte of the value. The 16
+/// bytes of a UUID in a list become 40, with two `%`.
+const GROWTH: usize = 16;
+
+/// Whether a text may have been written from at most `limit` bytes.
+pub(crate) fn is_within(text: &str, limit: usize) -> bool {
+    text.len() <= limit
+        || (text.len() <= GROWTH * limit && text.len() <= limit + GROWTH * text.matches('%').count())
+}
+
+/// Who has written a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Writer {
+    /// The caller alone.
+    Caller,
+    /// The caller, and a typed view that has put its namespace first.
+    View,
+    /// An annotated function or a cache. Its key may be in the stored form already.
+    Cache,
+}
+
+/// Returns an error if the key is longer than [`MAX_KEY_BYTES`].
+pub(crate) fn check_key(text: &str, writer: Writer) -> Result<(), Error> {
+    let has_names = || writer != Writer::Caller || version_of(text).is_some();
+    if is_within(text, MAX_KEY_BYTES) || (has_names() && is_within(text, MAX_KEY_BYTES + NAME_BYTES)) {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::KeyTooLong,
+        format!(
+            "the key has {} bytes, but at most {MAX_KEY_BYTES} are allowed; it starts with `{}`; \
+             use a hash of the long part instead",
+            text.len(),
+            preview(text),
+        ),
+    ))
+}

@@ -1,0 +1,86 @@
+//! Time zones in keys.
+//!
+//! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function may
+//! return something else there. An invalidation concerns the instant, and so all zones:
+//!
+//! - Other processes get the key without marks, which earlier releases have too.
+//! - An entry with marks has the [tag of its instants](tag_of_instants), which each write of such a key raises.
+//! - Tags have no marks.
+
+use std::borrow::Cow;
+use std::fmt::Display;
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::SegmentWriter;
+use super::digest::digest;
+use super::stored::head_of;
+use super::versions::without_version;
+
+const BEGIN: &str = "%zone(";
+pub(super) const END: char = ')';
+
+/// The begin of the tags of instants.
+pub(crate) const TAG: &str = "%zones:";
+
+/// The mark of a zone whose text is escaped and has no `)`.
+pub(super) fn mark(zone: impl Display) -> String {
+    format!("{BEGIN}{zone}{END}")
+}
+
+/// Writes a key as a part of another one. Escaping would hide its marks, so one mark follows instead.
+pub(super) fn write_key(key: &str, out: &mut SegmentWriter<'_>) {
+    let instants = without_zones(key);
+    out.text(&instants);
+    if instants.len() < key.len() {
+        out.already_escaped(&mark(digest(key)));
+    }
+}
+
+/// Whether a key without marks may contain a time of day, whose `:` is escaped once or more.
+#[inline]
+pub(crate) fn may_have_time(key: &str) -> bool {
+    key.as_bytes().contains(&b'%') && (key.contains("3A") || head_of(key).is_some())
+}
+
+/// The same text in UTC. Borrowed if it has no marks.
+#[inline]
+pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
+    if text.as_bytes().contains(&b'%') {
+        remove_marks(text).map_or(Cow::Borrowed(text), Cow::Owned)
+    } else {
+        Cow::Borrowed(text)
+    }
+}
+
+/// `None` also for a text written by hand that only resembles one with marks.
+fn remove_marks(text: &str) -> Option<String> {
+    let (first, rest) = text.split_once(BEGIN)?;
+    let mut instants = first.to_owned();
+    for marked in rest.split(BEGIN) {
+        instants.push_str(marked.split_once(END)?.1);
+    }
+    (may_have_time(&instants) && !instants.contains(BEGIN)).then_some(instants)
+}
+
+/// The tag that the stored form of a key shares with its other zones, in all versions.
+pub(crate) fn tag_of_instants(key: &str) -> String {
+    format!("{TAG}{:016x}", xxh3_64(without_version(key).as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_marks_are_removed() {
+        assert_eq!(without_zones("a:1%3A2%zone(60)%,3%3A4%zone(-60 CET):b"), "a:1%3A2%,3%3A4:b");
+    }
+
+    #[test]
+    fn texts_that_only_resemble_marks_stay() {
+        for text in ["no time%zone(1)", "1%3A2%zone(open", "1%3A2%zo%zone()ne(1)", "1%3A2%25zone(1)"] {
+            assert_eq!(without_zones(text), text);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! The forms of a tag.
+//!
+//! A template escapes its values and `format!` does not, but both mean the same tag. So a tag with escapes
+//! stands for two: itself, which earlier releases know, and its *plain* form. An entry has both, and an
+//! invalidation raises both.
+//!
+//! A tag that is longer than [`STORED_TAG_BYTES`] is stored as the head of its plain form and a digest.
+
+use std::borrow::Cow;
+use std::iter;
+
+use crate::key::digest::{SUFFIX_BYTES, head_of, shorten};
+use crate::key::zones::without_zones;
+
+/// The longest tag in a frame or an outbox row. Earlier releases refuse longer ones.
+pub(crate) const STORED_TAG_BYTES: usize = 256;
+
+/// Whether a tag has no other form.
+#[inline]
+pub(crate) fn is_simple(tag: &str) -> bool {
+    tag.len() <= STORED_TAG_BYTES && !tag.as_bytes().contains(&b'%')
+}
+
+/// The form that other processes get. That of a stored form is the same again.
+pub(crate) fn stored(tag: &str) -> Cow<'_, str> {
+    let tag = without_zones(tag);
+    if tag.len() <= STORED_TAG_BYTES {
+        return tag;
+    }
+    let plain = plain(&tag);
+    Cow::Owned(if plain.len() <= STORED_TAG_BYTES {
+        plain.into_owned()
+    } else {
+        shorten(&plain, STORED_TAG_BYTES - SUFFIX_BYTES)
+    })
+}
+
+/// The stored form of a tag, and then its plain form if that differs.
+pub(crate) fn all(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    let stored = stored(tag);
+    let plain = has_escapes(&stored).then(|| Cow::Owned(plain(&stored).into_owned()));
+    iter::once(stored).chain(plain)
+}
+
+/// Whether an invalidation of one tag reaches the other.
+pub(crate) fn are_same(one: &str, other: &str) -> bool {
+    plain(&stored(one)) == plain(&stored(other))
+}
+
+/// Whether the tag with this stored form may begin with `start`.
+pub(crate) fn may_start_with(stored: &str, start: &str) -> bool {
+    let (tag, start) = (plain(stored), plain(start));
+    tag.starts_with(&*start) || head_of(&tag).is_some_and(|head| start.starts_with(head))
+}
+
+pub(super) fn has_escapes(tag: &str) -> bool {
+    tag.contains("%25") || tag.contains("%3A")
+}
+
+/// A tag without escapes, also without those that appear when others are removed: a value may contain `%3A`
+/// itself, as URLs do.
+pub(super) fn plain(tag: &str) -> Cow<'_, str> {
+    if !has_escapes(tag) {
+        return Cow::Borrowed(tag);
+    }
+    let mut plain = String::with_capacity(tag.len());
+    for character in tag.chars() {
+        plain.push(character);
+        if plain.ends_with("%25") {
+            plain.truncate(plain.len() - 2);
+        } else if plain.ends_with("%3A") {
+            plain.replace_range(plain.len() - 3.., ":");
+        }
+    }
+    Cow::Owned(plain)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::key::CacheKeyBuilder;
+
+    proptest! {
+        #[test]
+        fn a_template_and_format_share_a_form(a in "(%|:|25|3A|2|é|x{40}){0,20}", b in "(%|:|25|5|3A){0,6}") {
+            let escaped = |value| CacheKeyBuilder::new().segment(value).build_string();
+            let (template, formatted) = (format!("t:{}{}", escaped(&a), escaped(&b)), format!("t:{a}{b}"));
+            let sent = stored(&formatted);
+            prop_assert!(all(&template).any(|form| all(&sent).any(|other| other == form)));
+            prop_assert!(are_same(&template, &formatted));
+            prop_assert!(sent.len() <= STORED_TAG_BYTES);
+            prop_assert_eq!(&stored(&sent), &sent);
+        }
+    }
+
+    #[test]
+    fn a_short_tag_keeps_its_text() {
+        assert_eq!(all("page:a%3Ab").collect::<Vec<_>>(), ["page:a%3Ab", "page:a:b"]);
+        assert_eq!(all("page:100%").collect::<Vec<_>>(), ["page:100%"]);
+    }
+
+    #[test]
+    fn a_long_tag_may_start_with_more_than_its_head() {
+        let tag = "t".repeat(300);
+        assert!(may_start_with(&stored(&tag), &tag[..250]) && !may_start_with(&stored(&tag), "u"));
+    }
+}
