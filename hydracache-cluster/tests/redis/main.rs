@@ -12,6 +12,7 @@ mod conformance;
 mod failures;
 mod fleet;
 mod limited;
+mod long_keys;
 mod pressure_race;
 mod process;
 mod race;

@@ -64,7 +64,7 @@ impl Engine {
         if doubt == Doubt::Abandoned {
             match what {
                 CacheInvalidation::Tag(tag) => {
-                    state.tags.extend(forms::all(tag).map(|form| (form.into_owned(), until)))
+                    state.tags.extend(forms::all(tag).map(|form| (form.into_owned(), until)));
                 }
                 _ => {
                     let prefix = without_version(whole_segments(what.text().unwrap_or_default()));
