@@ -303,6 +303,23 @@ fn a_function_that_invalidates_at_a_commit_on_a_condition() {
 }
 
 #[test]
+fn a_function_that_invalidates_many_rows() {
+    let attribute = quote!(
+        for id in ids {
+            get_user(*id)
+        },
+        tags = result.tags(),
+        crate = ::hydracache
+    );
+    let item = quote! {
+        fn save_users(ids: &[u64]) -> Vec<Team> {
+            write(ids)
+        }
+    };
+    compare("invalidates_many_rows", &crate::write::invalidates(attribute, item));
+}
+
+#[test]
 fn a_function_that_stores_what_it_wrote() {
     let attribute = quote!(get_user(user.id) = user, crate = ::hydracache);
     let item = quote! {

@@ -142,7 +142,8 @@ pub use invalidation::{
     InMemoryInvalidationBus,
 };
 pub use key::{
-    CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, StoreKey,
+    CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, Serialized,
+    StoreKey,
 };
 pub use load::spawn::{spawn, spawn_blocking};
 pub use store::{Displaced, Eviction, Store};

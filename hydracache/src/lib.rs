@@ -199,8 +199,8 @@ pub use hydracache_macros::{
 pub use hydracache_runtime::testing;
 pub use hydracache_runtime::{
     CacheEntity, CacheKey, CacheOptions, CacheResult, CacheStats, Cached, Error, ErrorKind, HydraCache,
-    IgnoreCase, KeySegment, LoadError, LocalBuilder, RefreshOptions, Runtime, RuntimeBuilder, Source, Tag,
-    TypedCache, WriteReceipt, drain, drain_blocking, load_each, spawn, spawn_blocking, warm,
+    IgnoreCase, KeySegment, LoadError, LocalBuilder, RefreshOptions, Runtime, RuntimeBuilder, Serialized,
+    Source, Tag, TypedCache, WriteReceipt, drain, drain_blocking, load_each, spawn, spawn_blocking, warm,
 };
 
 // The paths of earlier releases. They work without a warning. Do not add new names here.

@@ -8,8 +8,11 @@ use syn::spanned::Spanned;
 use syn::{Expr, Ident};
 
 use super::cache_put::Put;
-use super::invalidates::{Invalidates, Tag};
+use super::invalidates::Invalidates;
 use super::lending::gives_connections_back;
+use super::pending::Pending;
+use super::rows::Rows;
+use super::tags::Tag;
 use super::timing::At;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::connection::state_of;
@@ -17,7 +20,7 @@ use crate::cached::tokens::return_type::returned_as;
 use crate::cached::tokens::{import, runtime_at};
 use crate::crate_path::Facade;
 use crate::diagnostics::{call_over, generated, spelled};
-use crate::parsing::shared_options::{Cache, Returns};
+use crate::parsing::shared_options::Returns;
 use crate::parsing::target::{Target, mentions_result, result_name};
 use crate::parsing::types::opaque;
 
@@ -44,21 +47,14 @@ impl Wrapping {
         let facade = Facade::new(args.facade.as_ref());
         let span = generated(signature.span());
         let runtime = runtime_at(span);
-        let mut early: Vec<TokenStream> = args.all.iter().map(all_of).collect();
-        let mut late = Vec::new();
-        for target in &args.targets {
-            if target.needs_result() { &mut late } else { &mut early }.push(pending_entry(target));
-        }
-        for tag in &args.tags {
-            let pending = pending_tag(tag, args.cache.as_ref(), signature);
-            if tag.needs_result() { &mut late } else { &mut early }.push(pending);
-        }
-        let shown = args.targets.iter().map(Target::shown);
+        let (early, late) = (Pending::early(args, span), Pending::late(args, span));
+        let shown =
+            args.targets.iter().map(Target::shown).chain(args.rows.iter().flat_map(Rows::shown_targets));
         let shown = shown.chain(args.all.iter().map(|path| format!("all({})", spelled(path)))).collect();
-        let facts = facts(shown, args.tags.iter().map(Tag::shown).collect(), args.at, false);
+        let facts = facts(shown, args.all_tags().map(Tag::shown).collect(), args.at, false);
         let publish = publish(signature);
         if args.at == At::Before {
-            let before = quote_spanned!(span=> #runtime::Guard::new([#(#early),*]).apply([]) #publish;);
+            let before = quote_spanned!(span=> #runtime::Guard::new(#early).apply([]) #publish;);
             let nothing = TokenStream::new();
             return Self {
                 facade,
@@ -72,8 +68,8 @@ impl Wrapping {
             };
         }
         let apply = match args.at {
-            At::Commit => quote_spanned!(span=> __guard.add([#(#late),*]);),
-            _ => quote_spanned!(span=> __guard.apply([#(#late),*]) #publish;),
+            At::Commit => quote_spanned!(span=> __guard.add(#late);),
+            _ => quote_spanned!(span=> __guard.apply(#late) #publish;),
         };
         let after_ok = match &args.when {
             None => apply.clone(),
@@ -90,13 +86,13 @@ impl Wrapping {
             _ => quote_spanned!(span=> __guard.defuse();),
         };
         let guard = match &args.transaction {
-            None => on_connections(quote_spanned!(span=> #runtime::Guard::new([#(#early),*])), signature),
+            None => on_connections(quote_spanned!(span=> #runtime::Guard::new(#early)), signature),
             Some(transaction) => {
                 let list = commit_list(transaction);
                 // `when` needs the result, so nothing is added before the body has run.
                 let method = if args.when.is_none() { "adding" } else { "holding" };
                 let method = Ident::new(method, span);
-                quote_spanned!(span=> #runtime::CommitGuard::#method(#list, [#(#early),*]))
+                quote_spanned!(span=> #runtime::CommitGuard::#method(#list, #early))
             }
         };
         let before = quote_spanned!(span=> let __guard = #guard;);
@@ -232,9 +228,8 @@ impl Wrapping {
 
 /// The targets of the guard, and what is known before the body of those that need its result.
 fn targets_of_guard(args: &Invalidates, span: Span) -> TokenStream {
-    let functions = args.targets.iter().filter(|target| target.needs_result()).map(Target::site);
-    let tags = args.tags.iter().filter(|tag| tag.needs_result());
-    let tags = tags.filter_map(|tag| tag.shown().split(['{', '}']).next().map(str::to_owned));
+    let functions = args.late_targets().map(Target::site);
+    let tags = args.late_tags().filter_map(|tag| tag.shown().split(['{', '}']).next().map(str::to_owned));
     quote_spanned!(span=> __guard.targets(&[#(#functions),*], &[#(#tags),*]))
 }
 
@@ -255,44 +250,9 @@ fn publish(signature: &Signature) -> TokenStream {
     if signature.is_async() { quote!(.wait().await) } else { quote!(.wait_blocking()) }
 }
 
-/// The invalidation of one entry, to be applied later.
-fn pending_entry(target: &Target) -> TokenStream {
-    let entry = target.on_handle("entry");
-    quote_spanned!(generated(target.path.span())=> #entry.pending())
-}
-
-fn all_of(path: &syn::Path) -> TokenStream {
-    Target { path: path.clone(), arguments: Vec::new() }.on_handle("pending_all")
-}
-
 /// The list of a transaction.
 fn commit_list(transaction: &Expr) -> TokenStream {
     let runtime = runtime_at(transaction.span());
     let given = quote_spanned!(generated(transaction.span())=> &(#transaction));
     call_over(quote!(#runtime::commit_list), given, transaction)
-}
-
-fn pending_tag(tag: &Tag, cache: Option<&Cache>, signature: &Signature) -> TokenStream {
-    let span = generated(signature.span());
-    let runtime = runtime_at(span);
-    let tag = match tag {
-        Tag::Template { statements, .. } => quote_spanned!(span=> #runtime::tag(|__key| { #statements })),
-        Tag::Expr(expr) => {
-            let runtime = runtime_at(expr.span());
-            call_over(quote!(#runtime::tag_of), expr.to_token_stream(), expr)
-        }
-    };
-    let (choice, given) = match cache {
-        None => (quote!(Default), quote!(#runtime::None)),
-        Some(Cache::Named(name)) => (quote!(Named(#name)), quote!(#runtime::None)),
-        Some(Cache::Expr(expr)) => {
-            let runtime = runtime_at(expr.span());
-            let at = generated(expr.span());
-            let cache = call_over(quote!(#runtime::cache_of), quote_spanned!(at=> &(#expr)), expr);
-            (quote!(Expression), quote!(#runtime::Some(#cache)))
-        }
-    };
-    quote_spanned!(span=> #runtime::pending_tag(
-        #runtime::CacheChoice::#choice, #given, &#tag,
-    ))
 }

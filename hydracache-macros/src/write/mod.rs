@@ -2,8 +2,12 @@
 
 mod cache_put;
 mod emit;
+mod entries;
 mod invalidates;
 mod lending;
+mod pending;
+mod rows;
+mod tags;
 mod timing;
 
 use proc_macro2::TokenStream;

@@ -27,7 +27,7 @@ impl CommitGuard {
     /// For invalidations that are known before the write. They are added now and take effect only after a
     /// commit.
     #[track_caller]
-    pub fn adding<const N: usize>(list: &CommitList, pending: [PendingInvalidation; N]) -> Self {
+    pub fn adding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
         let place = Location::caller();
         for pending in pending {
             list.add_pending(pending, place);
@@ -37,8 +37,8 @@ impl CommitGuard {
 
     /// For invalidations that depend on the outcome of the write. They are added when it is known.
     #[track_caller]
-    pub fn holding<const N: usize>(list: &CommitList, pending: [PendingInvalidation; N]) -> Self {
-        Self { list: list.clone(), held: pending.into(), place: Location::caller() }
+    pub fn holding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
+        Self { list: list.clone(), held: Vec::from_iter(pending), place: Location::caller() }
     }
 
     /// Nothing was written: adds nothing.
@@ -47,7 +47,7 @@ impl CommitGuard {
     }
 
     /// Adds all invalidations after the write, with those that are known only now.
-    pub fn add<const N: usize>(mut self, more: [PendingInvalidation; N]) {
+    pub fn add(mut self, more: impl IntoIterator<Item = PendingInvalidation>) {
         let held = mem::take(&mut self.held);
         for pending in held.into_iter().chain(more) {
             self.list.add_pending(pending, self.place);

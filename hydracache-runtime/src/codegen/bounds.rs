@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::cache::HydraCache;
 use crate::codegen::Writing;
 use crate::error::LoadError;
-use crate::tag::Tag;
+use crate::tag::{Tag, TagList};
 
 /// An expression that is used as a tag.
 #[diagnostic::on_unimplemented(
@@ -22,6 +22,25 @@ pub trait GivenTag: Into<Tag> {}
 
 #[diagnostic::do_not_recommend]
 impl<T: Into<Tag>> GivenTag for T {}
+
+/// An expression that is used as a list of tags.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a list of tags",
+    label = "this is not a list of tags",
+    note = "`tags` takes a collection or an iterator of `String`, `&String`, `&str` or `hydracache::Tag`",
+    note = "for one tag, write `tags = [tag]`; for a tag of each row, write `for id in ids {{ tags = [\"user:{{id}}\"] }}`"
+)]
+pub trait GivenTags {
+    /// The tags.
+    fn into_tags(self) -> Vec<Tag>;
+}
+
+#[diagnostic::do_not_recommend]
+impl<I: IntoIterator<Item: Into<Tag>>> GivenTags for I {
+    fn into_tags(self) -> Vec<Tag> {
+        self.tags().collect()
+    }
+}
 
 /// An expression that is used as a cache.
 #[diagnostic::on_unimplemented(
@@ -241,6 +260,11 @@ pointers!(&T, &mut T, Box<T>, Rc<T>, Arc<T>, LazyLock<T>);
 /// Converts an expression into a tag.
 pub fn tag_of(given: impl GivenTag) -> Tag {
     given.into()
+}
+
+/// Converts an expression into tags.
+pub fn tags_of(given: impl GivenTags) -> Vec<Tag> {
+    given.into_tags()
 }
 
 /// The cache of an expression.

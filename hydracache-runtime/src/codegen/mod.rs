@@ -45,11 +45,13 @@ mod locate;
 mod lookup;
 mod missing_argument;
 mod named_loader;
+mod only_warned;
 pub mod probes;
 mod refresh;
 mod request;
 mod return_type;
 mod transaction;
+mod value_members;
 mod write;
 mod write_body;
 
@@ -90,21 +92,23 @@ pub use self::missing_argument::{LeftOut, left_out};
 pub use self::named_loader::{
     ArgumentsToSend, SentArguments, begin_blocking_load, begin_load, provided_instance,
 };
+pub use self::only_warned::OnlyWarned;
 pub use self::refresh::Refresh;
 pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
 pub use self::transaction::{TransactionState, TransactionWatch};
+pub use self::value_members::members_of;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{
     GivenAgain, GivenArgument, GivenCache, GivenCarrier, GivenError, GivenOption, GivenProvided,
-    GivenReceiver, GivenResult, GivenSent, GivenTag, GivenValue, SaidResult, again, cache_of,
+    GivenReceiver, GivenResult, GivenSent, GivenTag, GivenTags, GivenValue, SaidResult, again, cache_of,
     can_be_remembered, can_fail, carries_errors_of_the_cache, copy_of, is_none, is_result, own, own_receiver,
-    tag_of, value_for,
+    tag_of, tags_of, value_for,
 };
 pub use crate::entry::cached::Cached;
 pub use crate::entry::lingering::measure_values;

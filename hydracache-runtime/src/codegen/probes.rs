@@ -3,7 +3,6 @@
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
-pub use super::missing_argument::{CannotMatter as _, MayMatter as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};
 pub use super::return_type::PlainShape as _;
 pub use crate::load::error_sharing::{

@@ -57,8 +57,12 @@ pub struct Guard {
 impl Guard {
     /// A guard with the invalidations that are known before the write.
     #[track_caller]
-    pub fn new<const N: usize>(pending: [PendingInvalidation; N]) -> Self {
-        Self { pending: pending.into(), connections: Connections::default(), place: Location::caller() }
+    pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
+        Self {
+            pending: Vec::from_iter(pending),
+            connections: Connections::default(),
+            place: Location::caller(),
+        }
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -91,7 +95,7 @@ impl Guard {
 
     /// Invalidates after the write, with the invalidations that are known only now. The result waits for
     /// other processes.
-    pub fn apply<const N: usize>(mut self, more: [PendingInvalidation; N]) -> Published {
+    pub fn apply(mut self, more: impl IntoIterator<Item = PendingInvalidation>) -> Published {
         let (pending, place) = (mem::take(&mut self.pending), self.place);
         let mut panicked = None;
         let applied = pending.into_iter().chain(more).filter_map(|pending| {

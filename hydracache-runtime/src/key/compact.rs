@@ -13,7 +13,7 @@ const WORDS: usize = 11;
 const HEAD: usize = 3;
 
 /// The number of values in a compact key. Their kinds share a word.
-const VALUES: u32 = 8;
+pub(super) const VALUES: u32 = 8;
 
 /// The longest text in a compact key, in bytes.
 const MAX_TEXT: usize = 8 * WORDS;
@@ -57,6 +57,13 @@ impl Kind {
     pub(super) const NEXT: Self = Self(22);
     /// A segment without values.
     const EMPTY: Self = Self(23);
+    pub(super) const F32: Self = Self(24);
+    pub(super) const F64: Self = Self(25);
+    /// A byte of a path that is not UTF-8.
+    pub(super) const BYTE: Self = Self(26);
+    pub(super) const DURATION: Self = Self(27);
+    pub(super) const SOCKET_V4: Self = Self(28);
+    pub(super) const SOCKET_V6: Self = Self(29);
     /// A text without bytes. Longer ones follow, up to [`MAX_TEXT`].
     const TEXT: u8 = 32;
 
@@ -289,7 +296,8 @@ fn short_text(bytes: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use std::collections::HashMap;
-    use std::net::Ipv4Addr;
+    use std::net::{Ipv4Addr, SocketAddrV4};
+    use std::time::Duration;
 
     use crate::key::{KeyBuf, KeySegment, SegmentWriter};
 
@@ -313,7 +321,7 @@ mod tests {
 
     #[test]
     fn keys_with_the_same_compact_form_have_the_same_text() {
-        let values: [Value; 18] = [
+        let values: [Value; 24] = [
             |out| 0_u64.write_segment(out),
             |out| 0_i8.write_segment(out),
             |out| (-1_i64).write_segment(out),
@@ -333,6 +341,13 @@ mod tests {
             |out| Some("%-").write_segment(out),
             |out| Vec::<u64>::new().write_segment(out),
             |out| Ipv4Addr::UNSPECIFIED.write_segment(out),
+            |out| SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0).write_segment(out),
+            |out| Duration::ZERO.write_segment(out),
+            // These have the same bits.
+            |out| 0x80_u64.write_segment(out),
+            |out| f32::from_bits(0x80).write_segment(out),
+            |out| f64::from_bits(0x80).write_segment(out),
+            |out| c"\x80".write_segment(out),
         ];
         let one_value = values.iter().map(|&value| vec![value]);
         let two_values = values.iter().flat_map(|&one| values.iter().map(move |&other| vec![one, other]));

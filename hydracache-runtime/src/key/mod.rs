@@ -2,14 +2,19 @@
 
 mod buffer;
 mod builder;
+mod collections;
 mod compact;
 pub(crate) mod digest;
+mod composite;
+mod float;
 mod foreign;
 mod ignore_case;
 mod limit;
 mod segment;
+mod serialized;
 pub(crate) mod spelling;
 pub(crate) mod stored;
+mod system;
 mod versions;
 pub(crate) mod zones;
 
@@ -26,6 +31,7 @@ pub use ignore_case::{EntityId, IgnoreCase};
 pub use limit::MAX_KEY_BYTES;
 pub use segment::{KeySegment, SegmentWriter};
 pub use stored::STORED_KEY_BYTES;
+pub use serialized::Serialized;
 
 pub(crate) use compact::{CompactKey, KeyHead, KeyParts, KeyRest};
 pub(crate) use limit::{Writer, check_key, is_within};

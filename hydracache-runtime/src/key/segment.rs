@@ -5,6 +5,7 @@
 //! - `%-` is `None`, or the end of a list.
 //! - `%+` precedes a list element, and a `Some` whose text could start with a marker.
 //! - `%,` separates or ends the values inside one segment.
+//! - `%80` to `%FF` are bytes that are not UTF-8.
 //!
 //! The text of each type can be parsed from left to right without looking back. So no two values have the
 //! same text.
@@ -12,21 +13,30 @@
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
 use std::borrow::Cow;
+use std::fmt::{self, Write as _};
 use std::num;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use super::buffer::KeyBuf;
-use super::compact::Kind;
+use super::compact::{Kind, VALUES};
 
 /// A value that can be a segment of a key or a tag.
 ///
-/// Implemented for integers, `bool`, `char`, strings, IP addresses, `Option`, tuples, slices, `Vec`,
-/// references and smart pointers. The features `uuid`, `chrono` and `time` add the ids, dates and times of
-/// these crates. Use `#[derive(KeySegment)]` for your own types.
+/// | implemented for | remarks |
+/// |---|---|
+/// | integers, `NonZero`, `bool`, `char`, strings | |
+/// | `f32`, `f64` | By their bits: `0.0` and `-0.0` have different keys, and so do `0.3` and `0.1 + 0.2`. |
+/// | `Path`, `OsStr`, `CStr` and their owned forms | By their bytes: `a/b` and `a//b` have different keys. |
+/// | `Duration`, `SystemTime`, IP and socket addresses | |
+/// | slices, arrays, `Vec`, `VecDeque`, `LinkedList`, tuples of up to 12 | |
+/// | `HashSet`, `BTreeSet`, `BinaryHeap`, `HashMap`, `BTreeMap` | The order does not count. Each call sorts the members. |
+/// | `Option`, `Result`, ranges, `Bound`, `Ordering`, `Reverse`, `Wrapping`, `Saturating`, `PhantomData` | |
+/// | references, `Box`, `Rc`, `Arc`, `Cow` | Like the value itself. |
+/// | ids, dates and times of `uuid`, `chrono` and `time` | With the features of these names. |
 ///
-/// Floating-point numbers are not supported: `0.0` and `-0.0` are equal but print differently, and `NaN` is
-/// not equal to itself. Convert them first, for example `(price * 100.0) as i64`.
+/// Use `#[derive(KeySegment)]` for your own types, and [`Serialized`](super::Serialized) for those of other
+/// crates.
 ///
 /// ```
 /// use hydracache_runtime::{CacheKeyBuilder, KeySegment, SegmentWriter};
@@ -46,7 +56,8 @@ use super::compact::Kind;
     label = "this type does not implement `KeySegment`",
     note = "for your own type, add `#[derive(hydracache::KeySegment)]`, or use one of its fields, as in \
             `key = \"user:{{user.id}}\"`",
-    note = "for a floating-point number, use a rounded integer, as in `key = (price * 100.0) as i64`",
+    note = "for a type that implements `Serialize`, use `hydracache::Serialized`, as in \
+            `key = (id, hydracache::Serialized(&filter))`",
     note = "for an argument that does not change the result, such as a connection, add `skip(..)` to leave it out of the key"
 )]
 pub trait KeySegment {
@@ -147,6 +158,35 @@ impl<'a> SegmentWriter<'a> {
     #[inline]
     fn mark(&mut self, kind: Kind, mark: &str) {
         self.value(kind, [], |out| out.raw(mark));
+    }
+
+    /// Writes the elements of a list.
+    #[inline]
+    pub(super) fn list(&mut self, elements: impl IntoIterator<Item: KeySegment>) {
+        for element in elements {
+            self.mark(Kind::SOME, "%+");
+            element.write_segment(self);
+            self.mark(Kind::NEXT, "%,");
+        }
+        self.mark(Kind::NONE, "%-");
+    }
+
+    /// Whether only the compact form is wanted, and this many values do not fit into it.
+    pub(super) fn discards(&self, values: usize) -> bool {
+        matches!(&self.0, Sink::Stack(buffer) if !buffer.has_text()) && values > VALUES as usize
+    }
+
+    /// Like [`escaped`](Self::escaped), without an allocation for the text.
+    pub(super) fn formatted(&mut self, text: fmt::Arguments<'_>) {
+        struct Escaping<'o, 's>(&'o mut SegmentWriter<'s>);
+        impl fmt::Write for Escaping<'_, '_> {
+            fn write_str(&mut self, text: &str) -> fmt::Result {
+                self.0.escaped(text);
+                Ok(())
+            }
+        }
+        // Neither the writer nor the `Display` implementations of key segments fail.
+        let _ = Escaping(self).write_fmt(text);
     }
 
     #[inline]
@@ -281,6 +321,14 @@ impl KeySegment for char {
     }
 }
 
+impl KeySegment for num::NonZero<char> {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        self.get().write_segment(out);
+    }
+}
+
 impl KeySegment for str {
     const MAY_BEGIN_WITH_MARK: bool = false;
 
@@ -348,12 +396,7 @@ impl<T: KeySegment> KeySegment for Option<T> {
 
 impl<T: KeySegment> KeySegment for [T] {
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        for value in self {
-            out.mark(Kind::SOME, "%+");
-            value.write_segment(out);
-            out.mark(Kind::NEXT, "%,");
-        }
-        out.mark(Kind::NONE, "%-");
+        out.list(self);
     }
 }
 
@@ -397,4 +440,10 @@ tuples! {
     A B C D;
     A B C D E;
     A B C D E F;
+    A B C D E F G;
+    A B C D E F G H;
+    A B C D E F G H I;
+    A B C D E F G H I J;
+    A B C D E F G H I J K;
+    A B C D E F G H I J K L;
 }

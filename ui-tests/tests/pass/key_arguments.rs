@@ -50,7 +50,7 @@ fn expressions(id: Id, price: u64, name: &str) -> String {
     format!("{} {price} {name}", id.0)
 }
 
-#[cached(key = price.to_bits())]
+#[cached]
 fn float(price: f64) -> f64 {
     price
 }

@@ -25,6 +25,7 @@ pub mod function_made_by_a_macro;
 pub mod handles;
 pub mod impl_trait_arguments;
 pub mod key_arguments;
+pub mod left_out_arguments;
 pub mod library_style;
 pub mod lifetimes_and_bounds;
 pub mod macro_fragments;

@@ -110,7 +110,7 @@ impl Expansion<'_> {
         let (span, output) = (self.output_span(), &self.signature.output);
         let runtime = runtime_at(span);
         let said = |key: &str| self.args.span_of(key).is_some();
-        let mut checks = TokenStream::new();
+        let mut checks = self.check_members().unwrap_or_default();
         if self.is_asked_to_fail() {
             checks.extend(quote_spanned!(span=> #runtime::is_result::<#output>();));
         }

@@ -15,6 +15,7 @@ mod description;
 mod handle;
 pub(crate) mod key;
 pub(crate) mod loader;
+mod members;
 mod method_handle;
 mod parts;
 mod refresh;

@@ -154,7 +154,8 @@ impl Expansion<'_> {
             .map(|name| {
                 let span = generated(name.span());
                 let runtime = runtime_at(span);
-                quote_spanned!(span=> (&#runtime::left_out(&#name)).check();)
+                // Each `look` gets through one reference or container, as in `Option<&[Filter]>`.
+                quote_spanned!(span=> #runtime::left_out(&#name).look().look().look().look().check();)
             })
             .collect();
         if checks.is_empty() {
@@ -163,8 +164,7 @@ impl Expansion<'_> {
         let span = generated(self.signature.span());
         // The functions of a handle are in a block that has imported it.
         let import = (!self.is_in_handle()).then(|| self.import());
-        let runtime = runtime_at(span);
-        Some(quote_spanned!(span=> { #import use #runtime::probes::*; #(#checks)* }))
+        Some(quote_spanned!(span=> { #import #(#checks)* }))
     }
 
     /// The user's body as a second method, if the `impl` block has no `#[cached_impl]`.

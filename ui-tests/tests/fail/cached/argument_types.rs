@@ -33,15 +33,6 @@ mod argument_is_a_callback {
     }
 }
 
-mod argument_is_a_float {
-    use hydracache::cached;
-
-    #[cached]
-    fn f(price: f64, id: u64) -> u64 {
-        id + price as u64
-    }
-}
-
 mod argument_missing_from_the_key {
     use hydracache::{KeySegment, cached};
 

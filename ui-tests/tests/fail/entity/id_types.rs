@@ -1,14 +1,3 @@
-mod id_is_a_float {
-    use hydracache::HydraCacheEntity;
-
-    #[derive(HydraCacheEntity)]
-    #[hydracache(entity = "price")]
-    struct Price {
-        #[hydracache(id)]
-        amount: f64,
-    }
-}
-
 mod id_is_a_type_parameter_without_key_segment {
     use hydracache::HydraCacheEntity;
 

@@ -10,10 +10,17 @@ mod tag_of_another_type {
 mod tag_without_key_segment {
     use hydracache::invalidates;
 
-    #[invalidates(tags = ["price:{price}"])]
-    async fn save(price: f64) {
-        let _ = price;
+    #[invalidates(tags = ["at:{moment}"])]
+    async fn save(moment: std::time::Instant) {
+        let _ = moment;
     }
+}
+
+mod tags_are_no_list_of_tags {
+    use hydracache::invalidates;
+
+    #[invalidates(tags = ids)]
+    fn save(ids: &[u64]) {}
 }
 
 fn main() {}

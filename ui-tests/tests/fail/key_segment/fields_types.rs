@@ -16,12 +16,12 @@ mod field_borrows_what_has_no_key_segment {
     struct Scope<'a>(&'a Team, u8);
 }
 
-mod field_is_a_float {
+mod field_without_key_segment {
     use hydracache::KeySegment;
 
     #[derive(KeySegment)]
     struct Price {
-        amount: f64,
+        amount: std::fs::File,
         currency: String,
     }
 }
@@ -49,11 +49,11 @@ mod implemented_twice {
     }
 }
 
-mod only_field_is_a_float {
+mod only_field_without_key_segment {
     use hydracache::KeySegment;
 
     #[derive(KeySegment)]
-    struct Price(f64);
+    struct Price(std::fs::File);
 }
 
 mod struct_without_derive_inside {
@@ -72,8 +72,8 @@ mod two_fields_without_key_segment {
 
     #[derive(KeySegment)]
     struct Point {
-        x: f32,
-        y: f32,
+        x: std::time::Instant,
+        y: std::time::Instant,
     }
 }
 
@@ -84,7 +84,7 @@ mod type_argument_without_key_segment {
     struct Id<T>(T, u8);
 
     #[cached]
-    fn f(id: Id<f64>) -> u8 {
+    fn f(id: Id<std::fs::File>) -> u8 {
         id.1
     }
 }

@@ -24,9 +24,21 @@ fn derived(tenant: &Tenant, id: u64) -> u64 {
     u64::from(tenant.0) + id
 }
 
+#[derive(serde::Serialize)]
+struct Filter {
+    page: u64,
+}
+
+#[cached(key = (id, hydracache::Serialized(&filter)))]
+fn serialized(id: u64, filter: &Filter) -> u64 {
+    id + filter.page
+}
+
 #[test]
 fn runs() {
     crate::isolated(|| {
         assert_eq!(derived(&Tenant(1), 2), 3);
+        assert_eq!([1, 2, 1].map(|page| serialized(1, &Filter { page })), [2, 3, 2]);
+        assert_eq!(serialized::stats().loads, 2);
     });
 }

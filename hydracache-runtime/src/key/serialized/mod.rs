@@ -1,0 +1,84 @@
+//! [`Serialized`]: a part of a key for any type that implements `Serialize`.
+
+mod text;
+
+use std::any::type_name;
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use serde::Serialize;
+
+use self::text::{Failure, text_of};
+use super::{KeySegment, SegmentWriter};
+use crate::sync::PlainMutex;
+
+/// Makes a part of a key from a value that implements `Serialize`, such as a type of another crate.
+///
+/// In an attribute, write `key = Serialized(&filter)` or `key = (shop, Serialized(&filter))`. The value is
+/// serialized in each call, so `#[derive(KeySegment)]` is faster.
+///
+/// - The key contains **what `Serialize` writes**, with the names of types, fields and variants. Values that
+///   it writes alike share an entry. Beware of `#[serde(skip)]`, of a `serialize_with` that masks or rounds,
+///   and of untagged variants with the same content.
+/// - The **order** of fields and of maps does not count, not even in a map that keeps it. Nor does that of a
+///   `BinaryHeap`, or of a `HashSet` of the standard library or of `hashbrown`.
+/// - **Other sets** look like lists to serde, and so does a set with its own `serialize_with`. If their order
+///   varies, so does the key: a read may miss, and so may an invalidation by key. Give such entries a tag
+///   without the set, and invalidate that.
+/// - If `Serialize` **fails**, the call gets a key that no other call has, so the function runs each time.
+///   The first failure of a type is logged as a warning.
+///
+/// ```
+/// use std::collections::HashSet;
+/// use hydracache_runtime::{CacheKeyBuilder, Serialized};
+///
+/// #[derive(serde::Serialize)]
+/// struct Filter {
+///     page: u32,
+///     colours: HashSet<&'static str>,
+/// }
+///
+/// let filter = Filter { page: 2, colours: HashSet::from(["red", "blue"]) };
+/// let key = CacheKeyBuilder::new().segment(Serialized(&filter)).build();
+/// assert_eq!(key.as_str(), r#"Filter{colours=["blue","red"],page=2u32}"#);
+/// ```
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Serialized<T>(pub T);
+
+impl<T: Serialize> KeySegment for Serialized<T> {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        match text_of(&self.0) {
+            Ok(text) => out.text(&text),
+            Err(failure) => write_failed(type_name::<T>(), &failure, out),
+        }
+    }
+}
+
+/// In a key, each failure has its own text. In a tag, all have the same, so that a write reaches them. No
+/// value has a text that starts with `!`.
+#[cold]
+fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'_>) {
+    static WARNED: PlainMutex<BTreeSet<&str>> = PlainMutex::new(BTreeSet::new());
+    if WARNED.lock().insert(name) {
+        tracing::warn!(
+            "a `{name}` in a key cannot be serialized, so calls with it never hit: {failure}; correct its `Serialize`, \
+             or make the key from its fields"
+        );
+    }
+    let is_tag = out.note_ignored_case();
+    out.text("!");
+    if !is_tag {
+        out.text(&unique_text());
+    }
+}
+
+/// The count differs within a process, the rest between processes, also after a `fork`.
+fn unique_text() -> String {
+    static COUNT: AtomicU64 = AtomicU64::new(0);
+    let count = COUNT.fetch_add(1, Ordering::Relaxed);
+    let random = || RandomState::new().hash_one(std::time::SystemTime::now());
+    format!("{count}.{:016x}{:016x}", random(), random())
+}

@@ -1,0 +1,204 @@
+//! The text of a value that implements `Serialize`. It looks like Rust, and can be parsed from left to right,
+//! so values that serde tells apart have different texts.
+//!
+//! The formats of libraries do not serve: JSON writes `None`, `Some(None)` and `NaN` alike, postcard leaves
+//! out names, and neither sorts a map.
+
+mod parts;
+
+use std::any::type_name;
+use std::fmt;
+
+use serde::ser::{self, Serialize, Serializer};
+
+use self::parts::Parts;
+use crate::key::{KeySegment, SegmentWriter};
+
+/// The error of a `Serialize` implementation.
+#[derive(Debug)]
+pub(super) struct Failure(String);
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+impl ser::Error for Failure {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        Self(message.to_string())
+    }
+}
+
+pub(super) type Text = Result<String, Failure>;
+
+pub(super) fn text_of<T: Serialize + ?Sized>(value: &T) -> Text {
+    value.serialize(ToText)
+}
+
+/// The name of a type, a variant or a field. `#[serde(rename)]` allows any text.
+fn name(name: &str) -> String {
+    let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    if is_plain { name.to_owned() } else { quoted('`', name) }
+}
+
+fn variant(of: &str, variant: &str) -> String {
+    format!("{}.{}", name(of), name(variant))
+}
+
+/// Not by `Debug`, whose escapes depend on the compiler's version of Unicode.
+fn quoted(quote: char, text: &str) -> String {
+    let mut quoted = String::with_capacity(text.len() + 2);
+    quoted.push(quote);
+    for character in text.chars() {
+        if character == quote || character == '\\' {
+            quoted.push('\\');
+        }
+        quoted.push(character);
+    }
+    quoted.push(quote);
+    quoted
+}
+
+/// A number with its type, which may be all that tells the variants of an untagged enum apart.
+fn number(value: impl KeySegment, suffix: &str) -> String {
+    let mut text = String::new();
+    value.write_segment(&mut SegmentWriter::heap(&mut text));
+    text + suffix
+}
+
+/// Whether equal values of this collection may differ in their order. serde has no notion of a set: only the
+/// name of the type shows it.
+fn is_unordered(collection: &str) -> bool {
+    let path = collection.trim_start_matches('&').split('<').next().unwrap_or_default();
+    let (library, name) = (path.split("::").next(), path.rsplit("::").next());
+    matches!(library, Some("std" | "alloc" | "hashbrown")) && matches!(name, Some("HashSet" | "BinaryHeap"))
+}
+
+struct ToText;
+
+macro_rules! numbers {
+    ($($method:ident($t:ty)),*) => {$(
+        fn $method(self, value: $t) -> Text {
+            Ok(number(value, stringify!($t)))
+        }
+    )*};
+}
+
+impl Serializer for ToText {
+    type Ok = String;
+    type Error = Failure;
+    type SerializeSeq = Parts;
+    type SerializeTuple = Parts;
+    type SerializeTupleStruct = Parts;
+    type SerializeTupleVariant = Parts;
+    type SerializeMap = Parts;
+    type SerializeStruct = Parts;
+    type SerializeStructVariant = Parts;
+
+    numbers! {
+        serialize_u8(u8), serialize_u16(u16), serialize_u32(u32), serialize_u64(u64), serialize_u128(u128),
+        serialize_i8(i8), serialize_i16(i16), serialize_i32(i32), serialize_i64(i64), serialize_i128(i128),
+        serialize_f32(f32), serialize_f64(f64)
+    }
+
+    fn serialize_bool(self, value: bool) -> Text {
+        Ok(value.to_string())
+    }
+
+    fn serialize_char(self, value: char) -> Text {
+        Ok(quoted('\'', value.encode_utf8(&mut [0; 4])))
+    }
+
+    fn serialize_str(self, value: &str) -> Text {
+        Ok(quoted('"', value))
+    }
+
+    fn serialize_bytes(self, value: &[u8]) -> Text {
+        let digits = value.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+        Ok(['#'].into_iter().chain(digits.filter_map(|digit| char::from_digit(digit.into(), 16))).collect())
+    }
+
+    fn serialize_none(self) -> Text {
+        Ok("None".to_owned())
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Text {
+        Ok(format!("Some[{}]", text_of(value)?))
+    }
+
+    fn serialize_unit(self) -> Text {
+        Ok("_".to_owned())
+    }
+
+    fn serialize_unit_struct(self, of: &'static str) -> Text {
+        Ok(name(of) + "()")
+    }
+
+    fn serialize_unit_variant(self, of: &'static str, _: u32, which: &'static str) -> Text {
+        Ok(variant(of, which) + "()")
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, of: &'static str, value: &T) -> Text {
+        Ok(format!("{}({})", name(of), text_of(value)?))
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        of: &'static str,
+        _: u32,
+        which: &'static str,
+        value: &T,
+    ) -> Text {
+        Ok(format!("{}({})", variant(of, which), text_of(value)?))
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Result<Parts, Failure> {
+        Ok(Parts::list())
+    }
+
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, members: I) -> Text {
+        let mut parts = if is_unordered(type_name::<I>()) { Parts::set() } else { Parts::list() };
+        members.into_iter().try_for_each(|member| parts.add(&member))?;
+        Ok(parts.finish())
+    }
+
+    fn serialize_tuple(self, _: usize) -> Result<Parts, Failure> {
+        Ok(Parts::tuple(String::new()))
+    }
+
+    fn serialize_tuple_struct(self, of: &'static str, _: usize) -> Result<Parts, Failure> {
+        Ok(Parts::tuple(name(of)))
+    }
+
+    fn serialize_tuple_variant(
+        self,
+        of: &'static str,
+        _: u32,
+        which: &'static str,
+        _: usize,
+    ) -> Result<Parts, Failure> {
+        Ok(Parts::tuple(variant(of, which)))
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Result<Parts, Failure> {
+        Ok(Parts::map(String::new()))
+    }
+
+    fn serialize_struct(self, of: &'static str, _: usize) -> Result<Parts, Failure> {
+        Ok(Parts::map(name(of)))
+    }
+
+    fn serialize_struct_variant(
+        self,
+        of: &'static str,
+        _: u32,
+        which: &'static str,
+        _: usize,
+    ) -> Result<Parts, Failure> {
+        Ok(Parts::map(variant(of, which)))
+    }
+}

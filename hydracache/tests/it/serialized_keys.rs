@@ -1,0 +1,130 @@
+//! Keys from `Serialize`, with `Serialized`.
+
+use std::collections::{BTreeMap, BinaryHeap, HashMap, HashSet};
+
+use hydracache::{Serialized, Tag, cached, invalidates};
+use serde::{Serialize, Serializer};
+use serde_json::json;
+
+use crate::key_types::{assert_told_apart, key};
+use crate::support::isolated_sync;
+
+#[derive(Serialize)]
+struct Id(u8);
+
+#[derive(Serialize)]
+enum Order {
+    Newest,
+    By(&'static str),
+    Between(u8, u8),
+    #[serde(rename = "Newest(),")]
+    Page {
+        size: u8,
+    },
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Any {
+    Nothing,
+    Small(u8),
+    Large(u64),
+    Float(f64),
+    Letter(char),
+    Text(&'static str),
+    Bytes(&'static std::ffi::CStr),
+    Id(Id),
+    Order(Order),
+    Maybe(Option<Box<Any>>),
+    List(Vec<Any>),
+}
+
+#[test]
+fn what_serde_tells_apart_has_its_own_entry() {
+    let values = [
+        Any::Nothing,
+        Any::Small(1),
+        Any::Large(1),
+        Any::Float(1.0),
+        Any::Float(f64::NAN),
+        Any::Letter('1'),
+        Any::Text("1"),
+        Any::Text("1u8"),
+        Any::Bytes(c"1"),
+        Any::Id(Id(1)),
+        Any::Order(Order::Newest),
+        Any::Order(Order::By("")),
+        Any::Order(Order::Between(1, 2)),
+        Any::Order(Order::Page { size: 1 }),
+        Any::Maybe(None),
+        Any::Maybe(Some(Box::new(Any::Maybe(None)))),
+        Any::List(vec![]),
+        Any::List(vec![Any::Nothing]),
+        Any::List(vec![Any::Text("a\",\"b")]),
+        Any::List(vec![Any::Text("a"), Any::Text("b")]),
+        Any::List(vec![Any::Text("b"), Any::Text("a")]),
+    ];
+    assert_told_apart(&values.map(Serialized));
+    let trees =
+        [json!(null), json!({}), json!([]), json!({"a": 1}), json!({"a": "1"}), json!({"a": {"a": 1}})];
+    assert_told_apart(&trees.map(Serialized));
+}
+
+#[test]
+fn the_text_looks_like_rust() {
+    let value = (Order::Between(1, 2), Some(-1.5), BTreeMap::from([("a:", [Id(7)].as_slice())]));
+    assert_eq!(key(Serialized(value)), r#"(Order.Between(1u8,2u8),Some[-1.5f64],{"a%3A"=[Id(7u8)]})"#);
+}
+
+#[derive(Serialize)]
+struct Filter {
+    ids: HashSet<u64>,
+    heap: BinaryHeap<u64>,
+    #[serde(flatten)]
+    rest: HashMap<String, HashSet<u64>>,
+}
+
+/// The same filter in another order.
+fn filter(first: u64) -> Filter {
+    let ids = || (first..first + 12).map(|id| id % 12);
+    let rest = ids().map(|id| (id.to_string(), ids().collect())).collect();
+    Filter { ids: ids().collect(), heap: ids().collect(), rest }
+}
+
+#[cached(key = (shop, Serialized(filter.ids.iter().min()), Serialized(&filter.rest["0"])))]
+fn by_parts(shop: u64, filter: &Filter) -> u64 {
+    shop + filter.ids.len() as u64
+}
+
+#[invalidates(by_parts(1, filter))]
+fn restock(filter: &Filter) {}
+
+#[test]
+fn the_order_of_maps_and_sets_does_not_count() {
+    assert_eq!((0..12).map(|first| key(Serialized(filter(first)))).collect::<HashSet<_>>().len(), 1);
+    isolated_sync(|| {
+        assert!((0..12).all(|first| by_parts(1, &filter(first)) == 13));
+        assert_eq!(by_parts::stats().loads, 1);
+        restock(&filter(5));
+        assert_eq!(by_parts::peek(1, &filter(0)), None);
+    });
+}
+
+struct Broken(u64);
+
+impl Serialize for Broken {
+    fn serialize<S: Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+        Err(serde::ser::Error::custom("it is broken"))
+    }
+}
+
+#[cached(key = Serialized(&broken))]
+fn number_of(broken: Broken) -> u64 {
+    broken.0
+}
+
+#[test]
+fn values_that_cannot_be_serialized_share_a_tag_but_no_entry() {
+    isolated_sync(|| assert!((0..50).all(|number| number_of(Broken(number)) == number)));
+    assert_eq!(Tag::entity("of", Serialized(Broken(1))), Tag::entity("of", Serialized(Broken(1))));
+}

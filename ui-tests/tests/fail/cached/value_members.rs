@@ -1,0 +1,21 @@
+mod member_of_a_tuple {
+    #[derive(Clone)]
+    struct Pattern;
+
+    #[hydracache::cached]
+    fn f(id: u64) -> (u64, Pattern) {
+        (id, Pattern)
+    }
+}
+
+mod member_of_a_tuple_inside_other_types {
+    #[derive(Clone)]
+    struct Row;
+
+    #[hydracache::cached]
+    async fn f<const N: usize>() -> Result<Option<Vec<(String, Row)>>, String> {
+        Ok(None)
+    }
+}
+
+fn main() {}
