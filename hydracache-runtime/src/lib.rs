@@ -113,7 +113,7 @@ pub use deprecated::Applied;
 pub use engine::{FillToken, tracked, tracked_sync, untracked, untracked_sync};
 pub use entry::Entry;
 pub use entry::cached::{Cached, Source};
-pub use entry::codec::{CacheCodec, CodecError, PostcardCodec, ReadValue};
+pub use entry::encoding::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};
 pub use entry::options::{CacheOptions, RefreshOptions};
 pub use entry::value::{CacheValue, MemoryValue};
 pub use error::{CacheError, CacheResult, Error, ErrorKind, LoadError};

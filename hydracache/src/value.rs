@@ -1,3 +1,3 @@
 //! What a cached value must implement, and the codecs that encode it.
 
-pub use hydracache_runtime::{CacheCodec, CacheValue, CodecError, MemoryValue, PostcardCodec, ReadValue};
+pub use hydracache_runtime::{CacheCodec, CacheValue, CodecError, MemoryValue, MessagePackCodec, PostcardCodec, ReadValue};

@@ -337,7 +337,7 @@ impl<K: Eq + Hash + Clone, T: Clone + Send + Sync + 'static, E> Batch<K, T, E> {
         // A fill has no dependencies.
         for (key, value) in values.into_iter().filter(|_| !self.first.has_read()) {
             if let Err(error) = store_extra(key, value, self.read_stamp) {
-                tracing::debug!(%error, "a bulk loader returned a value for another key, which could not be stored");
+                self.first.report_obstacle(crate::event::Obstacle::NotStored, &error);
             }
         }
         // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.

@@ -110,12 +110,18 @@ impl PeerValue {
         &self.dependencies
     }
 
-    /// The serialized value.
+    /// The [`fingerprint`](Self::fingerprint) of the value of a key.
+    pub(crate) fn fingerprint_of(key: &str) -> u64 {
+        xxhash_rust::xxh3::xxh3_64(key.as_bytes())
+    }
+
+    /// The value, as [`get_encoded`](crate::HydraCache::get_encoded) returns it.
     pub fn value(&self) -> &Bytes {
         &self.value
     }
 
-    /// Identifies the type of the value and the version of its function.
+    /// Identifies the key that the owner has computed from the arguments. If that is not the key of the call,
+    /// the arguments have not arrived whole, and the value is not used.
     pub fn fingerprint(&self) -> u64 {
         self.fingerprint
     }

@@ -11,7 +11,7 @@ use futures_util::future::{Either, FutureExt as _};
 use super::audit::{Again, Once, Runs};
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
-use super::locate::{Miss, Missed, log_bypass};
+use super::locate::{Miss, Missed};
 use super::named_loader::ArgumentsToSend;
 use super::request::Request;
 use super::{CachedFn, Description, ErrorOf, OutputOf, Returned, ValueOf};
@@ -19,7 +19,7 @@ use crate::engine::{Claim, Initiator, LoadMode, Missing};
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
 use crate::error::{Error, LoadError};
-use crate::event::Count;
+use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::key::StoreKey;
 use crate::load::Bypass;
@@ -144,8 +144,7 @@ fn uncached<V: Clone + Send + Sync + 'static, E>(
 /// A call whose options are invalid runs without the cache.
 #[cold]
 fn bypass_invalid(site: &'static CallSite, missing: &Missing, mode: LoadMode, error: &Error) {
-    missing.engine.count(missing.counters.as_ref(), Count::Bypassed);
-    log_bypass(site, error);
+    missing.engine.report_obstacle(missing.counters.as_ref(), site.escaped_namespace(), Obstacle::InvalidCall, error);
     if mode == LoadMode::ForceReload {
         // The new value cannot be stored, but it shows that the cached one is outdated.
         KeyOps::raw(&missing.engine).remove(missing.key.as_str(), Initiator::Caller).fire();
@@ -218,6 +217,7 @@ impl<F: CachedFn, R> Load<F, R> {
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         // A refresh wants a new value.
         if let Some(missed) = self.miss.as_mut().ok().filter(|_| self.request != Some(Request::Refresh)) {
+            Request::report_key(self.request, missed.key.as_str());
             missed.find_owner(self.function.describe().values.site, write);
         }
         self

@@ -7,7 +7,7 @@ use crate::cluster::{PeerCall, Session};
 use crate::engine::{Arrival, Engine};
 use crate::entry::Entry;
 use crate::error::{Error, ErrorKind};
-use crate::event::{Count, Counters};
+use crate::event::{Obstacle, Count, Counters};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
@@ -58,9 +58,7 @@ impl Missed {
                 let function = (site.name(), site.version());
                 self.at_owner = Some(Box::new(PeerCall::new(owner, key, function, arguments)));
             }
-            Err(error) => {
-                tracing::debug!(%error, "the owner of a key is not asked, because the arguments cannot be sent");
-            }
+            Err(error) => self.ops(site).report_obstacle(Obstacle::Arguments, &error),
         }
     }
 
@@ -133,8 +131,8 @@ pub(super) fn reach<'a, 'k>(
             Ok((function, key))
         }
         Err(error) => {
-            log_bypass(site, &error);
-            Err(bypass(&function, None))
+            function.ops().report_obstacle(Obstacle::InvalidCall, &error);
+            Err(Bypass::begin(&function.ops(), None, None))
         }
     }
 }
@@ -178,12 +176,6 @@ pub(super) fn bypass_key(
     let bypass = Bypass::begin(ops, key, None)?;
     bypass.note_tags(spellings.map(Into::into).as_slice());
     Some(bypass)
-}
-
-pub(super) fn log_bypass(site: &'static CallSite, error: &Error) {
-    if site.complains_first() {
-        tracing::warn!(function = site.name(), %error, "the call bypasses the cache; further calls that do are counted, but not logged");
-    }
 }
 
 #[cold]

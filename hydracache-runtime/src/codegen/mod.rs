@@ -36,6 +36,7 @@ mod bulk;
 mod captures;
 mod deprecated;
 mod entry_ref;
+mod equality;
 mod expressions;
 mod front;
 mod function;

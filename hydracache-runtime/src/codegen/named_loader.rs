@@ -10,14 +10,15 @@ use serde::Serialize;
 use tokio::runtime::Handle;
 
 use super::Returned;
-use super::request::{with_origin, with_origin_blocking};
+use super::request::{Report, with_origin, with_origin_blocking};
 use crate::cluster::PeerValue;
 use crate::codegen::bounds::GivenSent;
 use crate::engine::{Engine, noted_in, track_in, with_reads};
-use crate::entry::cached::Origin;
-use crate::entry::codec::fingerprint;
+use crate::entry::encoding::{self, PostcardCodec};
+use crate::event::Obstacle;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::CallSite;
+use crate::functions::for_peers::report_obstacle;
 use crate::functions::loader::{Loading, decode_first, encode, no_rest, not_provided};
 use crate::functions::runtime::Runtime;
 use crate::functions::runtime::with_function;
@@ -96,12 +97,12 @@ pub fn begin_load<R>(
     tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
 ) -> Loading
 where
-    R: Returned<Value: Serialize, Error: 'static> + 'static,
+    R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
 {
     Box::pin(async move {
         let asked = Asked::of(site);
-        let (output, origin) = noted_in(asked.reads.clone(), with_origin(site, call)).await;
-        finish::<R>(site, output, origin, tell).map(|value| asked.answer(value))
+        let (output, report) = noted_in(asked.reads.clone(), with_origin(site, call)).await;
+        finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
     })
 }
 
@@ -112,11 +113,11 @@ pub fn begin_blocking_load<R>(
     tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
 ) -> Loading
 where
-    R: Returned<Value: Serialize, Error: 'static> + 'static,
+    R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
 {
     let load = move |asked: Asked| {
-        let (output, origin) = track_in(asked.reads.as_ref(), || with_origin_blocking(site, call));
-        finish::<R>(site, output, origin, tell).map(|value| asked.answer(value))
+        let (output, report) = track_in(asked.reads.as_ref(), || with_origin_blocking(site, call));
+        finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
     };
     Box::pin(async move {
         let asked = Asked::of(site);
@@ -137,6 +138,7 @@ where
 struct Asked {
     reads: Option<Arc<Reads>>,
     by_peer_of: Option<Arc<Engine>>,
+    is_for_peer: bool,
 }
 
 impl Asked {
@@ -148,32 +150,33 @@ impl Asked {
         Self {
             reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.ledger(), 0)).or(around),
             by_peer_of,
+            is_for_peer: is_peer,
         }
     }
 
-    fn answer(self, value: PeerValue) -> PeerValue {
+    fn answer<V>(self, site: &'static CallSite, value: &V, report: Report) -> CacheResult<PeerValue>
+    where
+        V: Serialize + Send + Sync + 'static,
+    {
+        let bytes = if self.is_for_peer {
+            encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version())
+                .inspect_err(|error| report_obstacle(site, Obstacle::NotEncoded, error))?
+        } else {
+            encode(site.name(), "the value", value)?
+        };
         let sent =
             self.by_peer_of.zip(self.reads).map(|(engine, reads)| engine.dependencies_for_peer(&reads));
-        value.with_dependencies(sent.unwrap_or_default())
+        let value = PeerValue::new(bytes, report.key.unwrap_or_default(), report.origin().age);
+        Ok(value.with_dependencies(sent.unwrap_or_default()))
     }
 }
 
-fn finish<R>(
+fn finish<R: Returned>(
     site: &CallSite,
     output: R::Output,
-    origin: Origin,
     tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
-) -> CacheResult<PeerValue>
-where
-    R: Returned<Value: Serialize>,
-{
-    match R::split(output) {
-        Ok(value) => {
-            let bytes = encode(site.name(), "the value", &value)?;
-            Ok(PeerValue::new(bytes, fingerprint(type_name::<R::Value>(), site.version()), origin.age))
-        }
-        Err(error) => Err(Error::load(site.name(), tell(error))),
-    }
+) -> CacheResult<R::Value> {
+    R::split(output).map_err(|error| Error::load(site.name(), tell(error)))
 }
 
 /// Selected if `E` converts into a boxed error.

@@ -2,6 +2,7 @@
 //! glob import hides no name of the user's code.
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
+pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasPartialEq as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};
 pub use super::return_type::PlainShape as _;

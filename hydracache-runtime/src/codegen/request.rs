@@ -9,6 +9,7 @@ use std::future::{Future, poll_fn};
 use std::pin::pin;
 
 use super::{CachedFn, Entries, OutputOf, Returned};
+use crate::cluster::PeerValue;
 use crate::entry::cached::Origin;
 use crate::functions::call_site::CallSite;
 use crate::memory::ThisThread;
@@ -25,7 +26,24 @@ pub(super) enum Request {
 
 thread_local! {
     static REQUESTED: Cell<Option<(&'static CallSite, Request)>> = const { Cell::new(None) };
-    static REPORTED: Cell<Option<Origin>> = const { Cell::new(None) };
+    static REPORTED: Cell<Report> = const { Cell::new(Report::NONE) };
+}
+
+/// What a look-up tells `fetch`.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Report {
+    origin: Option<Origin>,
+    /// See [`PeerValue::fingerprint`](crate::PeerValue::fingerprint).
+    pub(super) key: Option<u64>,
+}
+
+impl Report {
+    const NONE: Self = Self { origin: None, key: None };
+
+    /// Without a report the function did not use the cache.
+    pub(super) fn origin(self) -> Origin {
+        self.origin.unwrap_or(Origin::UNCACHED)
+    }
 }
 
 impl Request {
@@ -39,6 +57,15 @@ impl Request {
         })
     }
 
+    /// Reports the key of a call to `fetch`.
+    #[inline]
+    pub(super) fn report_key(request: Option<Self>, key: &str) {
+        if request == Some(Self::Fetch) {
+            let key = Some(PeerValue::fingerprint_of(key));
+            REPORTED.with(|reported| reported.set(Report { key, ..reported.get() }));
+        }
+    }
+
     /// Creates the return value of a call, and reports its origin to `fetch`.
     #[inline]
     pub(super) fn finish<R: Returned>(
@@ -47,7 +74,7 @@ impl Request {
         origin: impl Fn() -> Origin,
     ) -> R::Output {
         if request == Some(Self::Fetch) {
-            REPORTED.with(|reported| reported.set(Some(origin())));
+            REPORTED.with(|reported| reported.set(Report { origin: Some(origin()), ..reported.get() }));
         }
         R::join(result, origin)
     }
@@ -57,12 +84,12 @@ impl Request {
 struct Pending {
     site: &'static CallSite,
     request: Option<Request>,
-    reported: Option<Origin>,
+    reported: Report,
 }
 
 impl Pending {
     fn new(site: &'static CallSite, request: Request) -> Self {
-        Self { site, request: Some(request), reported: None }
+        Self { site, request: Some(request), reported: Report::NONE }
     }
 
     /// Runs the function, or polls its future once, with the request in place until the look-up has taken it.
@@ -74,6 +101,8 @@ impl Pending {
                 REQUESTED.with(|requested| requested.set(self.0));
             }
         }
+        // The call may be a part of the loader of another `fetch`.
+        let outer = REPORTED.with(|reported| reported.replace(self.reported));
         let result = match self.request {
             None => work(),
             Some(request) => {
@@ -88,13 +117,8 @@ impl Pending {
                 result
             }
         };
-        self.reported = REPORTED.with(Cell::take).or(self.reported);
+        self.reported = REPORTED.with(|reported| reported.replace(outer));
         result
-    }
-
-    /// Without a report the function did not use the cache.
-    fn origin(self) -> Origin {
-        self.reported.unwrap_or(Origin::UNCACHED)
     }
 
     async fn wait<Fut: Future>(&mut self, call: Fut) -> Fut::Output {
@@ -104,17 +128,17 @@ impl Pending {
 }
 
 /// Awaits a call of the function. Returns its output with the source and age of the value.
-pub(super) async fn with_origin<Fut: Future>(site: &'static CallSite, call: Fut) -> (Fut::Output, Origin) {
+pub(super) async fn with_origin<Fut: Future>(site: &'static CallSite, call: Fut) -> (Fut::Output, Report) {
     let mut pending = Pending::new(site, Request::Fetch);
     let output = pending.wait(call).await;
-    (output, pending.origin())
+    (output, pending.reported)
 }
 
 /// Like [`with_origin`], for a blocking function.
-pub(super) fn with_origin_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> (T, Origin) {
+pub(super) fn with_origin_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> (T, Report) {
     let mut pending = Pending::new(site, Request::Fetch);
     let output = pending.run(call);
-    (output, pending.origin())
+    (output, pending.reported)
 }
 
 /// The return type of `fetch`.
@@ -125,15 +149,15 @@ impl<F: CachedFn> Entries<'_, F> {
     pub fn fetch(self, call: impl Future<Output = OutputOf<F>>) -> impl Future<Output = FetchedOf<F>> {
         let call = with_origin(self.function.describe().values.site, call);
         async move {
-            let (output, origin) = call.await;
-            F::Returned::fetched(output, origin)
+            let (output, report) = call.await;
+            F::Returned::fetched(output, report.origin())
         }
     }
 
     /// Like [`fetch`](Self::fetch), for a blocking function.
     pub fn fetch_blocking(self, call: impl FnOnce() -> OutputOf<F>) -> FetchedOf<F> {
-        let (output, origin) = with_origin_blocking(self.function.describe().values.site, call);
-        F::Returned::fetched(output, origin)
+        let (output, report) = with_origin_blocking(self.function.describe().values.site, call);
+        F::Returned::fetched(output, report.origin())
     }
 }
 

@@ -12,7 +12,7 @@ use once_cell::race::OnceBox;
 use super::{Engine, EntrySettings};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
-use crate::event::{Count, Counters};
+use crate::event::{Obstacle, Count, Counters};
 use crate::flights::{Dismissal, Flight};
 use crate::key::StoreKey;
 use crate::memory::Noted;
@@ -170,5 +170,12 @@ impl fmt::Debug for Claim {
             .field("key", &self.key.as_str())
             .field("read_stamp", &self.read_stamp)
             .finish_non_exhaustive()
+    }
+}
+
+impl Claim {
+    /// See [`Engine::report_obstacle`].
+    pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
+        self.engine.report_obstacle(self.counters.as_ref(), self.cells.namespace_name(), obstacle, why);
     }
 }

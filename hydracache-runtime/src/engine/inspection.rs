@@ -66,13 +66,13 @@ impl Engine {
         self.flights.detached.0.load(Ordering::Relaxed)
     }
 
-    /// The size of an entry in bytes. In a cache bounded by entries it is estimated by encoding the value,
+    /// The size of an entry in bytes. In a cache bounded by entries it is estimated by serializing the value,
     /// which runs user code. A `memory_only` value without a byte form counts as empty.
     pub(crate) fn size_of(&self, key: &str, entry: &Entry) -> u64 {
         if self.config.in_bytes {
             return u64::from(entry.weight());
         }
-        let value = entry.stored.encoded_len(self.codec()).unwrap_or(0);
+        let value = entry.stored.weigh().unwrap_or(0);
         Self::with_overhead(value as u64, key, &entry.cells, entry.dependencies())
     }
 }

@@ -68,7 +68,7 @@ use std::time::Duration;
 
 use crate::audit::Auditor;
 use crate::cluster::{ClusterLease, Session};
-use crate::entry::codec::CacheCodec;
+use crate::entry::encoding::CacheCodec;
 use crate::error::Error;
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};

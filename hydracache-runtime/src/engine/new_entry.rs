@@ -155,7 +155,7 @@ impl Engine {
         }
         let value = match spec.settings.weight {
             Some(weight) => u64::from(weight),
-            None => new.content().encoded_len(self.codec()).map_err(|error| error.about(key))? as u64,
+            None => new.content().weigh().map_err(|error| error.about(key))? as u64,
         };
         let weight = Self::with_overhead(value, key, &spec.cells, spec.dependencies.as_ref());
         let limit = self.max_entry_weight(spec.dependencies.as_ref().map_or(0, |all| all.bytes()));

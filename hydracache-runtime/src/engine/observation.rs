@@ -1,5 +1,6 @@
 //! What the engine records for its observers, see [`observe`](crate::observe).
 
+use std::fmt::Display;
 use std::time::SystemTime;
 
 use smol_str::SmolStr;
@@ -8,7 +9,7 @@ use super::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::event::{
     CacheEventKind, CacheEventOrigin, CacheEvents, Counters, EventListener, Filter, ListenerHandle,
-    LoadFailure, MissReason, Profile, Watched,
+    LoadFailure, MissReason, Obstacle, Profile, Watched,
 };
 use crate::key::{KeyRef, StoreKey};
 use crate::nested::Name;
@@ -168,19 +169,23 @@ impl Engine {
         self.profile(function).note_read(key.split(':').next().unwrap_or_default());
     }
 
-    /// Records that a value stays out of the second tier. Warns once for each function.
-    pub(super) fn record_kept_from_tier(
+    /// Counts a lasting reason why a value is not stored or not shared. Its first case in a function, or in a
+    /// namespace of direct calls, is logged and shown on the live page.
+    #[cold]
+    pub(crate) fn report_obstacle(
         &self,
         function: Option<&Arc<Counters>>,
-        entry: &Entry,
-        why: &'static str,
+        namespace: &str,
+        obstacle: Obstacle,
+        why: &dyn Display,
     ) {
-        if self.profile(function).kept_from_tier.set(why).is_ok() {
+        let (count, _, effect, fix) = obstacle.facts();
+        self.count(function, count);
+        if self.profile(function).obstacles.add(obstacle, namespace, why) {
             tracing::warn!(
+                function = namespace,
                 cache = self.config.name,
-                namespace = entry.cells.namespace_name(),
-                "a value stays out of the second tier, because {why}; if it may lag behind what it reads, make it \
-                 `independent`, or use `untracked`"
+                "{effect}: {why}. {fix}. Further cases are counted, but not logged"
             );
         }
     }

@@ -1,11 +1,7 @@
 //! Counters, diagnostics and event subscriptions of a cache.
 
-use std::collections::HashSet;
-use std::time::Duration;
-
 use super::bus_worker::Link;
 use super::{Engine, EntryState};
-use crate::entry::Entry;
 use crate::event::queries::Queries;
 use crate::event::{CacheDiagnostics, CacheStats, Count, Counters, EventHub};
 use crate::store::Displaced;
@@ -21,8 +17,6 @@ pub(super) struct Tally {
     /// Counters of the annotated functions that use this cache. The cache adds them to its own.
     functions: PlainMutex<Vec<Arc<Counters>>>,
     queries: Queries,
-    /// Namespaces for which a load that took longer than the time to live was logged.
-    slow_namespaces: PlainMutex<HashSet<String>>,
 }
 
 impl Engine {
@@ -44,20 +38,6 @@ impl Engine {
 
     pub(crate) fn count_by(&self, count: Count, by: u64) {
         self.tally.direct.raise_by(count, by);
-    }
-
-    /// Warns that a load took longer than the time to live of its value. Once for each function or namespace.
-    pub(crate) fn warn_about_slow_load(&self, entry: &Entry, took: Duration) {
-        let namespace = entry.cells.namespace_name();
-        if self.tally.slow_namespaces.lock().insert(namespace.to_owned()) {
-            tracing::warn!(
-                cache = self.config.name,
-                namespace,
-                ?took,
-                "a load took longer than the time to live of its value, so the value is never returned from the cache; \
-                 use a longer time to live, or state one if the value inherits it; further loads like this are counted as `expired_loads`, but not logged"
-            );
-        }
     }
 
     /// The counts of calls without an annotated function.

@@ -11,7 +11,7 @@ use crate::entry::type_info::{Mode, TypeInfo};
 use crate::error::SharedError;
 use crate::sync::Arc;
 
-pub(super) type AnyValue = dyn Any + Send + Sync;
+pub(crate) type AnyValue = dyn Any + Send + Sync;
 
 /// The content of an entry. An entry and its content are in one allocation, so a hit reads fewer cache lines.
 pub trait Content: Any + Send + Sync {

@@ -15,14 +15,13 @@ use std::thread;
 use arrayvec::ArrayVec;
 
 use super::Entry;
-use super::codec::PostcardCodec;
 use crate::sync::PlainMutex;
 
 pub(super) const NOT_MEASURED: u8 = 0;
 const REFUSED: u8 = 1;
 const ADMITTED: u8 = 2;
 
-/// The largest value that needs no part of the budget, in encoded bytes.
+/// The largest value that needs no part of the budget, in bytes.
 const SMALL: usize = 4 << 10;
 
 /// The size of a value that cannot be measured.
@@ -78,7 +77,7 @@ pub fn measure_values() {
 }
 
 fn measure(entry: &Entry) {
-    let size = entry.stored.encoded_len(&PostcardCodec).unwrap_or(UNKNOWN);
+    let size = entry.stored.weigh().unwrap_or(UNKNOWN);
     if size > SMALL {
         if BUDGET.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size)).is_err() {
             return;

@@ -1,15 +1,15 @@
 //! One cache entry: its value, its tags and its expiry time.
 
 pub(crate) mod cached;
-pub(crate) mod codec;
 pub(crate) mod content;
-mod limited;
+pub(crate) mod encoding;
 pub(crate) mod lingering;
 pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
 mod type_info;
 pub(crate) mod value;
+mod weight;
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicU8, AtomicU32};
 use bytes::Bytes;
 use once_cell::race::OnceBox;
 
-use crate::entry::codec::CacheCodec;
+use crate::entry::encoding::CacheCodec;
 use crate::entry::content::Content;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
 use crate::error::Error;
@@ -254,9 +254,9 @@ impl Entry {
         Ok(Bytes::clone(self.rare.get_or_init(Box::default).bytes.get_or_init(|| encoded)))
     }
 
-    /// The value as bytes, which are not kept.
+    /// The value as bytes. New ones are not kept.
     pub(crate) fn encode_once(&self, codec: &dyn CacheCodec) -> Result<Bytes, Error> {
-        match self.stored.bytes() {
+        match self.stored.bytes().or_else(|| self.rare.get()?.bytes.get()) {
             Some(bytes) => Ok(Bytes::clone(bytes)),
             None => self.stored.encode(codec, self.version),
         }

@@ -1,14 +1,12 @@
 //! Reads the content of an entry: as a value of the requested type, or as bytes.
 
-use std::fmt::Display;
-
 use bytes::Bytes;
 
-use crate::entry::codec::{CacheCodec, Envelope, PostcardCodec, fingerprint, seal};
+use crate::entry::encoding::{CacheCodec, encode};
 use crate::entry::content::{CachedError, Content, Encoded, InEntry};
-use crate::entry::type_info::{Encodable, InMemory, TypeInfo};
+use crate::entry::type_info::{Encodable, InMemory};
 use crate::entry::value::ValueFormat;
-use crate::error::{Error, ErrorKind, SharedError};
+use crate::error::{Error, SharedError};
 use crate::event::Count;
 use crate::sync::Arc;
 
@@ -94,9 +92,7 @@ impl dyn Content {
     /// Encodes the value.
     pub(super) fn encode(&self, codec: &dyn CacheCodec, version: u32) -> Result<Bytes, Error> {
         let (value, info) = self.value().expect("a cached error is not encoded");
-        let (name, value) = (info.name(), info.serializable(value, "encoded")?);
-        seal(codec.id(), fingerprint(name, version), |out| codec.encode(value, out))
-            .map_err(|error| Error::new(ErrorKind::Encode, format!("`{name}` cannot be encoded: {error}")))
+        encode((value, info.serializable(value, "encoded")?), info.name(), codec, version)
     }
 
     /// A value of the same type as something that can be serialized. `None` if the type has no byte form.
@@ -111,17 +107,18 @@ impl dyn Content {
     pub(crate) fn value_hash(&self, codec: &dyn CacheCodec) -> Option<u64> {
         let (value, info) = self.value()?;
         let mut bytes = Vec::new();
-        codec.encode(info.serializable(value, "compared").ok()?, &mut bytes).ok()?;
+        let value = info.serializable(value, "compared").ok()?;
+        codec.encode(value, &mut bytes).ok().or_else(|| codec.fallback()?.encode(value, &mut bytes).ok())?;
         Some(xxhash_rust::xxh3::xxh3_64(&bytes))
     }
 
-    /// The size of the byte form, computed without encoding the value.
-    pub(crate) fn encoded_len(&self, codec: &dyn CacheCodec) -> Result<usize, Error> {
+    /// The estimated memory of the value, in bytes.
+    pub(crate) fn weigh(&self) -> Result<usize, Error> {
         if let Some(bytes) = self.bytes() {
             return Ok(bytes.len());
         }
         let (value, info) = self.value().expect("a cached error has a weight");
-        info.encoded_len(value, codec)
+        info.weigh(value)
     }
 }
 
@@ -133,66 +130,8 @@ impl Encoded {
         codec: &dyn CacheCodec,
         version: u32,
     ) -> Result<(), Error> {
-        let value = decode(&self.bytes, format, codec, version)?;
+        let value = format.decode(&self.bytes, codec, version)?;
         self.decoded.get_or_init(|| (Arc::new(value), format.info()));
         Ok(())
     }
-}
-
-/// Decodes a value from its envelope.
-pub(crate) fn decode<T>(
-    bytes: &[u8],
-    format: &ValueFormat<T>,
-    codec: &dyn CacheCodec,
-    version: u32,
-) -> Result<T, Error> {
-    let decode = format.decoder()?;
-    let envelope = Envelope::open(bytes)?;
-    check_origin(&envelope, format.info(), codec, version)?;
-    decode(envelope.payload, codec).map_err(|error| {
-        let name = format.info().name();
-        Error::new(ErrorKind::Decode, format!("the cached bytes cannot be decoded as `{name}`: {error}"))
-    })
-}
-
-/// Decodes a value that another node has sent.
-pub(crate) fn decode_from_peer<T>(
-    bytes: &[u8],
-    sent_fingerprint: u64,
-    format: &ValueFormat<T>,
-    version: u32,
-) -> Result<T, Error> {
-    let (decode, name) = (format.decoder()?, format.info().name());
-    let wrong = |why: &dyn Display| {
-        Error::new(ErrorKind::Decode, format!("the bytes of the other node do not hold a `{name}`: {why}"))
-    };
-    if format.fingerprint(version) != Some(sent_fingerprint) {
-        return Err(wrong(&"they hold another type, or another version of the function"));
-    }
-    decode(bytes, &PostcardCodec).map_err(|error| wrong(&error))
-}
-
-fn check_origin(
-    envelope: &Envelope<'_>,
-    info: &TypeInfo,
-    codec: &dyn CacheCodec,
-    version: u32,
-) -> Result<(), Error> {
-    if envelope.codec != codec.id() {
-        return Err(Error::new(
-            ErrorKind::Decode,
-            format!(
-                "the cached bytes were written by codec {}, but this cache uses codec {}",
-                envelope.codec,
-                codec.id()
-            ),
-        ));
-    }
-    if envelope.fingerprint != fingerprint(info.name(), version) {
-        return Err(Error::new(
-            ErrorKind::Decode,
-            format!("the cached bytes do not hold a `{}`, or hold another version of it", info.name()),
-        ));
-    }
-    Ok(())
 }

@@ -5,13 +5,14 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::entry::codec::CacheCodec;
+use crate::entry::weight;
 use crate::error::{Error, ErrorKind};
 
 /// Type information of a stored value: its name and how to serialize it.
 pub struct TypeInfo {
     name: fn() -> &'static str,
     serialize: Option<for<'a> fn(&'a (dyn Any + Send + Sync)) -> &'a dyn erased_serde::Serialize>,
+    weigh: fn(&(dyn Any + Send + Sync)) -> Option<usize>,
 }
 
 impl TypeInfo {
@@ -35,24 +36,15 @@ impl TypeInfo {
         Ok(serialize(value))
     }
 
-    /// The size of the byte form, computed without encoding the value.
-    pub(super) fn encoded_len(
-        &self,
-        value: &(dyn Any + Send + Sync),
-        codec: &dyn CacheCodec,
-    ) -> Result<usize, Error> {
-        let name = self.name();
-        let serialize = self.serialize.ok_or_else(|| {
-            Error::new(
-                ErrorKind::NotEncodable,
-                format!(
-                    "`{name}` is a memory-only value, so its size in bytes is unknown, but this cache is limited by \
-                     bytes: set a `weight`"
-                ),
-            )
-        })?;
-        codec.encoded_len(serialize(value)).map_err(|error| {
-            Error::new(ErrorKind::Encode, format!("the size of `{name}` cannot be computed: {error}"))
+    /// The estimated memory of the value, in bytes.
+    pub(super) fn weigh(&self, value: &(dyn Any + Send + Sync)) -> Result<usize, Error> {
+        (self.weigh)(value).ok_or_else(|| {
+            let message = format!(
+                "`{}` is a memory-only value, so its size in bytes is unknown, but this cache is limited by \
+                 bytes: set a `weight`",
+                self.name()
+            );
+            Error::new(ErrorKind::NotEncodable, message)
         })
     }
 }
@@ -90,9 +82,10 @@ impl<T: Serialize + Send + Sync + 'static> Mode<T> for Encodable {
         serialize: Some(|value| {
             value.downcast_ref::<T>().expect("the type information belongs to the value that it describes")
         }),
+        weigh: |value| value.downcast_ref::<T>().map(weight::of),
     };
 }
 
 impl<T: Send + Sync + 'static> Mode<T> for InMemory {
-    const INFO: &'static TypeInfo = &TypeInfo { name: type_name::<T>, serialize: None };
+    const INFO: &'static TypeInfo = &TypeInfo { name: type_name::<T>, serialize: None, weigh: |_| None };
 }

@@ -6,8 +6,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::entry::Unfinished;
-use crate::entry::codec::{CacheCodec, CodecError, fingerprint};
 use crate::entry::content::{InArc, InEntry};
+use crate::entry::encoding::read_back::ReadBack;
+use crate::entry::encoding::{CacheCodec, decode, fingerprint};
 use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable};
 use crate::error::Error;
 
@@ -39,15 +40,53 @@ pub trait MemoryValue: Clone + Send + Sync + 'static {}
 #[diagnostic::do_not_recommend]
 impl<T: Clone + Send + Sync + 'static> MemoryValue for T {}
 
-type Decode<T> = fn(&[u8], &dyn CacheCodec) -> Result<T, CodecError>;
+/// Takes an envelope, the codec of the cache and the version of the function.
+type Decode<T> = fn(&[u8], &dyn CacheCodec, u32) -> Result<T, Error>;
+
+/// Puts a value into a new entry.
+type Enter<T> = fn(T) -> Unfinished;
 
 /// How values of `T` are stored: with a byte form or in memory only, and in the entry or in an `Arc` of their
 /// own.
 pub struct ValueFormat<T> {
     info: &'static TypeInfo,
     decode: Option<Decode<T>>,
-    /// Puts a value into a new entry.
-    enter: fn(T) -> Unfinished,
+    enter: Enter<T>,
+}
+
+/// How a value is compared with what its bytes give, besides its shape. Generated code finds that out.
+#[derive(Debug)]
+pub struct Equality<T>(Option<Enter<T>>);
+
+impl<T> Equality<T> {
+    pub(crate) const UNKNOWN: Self = Self(None);
+}
+
+impl<T: CacheValue + PartialEq> Equality<T> {
+    pub(crate) const PARTIAL_EQ: Self = Self(Some(|value| {
+        ReadBack::learn_equality::<T>();
+        in_entry::<T, Encodable>(value)
+    }));
+}
+
+impl<T: CacheValue + fmt::Debug> Equality<T> {
+    pub(crate) const DEBUG: Self = Self(Some(|value| {
+        ReadBack::learn_debug::<T>();
+        in_entry::<T, Encodable>(value)
+    }));
+}
+
+impl<T: CacheValue + PartialEq + fmt::Debug> Equality<T> {
+    /// `Debug` names the field that differs.
+    pub(crate) const BOTH: Self = Self(Some(|value| {
+        ReadBack::learn_equality::<T>();
+        ReadBack::learn_debug::<T>();
+        in_entry::<T, Encodable>(value)
+    }));
+}
+
+fn in_entry<T: Send + Sync + 'static, M: Mode<T>>(value: T) -> Unfinished {
+    Unfinished::new(InEntry::<T, M>::new(value))
 }
 
 impl<T> Clone for ValueFormat<T> {
@@ -71,7 +110,18 @@ impl<T> ValueFormat<T> {
     where
         T: CacheValue,
     {
-        Self { decode: Some(decode::<T>), ..Self::of::<Encodable>() }
+        let enter = |value| {
+            ReadBack::learn::<T>();
+            in_entry::<T, Encodable>(value)
+        };
+        Self { decode: Some(decode::<T>), enter, ..Self::of::<Encodable>() }
+    }
+
+    /// Sets how [`encodable`](Self::encodable) values are compared before they leave the process.
+    #[inline]
+    #[must_use]
+    pub fn checked(self, equality: Equality<T>) -> Self {
+        Self { enter: equality.0.unwrap_or(self.enter), ..self }
     }
 
     /// Values that are kept in memory only.
@@ -86,7 +136,7 @@ impl<T> ValueFormat<T> {
     where
         T: Send + Sync + 'static,
     {
-        Self { info: M::INFO, decode: None, enter: |value| Unfinished::new(InEntry::<T, M>::new(value)) }
+        Self { info: M::INFO, decode: None, enter: in_entry::<T, M> }
     }
 }
 
@@ -99,7 +149,11 @@ impl<T> ValueFormat<T> {
     where
         T: CacheValue,
     {
-        Self { decode: Some(decode::<T>), ..Self::write_only() }
+        let enter = |value| {
+            ReadBack::learn::<T>();
+            Self::write_only().enter(value)
+        };
+        Self { decode: Some(decode::<T>), enter, ..Self::write_only() }
     }
 
     /// Like [`memory_only`](Self::memory_only).
@@ -134,8 +188,10 @@ impl<T> ValueFormat<T> {
         self.info
     }
 
-    pub(super) fn decoder(&self) -> Result<Decode<T>, Error> {
-        self.decode.ok_or_else(|| not_encodable(self.info.name(), "read from bytes"))
+    /// Decodes a value from its envelope.
+    pub(crate) fn decode(&self, bytes: &[u8], codec: &dyn CacheCodec, version: u32) -> Result<T, Error> {
+        let decode = self.decode.ok_or_else(|| not_encodable(self.info.name(), "read from bytes"))?;
+        decode(bytes, codec, version)
     }
 
     /// Puts a value into a new entry.
@@ -161,13 +217,4 @@ impl<T> ValueFormat<T> {
     pub(crate) fn may_linger(&self) -> bool {
         !std::mem::needs_drop::<T>() || self.may_be_encoded()
     }
-}
-
-fn decode<T: DeserializeOwned>(bytes: &[u8], codec: &dyn CacheCodec) -> Result<T, CodecError> {
-    let mut value = None;
-    codec.decode(bytes, &mut |deserializer| {
-        value = Some(erased_serde::deserialize::<T>(deserializer)?);
-        Ok(())
-    })?;
-    value.ok_or_else(|| CodecError::new("the codec returned without reading the value"))
 }

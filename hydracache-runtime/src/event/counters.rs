@@ -57,6 +57,7 @@ counts! {
     DecodeFailure decode_failures,
     Bypassed bypassed,
     NotStored not_stored,
+    NotShared not_shared,
     Put puts,
     RefusedFill refused_fills,
     KeyInvalidation key_invalidations,

@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use super::durations::Durations;
 use super::miss_reason::{MissReason, Misses};
+use super::obstacle::Obstacles;
 use crate::sync::{Arc, PlainMutex};
 
 /// What the misses and loads of a function are like. Recorded only while the cache is observed, and never by
@@ -24,8 +25,8 @@ pub(crate) struct Profile {
     reads: [OnceLock<Box<str>>; 32],
     /// Misses because something was invalidated that the loader had read.
     pub(crate) inner_invalidations: AtomicU64,
-    /// Why values stay out of the second tier. Recorded also if nobody observes the cache.
-    pub(crate) kept_from_tier: OnceLock<&'static str>,
+    /// Recorded also if nobody observes the cache.
+    pub(crate) obstacles: Obstacles,
 }
 
 /// A load that failed.

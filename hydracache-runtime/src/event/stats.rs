@@ -69,6 +69,9 @@ pub struct CacheStats {
     /// Loaded values that were returned but not stored: too large, of unknown size, or with invalid tags or
     /// an invalid time to live.
     pub not_stored: u64,
+    /// Values that other processes do not get, for a lasting reason: for example, the value does not come
+    /// back equal from its own bytes. The first case of each reason is logged as a warning.
+    pub not_shared: u64,
     /// Values stored by a put or a fill.
     pub puts: u64,
     /// Fills rejected because the key or a tag was written or invalidated after the token was taken.

@@ -6,9 +6,11 @@ use async_trait::async_trait;
 
 use super::loader::loaders;
 use super::registry::Registry;
-use super::runtime::Runtime;
+use super::call_site::CallSite;
+use super::runtime::{Runtime, with_function};
 use crate::cluster::{PeerFunctions, PeerValue};
-use crate::error::CacheResult;
+use crate::error::{CacheResult, Error, ErrorKind};
+use crate::event::Obstacle;
 use crate::load::task_scope::InScope;
 use crate::sync::Arc;
 
@@ -34,7 +36,21 @@ impl PeerFunctions for Registry {
     }
 
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
-        let (runtime, loading) = self.begin_load(function, version, arguments)?;
+        let (runtime, loading) = self.begin_load(function, version, arguments).inspect_err(|error| {
+            if let Some(loader) = self.loader(function).filter(|_| error.kind() == ErrorKind::Decode) {
+                let report = || report_obstacle(loader.function(), Obstacle::Arguments, error);
+                self.runtime().task_scope().enter(report);
+            }
+        })?;
         InScope::new(runtime.task_scope().answering_peer(), loading).await
     }
+}
+
+/// Reports why a function cannot answer another node.
+pub(crate) fn report_obstacle(site: &'static CallSite, obstacle: Obstacle, why: &Error) {
+    with_function(site, |state| {
+        if let Some((state, cache)) = state.and_then(|state| Some((state, state.cache.as_ref()?))) {
+            cache.engine.report_obstacle(Some(state.counters()), site.escaped_namespace(), obstacle, why);
+        }
+    });
 }

@@ -26,7 +26,7 @@ pub(crate) mod call_site;
 pub(crate) mod config;
 pub(crate) mod db_tags;
 pub(crate) mod entity;
-mod for_peers;
+pub(crate) mod for_peers;
 pub(crate) mod function_state;
 mod install;
 pub(crate) mod invalidator;

@@ -74,9 +74,9 @@ pub(super) struct Facts<'a> {
 pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
     let waste =
         [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];
-    let others = [loads_fail, never_called, kept_from_tier];
+    let others = [loads_fail, never_called];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
-    others.iter().filter_map(|rule| rule(facts)).chain(wasteful).collect()
+    others.iter().filter_map(|rule| rule(facts)).chain(obstacles(facts)).chain(wasteful).collect()
 }
 
 impl Facts<'_> {
@@ -199,10 +199,18 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
 }
 
-fn kept_from_tier(facts: &Facts<'_>) -> Option<Warning> {
-    let why = facts.subject.counters()?.profile()?.kept_from_tier.get()?;
-    let text = format!("A value stays out of the second tier, because {why}");
-    Some(facts.warning(Severity::Warning, "kept_from_tier", text, MAY_LAG.to_owned()))
+/// The lasting reasons why values are not stored or not shared.
+fn obstacles(facts: &Facts<'_>) -> Vec<Warning> {
+    let profile = facts.subject.counters().and_then(|counters| counters.profile());
+    let all = profile.map(|profile| profile.obstacles.all()).unwrap_or_default();
+    all.into_iter()
+        .map(|met| {
+            let (_, kind, effect, fix) = met.obstacle.facts();
+            let (first, rest) = effect.split_at(1);
+            let text = format!("{}{rest}: {}", first.to_uppercase(), met.why);
+            facts.warning(Severity::Warning, kind, text, fix.to_owned())
+        })
+        .collect()
 }
 
 fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {

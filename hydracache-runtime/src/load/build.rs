@@ -8,7 +8,7 @@ use crate::engine::{Claim, EntrySpec, FoundInTier, enter};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::error::Error;
-use crate::event::{CacheEventKind, Count};
+use crate::event::{CacheEventKind, Obstacle};
 use crate::sync::Arc;
 use crate::time::clock::Tick;
 
@@ -63,8 +63,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         };
         let place = self.place(&entry, wanted, source, tier_only);
         if place != Place::Nowhere && entry.fresh_until() <= now {
-            claim.count(Count::ExpiredLoad);
-            engine.warn_about_slow_load(&entry, now.since(claim.read_stamp.at));
+            let took = now.since(claim.read_stamp.at);
+            claim.report_obstacle(Obstacle::ExpiresWhileLoading, &format_args!("it took {took:?}"));
         }
         if source == Source::Loaded {
             self.claim.emit(CacheEventKind::LoadSucceeded, Some(&entry));
@@ -104,7 +104,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     #[inline]
     fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
-        let is_in_tier = || source == Source::Tier || self.tier_write.stores(entry);
+        let is_in_tier = || source == Source::Tier || enter(&self.claim, || self.tier_write.stores(engine, entry));
         match wanted {
             _ if self.ends_tentative(&entry.cells) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Nowhere,
@@ -114,8 +114,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             Ok(true) => Place::Memory,
             Ok(false) => Place::Nowhere,
             Err(error) => {
-                tracing::debug!(%error, "a loaded value was returned but not stored");
-                self.claim.count(Count::NotStored);
+                self.claim.report_obstacle(Obstacle::NotStored, &error);
                 Place::Nowhere
             }
         }

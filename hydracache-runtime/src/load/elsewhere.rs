@@ -5,10 +5,11 @@ use super::check::is_due;
 use super::leader::Leader;
 use super::params::Failure;
 use super::{Loaded, commit};
-use crate::cluster::{PeerCall, Session};
-use crate::engine::{LoadMode, TierAnswer, TierLookup, own_write};
-use crate::entry::read::{decode, decode_from_peer};
-use crate::event::Count;
+use crate::cluster::{PeerCall, PeerValue, Session};
+use crate::engine::{Claim, LoadMode, TierAnswer, TierLookup, own_write};
+use crate::entry::encoding::PostcardCodec;
+use crate::event::{Count, Obstacle};
+use crate::key::is_private;
 
 impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// Whether a value that another process has loaded is not good enough.
@@ -26,18 +27,28 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     pub(crate) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
         let engine = self.engine();
         let tier = engine.second_tier()?;
+        let mut value = None;
         let looked = {
-            let claim = &self.claim;
+            let (claim, format): (&Claim, _) = (&self.claim, self.params.format);
+            let fingerprint = format.fingerprint(claim.settings.version);
+            if fingerprint.is_some() && is_private(claim.key.as_str()) {
+                claim.report_obstacle(Obstacle::Namesake, &"another function has the same name");
+            }
+            let mut decodes = |bytes: &[u8]| {
+                let decoded = format.decode(bytes, claim.engine.codec(), claim.settings.version);
+                value = decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok();
+                value.is_some()
+            };
             let tags: Vec<&str> = claim.cells.tag_names().collect();
             let lookup = TierLookup {
                 key: claim.key.as_str(),
-                fingerprint: self.params.format.fingerprint(claim.settings.version),
+                fingerprint,
                 tags: &tags,
                 may_add_tags: self.params.value_hook.is_some(),
                 reloads: self.needs_source() || self.claim.refreshes.is_some(),
                 waits: alone && self.params.mode != LoadMode::WithoutWaiting,
             };
-            tier.look(&engine, lookup).await
+            tier.look(&engine, lookup, &mut decodes).await
         };
         match looked {
             TierAnswer::Load(write) => self.tier_write = write,
@@ -45,17 +56,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             TierAnswer::Found(found)
                 if !found.inner.is_empty() && (engine.doubts_anything() || own_write::is_running()) => {}
             TierAnswer::Found(found) => {
-                match decode(&found.payload, &self.params.format, engine.codec(), self.claim.settings.version)
-                {
-                    Ok(value) => {
-                        return Some(commit(self, value, Found::InTier(Box::new(found))));
-                    }
-                    Err(error) => {
-                        tracing::debug!(%error, "a value of the second tier could not be decoded and is loaded");
-                        self.claim.count(Count::DecodeFailure);
-                        tier.note_unreadable();
-                    }
-                }
+                let value = value.expect("the tier finds only values that were decoded");
+                return Some(commit(self, value, Found::InTier(Box::new(found))));
             }
         }
         self.claim.begin_load();
@@ -70,15 +72,12 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let engine = self.engine();
         let loads = engine.session().and_then(Session::loads);
         if let Some(loads) = loads.filter(|_| !self.needs_source() && !own_write::is_running()) {
-            let value = loads.load(call).await.and_then(|sent| {
-                let (format, version) = (&self.params.format, self.claim.settings.version);
-                let value = decode_from_peer(sent.value(), sent.fingerprint(), format, version)?;
-                Ok((value, Box::new(sent)))
-            });
-            match value {
-                Ok((value, sent)) => {
-                    self.claim.count(Count::OwnerLoad);
-                    return Some(commit(self, value, Found::AtOwner(sent)));
+            match loads.load(call).await {
+                Ok(sent) => {
+                    if let Some(value) = self.read_answer(&sent) {
+                        self.claim.count(Count::OwnerLoad);
+                        return Some(commit(self, value, Found::AtOwner(Box::new(sent))));
+                    }
                 }
                 Err(error) => {
                     tracing::debug!(%error, "the owner of the key did not return its value, which is loaded here");
@@ -87,6 +86,18 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
         self.claim.begin_load();
         None
+    }
+
+    /// The value that the owner has sent, if it is that of this key and of this type.
+    fn read_answer(&self, sent: &PeerValue) -> Option<T> {
+        let claim = &self.claim;
+        if sent.fingerprint() != PeerValue::fingerprint_of(claim.key.as_str()) {
+            let why = "it has computed another key from the arguments, does not cache the call, or runs a release before 0.1.4";
+            claim.report_obstacle(Obstacle::Arguments, &why);
+            return None;
+        }
+        let decoded = self.params.format.decode(sent.value(), &PostcardCodec, claim.settings.version);
+        decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok()
     }
 
     /// Lets the audit check a value that was found elsewhere, like a hit.

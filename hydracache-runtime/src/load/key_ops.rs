@@ -6,7 +6,7 @@ use crate::engine::{Engine, Missing, note_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
-use crate::event::{CacheEventKind, Count, Counters};
+use crate::event::{Obstacle, CacheEventKind, Count, Counters};
 use crate::key::KeyRef;
 use crate::memory::Noted;
 use crate::sync::Arc;
@@ -194,4 +194,13 @@ pub(crate) enum HitAction {
     ServeAndRefresh(Source),
     /// Ignore it and load.
     Load,
+}
+
+impl KeyOps<'_> {
+    /// See [`Engine::report_obstacle`].
+    #[cold]
+    pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
+        let cells = Cells::new(self.namespace_cell());
+        self.engine.report_obstacle(self.counters, cells.namespace_name(), obstacle, why);
+    }
 }

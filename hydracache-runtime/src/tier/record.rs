@@ -17,8 +17,13 @@ use super::marker::Marker;
 const TOKEN: usize = 17;
 
 const CLAIM: u8 = b'L';
-const VALUE: u8 = b'V';
-const COMPRESSED: u8 = b'Z';
+const VALUE: u8 = b'W';
+const COMPRESSED: u8 = b'Y';
+
+// Format 1 has the same layout. Its readers cannot decode today's payloads, and would load such a value each
+// second. A record with an unknown letter they replace after one load.
+const VALUE_1: u8 = b'V';
+const COMPRESSED_1: u8 = b'Z';
 
 /// The begin of a record, which no other record has. Empty if there is no record.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,7 +70,7 @@ impl Record {
         let mut rest = stored.slice(TOKEN.min(stored.len())..);
         match stored.first()? {
             &CLAIM => Some(Self::Claim(Claim { digest: u64::from_le_bytes(rest[..].try_into().ok()?) })),
-            letter @ (&VALUE | &COMPRESSED) => {
+            letter @ (&VALUE | &COMPRESSED | &VALUE_1 | &COMPRESSED_1) => {
                 let count = take_number(&mut rest)?;
                 let mut markers = Vec::with_capacity(count.min(80));
                 for _ in 0..count {
@@ -73,7 +78,7 @@ impl Record {
                     let name = String::from_utf8(take(&mut rest, length)?.to_vec()).ok()?;
                     markers.push((name, Marker::from_bytes(take(&mut rest, 16)?[..].try_into().ok()?)));
                 }
-                let payload = if *letter == COMPRESSED { decompressed(&rest)? } else { rest };
+                let payload = if matches!(*letter, COMPRESSED | COMPRESSED_1) { decompressed(&rest)? } else { rest };
                 Some(Self::Value(Value { markers, payload }))
             }
             _ => None,

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use hydracache_runtime::{CacheResult, HydraCache};
+use hydracache_runtime::{CacheResult, ErrorKind, HydraCache};
 
 use super::owner_load::{OwnerLoadValue, OwnerLoading};
 
@@ -31,7 +31,8 @@ pub trait PeerFetchStore: fmt::Debug + Send + Sync + 'static {
 #[async_trait]
 impl PeerFetchStore for HydraCache {
     async fn get(&self, key: &str) -> CacheResult<Option<Bytes>> {
-        self.get_encoded(key).await
+        // The member that asks then loads a value that cannot leave this process. The cache has warned.
+        self.get_encoded(key).await.or_else(|error| if error.kind() == ErrorKind::Encode { Ok(None) } else { Err(error) })
     }
 
     async fn load(&self, key: &str, loading: OwnerLoading) -> CacheResult<Option<Bytes>> {

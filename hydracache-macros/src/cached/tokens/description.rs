@@ -30,9 +30,13 @@ impl Expansion<'_> {
         let types = described.map(|described| quote_spanned!(span=> ::<#described>));
         let hook =
             (!hook.is_empty()).then(|| quote_spanned!(span=> .with_value(|__value, __overrides| { #hook })));
+        let value = self.value_type();
+        let checked = (!self.args.memory_only).then(|| {
+            quote_spanned!(span=> .checked({ use #runtime::probes::*; (&&&&#runtime::PhantomData::<#value>).equality() }))
+        });
         quote_spanned! {span=> {
             #checks
-            #runtime::Description #types::new(#site, #format, #sharing) #hook #compared
+            #runtime::Description #types::new(#site, #format #checked, #sharing) #hook #compared
         }}
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::audit::Audit;
 use crate::cache::HydraCache;
 use crate::cluster::ClusterLease;
-use crate::entry::codec::CacheCodec;
+use crate::entry::encoding::CacheCodec;
 use crate::event::DEFAULT_EVENT_CAPACITY;
 use crate::invalidation::CacheInvalidationBus;
 use crate::store::{Eviction, Store};

@@ -3,7 +3,7 @@
 use super::LocalBuilder;
 use crate::cache::HydraCache;
 use crate::engine::{CacheConfig, Engine, TierConfig, check_idle, check_jitter, check_ttl};
-use crate::entry::codec::PostcardCodec;
+use crate::entry::encoding::PostcardCodec;
 use crate::entry::load_policy::nanos;
 use crate::error::{Error, ErrorKind};
 use crate::memory::Memory;

@@ -9,11 +9,11 @@ use crate::engine::own_write;
 use crate::entry::Entry;
 use crate::entry::cached::{Cached, Source};
 use crate::entry::load_policy::{Decision, LoadPolicy};
-use crate::entry::read::{ReadError, decode};
+use crate::entry::read::ReadError;
 use crate::entry::value::ValueFormat;
 use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
-use crate::event::Count;
+use crate::event::{Count, Obstacle};
 use crate::key::{KeyRef, KeyRoom};
 use crate::load::{Looked, look_up, may_be_due};
 use crate::memory::ThisThread;
@@ -33,8 +33,7 @@ impl KeyOps<'_> {
             Err(ReadError::Failure(_)) => Ok(None),
             Err(ReadError::Undecodable(error)) => {
                 // The entry stays, because it may be valid for readers of another type.
-                self.count(Count::DecodeFailure);
-                tracing::debug!(%error, key = key.as_str(), "cached bytes could not be decoded and count as a miss");
+                self.report_obstacle(Obstacle::NotDecoded, &error);
                 Ok(None)
             }
             Err(ReadError::OtherType(stored)) => {
@@ -107,12 +106,11 @@ impl KeyOps<'_> {
         let Some(found) = Box::pin(tier.find(self.engine, token.key(), fingerprint)).await else {
             return Ok(None);
         };
-        let value = match decode(&found.payload, format, self.engine.codec(), self.version) {
+        let value = match format.decode(&found.payload, self.engine.codec(), self.version) {
             Ok(value) => value,
             Err(error) => {
-                self.count(Count::DecodeFailure);
                 tier.note_unreadable();
-                tracing::debug!(%error, "a value of the second tier could not be decoded and counts as a miss");
+                self.report_obstacle(Obstacle::NotDecoded, &error);
                 return Ok(None);
             }
         };
@@ -198,6 +196,9 @@ impl KeyOps<'_> {
                 return Ok(None);
             }
             let encoded = entry.encoded(self.engine.codec());
+            if let Some(error) = encoded.as_ref().err().filter(|error| error.kind() == ErrorKind::Encode) {
+                self.report_obstacle(Obstacle::NotEncoded, error);
+            }
             encoded.map(Some).map_err(|error| error.about(text))
         })
     }

@@ -16,7 +16,7 @@ use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead,
 use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
-const CLAIM_TTL: Duration = Duration::from_secs(10);
+pub(super) const CLAIM_TTL: Duration = Duration::from_secs(10);
 
 /// How long a call waits for the load of another process. Then it loads itself.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);
@@ -43,6 +43,9 @@ pub(crate) struct TierLookup<'a> {
     /// The caller may wait for the load of another process.
     pub(crate) waits: bool,
 }
+
+/// Decodes the envelope of a value, and returns whether that has worked.
+type Decodes<'a> = &'a mut (dyn FnMut(&[u8]) -> bool + Send);
 
 /// The result of a look-up.
 #[derive(Debug)]
@@ -97,14 +100,14 @@ impl SecondTier {
     }
 
     /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed
-    /// it.
-    pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> TierAnswer {
-        let write = self.try_look(engine, lookup).await;
+    /// it. A value that cannot be decoded is replaced by the load.
+    pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>, decodes: Decodes<'_>) -> TierAnswer {
+        let write = self.try_look(engine, lookup, decodes).await;
         write.unwrap_or_else(|| TierAnswer::Load(TierWrite::default()))
     }
 
     /// `None` if the tier cannot be used.
-    async fn try_look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>) -> Option<TierAnswer> {
+    async fn try_look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>, decodes: Decodes<'_>) -> Option<TierAnswer> {
         if !self.is_up_to_date(engine).await {
             return None;
         }
@@ -122,8 +125,11 @@ impl SecondTier {
                 Some(Some(Record::Value(value))) if !lookup.reloads => {
                     let remaining = present.map_or(Duration::ZERO, |(_, remaining)| remaining);
                     if let Some(found) = self.check(value, remaining, &markers, &read).await {
-                        Counts::raise(&self.counts.hits);
-                        return Some(TierAnswer::Found(found));
+                        if decodes(&found.payload) {
+                            Counts::raise(&self.counts.hits);
+                            return Some(TierAnswer::Found(found));
+                        }
+                        self.note_unreadable();
                     }
                 }
                 // A load that began before the latest invalidation is of no use to this caller.
@@ -163,21 +169,24 @@ impl SecondTier {
         lookup: TierLookup<'_>,
     ) -> Option<Option<TierWrite>> {
         let mut names = markers.to_vec();
-        if lookup.may_add_tags && name.is_some() {
+        if lookup.may_add_tags {
             names.extend(self.names.epochs());
         }
         if names.len() > markers.len() || read.markers.contains(&None) {
             read = self.call(self.config.tier.create(&names, MARKER_TTL)).await.ok()?;
         }
-        let Some(name) = name else { return Some(Some(TierWrite::unclaimed(markers, &read))) };
+        // A value that stays in memory needs the tier only for the markers of the tags that it adds.
+        if name.is_none() && !lookup.may_add_tags {
+            return Some(Some(TierWrite::unclaimed(markers, &read)));
+        }
         let Some(before) = read.markers.iter().copied().collect::<Option<Vec<Marker>>>() else {
             // A marker was evicted at this moment. The value can be loaded, but not stored.
             return Some(Some(TierWrite::without_copy()));
         };
         let (before, epochs) = before.split_at(markers.len());
         let claim = Claim::new(&read.markers[..markers.len()]).write();
-        let claimed = !lookup.reloads;
-        let replaces = if claimed {
+        let claimed = !lookup.reloads && name.is_some();
+        let replaces = if let Some(name) = name.filter(|_| claimed) {
             let token = Token::of(&claim);
             let new = Some((claim, CLAIM_TTL));
             if !self.call(self.config.tier.replace(name, replaces.as_bytes(), new)).await.ok()? {
@@ -191,7 +200,7 @@ impl SecondTier {
         Some(Some(TierWrite::new(
             Target {
                 tier: Arc::clone(self),
-                name: name.clone(),
+                name: name.cloned(),
                 markers,
                 epochs: epochs.to_vec(),
                 replaces,

@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::look::CLAIM_TTL;
 use super::{LONGEST_TTL, MARKER_TTL, SecondTier};
 use crate::engine::Engine;
 use crate::engine::claim::Claim;
 use crate::engine::scope::is_tracked;
 use crate::entry::Entry;
-use crate::entry::codec::{CacheCodec, Envelope};
-use crate::error::CacheResult;
+use crate::entry::encoding::{CacheCodec, Envelope};
+use crate::error::{CacheResult, Error, ErrorKind};
+use crate::event::{Counters, Obstacle};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::{Resolver, Ticket, ticket};
 use crate::key::{KeyRef, StoreKey, is_private};
@@ -40,7 +42,8 @@ pub(crate) struct TierWrite {
 #[derive(Debug)]
 pub(super) struct Target {
     pub(super) tier: Arc<SecondTier>,
-    pub(super) name: String,
+    /// `None` for a value that is kept in memory only.
+    pub(super) name: Option<String>,
     /// The markers as they were before the load.
     pub(super) markers: Vec<(String, Marker)>,
     /// The epochs before the load; empty if the value cannot add tags.
@@ -80,19 +83,24 @@ impl TierWrite {
         }
     }
 
-    /// Whether [`store`](Self::store) stores the entry.
-    pub(crate) fn stores(&self, entry: &Entry) -> bool {
-        self.target.as_ref().is_some_and(|target| target.tier.inner_names(entry).is_ok())
+    /// Whether [`store`](Self::store) stores the entry. Encodes its value, and keeps the bytes.
+    pub(crate) fn stores(&self, engine: &Engine, entry: &Entry) -> bool {
+        self.target.as_ref().is_some_and(|target| {
+            target.name.is_some() && target.tier.inner_names(entry).is_ok() && entry.encoded(engine.codec()).is_ok()
+        })
     }
 
     /// Stores the value of an entry in the background.
     #[inline]
     pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
-            let stays_out =
-                |why: &&'static str| claim.engine.record_kept_from_tier(claim.counters.as_ref(), entry, why);
-            let inner = target.tier.inner_names(entry).inspect_err(stays_out).ok();
-            self.store_at(target, &claim.engine, Arc::clone(entry), inner);
+            let stays_out = |why: &&str| claim.report_obstacle(Obstacle::InnerValues, why);
+            let inner = target.name.as_ref().and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
+            if inner.is_some() && target.claimed && claim.engine.now().since(claim.read_stamp.at) > CLAIM_TTL {
+                claim.report_obstacle(Obstacle::SlowerThanClaim, &format_args!("its load took more than {CLAIM_TTL:?}"));
+            }
+            let shared = inner.map(|inner| (inner, Encoder::new(&claim.engine, claim.counters.clone())));
+            self.store_at(target, &claim.engine, Arc::clone(entry), shared);
         }
     }
 
@@ -110,23 +118,17 @@ impl TierWrite {
         target: Box<Target>,
         engine: &Engine,
         entry: Arc<Entry>,
-        inner: Option<BTreeSet<String>>,
+        shared: Option<(BTreeSet<String>, Encoder)>,
     ) {
         let ttl = remaining(&entry, engine.now());
         if ttl.is_zero() {
             return target.remove();
         }
-        let codec = Arc::clone(&engine.config().codec);
         let (tier, copy_use) = (Arc::clone(&target.tier), std::mem::take(&mut self.copy_use));
         tier.in_background(Near::storing(entry.near().cloned(), async move {
-            let payload = match entry.encode_once(&*codec) {
-                Ok(payload) => payload,
-                Err(error) => {
-                    tracing::debug!(%error, "a value could not be encoded for the second tier");
-                    return drop(target.give_back().await);
-                }
-            };
-            match target.store(&entry, inner, copy_use, payload, ttl).await {
+            let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
+            match target.store(&entry, shared, copy_use, ttl).await {
+                _ if target.name.is_none() => {}
                 Ok(true) => Counts::raise(&target.tier.counts.stores),
                 // The claim, if there still is one, ends by itself.
                 Ok(false) | Err(_) => Counts::raise(&target.tier.counts.refused_stores),
@@ -151,14 +153,13 @@ impl Drop for TierWrite {
 }
 
 impl Target {
-    /// `inner` names the markers of what the value was made of. Without them, only the lease of the entry
-    /// begins.
+    /// `shared` has the names of the markers of what the value was made of, and its bytes. Without them, only
+    /// the lease of the entry begins.
     async fn store(
         &self,
         entry: &Entry,
-        inner: Option<BTreeSet<String>>,
+        shared: Option<(BTreeSet<String>, Bytes)>,
         copy_use: CopyUse,
-        payload: Bytes,
         ttl: Duration,
     ) -> CacheResult<bool> {
         let mut markers = self.markers.clone();
@@ -198,21 +199,22 @@ impl Target {
                 return Ok(false);
             }
         }
-        let is_complete = match (inner, entry.dependencies()) {
-            (Some(names), Some(all)) => tier.add_inner(&mut markers, names, all).await.is_some(),
-            (inner, _) => inner.is_some(),
+        let (Some(name), Some((inner, payload))) = (&self.name, shared) else {
+            return self.give_back().await.map(|_| false);
         };
-        if !is_complete {
+        if let Some(all) = entry.dependencies()
+            && tier.add_inner(&mut markers, inner, all).await.is_none()
+        {
             return self.give_back().await.map(|_| false);
         }
         let record = Value { markers, payload }.write(tier.config.compress_from);
         let expected = self.replaces.as_bytes();
-        tier.call(tier.config.tier.replace(&self.name, expected, Some((record, ttl)))).await
+        tier.call(tier.config.tier.replace(name, expected, Some((record, ttl)))).await
     }
 
     async fn give_back(&self) -> CacheResult<bool> {
-        let tier = &self.tier;
-        tier.call(tier.config.tier.replace(&self.name, self.replaces.as_bytes(), None)).await
+        let (tier, Some(name)) = (&self.tier, &self.name) else { return Ok(false) };
+        tier.call(tier.config.tier.replace(name, self.replaces.as_bytes(), None)).await
     }
 
     /// Removes the record that the value would have replaced.
@@ -242,8 +244,7 @@ impl Engine {
         let put = Put {
             key: key.to_owned(),
             ttl: remaining(&entry, self.now()),
-            codec: Arc::clone(&self.config().codec),
-            engine: Arc::downgrade(self),
+            encoder: Encoder::new(self, None),
             entry,
         };
         Arc::clone(&tier).in_background(async move {
@@ -269,8 +270,31 @@ struct Put {
     key: StoreKey,
     entry: Arc<Entry>,
     ttl: Duration,
+    encoder: Encoder,
+}
+
+/// Encodes a value in the background, and reports one that must stay in this process.
+struct Encoder {
     codec: Arc<dyn CacheCodec>,
     engine: Weak<Engine>,
+    function: Option<Arc<Counters>>,
+}
+
+impl Encoder {
+    fn new(engine: &Arc<Engine>, function: Option<Arc<Counters>>) -> Self {
+        Self { codec: Arc::clone(&engine.config().codec), engine: Arc::downgrade(engine), function }
+    }
+
+    fn encode(&self, entry: &Entry) -> Option<Bytes> {
+        let report = |error: &Error| {
+            // A value that is kept in memory only has no byte form, as its author wants.
+            if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
+                let namespace = entry.cells.namespace_name();
+                engine.report_obstacle(self.function.as_ref(), namespace, Obstacle::NotEncoded, error);
+            }
+        };
+        entry.encode_once(&*self.codec).inspect_err(report).ok()
+    }
 }
 
 /// How long the tier keeps the value of an entry.
@@ -283,12 +307,12 @@ fn remaining(entry: &Entry, now: Tick) -> Duration {
 
 impl SecondTier {
     async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
-        let Put { key, entry, ttl, codec, engine } = put;
+        let Put { key, entry, ttl, encoder } = put;
         let names = self.names.of_entry(key.as_str(), entry.cells.tag_names());
         let created = self.call(self.config.tier.create(&names, MARKER_TTL)).await?;
         // In this order: an invalidation in this process comes to the memory first and then changes the
         // markers.
-        if !engine.upgrade().is_some_and(|engine| engine.holds(key.as_ref(), &entry)) {
+        if !encoder.engine.upgrade().is_some_and(|engine| engine.holds(key.as_ref(), &entry)) {
             done.published();
             return Ok(());
         }
@@ -301,10 +325,9 @@ impl SecondTier {
         if is_private(key.as_str()) {
             return Ok(());
         }
-        // Values that are kept in memory only have no byte form.
-        let Ok(payload) = entry.encode_once(&*codec) else { return Ok(()) };
+        let Some(payload) = encoder.encode(&entry) else { return Ok(()) };
         let fingerprint = Envelope::open(&payload)?.fingerprint;
-        let name = self.names.value(fingerprint, codec.id(), key.as_str());
+        let name = self.names.value(fingerprint, encoder.codec.id(), key.as_str());
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
         let replaces = present.map_or(Token::ABSENT, |(stored, _)| Token::of(&stored));
         let value = Value { markers: names.into_iter().zip(markers).collect(), payload };

@@ -25,6 +25,10 @@ pub(super) const MAX_DEPTH: u32 = 256;
 /// The maximum number of elements without bytes, such as those of a `Vec<()>`, in one value.
 pub(super) const MAX_EMPTY_ELEMENTS: usize = 1 << 20;
 
+/// The name of `serde_json::value::RawValue`. It is written as a struct, but asks for a newtype struct, and
+/// expects a map.
+const RAW_JSON: &str = "$serde_json::private::RawValue";
+
 /// What is left of the limits while one value is decoded.
 #[derive(Debug)]
 pub(super) struct Limits {
@@ -145,18 +149,27 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         deserialize_byte_buf deserialize_unit deserialize_identifier
     }
 
-    // postcard refuses these, because its bytes do not tell their type.
-    plain! { deserialize_any deserialize_ignored_any }
-
-    nested! { true: deserialize_seq() deserialize_map() }
+    nested! { true: deserialize_seq() deserialize_map() deserialize_any() deserialize_ignored_any() }
 
     nested! { false:
         deserialize_option()
-        deserialize_newtype_struct(name: &'static str)
         deserialize_tuple(len: usize)
         deserialize_tuple_struct(name: &'static str, len: usize)
         deserialize_struct(name: &'static str, fields: &'static [&'static str])
         deserialize_enum(name: &'static str, variants: &'static [&'static str])
+    }
+
+    #[inline]
+    fn deserialize_newtype_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        visitor: V,
+    ) -> Result<V::Value, D::Error> {
+        let visitor = self.enter(visitor, false)?;
+        if name == RAW_JSON {
+            return self.inner.deserialize_map(visitor);
+        }
+        self.inner.deserialize_newtype_struct(name, visitor)
     }
 
     #[inline]
@@ -174,12 +187,33 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     }
 }
 
-/// Only the methods that postcard calls for values that contain others.
+/// Passes on values that contain no others.
+macro_rules! visits {
+    ($($method:ident($type:ty))*) => {$(
+        #[inline]
+        fn $method<E: serde::de::Error>(self, value: $type) -> Result<V::Value, E> {
+            self.inner.$method(value)
+        }
+    )*};
+}
+
 impl<'de, V: Visitor<'de>> Visitor<'de> for Limited<'_, V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.inner.expecting(f)
+    }
+
+    visits! {
+        visit_bool(bool) visit_i8(i8) visit_i16(i16) visit_i32(i32) visit_i64(i64) visit_i128(i128)
+        visit_u8(u8) visit_u16(u16) visit_u32(u32) visit_u64(u64) visit_u128(u128) visit_f32(f32) visit_f64(f64)
+        visit_char(char) visit_str(&str) visit_borrowed_str(&'de str) visit_string(String)
+        visit_bytes(&[u8]) visit_borrowed_bytes(&'de [u8]) visit_byte_buf(Vec<u8>)
+    }
+
+    #[inline]
+    fn visit_unit<E: serde::de::Error>(self) -> Result<V::Value, E> {
+        self.inner.visit_unit()
     }
 
     #[inline]

@@ -1,0 +1,176 @@
+//! Codecs: the formats in which values leave the process.
+
+use std::fmt;
+
+use serde::Deserializer;
+
+use super::limited::Limits;
+
+/// Encodes values as bytes and decodes them.
+///
+/// A codec is used only when bytes are needed, for example for a second tier. A normal hit does not
+/// use it. An implementation must read exactly the bytes it wrote: bytes that remain after a value are an
+/// error.
+pub trait CacheCodec: fmt::Debug + Send + Sync + 'static {
+    /// The id of the format. It is stored with the bytes. Ids below 128 are reserved.
+    fn id(&self) -> u8;
+
+    /// Appends the bytes of `value` to `out`.
+    fn encode(&self, value: &dyn erased_serde::Serialize, out: &mut Vec<u8>) -> Result<(), CodecError>;
+
+    /// Calls `read` with a deserializer over `bytes`. Returns an error if bytes remain.
+    ///
+    /// If the bytes may come from others, the deserializer must limit how deeply values are nested, and how
+    /// many elements a list without content may have. [`PostcardCodec`] does both.
+    fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError>;
+
+    /// The codec for values that this one cannot read back (default: none). Without one, such values stay in
+    /// the memory of their process.
+    fn fallback(&self) -> Option<&dyn CacheCodec> {
+        None
+    }
+
+    /// The number of bytes that [`encode`](Self::encode) would append. The default implementation encodes the
+    /// value.
+    fn encoded_len(&self, value: &dyn erased_serde::Serialize) -> Result<usize, CodecError> {
+        let mut out = Vec::new();
+        self.encode(value, &mut out)?;
+        Ok(out.len())
+    }
+}
+
+/// The function that [`CacheCodec::decode`] calls to build the value.
+pub type ReadValue<'a> =
+    &'a mut dyn FnMut(&mut dyn erased_serde::Deserializer<'_>) -> Result<(), erased_serde::Error>;
+
+/// Why a codec could not encode or decode a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CodecError(String);
+
+impl CodecError {
+    /// An error with this message.
+    pub fn new(message: impl fmt::Display) -> Self {
+        Self(message.to_string())
+    }
+}
+
+impl fmt::Display for CodecError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for CodecError {}
+
+/// The default codec: [postcard](https://postcard.jamesmunns.com/), a compact format without field names.
+///
+/// It cannot read back values that need names, such as `serde_json::Value` or a struct with `flatten`. Its
+/// [fallback](CacheCodec::fallback) for those is [`MessagePackCodec`].
+///
+/// Decoding is safe for untrusted bytes. It refuses two kinds of values, which then count as a miss: those
+/// nested more than 256 levels deep, and those with more than a million list elements that have no content,
+/// as in a `Vec<()>`.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct PostcardCodec;
+
+impl CacheCodec for PostcardCodec {
+    fn id(&self) -> u8 {
+        1
+    }
+
+    fn encode(&self, value: &dyn erased_serde::Serialize, out: &mut Vec<u8>) -> Result<(), CodecError> {
+        *out = postcard::to_extend(value, std::mem::take(out)).map_err(CodecError::new)?;
+        Ok(())
+    }
+
+    fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError> {
+        let mut deserializer = postcard::Deserializer::from_bytes(bytes);
+        read_within_limits(&mut deserializer, bytes.len(), read)?;
+        nothing_remains(deserializer.finalize().map_err(CodecError::new)?)
+    }
+
+    fn fallback(&self) -> Option<&dyn CacheCodec> {
+        Some(&MessagePackCodec)
+    }
+
+    fn encoded_len(&self, value: &dyn erased_serde::Serialize) -> Result<usize, CodecError> {
+        postcard::serialize_with_flavor(value, postcard::ser_flavors::Size::default())
+            .map_err(CodecError::new)
+    }
+}
+
+/// [MessagePack](https://msgpack.org) with the names of fields and variants: a self-describing format.
+///
+/// It reads back what JSON does, and has the limits of [`PostcardCodec`]. Like JSON, it cannot tell
+/// `Some(None)` from `None`. The default codec uses it where postcard fails. Wrap it in a codec of your own to
+/// encrypt such values.
+///
+/// ```
+/// use hydracache_runtime::{HydraCache, MessagePackCodec};
+///
+/// let cache = HydraCache::local().codec(MessagePackCodec).build();
+/// ```
+#[derive(Debug, Clone, Copy, Default)]
+pub struct MessagePackCodec;
+
+// Human-readable, because serde assumes that inside `flatten`, `tag` and `untagged`. A binary `Uuid` or
+// `IpAddr` could not be read there.
+impl CacheCodec for MessagePackCodec {
+    fn id(&self) -> u8 {
+        2
+    }
+
+    fn encode(&self, value: &dyn erased_serde::Serialize, out: &mut Vec<u8>) -> Result<(), CodecError> {
+        let mut serializer = rmp_serde::Serializer::new(out).with_struct_map().with_human_readable();
+        erased_serde::serialize(value, &mut serializer).map_err(CodecError::new)
+    }
+
+    fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError> {
+        let mut deserializer = rmp_serde::Deserializer::new(bytes).with_human_readable();
+        read_within_limits(&mut deserializer, bytes.len(), read)?;
+        nothing_remains(deserializer.get_ref())
+    }
+}
+
+fn read_within_limits<'de>(
+    deserializer: impl Deserializer<'de>,
+    length: usize,
+    read: ReadValue<'_>,
+) -> Result<(), CodecError> {
+    let limits = Limits::new(length);
+    let result = read(&mut <dyn erased_serde::Deserializer<'_>>::erase(limits.limit(deserializer)));
+    match limits.exceeded() {
+        Some(limit) => Err(CodecError::new(limit)),
+        None => result.map_err(CodecError::new),
+    }
+}
+
+fn nothing_remains(left: &[u8]) -> Result<(), CodecError> {
+    if left.is_empty() {
+        return Ok(());
+    }
+    Err(CodecError::new(format_args!("{} bytes remain after the value", left.len())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bytes_after_the_value_are_an_error() {
+        let mut bytes = Vec::new();
+        PostcardCodec.encode(&7_u8, &mut bytes).unwrap();
+        bytes.push(0);
+        let mut read =
+            |d: &mut dyn erased_serde::Deserializer<'_>| erased_serde::deserialize::<u8>(d).map(drop);
+        assert!(PostcardCodec.decode(&bytes, &mut read).is_err());
+    }
+
+    #[test]
+    fn encoded_len_is_the_length_of_the_encoded_value() {
+        let value = ("some text", vec![1_u64, 2, 300_000], Some(true));
+        let mut bytes = Vec::new();
+        PostcardCodec.encode(&value, &mut bytes).unwrap();
+        assert_eq!(PostcardCodec.encoded_len(&value).unwrap(), bytes.len());
+    }
+}

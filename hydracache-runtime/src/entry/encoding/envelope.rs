@@ -1,0 +1,119 @@
+//! The header around the bytes of a value: it names their codec and their type, and has a checksum.
+
+use bytes::Bytes;
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
+
+use super::codec::{CacheCodec as _, CodecError, PostcardCodec};
+use crate::cluster::PeerValue;
+use crate::error::{Error, ErrorKind};
+
+const MAGIC: [u8; 2] = *b"HC";
+const FORMAT: u8 = 1;
+const HEADER: usize = 2 + 1 + 1 + 8 + 8;
+
+/// Identifies a type and the version of its function in the header.
+pub(crate) fn fingerprint(type_name: &str, version: u32) -> u64 {
+    let mut hash = Xxh3::new();
+    hash.update(type_name.as_bytes());
+    hash.update(&version.to_le_bytes());
+    hash.digest()
+}
+
+/// Adds the header to the payload that `write` appends.
+///
+/// Layout: magic `HC`, format, codec id, fingerprint, checksum, payload. Numbers are little-endian. The
+/// checksum covers all other bytes.
+pub(super) fn seal(
+    codec: u8,
+    fingerprint: u64,
+    write: impl FnOnce(&mut Vec<u8>) -> Result<(), CodecError>,
+) -> Result<Bytes, CodecError> {
+    let mut out = Vec::with_capacity(HEADER + 64);
+    out.extend_from_slice(&MAGIC);
+    out.push(FORMAT);
+    out.push(codec);
+    out.extend_from_slice(&fingerprint.to_le_bytes());
+    out.extend_from_slice(&[0; 8]);
+    write(&mut out)?;
+    let checksum = checksum(&out);
+    out[HEADER - 8..HEADER].copy_from_slice(&checksum.to_le_bytes());
+    Ok(Bytes::from(out))
+}
+
+impl PeerValue {
+    /// The value with its header, as [`HydraCache::put_encoded`](crate::HydraCache::put_encoded) takes it.
+    pub fn to_encoded(&self) -> Bytes {
+        if Envelope::open(self.value()).is_ok() {
+            return self.value().clone();
+        }
+        // Nodes before 0.1.4 send no header.
+        let write = |out: &mut Vec<u8>| {
+            out.extend_from_slice(self.value());
+            Ok(())
+        };
+        seal(PostcardCodec.id(), self.fingerprint(), write).expect("copying bytes does not fail")
+    }
+}
+
+/// Encoded bytes whose magic, format, length and checksum are valid.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Envelope<'a> {
+    pub(crate) codec: u8,
+    pub(crate) fingerprint: u64,
+    pub(crate) payload: &'a [u8],
+}
+
+impl<'a> Envelope<'a> {
+    /// Reads untrusted bytes.
+    pub(crate) fn open(bytes: &'a [u8]) -> Result<Self, Error> {
+        let invalid =
+            |what: String| Error::new(ErrorKind::Decode, format!("the bytes are not a cached value: {what}"));
+        if bytes.len() < HEADER {
+            return Err(invalid(format!(
+                "there are {} bytes, but the header alone has {HEADER}",
+                bytes.len()
+            )));
+        }
+        if bytes[..2] != MAGIC {
+            return Err(invalid("they do not start with `HC`".into()));
+        }
+        if bytes[2] != FORMAT {
+            return Err(invalid(format!(
+                "they have format {}, but this version reads format {FORMAT}",
+                bytes[2]
+            )));
+        }
+        if checksum(bytes).to_le_bytes() != bytes[HEADER - 8..HEADER] {
+            return Err(invalid("the checksum is wrong, so they were damaged".into()));
+        }
+        Ok(Self {
+            codec: bytes[3],
+            fingerprint: u64::from_le_bytes(std::array::from_fn(|i| bytes[4 + i])),
+            payload: &bytes[HEADER..],
+        })
+    }
+}
+
+/// The checksum of all bytes except the eight that hold it.
+fn checksum(sealed: &[u8]) -> u64 {
+    xxh3_64(&sealed[..HEADER - 8]) ^ xxh3_64(&sealed[HEADER..]).rotate_left(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_flipped_bit_is_an_error() {
+        let sealed = seal(1, 77, |out| PostcardCodec.encode(&("ada", 36_u8), out)).unwrap();
+        assert!(Envelope::open(&sealed).is_ok());
+        for bit in 0..sealed.len() * 8 {
+            let mut damaged = sealed.to_vec();
+            damaged[bit / 8] ^= 1 << (bit % 8);
+            assert!(Envelope::open(&damaged).is_err(), "bit {bit} was not detected");
+        }
+        for len in 0..sealed.len() {
+            assert!(Envelope::open(&sealed[..len]).is_err(), "cut to {len} bytes was not detected");
+        }
+    }
+}

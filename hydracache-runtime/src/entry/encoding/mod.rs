@@ -1,0 +1,138 @@
+//! Values as bytes. The rule: bytes are read as the value that was written, or not at all.
+//!
+//! The writer reads its bytes back, and refuses a value that comes back changed. It adds the value's *shape*:
+//! a hash of all that `Serialize` says about it. The reader computes the shape of what it has decoded. So a
+//! type that a deploy has changed is a miss, although its name is the same.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `codec.rs`, `limited.rs` | the formats, and their limits for bytes from elsewhere |
+//! | `envelope.rs`, `payload.rs` | the layout of the bytes |
+//! | `shape.rs` | the shape of a value |
+//! | `read_back.rs`, `debug_text.rs` | how a value is compared with what its bytes give |
+
+mod codec;
+mod debug_text;
+mod envelope;
+mod limited;
+mod payload;
+pub(super) mod read_back;
+mod shape;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+pub use self::codec::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};
+pub(crate) use self::envelope::{Envelope, fingerprint};
+use self::payload::{Encoding, Payload};
+use self::read_back::{Loss, ReadBack};
+use super::content::AnyValue;
+use crate::error::{Error, ErrorKind};
+
+/// Encodes a value with the first codec that reads it back equal: `codec`, or its fallback.
+pub(crate) fn encode(
+    (value, serializable): (&AnyValue, &dyn erased_serde::Serialize),
+    name: &str,
+    codec: &dyn CacheCodec,
+    version: u32,
+) -> Result<Bytes, Error> {
+    let refuse = |loss: Loss| Error::new(ErrorKind::Encode, format!("`{name}` {loss}"));
+    let shape = shape::of(serializable).map_err(|error| refuse(Loss::Unwritable(error)))?;
+    let read_back = ReadBack::of(value);
+    let (mut encodings, mut loss) = (Vec::new(), None);
+    for codec in with_fallback(codec) {
+        let mut bytes = Vec::new();
+        let written = codec.encode(serializable, &mut bytes).map_err(Loss::Unwritable);
+        match written.and_then(|()| read_back.map_or(Ok(()), |it| it.check(value, shape, &bytes, codec))) {
+            Ok(()) => encodings.push((codec.id(), bytes)),
+            // A changed value tells more than a codec that does not fit the type.
+            Err(new) => loss = loss.filter(|known| matches!(known, Loss::Changed(_))).or(Some(new)),
+        }
+        // `put` takes types without `Deserialize`. Then all codecs write, and the reader chooses.
+        if read_back.is_some() && !encodings.is_empty() {
+            break;
+        }
+    }
+    if let Some(loss) = loss.filter(|_| encodings.is_empty()) {
+        return Err(refuse(loss));
+    }
+    let encodings = encodings.iter().map(|(codec, bytes)| Encoding { codec: *codec, bytes }).collect();
+    let write = |out: &mut Vec<u8>| {
+        Payload { shape: Some(shape), encodings }.write(out);
+        Ok(())
+    };
+    envelope::seal(payload::WITH_SHAPE, fingerprint(name, version), write)
+        .map_err(|error| refuse(Loss::Unwritable(error)))
+}
+
+/// Decodes a value from its envelope.
+pub(super) fn decode<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    codec: &dyn CacheCodec,
+    version: u32,
+) -> Result<T, Error> {
+    let name = std::any::type_name::<T>();
+    let mut value = None;
+    read_payload(bytes, name, codec, version, &mut |bytes, codec, shape| {
+        value = Some(read::<T>(bytes, codec)?);
+        shape.map_or(Ok(()), |shape| shape::check(value.as_ref().map_or(&(), |value| value), shape))
+    })?;
+    Ok(value.expect("an encoding was read"))
+}
+
+type ReadEncoding<'a> = &'a mut dyn FnMut(&[u8], &dyn CacheCodec, Option<u64>) -> Result<(), CodecError>;
+
+/// Calls `read` with each encoding that this cache has a codec for, until it succeeds.
+fn read_payload(
+    bytes: &[u8],
+    name: &str,
+    codec: &dyn CacheCodec,
+    version: u32,
+    read: ReadEncoding<'_>,
+) -> Result<(), Error> {
+    let refuse = |why: String| Error::new(ErrorKind::Decode, format!("the cached bytes {why}"));
+    let envelope = Envelope::open(bytes)?;
+    if envelope.fingerprint != fingerprint(name, version) {
+        return Err(refuse(format!("do not hold a `{name}`, or hold another version of it")));
+    }
+    let Payload { shape, encodings } = Payload::read(&envelope).ok_or_else(|| refuse("are cut off".into()))?;
+    let mut failure = None;
+    for encoding in &encodings {
+        if let Some(codec) = with_fallback(codec).find(|codec| codec.id() == encoding.codec) {
+            match read(encoding.bytes, codec, shape) {
+                Ok(()) => return Ok(()),
+                Err(error) => failure = Some(error),
+            }
+        }
+    }
+    Err(refuse(match failure {
+        Some(error) => format!("cannot be decoded as `{name}`: {error}"),
+        None => {
+            let written = encodings.first().map_or(envelope.codec, |first| first.codec);
+            format!("were written by codec {written}, but this cache uses codec {}", codec.id())
+        }
+    }))
+}
+
+fn with_fallback(codec: &dyn CacheCodec) -> impl Iterator<Item = &dyn CacheCodec> {
+    std::iter::once(codec).chain(codec.fallback())
+}
+
+/// Reads the bytes of one codec. They may be those of another type, so a panic is an error like others.
+fn read<T: DeserializeOwned>(bytes: &[u8], codec: &dyn CacheCodec) -> Result<T, CodecError> {
+    let mut value = None;
+    without_panic(&mut || {
+        codec.decode(bytes, &mut |deserializer| {
+            value = Some(erased_serde::deserialize::<T>(deserializer)?);
+            Ok(())
+        })
+    })?;
+    value.ok_or_else(|| CodecError::new("the codec returned without reading the value"))
+}
+
+fn without_panic(read: &mut dyn FnMut() -> Result<(), CodecError>) -> Result<(), CodecError> {
+    catch_unwind(AssertUnwindSafe(read)).unwrap_or_else(|_| Err(CodecError::new("`Deserialize` panicked")))
+}

@@ -1,0 +1,53 @@
+//! What an envelope contains: the shape of a value, and its bytes in one codec or two.
+
+use super::envelope::Envelope;
+
+/// In place of a codec in the header: the payload has format 2.
+///
+/// The header itself is that of format 1. So an earlier release accepts the envelope, and reads it as a miss.
+pub(super) const WITH_SHAPE: u8 = 127;
+
+/// Format 1 is the bytes of one codec. Format 2 is the shape, and then for each encoding its codec, its
+/// length and its bytes. Shape and length have eight bytes, little-endian.
+pub(super) struct Payload<'a> {
+    /// `None` in format 1.
+    pub(super) shape: Option<u64>,
+    pub(super) encodings: Vec<Encoding<'a>>,
+}
+
+/// The bytes that one codec has written.
+pub(super) struct Encoding<'a> {
+    pub(super) codec: u8,
+    pub(super) bytes: &'a [u8],
+}
+
+impl<'a> Payload<'a> {
+    pub(super) fn read(envelope: &Envelope<'a>) -> Option<Self> {
+        let &Envelope { codec, payload: bytes, .. } = envelope;
+        if codec != WITH_SHAPE {
+            return Some(Self { shape: None, encodings: vec![Encoding { codec, bytes }] });
+        }
+        let (shape, mut rest) = take_number(bytes)?;
+        let mut encodings = Vec::new();
+        while let Some((&codec, after_codec)) = rest.split_first() {
+            let (length, after_length) = take_number(after_codec)?;
+            let (bytes, after_bytes) = after_length.split_at_checked(length.try_into().ok()?)?;
+            encodings.push(Encoding { codec, bytes });
+            rest = after_bytes;
+        }
+        Some(Self { shape: Some(shape), encodings })
+    }
+
+    pub(super) fn write(&self, out: &mut Vec<u8>) {
+        out.extend(self.shape.iter().flat_map(|shape| shape.to_le_bytes()));
+        for Encoding { codec, bytes } in &self.encodings {
+            out.push(*codec);
+            out.extend_from_slice(&(bytes.len() as u64).to_le_bytes());
+            out.extend_from_slice(bytes);
+        }
+    }
+}
+
+fn take_number(bytes: &[u8]) -> Option<(u64, &[u8])> {
+    bytes.split_first_chunk().map(|(number, rest)| (u64::from_le_bytes(*number), rest))
+}

@@ -1,0 +1,105 @@
+//! Reads the bytes of a value back, and compares the result with the value.
+//!
+//! Only the code that stores a value knows whether its type has `Deserialize`, `PartialEq` and `Debug`. It
+//! notes that in a table of all types, so that no entry needs a field for it.
+
+use std::any::TypeId;
+use std::fmt::{self, Debug};
+use std::hash::BuildHasher as _;
+use std::sync::OnceLock;
+
+use foldhash::fast::FixedState;
+use once_cell::race::OnceBox;
+
+use super::codec::{CacheCodec, CodecError};
+use super::{debug_text, shape};
+use crate::entry::content::AnyValue;
+use crate::entry::value::CacheValue;
+
+/// Lists that only grow, so that a miss takes no lock.
+static TYPES: [OnceBox<ReadBack>; 64] = [const { OnceBox::new() }; 64];
+
+/// Decodes bytes, and returns the value with its shape.
+type Read = fn(&[u8], &dyn CacheCodec) -> Result<(Box<AnyValue>, u64), CodecError>;
+
+/// What the program can do with the values of one type.
+pub(crate) struct ReadBack {
+    of: TypeId,
+    read: Read,
+    equals: OnceLock<fn(&AnyValue, &AnyValue) -> bool>,
+    print: OnceLock<fn(&AnyValue) -> String>,
+    next: OnceBox<ReadBack>,
+}
+
+/// Why a value must not leave its process. The text continues a sentence that begins with the type.
+pub(super) enum Loss {
+    Unwritable(CodecError),
+    Unreadable(CodecError),
+    /// With the path of a field that differs, if one is known.
+    Changed(Option<String>),
+}
+
+impl ReadBack {
+    /// Notes that `T` can be decoded.
+    pub(crate) fn learn<T: CacheValue>() -> &'static Self {
+        Self::find_or_add(TypeId::of::<T>(), |bytes, codec| {
+            let value = super::read::<T>(bytes, codec)?;
+            let shape = shape::of(&value)?;
+            Ok((Box::new(value), shape))
+        })
+    }
+
+    pub(crate) fn learn_equality<T: CacheValue + PartialEq>() {
+        Self::learn::<T>().equals.get_or_init(|| |one, other| one.downcast_ref::<T>() == other.downcast_ref());
+    }
+
+    pub(crate) fn learn_debug<T: CacheValue + Debug>() {
+        let print = |value: &AnyValue| value.downcast_ref::<T>().map(|value| format!("{value:?}")).unwrap_or_default();
+        Self::learn::<T>().print.get_or_init(|| print);
+    }
+
+    fn find_or_add(of: TypeId, read: Read) -> &'static Self {
+        let new = || Box::new(Self { of, read, equals: OnceLock::new(), print: OnceLock::new(), next: OnceBox::new() });
+        let mut known = list_of(of).get_or_init(new);
+        while known.of != of {
+            known = known.next.get_or_init(new);
+        }
+        known
+    }
+
+    /// `None` if the program has only written values of this type so far.
+    pub(super) fn of(value: &AnyValue) -> Option<&'static Self> {
+        let of = value.type_id();
+        std::iter::successors(list_of(of).get(), |known| known.next.get()).find(|known| known.of == of)
+    }
+
+    pub(super) fn check(&self, value: &AnyValue, shape: u64, bytes: &[u8], codec: &dyn CacheCodec) -> Result<(), Loss> {
+        let (read, shape_of_read) = (self.read)(bytes, codec).map_err(Loss::Unreadable)?;
+        let difference = || self.print.get().and_then(|print| debug_text::difference(&print(value), &print(&*read)));
+        let is_equal = match self.equals.get() {
+            Some(equals) if equals(value, &*read) => true,
+            // A value with a `NaN` does not even equal itself.
+            Some(equals) if equals(value, value) => false,
+            _ => difference().is_none(),
+        };
+        if is_equal && shape_of_read == shape { Ok(()) } else { Err(Loss::Changed(difference())) }
+    }
+}
+
+fn list_of(of: TypeId) -> &'static OnceBox<ReadBack> {
+    let [hash, ..] = FixedState::default().hash_one(of).to_le_bytes();
+    &TYPES[usize::from(hash) % TYPES.len()]
+}
+
+impl fmt::Display for Loss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unwritable(error) => write!(f, "cannot be encoded: {error}"),
+            Self::Unreadable(error) => write!(f, "cannot be read back from its own bytes: {error}"),
+            Self::Changed(Some(path)) if !path.is_empty() => {
+                write!(f, "comes back from its own bytes with another `{path}`")
+            }
+            Self::Changed(_) => f.write_str("comes back from its own bytes as another value"),
+        }
+    }
+}

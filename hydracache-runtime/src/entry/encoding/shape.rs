@@ -1,0 +1,244 @@
+//! The shape of a value: a hash of the names of its types, fields and variants, of the kinds of its numbers,
+//! and of its data. Other processes compare it, so it is part of the stored format.
+//!
+//! The order in lists and maps does not count, because each process iterates a `HashSet` in its own order.
+
+use serde::ser::{self, Serialize};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::codec::CodecError;
+use super::limited::{Exceeded, MAX_DEPTH};
+
+pub(super) fn of(value: &dyn erased_serde::Serialize) -> Result<u64, CodecError> {
+    value.serialize(Shape { hash: 0, unordered: 0, key: 0, depth: 0 })
+}
+
+pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
+    if of(value)? == written {
+        return Ok(());
+    }
+    Err(CodecError::new("the type had other fields, variants or numbers when they were written"))
+}
+
+struct Shape {
+    hash: u64,
+    /// The sum of the elements of a list or map.
+    unordered: u64,
+    /// The key of the next value of a map.
+    key: u64,
+    depth: u32,
+}
+
+type Hashed = Result<u64, CodecError>;
+type Begun = Result<Shape, CodecError>;
+type Added = Result<(), CodecError>;
+type Name = &'static str;
+
+impl Shape {
+    fn with(mut self, bytes: impl AsRef<[u8]>) -> Self {
+        self.add(bytes);
+        self
+    }
+
+    fn add(&mut self, bytes: impl AsRef<[u8]>) {
+        self.hash = xxh3_64_with_seed(bytes.as_ref(), self.hash);
+    }
+
+    /// With the index, or a list of two variants would have the same shape after they are swapped.
+    fn variant(self, name: Name, index: u32, variant: Name) -> Self {
+        self.with(name).with(index.to_le_bytes()).with(variant)
+    }
+
+    /// The hash of a part, beginning with `seed`.
+    fn of_part<T: Serialize + ?Sized>(&self, seed: u64, part: &T) -> Hashed {
+        // No codec would read it, and a deep value could overflow the stack.
+        if self.depth > MAX_DEPTH {
+            return Err(CodecError::new(Exceeded::Depth));
+        }
+        part.serialize(Self { hash: seed, unordered: 0, key: 0, depth: self.depth + 1 })
+    }
+
+    fn around<T: Serialize + ?Sized>(self, part: &T) -> Hashed {
+        self.of_part(self.hash, part)
+    }
+
+    fn add_unordered<T: Serialize + ?Sized>(&mut self, seed: u64, part: &T) -> Added {
+        self.unordered = self.unordered.wrapping_add(self.of_part(seed, part)?);
+        Ok(())
+    }
+
+    fn finish(self) -> u64 {
+        xxh3_64_with_seed(&self.unordered.to_le_bytes(), self.hash)
+    }
+}
+
+impl ser::Error for CodecError {
+    fn custom<T: std::fmt::Display>(message: T) -> Self {
+        Self::new(message)
+    }
+}
+
+macro_rules! numbers {
+    ($($method:ident $kind:ident)*) => {$(
+        fn $method(self, number: $kind) -> Hashed {
+            Ok(self.with(stringify!($kind)).with(number.to_le_bytes()).hash)
+        }
+    )*};
+}
+
+impl ser::Serializer for Shape {
+    type Ok = u64;
+    type Error = CodecError;
+    type SerializeSeq = Self;
+    type SerializeTuple = Self;
+    type SerializeTupleStruct = Self;
+    type SerializeTupleVariant = Self;
+    type SerializeMap = Self;
+    type SerializeStruct = Self;
+    type SerializeStructVariant = Self;
+
+    numbers!(serialize_i8 i8 serialize_i16 i16 serialize_i32 i32 serialize_i64 i64 serialize_i128 i128);
+    numbers!(serialize_u8 u8 serialize_u16 u16 serialize_u32 u32 serialize_u64 u64 serialize_u128 u128);
+    numbers!(serialize_f32 f32 serialize_f64 f64);
+
+    fn serialize_bool(self, value: bool) -> Hashed {
+        Ok(self.with("bool").with([u8::from(value)]).hash)
+    }
+
+    fn serialize_char(self, value: char) -> Hashed {
+        Ok(self.with("char").with(u32::from(value).to_le_bytes()).hash)
+    }
+
+    fn serialize_str(self, value: &str) -> Hashed {
+        Ok(self.with("str").with(value).hash)
+    }
+
+    fn serialize_bytes(self, value: &[u8]) -> Hashed {
+        Ok(self.with("bytes").with(value).hash)
+    }
+
+    fn serialize_none(self) -> Hashed {
+        Ok(self.with("none").hash)
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Hashed {
+        self.with("some").around(value)
+    }
+
+    fn serialize_unit(self) -> Hashed {
+        Ok(self.with("()").hash)
+    }
+
+    fn serialize_unit_struct(self, name: Name) -> Hashed {
+        Ok(self.with(name).hash)
+    }
+
+    fn serialize_unit_variant(self, name: Name, index: u32, variant: Name) -> Hashed {
+        Ok(self.variant(name, index, variant).hash)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: Name, value: &T) -> Hashed {
+        self.with(name).around(value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(self, of: Name, at: u32, name: Name, value: &T) -> Hashed {
+        self.variant(of, at, name).around(value)
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Begun {
+        Ok(self.with("list"))
+    }
+
+    fn serialize_tuple(self, _: usize) -> Begun {
+        Ok(self.with("tuple"))
+    }
+
+    fn serialize_tuple_struct(self, name: Name, _: usize) -> Begun {
+        Ok(self.with(name))
+    }
+
+    fn serialize_tuple_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun {
+        Ok(self.variant(name, index, variant))
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Begun {
+        Ok(self.with("map"))
+    }
+
+    fn serialize_struct(self, name: Name, _: usize) -> Begun {
+        Ok(self.with(name))
+    }
+
+    fn serialize_struct_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun {
+        Ok(self.variant(name, index, variant))
+    }
+
+    fn is_human_readable(&self) -> bool {
+        false
+    }
+}
+
+/// For types whose parts have an order, and maybe a name.
+macro_rules! in_order {
+    ($kind:ident, $method:ident $(, $name:ident)?) => {
+        impl ser::$kind for Shape {
+            type Ok = u64;
+            type Error = CodecError;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, $($name: Name,)? part: &T) -> Added {
+                $(self.add($name);)?
+                self.hash = self.of_part(self.hash, part)?;
+                Ok(())
+            }
+
+            $(
+                // A field that a later release adds must count even while it is empty.
+                fn skip_field(&mut self, $name: Name) -> Added {
+                    self.add($name);
+                    Ok(())
+                }
+            )?
+
+            fn end(self) -> Hashed {
+                Ok(self.finish())
+            }
+        }
+    };
+}
+
+in_order!(SerializeTuple, serialize_element);
+in_order!(SerializeTupleStruct, serialize_field);
+in_order!(SerializeTupleVariant, serialize_field);
+in_order!(SerializeStruct, serialize_field, name);
+in_order!(SerializeStructVariant, serialize_field, name);
+
+impl ser::SerializeSeq for Shape {
+    type Ok = u64;
+    type Error = CodecError;
+
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> Added {
+        self.add_unordered(0, element)
+    }
+
+    fn end(self) -> Hashed {
+        Ok(self.finish())
+    }
+}
+
+impl ser::SerializeMap for Shape {
+    type Ok = u64;
+    type Error = CodecError;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Added {
+        self.key = self.of_part(0, key)?;
+        Ok(())
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Added {
+        self.add_unordered(self.key, value)
+    }
+
+    fn end(self) -> Hashed {
+        Ok(self.finish())
+    }
+}
