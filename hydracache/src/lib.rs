@@ -72,6 +72,7 @@
 //! | statistics, events, diagnostics | [`HydraCache::stats`], [`event`] |
 //! | share values or invalidations between processes | [`sharing`], [`tier`], [`bus`] |
 //! | connect processes without a server between them | `HydraCluster` of the crate `hydracache-cluster`: [`guide::several_processes`], [`cluster`] |
+//! | share any serde type, and change it between deploys | [`value`] |
 //! | use your own store, clock or codec | [`store`], [`clock`], [`value`] |
 //! | know what the cache does not do | [`limits`] |
 //! | move to a new release | [`upgrading`] |
@@ -177,6 +178,7 @@ pub mod moving_over {}
 /// [`compress_from`]: crate::LocalBuilder::compress_from
 /// [`tier_timeout`]: crate::LocalBuilder::tier_timeout
 /// [`tier_status`]: crate::HydraCache::tier_status
+/// [values]: crate::value
 ///
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}

@@ -1,3 +1,5 @@
-//! What a cached value must implement, and the codecs that encode it.
+#![doc = include_str!("docs/values.md")]
 
-pub use hydracache_runtime::{CacheCodec, CacheValue, CodecError, MemoryValue, MessagePackCodec, PostcardCodec, ReadValue};
+pub use hydracache_runtime::{
+    CacheCodec, CacheValue, CodecError, MemoryValue, MessagePackCodec, PostcardCodec, ReadValue,
+};

@@ -226,7 +226,8 @@ impl<T: CacheValue> PreparedQuery<T> {
         &self.0.view
     }
 
-    /// The key of an id in the namespace. Without time zones, because the id of a row may come back in another one.
+    /// The key of an id in the namespace. Without time zones, because the id of a row may come back in
+    /// another one.
     pub(super) fn key(&self, id: &impl KeySegment) -> CacheKey {
         self.0.key(id).to_key_in_utc()
     }

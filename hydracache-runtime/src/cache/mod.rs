@@ -167,14 +167,15 @@ impl HydraCache {
         self.ops().put(key.as_ref(), value, &ValueFormat::write_only(), &options)
     }
 
-    /// Returns the value as bytes: the encoded value in an envelope with a checksum.
+    /// Returns the value as bytes: the encoded value in an envelope with its shape and a checksum.
     ///
     /// The value is encoded on the first call. The bytes are kept for later calls.
     ///
     /// # Errors
     ///
     /// [`NotEncodable`](crate::ErrorKind::NotEncodable) for a memory-only value.
-    /// [`Encode`](crate::ErrorKind::Encode) if the codec fails.
+    /// [`Encode`](crate::ErrorKind::Encode) if the codec fails, or if the value does not come back equal from
+    /// its bytes.
     pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
         self.ops().get_encoded(key.as_ref())
     }

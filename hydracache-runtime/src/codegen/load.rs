@@ -144,7 +144,12 @@ fn uncached<V: Clone + Send + Sync + 'static, E>(
 /// A call whose options are invalid runs without the cache.
 #[cold]
 fn bypass_invalid(site: &'static CallSite, missing: &Missing, mode: LoadMode, error: &Error) {
-    missing.engine.report_obstacle(missing.counters.as_ref(), site.escaped_namespace(), Obstacle::InvalidCall, error);
+    missing.engine.report_obstacle(
+        missing.counters.as_ref(),
+        site.escaped_namespace(),
+        Obstacle::InvalidCall,
+        error,
+    );
     if mode == LoadMode::ForceReload {
         // The new value cannot be stored, but it shows that the cached one is outdated.
         KeyOps::raw(&missing.engine).remove(missing.key.as_str(), Initiator::Caller).fire();
@@ -329,5 +334,5 @@ fn finish<F: CachedFn>(
 ) -> OutputOf<F> {
     let origin = result.as_ref().map_or(Origin::LOADED, Loaded::origin);
     let result = result.map(Loaded::into_value).map_err(|failure| surfaced(failure, sharing));
-    Request::finish::<F::Returned>(request, result, || origin)
+    Request::finish::<F::Returned>(request, result, None, || origin)
 }

@@ -7,7 +7,7 @@ use crate::cluster::{PeerCall, Session};
 use crate::engine::{Arrival, Engine};
 use crate::entry::Entry;
 use crate::error::{Error, ErrorKind};
-use crate::event::{Obstacle, Count, Counters};
+use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;

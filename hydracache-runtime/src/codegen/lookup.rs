@@ -134,8 +134,10 @@ impl<F: CachedFn> Entries<'_, F> {
             };
             let (ops, policy) = (located.ops(), A::WINDOWS.then(|| located.state.load_policy(values.site)));
             let output = |result, entry: &Entry, source| {
-                Request::report_key(request, key.as_str());
-                Request::finish::<F::Returned>(request, result, || Origin { source, age: ops.age(entry) })
+                Request::finish::<F::Returned>(request, result, Some(key.as_str()), || Origin {
+                    source,
+                    age: ops.age(entry),
+                })
             };
             let looked = look_up(&ops, key, policy);
             let missed = || missed(&located, key, &written, looked.absent_since());

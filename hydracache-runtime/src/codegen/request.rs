@@ -40,6 +40,14 @@ pub(super) struct Report {
 impl Report {
     const NONE: Self = Self { origin: None, key: None };
 
+    #[cold]
+    #[inline(never)]
+    fn add(origin: Option<Origin>, key: Option<&str>) {
+        REPORTED.with(|reported| {
+            reported.set(Self { origin, key: key.map(PeerValue::fingerprint_of).or(reported.get().key) });
+        });
+    }
+
     /// Without a report the function did not use the cache.
     pub(super) fn origin(self) -> Origin {
         self.origin.unwrap_or(Origin::UNCACHED)
@@ -57,12 +65,11 @@ impl Request {
         })
     }
 
-    /// Reports the key of a call to `fetch`.
+    /// Reports the key of a miss to `fetch`.
     #[inline]
     pub(super) fn report_key(request: Option<Self>, key: &str) {
         if request == Some(Self::Fetch) {
-            let key = Some(PeerValue::fingerprint_of(key));
-            REPORTED.with(|reported| reported.set(Report { key, ..reported.get() }));
+            Report::add(None, Some(key));
         }
     }
 
@@ -71,10 +78,11 @@ impl Request {
     pub(super) fn finish<R: Returned>(
         request: Option<Self>,
         result: Result<R::Value, R::Error>,
+        key_of_hit: Option<&str>,
         origin: impl Fn() -> Origin,
     ) -> R::Output {
         if request == Some(Self::Fetch) {
-            REPORTED.with(|reported| reported.set(Report { origin: Some(origin()), ..reported.get() }));
+            Report::add(Some(origin()), key_of_hit);
         }
         R::join(result, origin)
     }

@@ -12,7 +12,7 @@ use once_cell::race::OnceBox;
 use super::{Engine, EntrySettings};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
-use crate::event::{Obstacle, Count, Counters};
+use crate::event::{Count, Counters, Obstacle};
 use crate::flights::{Dismissal, Flight};
 use crate::key::StoreKey;
 use crate::memory::Noted;

@@ -95,8 +95,7 @@ pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
 pub(crate) use scope::{enter, is_tracked, track_in, with_reads};
-use second_tier::SecondTier;
-pub(crate) use second_tier::{FoundInTier, TierAnswer, TierConfig, TierLookup, TierWrite};
+pub(crate) use second_tier::{FoundInTier, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
 pub(crate) use unsent::drain_process;

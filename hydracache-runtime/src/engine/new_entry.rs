@@ -16,6 +16,9 @@ use crate::time::clock::Tick;
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
 const ENTRY_OVERHEAD: usize = 240;
 
+/// Estimated memory of a tag besides its text: about 110 bytes if one entry has it, and 8 if many do.
+const TAG_OVERHEAD: usize = 64;
+
 /// The longest time to live: 292 years. The clock of a cache counts twice as far.
 const MAX_TTL: Duration = Duration::from_nanos(u64::MAX / 2);
 
@@ -177,7 +180,7 @@ impl Engine {
         cells: &Cells,
         dependencies: Option<&Arc<Dependencies>>,
     ) -> u64 {
-        let tags: usize = cells.tag_names().map(str::len).sum();
+        let tags: usize = cells.tag_names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
         value.saturating_add(
             (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
         )

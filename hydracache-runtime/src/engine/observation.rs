@@ -183,7 +183,7 @@ impl Engine {
         self.count(function, count);
         if self.profile(function).obstacles.add(obstacle, namespace, why) {
             tracing::warn!(
-                function = namespace,
+                function = namespace.replace("%3A", ":"),
                 cache = self.config.name,
                 "{effect}: {why}. {fix}. Further cases are counted, but not logged"
             );

@@ -17,7 +17,8 @@ struct State {
 }
 
 impl Engine {
-    /// Gives the entry of a key with time zones the tag of its instants. Call it before the read stamp is taken.
+    /// Gives the entry of a key with time zones the tag of its instants. Call it before the read stamp is
+    /// taken.
     #[inline]
     pub(crate) fn take_zone_cell(&self, key: &str, cells: &mut Cells) {
         if without_zones(key).len() < key.len() {

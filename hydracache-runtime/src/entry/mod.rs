@@ -18,8 +18,8 @@ use std::sync::atomic::{AtomicU8, AtomicU32};
 use bytes::Bytes;
 use once_cell::race::OnceBox;
 
-use crate::entry::encoding::CacheCodec;
 use crate::entry::content::Content;
+use crate::entry::encoding::CacheCodec;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
 use crate::error::Error;
 use crate::nested::Dependencies;

@@ -220,7 +220,7 @@ impl CacheOptions {
         self.tags(tags)
     }
 
-    /// Sets the weight of the entry in a cache limited by bytes. Default: its encoded size.
+    /// Sets the weight of the entry in a cache limited by bytes. Default: its estimated memory.
     #[inline]
     pub fn weight(mut self, bytes: u32) -> Self {
         self.weight = Some(bytes);

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::entry::encoding::{CacheCodec, encode};
 use crate::entry::content::{CachedError, Content, Encoded, InEntry};
+use crate::entry::encoding::{CacheCodec, encode};
 use crate::entry::type_info::{Encodable, InMemory};
 use crate::entry::value::ValueFormat;
 use crate::error::{Error, SharedError};

@@ -85,6 +85,12 @@ impl<T: CacheValue + PartialEq + fmt::Debug> Equality<T> {
     }));
 }
 
+/// A later `put` of the type can then read its bytes back, and needs only one codec.
+fn learn_and_decode<T: CacheValue>(bytes: &[u8], codec: &dyn CacheCodec, version: u32) -> Result<T, Error> {
+    ReadBack::learn::<T>();
+    decode(bytes, codec, version)
+}
+
 fn in_entry<T: Send + Sync + 'static, M: Mode<T>>(value: T) -> Unfinished {
     Unfinished::new(InEntry::<T, M>::new(value))
 }
@@ -114,7 +120,7 @@ impl<T> ValueFormat<T> {
             ReadBack::learn::<T>();
             in_entry::<T, Encodable>(value)
         };
-        Self { decode: Some(decode::<T>), enter, ..Self::of::<Encodable>() }
+        Self { decode: Some(learn_and_decode::<T>), enter, ..Self::of::<Encodable>() }
     }
 
     /// Sets how [`encodable`](Self::encodable) values are compared before they leave the process.
@@ -153,7 +159,7 @@ impl<T> ValueFormat<T> {
             ReadBack::learn::<T>();
             Self::write_only().enter(value)
         };
-        Self { decode: Some(decode::<T>), enter, ..Self::write_only() }
+        Self { decode: Some(learn_and_decode::<T>), enter, ..Self::write_only() }
     }
 
     /// Like [`memory_only`](Self::memory_only).

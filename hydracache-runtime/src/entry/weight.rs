@@ -17,8 +17,9 @@ const POINTER: usize = size_of::<usize>();
 /// The size of a `String` or a `Vec`, and the guess for an empty part of unknown type.
 const HANDLE: usize = size_of::<String>();
 
-/// The guess for a value of any kind, such as `serde_json::Value`.
-const DYNAMIC: usize = 32;
+/// The guess for a value of any kind, such as `serde_json::Value`. That has 32 bytes, or 72 with
+/// `preserve_order`.
+const DYNAMIC: usize = 48;
 
 /// A text of up to this length may be the form of an id or a date, which have no allocation.
 const SHORT_TEXT: usize = 64;
@@ -72,7 +73,8 @@ impl Scale {
         let referenced = name.strip_prefix('&');
         let known = if referenced.is_some() { self.known } else { (name, exact) };
         let inner = Self { depth: self.depth + 1, known };
-        let shown = if self.depth < MAX_DEPTH { part.serialize(inner).unwrap_or_default() } else { Size::default() };
+        let shown =
+            if self.depth < MAX_DEPTH { part.serialize(inner).unwrap_or_default() } else { Size::default() };
         let size = match referenced {
             Some(name) => self.behind_reference(name, shown),
             None => shown.within(exact, needs_drop::<T>()),
@@ -163,9 +165,13 @@ impl Parts {
             _ if count == 0 => (HANDLE, 0),
             // A `Vec` that grows begins with four slots.
             Layout::List => (HANDLE, allocation(slot.saturating_mul(count.max(4)))),
-            Layout::Hashed => (2 * HANDLE, allocation((slot + 1) * (count * 8 / 7 + 1).next_power_of_two().max(4))),
+            Layout::Hashed => {
+                (2 * HANDLE, allocation((slot + 1) * (count * 8 / 7 + 1).next_power_of_two().max(4)))
+            }
             // A node has eleven slots. After a split, six or seven are used.
-            Layout::Tree => (HANDLE, allocation(11 * slot + HANDLE) * if count <= 11 { 1 } else { count / 6 + 1 }),
+            Layout::Tree => {
+                (HANDLE, allocation(11 * slot + HANDLE) * if count <= 11 { 1 } else { count / 6 + 1 })
+            }
         };
         Size { inline, heap: size.heap.saturating_add(slots), is_bare: false }
     }
@@ -236,7 +242,13 @@ impl ser::Serializer for Scale {
         Ok(self.part(value))
     }
 
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(self, _: Name, _: u32, _: Name, value: &T) -> Weighed {
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: Name,
+        _: u32,
+        _: Name,
+        value: &T,
+    ) -> Weighed {
         Ok(self.part(value).tagged())
     }
 

@@ -34,7 +34,7 @@ impl Obstacle {
                 Count::NotStored,
                 "not_stored",
                 "a loaded value is not stored",
-                "Raise the limit or change the option that the message names, or cache smaller parts",
+                "If the value cannot be changed like that, cache smaller parts of it",
             ),
             Self::ExpiresWhileLoading => (
                 Count::ExpiredLoad,
@@ -46,8 +46,8 @@ impl Obstacle {
                 Count::NotShared,
                 "not_shared",
                 "a value stays in the memory of this process",
-                "Cache a type whose `Serialize` and `Deserialize` keep all of it, without `#[serde(skip)]` or masks. If a \
-                 field does not matter, write a `PartialEq` that ignores it. To accept this, add `memory_only`",
+                "Cache a type that serde writes and reads back whole. If a skipped or masked field does not matter, write a \
+                 `PartialEq` that ignores it. To accept this, add `memory_only`",
             ),
             Self::NotDecoded => (
                 Count::DecodeFailure,
@@ -101,7 +101,8 @@ impl Obstacles {
     /// Remembers the first case, and returns whether this is it.
     pub(crate) fn add(&self, obstacle: Obstacle, namespace: &str, why: &dyn std::fmt::Display) -> bool {
         let mut all = self.0.lock();
-        let is_new = all.len() < REMEMBERED && !all.iter().any(|met| met.obstacle == obstacle && met.namespace == namespace);
+        let is_new = all.len() < REMEMBERED
+            && !all.iter().any(|met| met.obstacle == obstacle && met.namespace == namespace);
         if is_new {
             all.push(Met { obstacle, namespace: namespace.to_owned(), why: why.to_string() });
         }

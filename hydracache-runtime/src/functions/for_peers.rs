@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 
+use super::call_site::CallSite;
 use super::loader::loaders;
 use super::registry::Registry;
-use super::call_site::CallSite;
 use super::runtime::{Runtime, with_function};
 use crate::cluster::{PeerFunctions, PeerValue};
 use crate::error::{CacheResult, Error, ErrorKind};

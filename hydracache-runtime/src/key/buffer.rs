@@ -23,7 +23,24 @@ pub struct KeyBuf {
     case: Case,
     compact: CompactKey,
     inline: ArrayString<INLINE>,
-    spilled: Option<Box<Spilled>>,
+    spilled: Heap,
+}
+
+/// Its own `drop` keeps the rare case out of each hit.
+#[derive(Debug, Default)]
+struct Heap(Option<Box<Spilled>>);
+
+impl Drop for Heap {
+    #[inline(always)]
+    fn drop(&mut self) {
+        #[cold]
+        #[inline(never)]
+        fn free(_: Option<Box<Spilled>>) {}
+
+        if self.0.is_some() {
+            free(self.0.take());
+        }
+    }
 }
 
 /// A long key.
@@ -97,7 +114,7 @@ impl KeyBuf {
         if self.form == Form::Compact {
             return;
         }
-        if self.spilled.is_none() && self.inline.try_push_str(text).is_ok() {
+        if self.spilled.0.is_none() && self.inline.try_push_str(text).is_ok() {
             return;
         }
         self.spill(text);
@@ -161,13 +178,13 @@ impl KeyBuf {
     /// The key so far.
     #[inline]
     pub fn as_str(&self) -> &str {
-        self.spilled.as_ref().map_or(&self.inline, |spilled| &spilled.text)
+        self.spilled.0.as_ref().map_or(&self.inline, |spilled| &spilled.text)
     }
 
     /// The stored form of the key, or an error if it is too long.
     #[inline]
     pub(crate) fn stored(&self) -> Result<&str, Error> {
-        self.spilled.as_ref().map_or(Ok(&self.inline), |spilled| spilled.stored())
+        self.spilled.0.as_ref().map_or(Ok(&self.inline), |spilled| spilled.stored())
     }
 
     /// The key so far, with its date-times in UTC.
@@ -183,7 +200,7 @@ impl KeyBuf {
     #[cold]
     fn spill(&mut self, text: &str) {
         let inline = &self.inline;
-        let spilled = self.spilled.get_or_insert_with(|| {
+        let spilled = self.spilled.0.get_or_insert_with(|| {
             let mut heap = String::with_capacity(2 * INLINE);
             heap.push_str(inline);
             Box::new(Spilled { text: heap, stored: OnceLock::new() })

@@ -4,8 +4,8 @@ mod buffer;
 mod builder;
 mod collections;
 mod compact;
-pub(crate) mod digest;
 mod composite;
+pub(crate) mod digest;
 mod float;
 mod foreign;
 mod ignore_case;
@@ -30,8 +30,8 @@ pub use builder::CacheKeyBuilder;
 pub use ignore_case::{EntityId, IgnoreCase};
 pub use limit::MAX_KEY_BYTES;
 pub use segment::{KeySegment, SegmentWriter};
-pub use stored::STORED_KEY_BYTES;
 pub use serialized::Serialized;
+pub use stored::STORED_KEY_BYTES;
 
 pub(crate) use compact::{CompactKey, KeyHead, KeyParts, KeyRest};
 pub(crate) use limit::{Writer, check_key, is_within};
@@ -200,8 +200,8 @@ pub(crate) fn whole_segments(prefix: &str) -> &str {
     prefix.strip_suffix(':').unwrap_or(prefix)
 }
 
-/// Whether a prefix reaches a stored key: the key equals it or has further segments after it, in any time zone.
-/// Of a long key only the head is known, so every prefix that begins with that head reaches it.
+/// Whether a prefix reaches a stored key: the key equals it or has further segments after it, in any time
+/// zone. Of a long key only the head is known, so every prefix that begins with that head reaches it.
 pub(crate) fn covers(prefix: &str, key: &str) -> bool {
     let (prefix, key) = (zones::without_zones(prefix), zones::without_zones(key));
     begins_with(&key, &prefix) || stored::head_of(&key).is_some_and(|head| prefix.starts_with(head))

@@ -68,8 +68,8 @@ pub(crate) fn of(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// The stored form of a key that may be any text. If it imitates a stored form, it is shortened itself, so that
-/// it cannot read or write the entry of a long key.
+/// The stored form of a key that may be any text. If it imitates a stored form, it is shortened itself, so
+/// that it cannot read or write the entry of a long key.
 pub(crate) fn of_caller(text: &str) -> Cow<'_, str> {
     if looks_stored(text) { Cow::Owned(cut(text)) } else { of(text) }
 }

@@ -1,10 +1,11 @@
 //! Time zones in keys.
 //!
-//! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function may
-//! return something else there. An invalidation concerns the instant, and so all zones:
+//! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function
+//! may return something else there. An invalidation concerns the instant, and so all zones:
 //!
 //! - Other processes get the key without marks, which earlier releases have too.
-//! - An entry with marks has the [tag of its instants](tag_of_instants), which each write of such a key raises.
+//! - An entry with marks has the [tag of its instants](tag_of_instants), which each write of such a key
+//!   raises.
 //! - Tags have no marks.
 
 use std::borrow::Cow;

@@ -54,7 +54,9 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let source = self.limit(&mut spec, found, now);
         spec.dependencies = claim.dependencies();
         let tier_only = spec.settings.tier_only;
-        let new = self.params.format.enter(value);
+        // The weight does not see spare capacity, and a clone has none.
+        let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();
+        let new = self.params.format.enter(if is_weighed { enter(claim, || value.clone()) } else { value });
         let finish = || engine.entry(claim.key.as_str(), new, claim.read_stamp, spec);
         // So is `Serialize`, which weighs the value.
         let (entry, wanted) = match if engine.config().in_bytes { enter(claim, finish) } else { finish() } {
@@ -104,7 +106,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     #[inline]
     fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
-        let is_in_tier = || source == Source::Tier || enter(&self.claim, || self.tier_write.stores(engine, entry));
+        let is_in_tier =
+            || source == Source::Tier || enter(&self.claim, || self.tier_write.stores(engine, entry));
         match wanted {
             _ if self.ends_tentative(&entry.cells) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Nowhere,

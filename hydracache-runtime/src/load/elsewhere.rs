@@ -6,10 +6,14 @@ use super::leader::Leader;
 use super::params::Failure;
 use super::{Loaded, commit};
 use crate::cluster::{PeerCall, PeerValue, Session};
-use crate::engine::{Claim, LoadMode, TierAnswer, TierLookup, own_write};
+use crate::engine::{Claim, LoadMode, SecondTier, TierAnswer, TierLookup, own_write};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
 use crate::entry::encoding::PostcardCodec;
 use crate::event::{Count, Obstacle};
+use crate::flights::FlightResult;
 use crate::key::is_private;
+use crate::sync::Arc;
 
 impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// Whether a value that another process has loaded is not good enough.
@@ -27,6 +31,13 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     pub(crate) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
         let engine = self.engine();
         let tier = engine.second_tier()?;
+        if let Some(entry) = self.wait_for_lease(tier).await {
+            // The waiters look again, and find the entry too.
+            self.claim.finish(None, FlightResult::Abandoned);
+            engine.note_entry(self.claim.key.as_str(), &entry);
+            let age = engine.now().since(entry.created);
+            return Some(Loaded::new(entry, Source::Joined, age));
+        }
         let mut value = None;
         let looked = {
             let (claim, format): (&Claim, _) = (&self.claim, self.params.format);
@@ -62,6 +73,20 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         }
         self.claim.begin_load();
         None
+    }
+
+    /// The entry of the last load, if it could not be used yet because the tier had to confirm the tags of
+    /// its value. A new load would begin that wait again, so a busy key would never be cached.
+    async fn wait_for_lease(&mut self, tier: &SecondTier) -> Option<Arc<Entry>> {
+        let wants_source = self.needs_source() || self.claim.refreshes.is_some() || own_write::is_running();
+        if self.params.value_hook.is_none() || wants_source || self.params.mode == LoadMode::WithoutWaiting {
+            return None;
+        }
+        let (engine, key) = (&self.claim.engine, self.claim.key.as_ref());
+        let near = engine.peek_valid(key)?.near().filter(|near| near.expects_markers()).cloned()?;
+        tier.wait_for_markers(&near).await;
+        let entry = engine.peek_valid(key).filter(|entry| entry.is_fresh(|| engine.now()))?;
+        (entry.stored.decoded(&self.params.format).is_some() && !self.needs_source()).then_some(entry)
     }
 
     /// Asks the owner of the key for the value. `None`: the loader must run.

@@ -6,7 +6,7 @@ use crate::engine::{Engine, Missing, note_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
-use crate::event::{Obstacle, CacheEventKind, Count, Counters};
+use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
 use crate::memory::Noted;
 use crate::sync::Arc;

@@ -54,7 +54,7 @@ pub(crate) fn may_start_with(stored: &str, start: &str) -> bool {
 }
 
 pub(super) fn has_escapes(tag: &str) -> bool {
-    tag.contains("%25") || tag.contains("%3A")
+    tag.as_bytes().windows(3).any(|bytes| matches!(bytes, b"%25" | b"%3A"))
 }
 
 /// A tag without escapes, also without those that appear when others are removed: a value may contain `%3A`

@@ -8,7 +8,8 @@ use crate::key::{is_within, spelling, zones};
 /// The maximum length of a tag in bytes: 4 KiB.
 ///
 /// Escapes do not count, nor does the namespace of a `DbCache`. A tag of more than 256 bytes is stored as its
-/// begin and a SHA-256 digest of the rest. Events and the actuator show that form, and invalidations accept it.
+/// begin and a SHA-256 digest of the rest. Events and the actuator show that form, and invalidations accept
+/// it.
 pub const MAX_TAG_BYTES: usize = 4096;
 
 /// The maximum number of tags of one entry, besides those that the cache adds itself.
@@ -44,8 +45,8 @@ fn check_long(tag: &str) -> Result<(), Error> {
     ))
 }
 
-/// How many of these different stored forms count towards [`MAX_TAGS`]. A tag with escapes counts by its plain
-/// form.
+/// How many of these different stored forms count towards [`MAX_TAGS`]. A tag with escapes counts by its
+/// plain form.
 pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     let may_be_own =
         |tag: &&str| [DB_PREFIX, spelling::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));

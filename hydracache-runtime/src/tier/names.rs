@@ -1,7 +1,7 @@
 //! The names of values and markers in a tier.
 //!
-//! Each name begins with the name of the cache, so that caches of one tier do not meet. Keys and tags are in their
-//! stored forms, so names stay short.
+//! Each name begins with the name of the cache, so that caches of one tier do not meet. Keys and tags are in
+//! their stored forms, so names stay short.
 //!
 //! | name | is |
 //! |---|---|

@@ -78,7 +78,8 @@ impl Record {
                     let name = String::from_utf8(take(&mut rest, length)?.to_vec()).ok()?;
                     markers.push((name, Marker::from_bytes(take(&mut rest, 16)?[..].try_into().ok()?)));
                 }
-                let payload = if matches!(*letter, COMPRESSED | COMPRESSED_1) { decompressed(&rest)? } else { rest };
+                let payload =
+                    if matches!(*letter, COMPRESSED | COMPRESSED_1) { decompressed(&rest)? } else { rest };
                 Some(Self::Value(Value { markers, payload }))
             }
             _ => None,

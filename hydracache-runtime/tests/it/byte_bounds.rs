@@ -61,9 +61,10 @@ async fn the_weight_of_encoded_bytes_is_their_length(eviction: Eviction) {
     cache.put("source", vec![0_u8; 30_000], plain()).await.unwrap();
     let bytes = cache.get_encoded("source").await.unwrap().unwrap();
     cache.remove("source").await.unwrap();
+    let length = bytes.len() as u64;
     cache.put_encoded("k", bytes, plain()).await.unwrap();
     let weight = cache.diagnostics().await.weight;
-    assert!((30_000..31_000).contains(&weight), "{weight} bytes");
+    assert!((length..length + 1_000).contains(&weight), "{weight} bytes");
 }
 
 async fn a_replaced_entry_has_no_weight(eviction: Eviction) {

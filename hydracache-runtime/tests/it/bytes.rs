@@ -156,20 +156,20 @@ async fn a_value_is_encoded_and_decoded_at_most_once() {
     assert_eq!(written_and_read(), (0, 0), "a typed value is stored and read without encoding");
 
     let bytes = one.get_encoded("k").await.unwrap().unwrap();
-    assert_eq!(written_and_read(), (1, 0));
+    assert_eq!(written_and_read(), (3, 1), "the shape, the bytes, and the shape of what they give");
     for _ in 0..3 {
         assert_eq!(one.get_encoded("k").await.unwrap().as_ref(), Some(&bytes));
         assert_eq!(one.get::<Counted>("k").await.unwrap(), Some(Counted(1)));
     }
-    assert_eq!(written_and_read(), (1, 0), "the bytes were kept");
+    assert_eq!(written_and_read(), (3, 1), "the bytes were kept");
 
     other.put_encoded("k", bytes, plain()).await.unwrap();
     assert!(other.contains_key("k").await);
     other.get_encoded("k").await.unwrap().unwrap();
-    assert_eq!(written_and_read(), (1, 0), "the value was not requested yet");
+    assert_eq!(written_and_read(), (3, 1), "the value was not requested yet");
     for _ in 0..3 {
         assert_eq!(other.get::<Counted>("k").await.unwrap(), Some(Counted(1)));
         other.get_encoded("k").await.unwrap().unwrap();
     }
-    assert_eq!(written_and_read(), (1, 1), "the decoded value was kept");
+    assert_eq!(written_and_read(), (4, 2), "the decoded value was kept");
 }

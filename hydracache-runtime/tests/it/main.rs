@@ -26,6 +26,8 @@ mod bus_with_a_stopped_clock;
 mod bus_with_wrong_data;
 mod byte_bounds;
 mod bytes;
+#[cfg(feature = "test-util")]
+mod changed_types;
 mod cluster;
 mod coarse_clocks;
 mod codecs;

@@ -13,8 +13,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use super::Shared;
 use super::problem::Problem;
 
-/// The longest path with its query, in bytes. The stored form of a key has about 1,024, and each can need three when it is
-/// encoded.
+/// The longest path with its query, in bytes. The stored form of a key has about 1,024, and each can need
+/// three when it is encoded.
 const LONGEST_URI: usize = 8 * 1024;
 
 /// The longest body, in bytes.

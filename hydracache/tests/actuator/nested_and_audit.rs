@@ -57,6 +57,20 @@ async fn a_value_that_stays_out_of_the_tier_gets_a_warning() {
         .await;
 }
 
+#[hydracache::cached(name = "shop.catalog")]
+fn catalog(search: &str) -> String {
+    search.repeat(100_000)
+}
+
+#[tokio::test]
+async fn a_function_that_stores_nothing_gets_a_warning_with_the_fix() {
+    let test = async |client: Client| {
+        catalog("a");
+        assert!(warning(&client, "not_stored").await.contains("`max_entry_bytes`"));
+    };
+    shelf_of(HydraCache::local().max_bytes(1 << 20).max_entry_bytes(1000)).with(test).await;
+}
+
 #[tokio::test]
 async fn outdated_answers_are_reported_without_their_values() {
     let shelf = shelf_of(HydraCache::local().audit(Audit::one_in(1).grace(Duration::ZERO)));

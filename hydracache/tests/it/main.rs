@@ -45,4 +45,6 @@ mod threads;
 mod tier_only;
 #[cfg(feature = "tower")]
 mod tier_service;
+#[cfg(feature = "test-util")]
+mod unshared_values;
 mod writes;

@@ -32,7 +32,9 @@ pub trait PeerFetchStore: fmt::Debug + Send + Sync + 'static {
 impl PeerFetchStore for HydraCache {
     async fn get(&self, key: &str) -> CacheResult<Option<Bytes>> {
         // The member that asks then loads a value that cannot leave this process. The cache has warned.
-        self.get_encoded(key).await.or_else(|error| if error.kind() == ErrorKind::Encode { Ok(None) } else { Err(error) })
+        self.get_encoded(key)
+            .await
+            .or_else(|error| if error.kind() == ErrorKind::Encode { Ok(None) } else { Err(error) })
     }
 
     async fn load(&self, key: &str, loading: OwnerLoading) -> CacheResult<Option<Bytes>> {

@@ -184,8 +184,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Sets the capacity in bytes instead of entries. Counts keys, tags, bookkeeping, and the encoded size of
-    /// the values or their `weight`.
+    /// Sets the capacity in bytes instead of entries. Counts keys, tags, bookkeeping, and the estimated
+    /// memory of the values or their `weight`.
     pub fn max_bytes(mut self, bytes: u64) -> Self {
         self.max_bytes = Some(bytes);
         self

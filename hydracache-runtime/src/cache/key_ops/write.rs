@@ -4,8 +4,8 @@ use bytes::Bytes;
 
 use super::KeyOps;
 use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, own_write};
-use crate::entry::encoding::Envelope;
 use crate::entry::content::of_bytes;
+use crate::entry::encoding::Envelope;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};

@@ -8,7 +8,7 @@ use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::nested::{Dependencies, Kind, Name};
 use crate::tag::{MAX_TAGS, counted};
-use crate::tier::{Marker, SeenMarkers};
+use crate::tier::{Marker, Near, SeenMarkers};
 use crate::time::sleep::system_sleep;
 
 impl SecondTier {
@@ -55,13 +55,8 @@ impl SecondTier {
         all: &Dependencies,
     ) -> Option<()> {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
-        let mut pause = Duration::from_millis(1);
         for near in all.copies() {
-            // A value that has added tags learns their markers in the background, as this one does.
-            while near.expects_markers() && pause < self.config.timeout {
-                system_sleep(pause).await;
-                pause *= 2;
-            }
+            self.wait_for_markers(near).await;
             for (name, marker) in near.markers.get()?.all() {
                 (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;
             }
@@ -74,6 +69,15 @@ impl SecondTier {
             markers.push((name, marker));
         }
         Some(())
+    }
+
+    /// A value that has added tags learns their markers in the background.
+    pub(crate) async fn wait_for_markers(&self, near: &Near) {
+        let mut pause = Duration::from_millis(1);
+        while near.expects_markers() && pause < self.config.timeout {
+            system_sleep(pause).await;
+            pause *= 2;
+        }
     }
 
     /// What a marker of a record stands for.

@@ -101,13 +101,23 @@ impl SecondTier {
 
     /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed
     /// it. A value that cannot be decoded is replaced by the load.
-    pub(crate) async fn look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>, decodes: Decodes<'_>) -> TierAnswer {
+    pub(crate) async fn look(
+        self: &Arc<Self>,
+        engine: &Engine,
+        lookup: TierLookup<'_>,
+        decodes: Decodes<'_>,
+    ) -> TierAnswer {
         let write = self.try_look(engine, lookup, decodes).await;
         write.unwrap_or_else(|| TierAnswer::Load(TierWrite::default()))
     }
 
     /// `None` if the tier cannot be used.
-    async fn try_look(self: &Arc<Self>, engine: &Engine, lookup: TierLookup<'_>, decodes: Decodes<'_>) -> Option<TierAnswer> {
+    async fn try_look(
+        self: &Arc<Self>,
+        engine: &Engine,
+        lookup: TierLookup<'_>,
+        decodes: Decodes<'_>,
+    ) -> Option<TierAnswer> {
         if !self.is_up_to_date(engine).await {
             return None;
         }

@@ -86,7 +86,9 @@ impl TierWrite {
     /// Whether [`store`](Self::store) stores the entry. Encodes its value, and keeps the bytes.
     pub(crate) fn stores(&self, engine: &Engine, entry: &Entry) -> bool {
         self.target.as_ref().is_some_and(|target| {
-            target.name.is_some() && target.tier.inner_names(entry).is_ok() && entry.encoded(engine.codec()).is_ok()
+            target.name.is_some()
+                && target.tier.inner_names(entry).is_ok()
+                && entry.encoded(engine.codec()).is_ok()
         })
     }
 
@@ -95,9 +97,14 @@ impl TierWrite {
     pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
             let stays_out = |why: &&str| claim.report_obstacle(Obstacle::InnerValues, why);
-            let inner = target.name.as_ref().and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
-            if inner.is_some() && target.claimed && claim.engine.now().since(claim.read_stamp.at) > CLAIM_TTL {
-                claim.report_obstacle(Obstacle::SlowerThanClaim, &format_args!("its load took more than {CLAIM_TTL:?}"));
+            let inner =
+                target.name.as_ref().and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
+            if inner.is_some() && target.claimed && claim.engine.now().since(claim.read_stamp.at) > CLAIM_TTL
+            {
+                claim.report_obstacle(
+                    Obstacle::SlowerThanClaim,
+                    &format_args!("its load took more than {CLAIM_TTL:?}"),
+                );
             }
             let shared = inner.map(|inner| (inner, Encoder::new(&claim.engine, claim.counters.clone())));
             self.store_at(target, &claim.engine, Arc::clone(entry), shared);

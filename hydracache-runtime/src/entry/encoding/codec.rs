@@ -102,8 +102,8 @@ impl CacheCodec for PostcardCodec {
 /// [MessagePack](https://msgpack.org) with the names of fields and variants: a self-describing format.
 ///
 /// It reads back what JSON does, and has the limits of [`PostcardCodec`]. Like JSON, it cannot tell
-/// `Some(None)` from `None`. The default codec uses it where postcard fails. Wrap it in a codec of your own to
-/// encrypt such values.
+/// `Some(None)` from `None`. The default codec uses it where postcard fails. Wrap it in a codec of your own
+/// to encrypt such values.
 ///
 /// ```
 /// use hydracache_runtime::{HydraCache, MessagePackCodec};

@@ -10,8 +10,8 @@ struct Item {
     lists: Vec<Vec<Item>>,
 }
 
-/// The names of the fields on the way to the first difference, such as `owner.password`. `None` if there is no
-/// difference. The result contains no data, because it is logged.
+/// The names of the fields on the way to the first difference, such as `owner.password`. `None` if there is
+/// no difference. The result contains no data, because it is logged.
 pub(super) fn difference(one: &str, other: &str) -> Option<String> {
     if one == other {
         return None;
@@ -46,7 +46,10 @@ fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
 }
 
 fn closing(bracket: char) -> Option<char> {
-    [('(', ')'), ('[', ']'), ('{', '}')].into_iter().find(|(open, _)| *open == bracket).map(|(_, close)| close)
+    [('(', ')'), ('[', ']'), ('{', '}')]
+        .into_iter()
+        .find(|(open, _)| *open == bracket)
+        .map(|(_, close)| close)
 }
 
 /// The length of the string or character with which the text begins.
@@ -95,7 +98,8 @@ mod tests {
 
     #[test]
     fn the_path_has_fields_and_no_data() {
-        let text = |pin| format!(r#"Some(Team {{ id: 1, users: {{"ada": User {{ name: "a", pin: {pin} }}}} }})"#);
+        let text =
+            |pin| format!(r#"Some(Team {{ id: 1, users: {{"ada": User {{ name: "a", pin: {pin} }}}} }})"#);
         assert_eq!(difference(&text(1234), &text(0)).as_deref(), Some("users.pin"));
     }
 

@@ -98,7 +98,8 @@ fn read_payload(
     if envelope.fingerprint != fingerprint(name, version) {
         return Err(refuse(format!("do not hold a `{name}`, or hold another version of it")));
     }
-    let Payload { shape, encodings } = Payload::read(&envelope).ok_or_else(|| refuse("are cut off".into()))?;
+    let Payload { shape, encodings } =
+        Payload::read(&envelope).ok_or_else(|| refuse("are cut off".into()))?;
     let mut failure = None;
     for encoding in &encodings {
         if let Some(codec) = with_fallback(codec).find(|codec| codec.id() == encoding.codec) {

@@ -50,16 +50,22 @@ impl ReadBack {
     }
 
     pub(crate) fn learn_equality<T: CacheValue + PartialEq>() {
-        Self::learn::<T>().equals.get_or_init(|| |one, other| one.downcast_ref::<T>() == other.downcast_ref());
+        Self::learn::<T>()
+            .equals
+            .get_or_init(|| |one, other| one.downcast_ref::<T>() == other.downcast_ref());
     }
 
     pub(crate) fn learn_debug<T: CacheValue + Debug>() {
-        let print = |value: &AnyValue| value.downcast_ref::<T>().map(|value| format!("{value:?}")).unwrap_or_default();
+        let print = |value: &AnyValue| {
+            value.downcast_ref::<T>().map(|value| format!("{value:?}")).unwrap_or_default()
+        };
         Self::learn::<T>().print.get_or_init(|| print);
     }
 
     fn find_or_add(of: TypeId, read: Read) -> &'static Self {
-        let new = || Box::new(Self { of, read, equals: OnceLock::new(), print: OnceLock::new(), next: OnceBox::new() });
+        let new = || {
+            Box::new(Self { of, read, equals: OnceLock::new(), print: OnceLock::new(), next: OnceBox::new() })
+        };
         let mut known = list_of(of).get_or_init(new);
         while known.of != of {
             known = known.next.get_or_init(new);
@@ -73,9 +79,16 @@ impl ReadBack {
         std::iter::successors(list_of(of).get(), |known| known.next.get()).find(|known| known.of == of)
     }
 
-    pub(super) fn check(&self, value: &AnyValue, shape: u64, bytes: &[u8], codec: &dyn CacheCodec) -> Result<(), Loss> {
+    pub(super) fn check(
+        &self,
+        value: &AnyValue,
+        shape: u64,
+        bytes: &[u8],
+        codec: &dyn CacheCodec,
+    ) -> Result<(), Loss> {
         let (read, shape_of_read) = (self.read)(bytes, codec).map_err(Loss::Unreadable)?;
-        let difference = || self.print.get().and_then(|print| debug_text::difference(&print(value), &print(&*read)));
+        let difference =
+            || self.print.get().and_then(|print| debug_text::difference(&print(value), &print(&*read)));
         let is_equal = match self.equals.get() {
             Some(equals) if equals(value, &*read) => true,
             // A value with a `NaN` does not even equal itself.

@@ -141,7 +141,13 @@ impl ser::Serializer for Shape {
         self.with(name).around(value)
     }
 
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(self, of: Name, at: u32, name: Name, value: &T) -> Hashed {
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        of: Name,
+        at: u32,
+        name: Name,
+        value: &T,
+    ) -> Hashed {
         self.variant(of, at, name).around(value)
     }
 

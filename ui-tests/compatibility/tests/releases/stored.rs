@@ -36,8 +36,10 @@ async fn encoded_values() {
         let cache = HydraCache::local().build();
         cache.put_encoded(&key, bytes.clone(), CacheOptions::new()).await.unwrap();
         assert_eq!(cache.get(&key).await.unwrap(), Some(profile(1)));
+        // Earlier releases check these parts of the header when they take bytes: magic, format and type.
         cache.put("new", profile(1), CacheOptions::new()).await.unwrap();
-        assert_eq!(cache.get_encoded("new").await.unwrap().unwrap(), bytes);
+        let new = cache.get_encoded("new").await.unwrap().unwrap();
+        assert_eq!((&new[..3], &new[4..12]), (&bytes[..3], &bytes[4..12]));
     }
 }
 

@@ -1,0 +1,149 @@
+//! Values that do not survive their own encoding stay in their process, and are still cached there.
+
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+use hydracache::testing::InMemoryTier;
+use hydracache::{CacheOptions, ErrorKind, HydraCache, Runtime, cached};
+use serde::{Deserialize, Serialize, Serializer};
+
+use crate::support::runtime_over;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct OnlyDebug {
+    roles: HashSet<u32>,
+    #[serde(skip)]
+    suspended: bool,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+struct OnlyEqual(#[serde(serialize_with = "masked")] String);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Both {
+    score: f64,
+    #[serde(serialize_with = "masked")]
+    password: String,
+}
+
+/// Its `PartialEq` says that the skipped field does not matter.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct WithHint(u8, #[serde(skip)] u8);
+
+impl PartialEq for WithHint {
+    fn eq(&self, other: &Self) -> bool {
+        self.0 == other.0
+    }
+}
+
+fn masked<S: Serializer>(_: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str("***")
+}
+
+fn only_debug(suspended: bool) -> OnlyDebug {
+    OnlyDebug { roles: (0..40).collect(), suspended }
+}
+
+#[cached]
+fn accounts(suspended: bool) -> HashMap<u8, OnlyDebug> {
+    (0..10).map(|id| (id, only_debug(suspended && id == 7))).collect()
+}
+
+#[cached(tags = |_| ["tokens"])]
+fn token() -> Option<OnlyEqual> {
+    Some(OnlyEqual("secret".into()))
+}
+
+#[cached(tier_only)]
+fn login() -> Both {
+    Both { score: f64::NAN, password: "secret".into() }
+}
+
+#[cached]
+fn hinted() -> WithHint {
+    WithHint(1, 2)
+}
+
+#[cached(memory_only, tags = |_| ["handles"])]
+fn handle() -> u8 {
+    1
+}
+
+fn processes() -> [Runtime; 2] {
+    let tier = InMemoryTier::new();
+    [(); 2].map(|()| runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(TIMEOUT).build()))
+}
+
+/// Calls three times in each process. Returns their loads, and how many values they have not shared.
+fn loads_and_refusals(is_right: fn() -> bool) -> [(u64, u64); 2] {
+    processes().map(|runtime| {
+        for _ in 0..3 {
+            assert!(runtime.sync_scope(is_right));
+            runtime.default_cache().drain_blocking(TIMEOUT).unwrap();
+        }
+        let stats = runtime.default_cache().stats();
+        (stats.loads, stats.not_shared)
+    })
+}
+
+#[test]
+fn a_value_that_comes_back_changed_is_loaded_once_in_each_process() {
+    assert_eq!(loads_and_refusals(|| accounts(true)[&7].suspended), [(1, 1); 2]);
+    assert_eq!(loads_and_refusals(|| token().unwrap().0 == "secret"), [(1, 1); 2]);
+    assert_eq!(loads_and_refusals(|| login().password == "secret"), [(1, 1); 2]);
+}
+
+#[test]
+fn a_value_that_comes_back_equal_is_shared_whatever_the_order_of_its_sets() {
+    assert_eq!(loads_and_refusals(|| accounts(false)[&7].roles.len() == 40), [(1, 0), (0, 0)]);
+    assert_eq!(loads_and_refusals(|| hinted().0 == 1), [(1, 0), (0, 0)]);
+    assert_eq!(hinted::uncached().1, 2);
+}
+
+#[test]
+fn a_memory_only_value_with_tags_of_its_own_is_cached_beside_a_tier() {
+    assert_eq!(loads_and_refusals(|| handle() == 1), [(1, 0); 2]);
+    let [here, there] = processes();
+    here.sync_scope(handle);
+    here.default_cache().drain_blocking(TIMEOUT).unwrap();
+    assert_eq!(here.sync_scope(handle::peek), Some(1));
+    there.default_cache().invalidate_tag("handles").wait_blocking().unwrap();
+    assert_eq!(here.sync_scope(handle::peek), None);
+}
+
+#[tokio::test]
+async fn the_error_names_the_field_and_not_its_value() {
+    let runtime = runtime_over(HydraCache::local().build());
+    runtime.sync_scope(|| (accounts(true), login()));
+    for (key, field) in [(accounts::key(true), "`suspended`"), (login::key(), "`password`")] {
+        let error = runtime.default_cache().get_encoded(key).await.unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::Encode);
+        assert!(error.to_string().contains(field) && !error.to_string().contains("secret"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_put_is_shared_although_it_cannot_read_its_value_back() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Of<T>(T);
+    let [here, there] = processes().map(|runtime| runtime.default_cache().clone());
+    let (json, option) = (Of(serde_json::json!({"a": [1]})), Of(Some(None::<u8>)));
+    here.put("json", json.clone(), CacheOptions::new()).await.unwrap();
+    here.put("option", option.clone(), CacheOptions::new()).await.unwrap();
+    here.drain(TIMEOUT).await.unwrap();
+    assert_eq!(
+        (there.get("json").await.unwrap(), there.get("option").await.unwrap()),
+        (Some(json), Some(option))
+    );
+}
+
+#[test]
+fn a_busy_key_waits_for_the_lease_of_its_last_load() {
+    let [here, _] = processes();
+    here.sync_scope(|| (0..2000).for_each(|_| _ = (handle(), token())));
+    // A call loads again only if the lease begins between its miss and its next look.
+    let loads = here.default_cache().stats().loads;
+    assert!(loads < 200, "{loads} loads");
+}
