@@ -1,5 +1,7 @@
 //! Each kind of value is loaded once and comes back equal: from memory, `max_bytes`, Redis and a cluster.
 
+#![allow(clippy::option_option, clippy::unnecessary_wraps, reason = "these are kinds of values too")]
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -145,7 +147,7 @@ fn through_redis() {
     let tier = || hydracache_cluster::RedisTier::connect(url.as_str()).prefix(&prefix);
     let process = || runtime(HydraCache::local().tier(tier()).tier_timeout(timeout).build());
     each_is_loaded_once(2, &[process(), process()], |runtime| {
-        runtime.default_cache().drain_blocking(timeout).unwrap()
+        runtime.default_cache().drain_blocking(timeout).unwrap();
     });
 }
 

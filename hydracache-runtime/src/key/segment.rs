@@ -20,6 +20,8 @@ use std::sync::Arc;
 
 use super::buffer::KeyBuf;
 use super::compact::{Kind, VALUES};
+use super::digest::digest;
+use super::zones;
 
 /// A value that can be a segment of a key or a tag.
 ///
@@ -354,7 +356,12 @@ impl KeySegment for super::CacheKey {
         if self.1.0 {
             out.note_ignored_case();
         }
-        super::zones::write_key(self.as_str(), out);
+        // Escaping would hide the marks of time zones, so one mark follows instead.
+        let instants = zones::without_zones(self.as_str());
+        out.text(&instants);
+        if instants.len() < self.as_str().len() {
+            out.already_escaped(&zones::mark(digest(self.as_str())));
+        }
     }
 }
 

@@ -13,29 +13,18 @@ use std::fmt::Display;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::SegmentWriter;
-use super::digest::digest;
-use super::stored::head_of;
+use super::digest::head_of;
 use super::versions::without_version;
 
 const BEGIN: &str = "%zone(";
 pub(super) const END: char = ')';
 
-/// The begin of the tags of instants.
+/// The beginning of the tags of instants.
 pub(crate) const TAG: &str = "%zones:";
 
 /// The mark of a zone whose text is escaped and has no `)`.
 pub(super) fn mark(zone: impl Display) -> String {
     format!("{BEGIN}{zone}{END}")
-}
-
-/// Writes a key as a part of another one. Escaping would hide its marks, so one mark follows instead.
-pub(super) fn write_key(key: &str, out: &mut SegmentWriter<'_>) {
-    let instants = without_zones(key);
-    out.text(&instants);
-    if instants.len() < key.len() {
-        out.already_escaped(&mark(digest(key)));
-    }
 }
 
 /// Whether a key without marks may contain a time of day, whose `:` is escaped once or more.
@@ -47,7 +36,8 @@ pub(crate) fn may_have_time(key: &str) -> bool {
 /// The same text in UTC. Borrowed if it has no marks.
 #[inline]
 pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
-    if text.as_bytes().contains(&b'%') {
+    // Most keys have a `%`, but few have a parenthesis.
+    if text.as_bytes().contains(&b'(') {
         remove_marks(text).map_or(Cow::Borrowed(text), Cow::Owned)
     } else {
         Cow::Borrowed(text)

@@ -52,8 +52,8 @@ fn accounts(suspended: bool) -> HashMap<u8, OnlyDebug> {
 }
 
 #[cached(tags = |_| ["tokens"])]
-fn token() -> Option<OnlyEqual> {
-    Some(OnlyEqual("secret".into()))
+fn token() -> Vec<OnlyEqual> {
+    vec![OnlyEqual("secret".into())]
 }
 
 #[cached(tier_only)]
@@ -91,7 +91,7 @@ fn loads_and_refusals(is_right: fn() -> bool) -> [(u64, u64); 2] {
 #[test]
 fn a_value_that_comes_back_changed_is_loaded_once_in_each_process() {
     assert_eq!(loads_and_refusals(|| accounts(true)[&7].suspended), [(1, 1); 2]);
-    assert_eq!(loads_and_refusals(|| token().unwrap().0 == "secret"), [(1, 1); 2]);
+    assert_eq!(loads_and_refusals(|| token()[0].0 == "secret"), [(1, 1); 2]);
     assert_eq!(loads_and_refusals(|| login().password == "secret"), [(1, 1); 2]);
 }
 
