@@ -179,8 +179,8 @@ impl Engine {
         obstacle: Obstacle,
         why: &dyn Display,
     ) {
-        let (count, _, effect, fix) = obstacle.facts();
-        self.count(function, count);
+        let (_, effect, fix) = obstacle.facts();
+        self.count(function, obstacle.into());
         if self.profile(function).obstacles.add(obstacle, namespace, why) {
             tracing::warn!(
                 function = namespace.replace("%3A", ":"),

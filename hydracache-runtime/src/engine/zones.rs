@@ -1,7 +1,10 @@
 //! A write of a key reaches its entries in all time zones, see `key/zones.rs`.
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use super::{Engine, Initiator};
-use crate::key::zones::{may_have_time, tag_of_instants, without_zones};
+use crate::key::without_version;
+use crate::key::zones::{TAG, may_have_time, without_zones};
 use crate::sync::PlainMutex;
 use crate::tag::Cells;
 
@@ -51,4 +54,9 @@ impl Engine {
         }
         state.are_in_use
     }
+}
+
+/// The tag that the stored form of a key shares with its other zones, in all versions.
+fn tag_of_instants(key: &str) -> String {
+    format!("{TAG}{:016x}", xxh3_64(without_version(key).as_bytes()))
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use once_cell::race::OnceBox;
 
 use super::load_times::LoadTimes;
+use super::obstacle::Obstacle;
 use super::profile::Profile;
 use super::thread_number as number;
 
@@ -77,6 +78,22 @@ counts! {
     BusDecodeError distributed_invalidation_decode_errors,
     BusPublishFailure distributed_invalidation_publish_failures,
     BusClosed distributed_invalidation_receivers_closed,
+}
+
+impl From<Obstacle> for Count {
+    fn from(obstacle: Obstacle) -> Self {
+        match obstacle {
+            Obstacle::InvalidCall => Self::Bypassed,
+            Obstacle::NotStored => Self::NotStored,
+            Obstacle::ExpiresWhileLoading => Self::ExpiredLoad,
+            Obstacle::NotDecoded => Self::DecodeFailure,
+            Obstacle::NotEncoded
+            | Obstacle::InnerValues
+            | Obstacle::SlowerThanClaim
+            | Obstacle::Namesake
+            | Obstacle::Arguments => Self::NotShared,
+        }
+    }
 }
 
 /// One set of counters, on its own cache lines.

@@ -1,6 +1,5 @@
 //! [`Obstacle`]: a lasting reason why values are not stored or not shared.
 
-use super::counters::Count;
 use crate::sync::PlainMutex;
 
 /// The most obstacles that are remembered for one function, or for the direct calls of one cache.
@@ -21,62 +20,53 @@ pub(crate) enum Obstacle {
 }
 
 impl Obstacle {
-    /// Its counter, its name in reports, its effect, and the fix. Backticks mark code.
-    pub(crate) fn facts(self) -> (Count, &'static str, &'static str, &'static str) {
+    /// Its name in reports, its effect, and the fix. Backticks mark code.
+    pub(crate) fn facts(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::InvalidCall => (
-                Count::Bypassed,
                 "bypassed",
                 "the call bypasses the cache",
                 "Correct the key, the tags or the options of the call",
             ),
             Self::NotStored => (
-                Count::NotStored,
                 "not_stored",
                 "a loaded value is not stored",
                 "If the value cannot be changed like that, cache smaller parts of it",
             ),
             Self::ExpiresWhileLoading => (
-                Count::ExpiredLoad,
                 "expires_while_loading",
                 "a load took longer than the time to live of its value, so the value is never returned from the cache",
                 "Use a longer time to live, or state one if the value inherits it",
             ),
             Self::NotEncoded => (
-                Count::NotShared,
                 "not_shared",
                 "a value stays in the memory of this process",
                 "Cache a type that serde writes and reads back whole. If a skipped or masked field does not matter, write a \
                  `PartialEq` that ignores it. To accept this, add `memory_only`",
             ),
             Self::NotDecoded => (
-                Count::DecodeFailure,
                 "not_decoded",
                 "a value of another process is not used",
                 "That is expected while two releases run. Raise the `version` of a function when its type changes, so \
                  that each release keeps its own values",
             ),
             Self::InnerValues => (
-                Count::NotShared,
                 "kept_from_tier",
                 "a value stays out of the second tier",
                 "If it may lag behind what it reads, add `independent` and a `ttl`, or put single calls into \
                  `untracked(..)`",
             ),
             Self::SlowerThanClaim => (
-                Count::NotShared,
                 "too_slow_for_tier",
                 "a slow value stays out of the second tier",
                 "Split the load into shorter cached parts, or accept this with `memory_only`",
             ),
             Self::Namesake => (
-                Count::NotShared,
                 "namesake",
                 "the values of a function stay out of the second tier",
                 "Give each function its own `name`",
             ),
             Self::Arguments => (
-                Count::NotShared,
                 "arguments_not_sent",
                 "the owner of a key does not load it for other nodes",
                 "Use arguments that postcard can read back whole, and the same types on all nodes. Or remove `loader`",

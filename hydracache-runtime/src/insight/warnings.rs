@@ -205,7 +205,7 @@ fn obstacles(facts: &Facts<'_>) -> Vec<Warning> {
     let all = profile.map(|profile| profile.obstacles.all()).unwrap_or_default();
     all.into_iter()
         .map(|met| {
-            let (_, kind, effect, fix) = met.obstacle.facts();
+            let (kind, effect, fix) = met.obstacle.facts();
             let (first, rest) = effect.split_at(1);
             let text = format!("{}{rest}: {}", first.to_uppercase(), met.why);
             facts.warning(Severity::Warning, kind, text, fix.to_owned())

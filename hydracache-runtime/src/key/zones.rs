@@ -4,17 +4,14 @@
 //! may return something else there. An invalidation concerns the instant, and so all zones:
 //!
 //! - Other processes get the key without marks, which earlier releases have too.
-//! - An entry with marks has the [tag of its instants](tag_of_instants), which each write of such a key
+//! - An entry with marks has the tag of its instants, which each write of such a key
 //!   raises.
 //! - Tags have no marks.
 
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use xxhash_rust::xxh3::xxh3_64;
-
 use super::digest::head_of;
-use super::versions::without_version;
 
 const BEGIN: &str = "%zone(";
 pub(super) const END: char = ')';
@@ -52,11 +49,6 @@ fn remove_marks(text: &str) -> Option<String> {
         instants.push_str(marked.split_once(END)?.1);
     }
     (may_have_time(&instants) && !instants.contains(BEGIN)).then_some(instants)
-}
-
-/// The tag that the stored form of a key shares with its other zones, in all versions.
-pub(crate) fn tag_of_instants(key: &str) -> String {
-    format!("{TAG}{:016x}", xxh3_64(without_version(key).as_bytes()))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::store::{Target, TierWrite};
-use super::{MARKER_TTL, SecondTier};
+use super::{CLAIM_TTL, MARKER_TTL, SecondTier};
 use crate::engine::{Engine, EntrySettings, EntrySpec};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::is_private;
@@ -14,9 +14,6 @@ use crate::nested::Name;
 use crate::sync::{Arc, Ordering};
 use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead, Token, Value};
 use crate::time::sleep::{first_of, system_sleep};
-
-/// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
-pub(super) const CLAIM_TTL: Duration = Duration::from_secs(10);
 
 /// How long a call waits for the load of another process. Then it loads itself.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);

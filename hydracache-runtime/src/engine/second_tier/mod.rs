@@ -42,6 +42,9 @@ use crate::time::sleep::{first_of, system_sleep};
 pub(crate) use look::{FoundInTier, TierAnswer, TierLookup};
 pub(crate) use store::TierWrite;
 
+/// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
+const CLAIM_TTL: Duration = Duration::from_secs(10);
+
 /// How long markers live, unless the tier keeps those longer on which many values depend.
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::look::CLAIM_TTL;
-use super::{LONGEST_TTL, MARKER_TTL, SecondTier};
+use super::{CLAIM_TTL, LONGEST_TTL, MARKER_TTL, SecondTier};
 use crate::engine::Engine;
 use crate::engine::claim::Claim;
 use crate::engine::scope::is_tracked;

@@ -10,11 +10,12 @@ use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
 use once_cell::race::OnceBox;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::codec::{CacheCodec, CodecError};
 use super::{debug_text, shape};
 use crate::entry::content::AnyValue;
-use crate::entry::value::CacheValue;
 
 /// Lists that only grow, so that a miss takes no lock.
 static TYPES: [OnceBox<ReadBack>; 64] = [const { OnceBox::new() }; 64];
@@ -41,7 +42,7 @@ pub(super) enum Loss {
 
 impl ReadBack {
     /// Notes that `T` can be decoded.
-    pub(crate) fn learn<T: CacheValue>() -> &'static Self {
+    pub(crate) fn learn<T: Serialize + DeserializeOwned + Send + Sync + 'static>() -> &'static Self {
         Self::find_or_add(TypeId::of::<T>(), |bytes, codec| {
             let value = super::read::<T>(bytes, codec)?;
             let shape = shape::of(&value)?;
@@ -49,13 +50,13 @@ impl ReadBack {
         })
     }
 
-    pub(crate) fn learn_equality<T: CacheValue + PartialEq>() {
+    pub(crate) fn learn_equality<T: Serialize + DeserializeOwned + Send + Sync + 'static + PartialEq>() {
         Self::learn::<T>()
             .equals
             .get_or_init(|| |one, other| one.downcast_ref::<T>() == other.downcast_ref());
     }
 
-    pub(crate) fn learn_debug<T: CacheValue + Debug>() {
+    pub(crate) fn learn_debug<T: Serialize + DeserializeOwned + Send + Sync + 'static + Debug>() {
         let print = |value: &AnyValue| {
             value.downcast_ref::<T>().map(|value| format!("{value:?}")).unwrap_or_default()
         };
