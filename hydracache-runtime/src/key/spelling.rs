@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::versions::without_version;
 
-/// The begin of the tags that the spellings of a key share.
+/// The prefix of the tags that the spellings of a key share.
 pub(crate) const TAG: &str = "%spellings:";
 
 /// Whether a key has other spellings. Comparisons and hashes ignore it, because a key equals its text.

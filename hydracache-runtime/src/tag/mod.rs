@@ -21,7 +21,7 @@ pub(crate) use table::TagTable;
 use crate::key::zones::without_zones;
 use crate::key::{KeyBuf, KeySegment, spelling};
 
-/// The begin of the tags of `hydracache-db`.
+/// The prefix of the tags of `hydracache-db`.
 const DB_PREFIX: &str = "db:";
 
 /// A tag (cache dependency): a name shared by entries that are invalidated together.
