@@ -5,7 +5,7 @@ use std::error::Error as StdError;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::position::CachePosition;
+use crate::time::position::CachePosition;
 
 /// A load error that waiting callers share.
 pub(crate) type SharedError = Arc<dyn Any + Send + Sync>;

@@ -48,15 +48,10 @@
 #![cfg_attr(hydracache_shuttle, allow(clippy::modulo_one, reason = "the tables of a model have one shard"))]
 
 mod audit;
-#[doc(hidden)]
-pub mod bus_support;
 mod cache;
 mod cluster;
 #[doc(hidden)]
 pub mod codegen;
-#[doc(hidden)]
-pub mod db_support;
-mod deprecated;
 mod engine;
 mod entry;
 mod error;
@@ -66,7 +61,6 @@ mod event;
     allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
 )]
 mod fault_injection;
-mod flights;
 mod functions;
 #[cfg(feature = "insight")]
 #[doc(hidden)]
@@ -77,15 +71,13 @@ mod load;
 mod memory;
 mod nested;
 mod observe;
-mod position;
-mod store;
+mod support;
 mod sync;
 mod tag;
 #[cfg(feature = "test-util")]
 pub mod testing;
 mod tier;
 mod time;
-mod validity;
 
 pub use audit::{Audit, AuditFinding, AuditReport, AuditedFunction};
 pub use cache::HydraCache;
@@ -108,8 +100,6 @@ pub use cluster::{
     InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
     RaftStyleMetadataControlPlane,
 };
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use deprecated::Applied;
 pub use engine::{FillToken, tracked, tracked_sync, untracked, untracked_sync};
 pub use entry::Entry;
 pub use entry::cached::{Cached, Source};
@@ -128,6 +118,8 @@ pub use functions::cache_registry::{CacheSnapshot, HydraCacheRegistry};
 pub use functions::call_site::{CacheChoice, CallSite};
 pub use functions::config::HydraCacheConfig;
 pub use functions::config::of_caches::RuntimeCache;
+#[allow(deprecated, reason = "for programs of earlier releases")]
+pub use functions::deprecated::Applied;
 pub use functions::entity::{CacheEntity, EntityDescriptor};
 pub use functions::invalidator::Invalidator;
 pub use functions::loader::Loader;
@@ -146,7 +138,9 @@ pub use key::{
     StoreKey,
 };
 pub use load::spawn::{spawn, spawn_blocking};
-pub use store::{Displaced, Eviction, Store};
+pub use memory::store::{Displaced, Eviction, Store};
+#[doc(hidden)]
+pub use support::{bus as bus_support, db as db_support};
 pub use tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
 pub use tier::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierStatus};
 #[cfg(feature = "tower")]

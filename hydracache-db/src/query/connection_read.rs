@@ -1,9 +1,7 @@
 //! Reads on a connection of the caller, which may be in a transaction.
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{
-    bypass, fill_since, hit, is_dry_run, is_in_write, is_same_cache, load_error,
-};
+use hydracache_runtime::db_support::{bypass, cached, fill_since, is_same_cache, load_error};
 
 use super::read::{CacheRead, Fill, Fills};
 use crate::boxed::BoxError;
@@ -53,14 +51,13 @@ impl<V: CacheValue> CacheRead<V> {
     {
         if let TransactionState::None = transaction {
             let loaded = match self.begin(true) {
-                Ok(started) => started.load_in_place(load).await,
+                Ok(started) => started.or_load_in_place(load).await,
                 Err(error) => Err(error),
             };
             return self.finish(loaded);
         }
         if self.cached_in_transaction
-            && !is_dry_run(self.view.cache())
-            && let Some(value) = self.hit().await
+            && let Some(value) = cached(&self.view, &self.key, self.accepts).await
         {
             return Ok(value);
         }
@@ -77,8 +74,8 @@ impl<V: CacheValue> CacheRead<V> {
                 return self.finish(Err(error));
             }
         };
-        if let (Some(nested), Some(hook)) = (nested, &self.value_hook) {
-            nested.note_value(hook, &value);
+        if let Some(nested) = nested {
+            nested.finish(self.value_hook.as_ref(), &value);
         }
         if self.cached_in_transaction
             && let Some(fills) = fills
@@ -86,16 +83,6 @@ impl<V: CacheValue> CacheRead<V> {
             fills.list.push(self.fill_after_commit(value.clone()));
         }
         Ok(value)
-    }
-
-    /// The cached value, if it is fresh and accepted.
-    async fn hit(&self) -> Option<V> {
-        if is_in_write() {
-            return hit(&self.view, |key| key.push_raw(self.key.as_str()), &self.request(true));
-        }
-        // An error means that the entry has another type, such as a list instead of a row.
-        let found = self.view.get(&self.key).await.unwrap_or_default();
-        found.filter(|value| (self.accepts)(value))
     }
 
     /// Prepares to store a value that was read in a tracked transaction.

@@ -138,7 +138,7 @@ where
             let prepared = prepared.clone();
             move |key: &IdWithKey<I>| prepared.tags(&key.id)
         };
-        let per_entry = PerEntryOptions { tags: tags_of, value_hook: prepared.value_hook().clone() };
+        let per_entry = PerEntryOptions { tags: tags_of, value_hook: Some(prepared.value_hook().clone()) };
         let mut load = |missing: Vec<IdWithKey<I>>| {
             let loading = load(missing.iter().map(|key| key.id.clone()).collect());
             let (prepared, id_of, context) = (prepared.clone(), id_of.clone(), context.clone());

@@ -49,7 +49,8 @@ impl QueryOptions {
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
     pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook<Option<T>> {
         let (value_tags, db) = (self.value_tags, db.clone());
-        ValueHook::Closure(Arc::new(move |row: &Option<T>, overrides: &mut EntryOverrides| {
+        let hook = if value_tags.is_some() { ValueHook::Tagging } else { ValueHook::Closure };
+        hook(Arc::new(move |row: &Option<T>, overrides: &mut EntryOverrides| {
             overrides.none(row.is_none());
             let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));
             if let Some(tags) = tags {

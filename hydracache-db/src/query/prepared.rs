@@ -4,7 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use hydracache_runtime::db_support::{EntityId, KeyBuf, Request, StartedRead, ValueHook, begin, hit};
+use hydracache_runtime::db_support::{EntityId, KeyBuf, ReadThrough, Request, ValueHook, begin, hit};
 use hydracache_runtime::{CacheKey, CacheOptions, CacheResult, CacheValue, KeySegment, Tag, TypedCache};
 
 use super::db_query::{DbQuery, existing};
@@ -197,7 +197,7 @@ impl<T: CacheValue> PreparedQuery<T> {
         Err(Box::pin(async move {
             checked?;
             let loaded = match started {
-                Ok(started) => started.load(load).await,
+                Ok(started) => started.or_load(load).await,
                 Err(error) => Err(error),
             };
             finish(loaded, accepts, context)
@@ -283,7 +283,7 @@ impl<T: CacheValue> Prepared<T> {
         &self,
         id: &impl KeySegment,
         request: &Request<'_, Option<T>>,
-    ) -> CacheResult<Box<StartedRead<Option<T>>>> {
+    ) -> CacheResult<Box<ReadThrough<Option<T>>>> {
         begin(&self.view, self.key(id).as_str(), request).map(Box::new)
     }
 

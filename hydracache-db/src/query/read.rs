@@ -1,6 +1,6 @@
 //! One read through the cache. All drivers read with it.
 
-use hydracache_runtime::db_support::{ReadStamp, Request, StartedRead, ValueHook, begin};
+use hydracache_runtime::db_support::{ReadStamp, ReadThrough, Request, ValueHook, begin};
 use hydracache_runtime::{CacheOptions, CacheResult, CacheValue, RefreshOptions, TypedCache};
 
 use crate::boxed::BoxError;
@@ -35,7 +35,7 @@ impl<V: CacheValue> CacheRead<V> {
         Fut: Future<Output = std::result::Result<V, E>> + Send + 'static,
     {
         let loaded = match self.begin(false) {
-            Ok(started) => started.load(|| load(&self.context)).await,
+            Ok(started) => started.or_load(|| load(&self.context)).await,
             Err(error) => Err(error),
         };
         self.finish(loaded)
@@ -52,7 +52,7 @@ impl<V: CacheValue> CacheRead<V> {
         }
     }
 
-    pub(super) fn begin(&self, in_place: bool) -> CacheResult<StartedRead<V>> {
+    pub(super) fn begin(&self, in_place: bool) -> CacheResult<ReadThrough<V>> {
         begin(&self.view, &self.key, &self.request(in_place))
     }
 

@@ -7,17 +7,19 @@
 //! | `tree.rs`, `difference.rs` | where two values differ |
 //! | `auditor.rs`, `report.rs` | what one cache has found |
 //!
-//! `load/check.rs` runs the loader, and `load/finding.rs` explains an outdated value.
+//! `load/audit` runs the loader, and explains an outdated value.
 
 mod auditor;
 mod difference;
 pub(crate) mod pace;
 mod report;
+mod scope;
 mod settings;
 mod tree;
 
 pub(crate) use auditor::{Auditor, Suspect};
 pub use difference::{Compare, Comparison, compare_by};
 pub use report::{AuditFinding, AuditReport, AuditedFunction};
+pub(crate) use scope::AuditScope;
 pub use settings::Audit;
 pub(crate) use settings::Mode;

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Doubt, Engine, Initiator};
+use crate::engine::{AsOne, Doubt, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::{Arc, Mutex};
@@ -134,6 +134,7 @@ impl CommitList {
     /// bus, too. It returns the first error.
     pub fn commit(&self) -> WriteReceipt {
         let items = mem::take(&mut *self.0.lock()).all;
+        let _as_one = AsOne::new(items.iter().map(|item| (&item.engine.invalidating, &item.what)));
         let mut panicked = None;
         let applied = items.into_iter().filter_map(|Item { engine, what, place }| {
             // If dropping one value panics, the remaining invalidations must still be applied.

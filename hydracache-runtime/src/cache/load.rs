@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::future::Future;
 
 use super::HydraCache;
-use crate::cache::bulk::{self, BulkKey, NoExtras};
+use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
@@ -23,7 +23,7 @@ impl HydraCache {
     ///
     /// - [`Load`](crate::ErrorKind::Load) if the loader fails. Its error is the
     ///   [`source`](std::error::Error::source).
-    /// - [`LoadCycle`](crate::ErrorKind::LoadCycle) if the load would wait for itself.
+    /// - [`LoadCycle`](crate::ErrorKind::LoadCycle) if the loader needs its own key, again and again.
     /// - Invalid options and [`KeyTooLong`](crate::ErrorKind::KeyTooLong), before the loader runs.
     ///
     /// # Cancel safety
@@ -250,12 +250,12 @@ impl HydraCache {
     ///
     /// # Errors
     ///
-    /// As [`get_or_load`](Self::get_or_load). The call returns the first error after all loads have ended.
-    /// Values that were loaded successfully are stored.
+    /// As [`get_or_load`](Self::get_or_load). If the load of another caller fails, the call still loads and
+    /// stores its own keys.
     ///
     /// The loader may request keys of its own batch through the cache, if one value needs another one. The
     /// cache then loads such a key once more. [`LoadCycle`](crate::ErrorKind::LoadCycle) means that values
-    /// need each other, and is returned at once.
+    /// need each other.
     ///
     /// # Cancel safety
     ///
@@ -274,6 +274,9 @@ impl HydraCache {
         F: FnMut(Vec<K>) -> Fut,
         Fut: Future<Output = Result<M, E>> + Send + 'static,
     {
-        Ok(bulk::get_many_or_load(self, keys, options, NoExtras, loader).await?.into_iter().collect())
+        Ok(bulk::get_many_or_load(self, keys, options, PerEntryOptions::NONE, loader)
+            .await?
+            .into_iter()
+            .collect())
     }
 }

@@ -3,7 +3,7 @@
 use std::panic::Location;
 
 use crate::cache::HydraCache;
-use crate::engine::{Doubt, Engine, Initiator};
+use crate::engine::{AsOne, Doubt, Engine, Initiator};
 use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -50,6 +50,12 @@ impl PendingInvalidation {
     /// What is invalidated, in any of the caches.
     pub(crate) fn each(&self) -> impl Iterator<Item = &CacheInvalidation> {
         self.0.iter().flatten().map(|(_, what)| what)
+    }
+
+    /// Makes the invalidations of one write act as one.
+    pub(crate) fn as_one(all: &[Self]) -> AsOne {
+        let each = all.iter().flat_map(|pending| pending.0.iter().flatten());
+        AsOne::new(each.map(|(engine, what)| (&engine.invalidating, what)))
     }
 
     /// The caches and what to invalidate in each.

@@ -5,22 +5,25 @@ use std::future::{Future, ready};
 use std::hash::{BuildHasher, Hash};
 use std::marker::PhantomData;
 
+use futures_util::FutureExt as _;
+
 use super::function::Values;
 use super::load::surfaced;
-use super::locate::{Miss, Missed, bypass_key, no_cache};
+use super::locate::{Missed, bypass_key, no_cache, ops_of};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
-use crate::cache::bulk::{Batch, distinct, drive_many, take_checks};
-use crate::engine::LoadMode;
+use crate::cache::bulk::distinct;
+use crate::engine::{Frame, LoadMode};
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
+use crate::entry::validity::ReadStamp;
 use crate::error::CacheResult;
 use crate::functions::call_site::CallSite;
-use crate::key::KeyBuf;
+use crate::key::{KeyBuf, StoreKey};
+use crate::load::bulk::{self, Batch};
 use crate::load::error_sharing::Sharing;
-use crate::load::{Check, Verdict, decide, look_up};
+use crate::load::{LoaderFrame, Miss, Verdict, decide, look_up};
 use crate::sync::block_on;
-use crate::validity::ReadStamp;
 
 /// The entry of one key in a bulk call: its value, or what a load of it needs. `Mode` is [`Awaited`] or
 /// [`Blocking`], like the function that owns the entries.
@@ -29,7 +32,7 @@ pub struct BulkEntry<V, Mode> {
     mode: PhantomData<fn() -> Mode>,
     values: Values<V>,
     found: Option<V>,
-    at: Miss,
+    at: Missed,
     options: CacheOptions,
 }
 
@@ -69,15 +72,15 @@ impl<F: CachedFn> Entries<'_, F> {
     }
 }
 
-impl Missed {
+impl Miss {
     /// The fresh value, if there is one.
     fn look<V: Clone + Send + Sync + 'static>(&mut self, values: &Values<V>) -> Option<V> {
-        let (ops, key) = (self.ops(values.site), self.key.as_ref());
+        let (ops, key) = (ops_of(&self.missing, values.site), self.missing.key.as_ref());
         let looked = look_up(&ops, key, None);
         match decide(&ops, key, &looked, &values.format, None, |_| true, || false) {
             Verdict::Value { value, .. } => return Some(value.clone()),
-            Verdict::Check(entry) => self.checked = Some(entry.clone()),
-            _ => self.absent_since = looked.absent_since(),
+            Verdict::Check(entry) => self.extras().checked = Some(entry.clone()),
+            _ => self.missing.absent_since = looked.absent_since(),
         }
         None
     }
@@ -89,7 +92,8 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
         let Some(at) = self.at.as_ref().ok().filter(|_| !holds) else { return self };
-        let bypass = bypass_key(&at.ops(self.values.site), Some(at.key.as_str()), at.spellings.as_deref());
+        let bypass =
+            bypass_key(&ops_of(&at.missing, self.values.site), Some(at.missing.key.as_str()), at.spellings());
         Self { at: Err(bypass), ..self }
     }
 
@@ -97,10 +101,16 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
         let site = self.values.site;
         let Ok(at) = &self.at else { return Err(no_cache(site)) };
-        let Some(options) = self.values.with_value(self.options.tags(at.spellings.as_deref()), &value) else {
-            return at.ops(site).refuse_found(at.key.as_str(), read_stamp);
+        let Some(options) = self.values.with_value(self.options.tags(at.spellings()), &value) else {
+            return ops_of(&at.missing, site).refuse_found(at.missing.key.as_str(), read_stamp);
         };
-        at.ops(site).fill_found(at.key.as_str(), read_stamp, value, &self.values.format, &options)
+        ops_of(&at.missing, site).fill_found(
+            at.missing.key.as_str(),
+            read_stamp,
+            value,
+            &self.values.format,
+            &options,
+        )
     }
 }
 
@@ -304,31 +314,16 @@ where
             Err(bypass) => uncached.push((key.clone(), bypass)),
         }
     }
-    if let Some((keys, checks)) = take_checks(&mut pending) {
-        let load = async { R::split(loader(keys).await).map(|values| form.split(values)) };
-        found.extend(Box::pin(Check::run_all(checks, load)).await?);
-    }
-    let loaded = drive_many(pending, |leads| {
-        let beside = |key: K, value, read_stamp| entry(&key, false).fill(value, read_stamp);
-        let batch = Batch::new(leads);
-        let loading = batch.begin(&mut *loader);
-        let values =
-            async move { R::split(loading.await).map(|values| form.split(values).into_iter().collect()) };
-        batch.run(values, beside)
-    });
-    let (loaded, failure) = loaded.await;
-    if let Some(failure) = failure {
-        return Err(surfaced(failure, sharing));
-    }
-    found.extend(loaded);
+    let mut load =
+        |keys| loader(keys).map(|output| R::split(output).map(|all| form.split(all).into_iter().collect()));
+    let store_extra = |key: K, value, read_stamp| entry(&key, false).fill(value, read_stamp);
+    let keep = |batch: Batch<K, V, R::Error>, loading| batch.run(loading, store_extra);
+    let loading = bulk::load_many(pending, |_: &StoreKey, keys| load(keys), keep);
+    found.extend(loading.await.map_err(|failure| surfaced(failure, sharing))?);
     if !uncached.is_empty() {
         let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
-        found.extend(form.split(R::split(loader(keys).await)?));
-        for (key, bypass) in uncached {
-            if let (Some((bypass, hook)), Some(value)) = (bypass, found.get(&key)) {
-                bypass.note_value(&hook, value);
-            }
-        }
+        found.extend(LoaderFrame::new(Frame::current()).begin(|| load(keys)).await?);
+        uncached.into_iter().for_each(|(key, bypassed)| bypassed.finish(found.get(&key)));
     }
     let pairs = params.into_iter().filter_map(|key| found.remove(&key).map(|value| (key, value)));
     Ok(form.gather(pairs.collect()))

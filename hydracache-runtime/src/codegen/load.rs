@@ -1,47 +1,42 @@
 //! The load of an annotated function after a miss: detached, in the task of the caller, or blocking.
 
-use std::future::{Future, poll_fn};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _};
 
 use super::audit::{Again, Once, Runs};
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
-use super::locate::{Miss, Missed};
+use super::locate::{Missed, ops_of};
 use super::named_loader::ArgumentsToSend;
 use super::request::Request;
 use super::{CachedFn, Description, ErrorOf, OutputOf, Returned, ValueOf};
-use crate::engine::{Claim, Initiator, LoadMode, Missing};
+use crate::engine::{Frame, Initiator, LoadMode, Missing};
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
+use crate::entry::value::MemoryValue;
 use crate::error::{Error, LoadError};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
-use crate::key::StoreKey;
-use crate::load::Bypass;
-use crate::load::detached::Adoptable;
+use crate::key::{KeyBuf, StoreKey};
 use crate::load::error_sharing::Sharing;
-use crate::load::leader::{Leader, Loading};
 use crate::load::value_hook::ValueHook;
-use crate::load::{Audited, Call, Failure, KeyOps, LoadParams, Loaded, Namespace, run_blocking};
-use crate::sync::stack::with_room;
-use crate::tag::{Cells, Tag};
+use crate::load::{self, Answer, Bypass, Call, Failure, KeyOps, Leader, Loaded, LoaderFrame, Loading};
+use crate::tag::Tag;
 
 /// A call that must load.
 pub struct Load<F, R = Once> {
     function: F,
-    miss: Miss,
+    miss: Missed,
     request: Option<Request>,
     runs: PhantomData<R>,
 }
 
 impl<F> Load<F> {
     #[inline]
-    pub(super) fn new(function: F, miss: Miss, request: Option<Request>) -> Self {
+    pub(super) fn new(function: F, miss: Missed, request: Option<Request>) -> Self {
         Self { function, miss, request, runs: PhantomData }
     }
 
@@ -58,102 +53,73 @@ impl<F, R> std::fmt::Debug for Load<F, R> {
     }
 }
 
-impl<V: Clone + Send + Sync + 'static> Values<V> {
-    #[cold]
-    fn bypassed(&self, bypass: Option<Box<Bypass>>, mut options: CacheOptions) -> Bypassed<V> {
-        let bypass = bypass?;
-        self.site.add_defaults(&mut options);
-        bypass.note_tags(&options.tags);
-        Some((bypass, self.value_hook(&options).filter(|_| self.site.has_tags_of_value())?))
-    }
-
+impl<V: MemoryValue> Values<V> {
     /// The load of a key that was missed. `Err` if the call bypasses the cache.
     #[inline]
     pub(super) fn call<E>(
         &self,
-        miss: Miss,
+        miss: Missed,
         mut options: CacheOptions,
         sharing: Sharing<E>,
         mode: LoadMode,
     ) -> Result<Call<V, E>, Bypassed<V>> {
-        let Missed {
-            engine,
-            counters,
-            key,
-            absent_since,
-            namespace,
-            arrival,
-            mut at_owner,
-            spellings,
-            checked,
-        } = match miss {
-            Ok(missed) => missed,
-            Err(bypass) => return Err(self.bypassed(bypass, options)),
-        };
-        let missing = Missing { engine, counters: Some(counters), key, absent_since };
-        if let Some(tag) = spellings {
-            options.tags.push(Tag::from(&*tag));
-        }
-        let policy = self.configure(&mut options);
-        let mut cells = Cells::new(Some(namespace));
-        missing.engine.take_zone_cell(missing.key.as_str(), &mut cells);
-        let tagged = missing.engine.validity.take_cells(&mut cells, &options.tags);
-        let settings = match tagged.and_then(|()| missing.engine.settings(&options, self.site.version())) {
-            Ok(settings) => settings,
-            Err(error) => {
-                bypass_invalid(self.site, &missing, mode, &error);
-                let ops = KeyOps { namespace: Namespace::Of(self.site), ..KeyOps::raw(&missing.engine) };
-                let bypass = Bypass::begin(&ops, Some(missing.key.as_str()), None);
-                return Err(self.bypassed(bypass, options));
+        let miss = match miss {
+            Ok(miss) => miss,
+            Err(None) => return Err(Bypassed(None)),
+            Err(bypass) => {
+                self.configure(&mut options);
+                return Err(self.bypassed(bypass, &options));
             }
         };
-        if let Some(call) = &mut at_owner {
-            call.timeout = Duration::from_nanos(policy.wait_timeout);
+        if let Some(tag) = miss.spellings() {
+            options.tags.push(Tag::from(tag));
         }
-        let audit = missing
-            .engine
-            .auditor()
-            .map(|_| Box::new(Audited { function: Some(self.site), compare: self.compare, hit: checked }));
-        let claim = Claim::new::<V>(missing, cells, settings, &policy, at_owner.is_some());
-        let params = LoadParams {
-            format: self.format,
-            value_hook: self.value_hook(&options),
-            sharing,
-            mode,
-            at_owner,
-            audit,
-        };
-        Ok(Call::new(claim, arrival, params))
+        let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);
+        let (version, value_hook) = (site.version(), self.value_hook(&options));
+        let request =
+            load::Request { function: Some(site), version, format, value_hook, compare, sharing, mode };
+        Call::new(miss, (&options, &[]), &policy, request)
+            .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), &options))
+    }
+
+    #[cold]
+    fn bypassed(&self, mut bypass: Option<Box<Bypass>>, options: &CacheOptions) -> Bypassed<V> {
+        bypass.iter_mut().for_each(|bypass| bypass.add_options(options, self.site.has_tags_of_value()));
+        Bypassed(bypass.map(|bypass| (bypass, self.value_hook(options))))
     }
 }
 
-/// A bypassed call inside a loader whose value adds tags.
-type Bypassed<V> = Option<(Box<Bypass>, ValueHook<V>)>;
+/// A call that runs without the cache. Empty if no loader is interested in it.
+pub(super) struct Bypassed<V>(Option<(Box<Bypass>, Option<ValueHook<V>>)>);
 
-/// The result of a call that has bypassed the cache.
-fn uncached<V: Clone + Send + Sync + 'static, E>(
-    bypassed: Bypassed<V>,
-    result: Result<V, E>,
-) -> Result<Loaded<V>, Failure<E>> {
-    if let (Some((bypass, hook)), Ok(value)) = (bypassed, &result) {
-        bypass.note_value(&hook, value);
+impl<V: MemoryValue> Bypassed<V> {
+    pub(super) fn finish(self, value: Option<&V>) {
+        if let (Some((bypass, hook)), Some(value)) = (self.0, value) {
+            bypass.finish(hook.as_ref(), value);
+        }
     }
-    result.map(Loaded::uncached).map_err(Failure::Loader)
+
+    fn answer<E>(self, result: Result<V, E>) -> Answer<V, E> {
+        self.finish(result.as_ref().ok());
+        result.map(Loaded::uncached).map_err(Failure::Loader)
+    }
 }
 
 /// A call whose options are invalid runs without the cache.
 #[cold]
-fn bypass_invalid(site: &'static CallSite, missing: &Missing, mode: LoadMode, error: &Error) {
-    missing.engine.report_obstacle(
-        missing.counters.as_ref(),
-        site.escaped_namespace(),
-        Obstacle::InvalidCall,
-        error,
-    );
+fn bypass_invalid(
+    site: &'static CallSite,
+    missing: &Missing,
+    mode: LoadMode,
+    error: &Error,
+) -> Option<Box<Bypass>> {
+    let ops = ops_of(missing, site);
+    ops.report_obstacle(Obstacle::InvalidCall, error);
     if mode == LoadMode::ForceReload {
         // The new value cannot be stored, but it shows that the cached one is outdated.
         KeyOps::raw(&missing.engine).remove(missing.key.as_str(), Initiator::Caller).fire();
     }
+    Bypass::begin(&ops, Some(missing.key.as_str()), None)
 }
 
 /// Separates what a function returns into value and error.
@@ -192,8 +158,7 @@ impl Outlives {
         Fut: Future<Output = OutputOf<F>> + Send + 'static,
     {
         load.begin(options, loader, |lead, loading: Loading<Fut>| {
-            let claims = lead.claims();
-            Adoptable::new(lead.run(loading, split::<F::Returned>), claims)
+            lead.run_adoptable(loading, split::<F::Returned>)
         })
     }
 }
@@ -222,8 +187,18 @@ impl<F: CachedFn, R> Load<F, R> {
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         // A refresh wants a new value.
         if let Some(missed) = self.miss.as_mut().ok().filter(|_| self.request != Some(Request::Refresh)) {
-            Request::report_key(self.request, missed.key.as_str());
+            Request::report_key(self.request, missed.missing.key.as_str());
             missed.find_owner(self.function.describe().values.site, write);
+        }
+        self
+    }
+
+    /// For a key that may read a task-local. `write_key` writes it again before the load continues in the
+    /// background. The load is cancelled if that gives another key.
+    #[must_use]
+    pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {
+        if let Ok(miss) = &mut self.miss {
+            miss.keyed_by(write_key);
         }
         self
     }
@@ -254,8 +229,11 @@ impl<F: CachedFn, R> Load<F, R> {
     {
         let (request, Description { values, sharing }) = (self.request, self.function.describe());
         let result = match &mut values.call(self.miss, options, sharing, mode(request)) {
-            Ok(call) => run_blocking(call, (loader, R::COPY), F::Returned::split),
-            Err(bypass) => uncached(bypass.take(), F::Returned::split(with_room(loader))),
+            Ok(call) => load::run_blocking(call, (loader, R::COPY), F::Returned::split),
+            Err(bypassed) => {
+                let result = F::Returned::split(LoaderFrame::new(Frame::current()).call(loader));
+                Bypassed(bypassed.0.take()).answer(result)
+            }
         };
         finish::<F>(request, sharing, result)
     }
@@ -271,14 +249,14 @@ impl<F: CachedFn, R> Load<F, R> {
     where
         R: Runs<L>,
         Fut: Future<Output = OutputOf<F>>,
-        Run: Future<Output = Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>>,
+        Run: Future<Output = Answer<ValueOf<F>, ErrorOf<F>>>,
     {
         let (request, Description { values, sharing }) = (self.request, self.function.describe());
         let loading = match values.call(self.miss, options, sharing, mode(request)) {
-            Ok(call) => Either::Left(call.drive((loader, R::COPY), split::<F::Returned>, run)),
-            Err(bypass) => {
-                let mut body = Box::pin(async move { uncached(bypass, F::Returned::split(loader().await)) });
-                Either::Right(poll_fn(move |context| with_room(|| body.as_mut().poll(context))))
+            Ok(call) => Either::Left(load::run(call, (loader, R::COPY), split::<F::Returned>, run)),
+            Err(bypassed) => {
+                let loading = LoaderFrame::new(Frame::current()).begin(loader);
+                Either::Right(loading.map(|output| bypassed.answer(F::Returned::split(output))))
             }
         };
         loading.map(move |result| finish::<F>(request, sharing, result))
@@ -330,7 +308,7 @@ fn log_lost_load(site: &CallSite) {
 fn finish<F: CachedFn>(
     request: Option<Request>,
     sharing: Sharing<ErrorOf<F>>,
-    result: Result<Loaded<ValueOf<F>>, Failure<ErrorOf<F>>>,
+    result: Answer<ValueOf<F>, ErrorOf<F>>,
 ) -> OutputOf<F> {
     let origin = result.as_ref().map_or(Origin::LOADED, Loaded::origin);
     let result = result.map(Loaded::into_value).map_err(|failure| surfaced(failure, sharing));

@@ -4,72 +4,57 @@ use super::named_loader::ArgumentsToSend;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cluster::{PeerCall, Session};
-use crate::engine::{Arrival, Engine};
-use crate::entry::Entry;
+use crate::engine::TaskScope;
+use crate::engine::{Engine, Missing};
 use crate::error::{Error, ErrorKind};
 use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
-use crate::key::{KeyBuf, KeyRef, StoreKey};
-use crate::load::Bypass;
-use crate::load::task_scope::TaskScope;
+use crate::key::{KeyBuf, KeyRef};
+use crate::load::{Bypass, Miss};
 use crate::memory::{KeySpace, Noted};
-use crate::sync::Arc;
-use crate::tag::TagCell;
+use crate::sync::{Arc, PlainMutex};
 
 /// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
-pub(super) type Miss = Result<Missed, Option<Box<Bypass>>>;
+pub(super) type Missed = Result<Miss, Option<Box<Bypass>>>;
 
-/// The cache and the key that a call missed.
-#[derive(Debug)]
-pub(super) struct Missed {
-    pub(super) engine: Arc<Engine>,
-    pub(super) counters: Arc<Counters>,
-    pub(super) key: StoreKey,
-    /// See [`Missing`](crate::engine::Missing).
-    pub(super) absent_since: Option<Noted>,
-    /// The cell of the function's namespace.
-    pub(super) namespace: Arc<TagCell>,
-    /// The result must be valid as of this moment.
-    pub(super) arrival: Arrival,
-    /// The same call at the owner of the key, if that is another node of the cluster.
-    pub(super) at_owner: Option<Box<PeerCall>>,
-    /// The tag that the key shares with its other spellings.
-    pub(super) spellings: Option<Box<str>>,
-    /// The entry of a hit that the audit checks.
-    pub(super) checked: Option<Arc<Entry>>,
-}
-
-impl Missed {
+impl Miss {
     /// Finds the owner of the key, if the cache belongs to a cluster. With a second tier, that one shares the
     /// loads.
     pub(super) fn find_owner(&mut self, site: &'static CallSite, write: impl FnOnce(&mut ArgumentsToSend)) {
-        let Some(loads) = self.engine.session().and_then(Session::loads) else { return };
-        if self.engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_namesake() {
+        let Missing { engine, key, .. } = &self.missing;
+        let Some(loads) = engine.session().and_then(Session::loads) else { return };
+        if engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_namesake() {
             return;
         }
-        let key = self.key.as_str();
-        let Some(owner) = loads.owner(key, site.name()) else { return };
+        let Some(owner) = loads.owner(key.as_str(), site.name()) else { return };
         let mut arguments = ArgumentsToSend::new(site);
         write(&mut arguments);
         match arguments.finish() {
             Ok(arguments) => {
-                let function = (site.name(), site.version());
-                self.at_owner = Some(Box::new(PeerCall::new(owner, key, function, arguments)));
+                let call = PeerCall::new(owner, key.as_str(), (site.name(), site.version()), arguments);
+                self.extras().at_owner = Some(call);
             }
-            Err(error) => self.ops(site).report_obstacle(Obstacle::Arguments, &error),
+            Err(error) => ops_of(&self.missing, site).report_obstacle(Obstacle::Arguments, &error),
         }
     }
 
-    pub(super) fn ops(&self, site: &'static CallSite) -> KeyOps<'_> {
-        KeyOps {
-            engine: &self.engine,
-            counters: Some(&self.counters),
-            namespace: Namespace::Of(site),
-            version: site.version(),
-        }
+    /// Lets a background load check that its context gives the same key.
+    pub(super) fn keyed_by(&mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) {
+        // The lock makes the closure `Sync`.
+        let write_key = PlainMutex::new(write_key);
+        self.extras().same_key = Some(Box::new(move |key| {
+            let mut written = KeyBuf::new();
+            write_key.lock()(&mut written);
+            written.stored().is_ok_and(|written| written == key)
+        }));
     }
+}
+
+pub(super) fn ops_of<'a>(missing: &'a Missing, site: &'static CallSite) -> KeyOps<'a> {
+    let (engine, counters) = (&missing.engine, missing.counters.as_ref());
+    KeyOps { engine, counters, namespace: Namespace::Of(site), version: site.version() }
 }
 
 /// The cache that a call uses, and the counters of its function.
@@ -143,18 +128,13 @@ pub(super) fn missed(
     key: KeyRef<'_>,
     written: &KeyBuf,
     absent_since: Option<Noted>,
-) -> Missed {
-    Missed {
-        absent_since,
-        engine: Arc::clone(function.engine),
-        counters: Arc::clone(function.counters),
-        key: key.to_owned(),
-        namespace: function.state.namespace(function.engine, function.site),
-        arrival: function.engine.arrive(),
-        at_owner: None,
-        checked: None,
-        spellings: written.tag_of_spellings(),
+) -> Miss {
+    let namespace = function.state.namespace(function.engine, function.site);
+    let mut miss = Miss::new(&function.ops(), key, Some(namespace), absent_since);
+    if let Some(tag) = written.tag_of_spellings() {
+        miss.extras().spellings = Some(tag);
     }
+    miss
 }
 
 #[cold]
@@ -173,8 +153,8 @@ pub(super) fn bypass_key(
     spellings: Option<&str>,
 ) -> Option<Box<Bypass>> {
     ops.count(Count::Bypassed);
-    let bypass = Bypass::begin(ops, key, None)?;
-    bypass.note_tags(spellings.map(Into::into).as_slice());
+    let mut bypass = Bypass::begin(ops, key, None)?;
+    bypass.add_tags(spellings.map(Into::into).as_slice());
     Some(bypass)
 }
 

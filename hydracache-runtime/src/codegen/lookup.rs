@@ -3,14 +3,13 @@
 use tokio::runtime::Handle;
 
 use super::front::{FrontHit, offer, this_thread};
-use super::locate::{Miss, Missed, bypass, missed, reach, with};
+use super::locate::{Missed, bypass, missed, reach, with};
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
-use crate::engine::is_tracked;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::key::KeyBuf;
-use crate::load::{Verdict, decide, look_up};
+use crate::load::{Bypass, Verdict, decide, look_up};
 use crate::sync::Arc;
 
 /// The result of a look-up.
@@ -147,7 +146,7 @@ impl<F: CachedFn> Entries<'_, F> {
                     offer(&located, key, &written, &looked, &values);
                     let refresh = (A::WINDOWS && refreshes).then(|| Refresh {
                         function,
-                        missed: missed(),
+                        miss: missed(),
                         entry: Arc::clone(entry),
                     });
                     return A::hit(output(Ok(value.clone()), entry, source), refresh);
@@ -159,8 +158,7 @@ impl<F: CachedFn> Entries<'_, F> {
                     }
                 }
                 Verdict::Check(entry) => {
-                    let miss = Ok(Missed { checked: Some(Arc::clone(entry)), ..missed() });
-                    return A::miss(Load::new(function, miss, request));
+                    return A::miss(Load::new(function, Ok(missed().checking(entry)), request));
                 }
                 Verdict::Rejected(_) | Verdict::Load => {}
             }
@@ -169,7 +167,7 @@ impl<F: CachedFn> Entries<'_, F> {
     }
 
     /// The key of a call as a miss, without looking for its value.
-    pub(super) fn skip<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Miss {
+    pub(super) fn skip<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
         let site = self.function.describe().values.site;
         let mut written = KeyBuf::new();
         write_key(of_key, &mut written);
@@ -180,9 +178,9 @@ impl<F: CachedFn> Entries<'_, F> {
 
     /// A call that bypasses the cache, because `when` or `enabled` is false.
     #[cold]
-    fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Miss {
+    fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
         let (site, mut written) = (self.function.describe().values.site, KeyBuf::new());
-        let has_key = is_tracked() && !site.has_guarded_key();
+        let has_key = Bypass::is_needed() && !site.has_guarded_key();
         if has_key {
             write_key(of_key, &mut written);
         }

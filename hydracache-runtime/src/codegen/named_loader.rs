@@ -13,7 +13,9 @@ use super::Returned;
 use super::request::{Report, with_origin, with_origin_blocking};
 use crate::cluster::PeerValue;
 use crate::codegen::bounds::GivenSent;
-use crate::engine::{Engine, noted_in, track_in, with_reads};
+use crate::engine::TaskScope;
+use crate::engine::frame::with_reads;
+use crate::engine::{Engine, Frame, noted_in};
 use crate::entry::encoding::{self, PostcardCodec};
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Obstacle;
@@ -23,7 +25,6 @@ use crate::functions::loader::{Loading, decode_first, encode, no_rest, not_provi
 use crate::functions::runtime::Runtime;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorProbe;
-use crate::load::task_scope::TaskScope;
 use crate::nested::Reads;
 use crate::sync::Arc;
 
@@ -116,7 +117,8 @@ where
     R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
 {
     let load = move |asked: Asked| {
-        let (output, report) = track_in(asked.reads.as_ref(), || with_origin_blocking(site, call));
+        let (output, report) =
+            Frame::current().tracking_in(asked.reads.as_ref()).enter(|| with_origin_blocking(site, call));
         finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
     };
     Box::pin(async move {
@@ -148,7 +150,7 @@ impl Asked {
         let by_peer_of =
             with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref().filter(|_| is_peer)?.engine)));
         Self {
-            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.ledger(), 0)).or(around),
+            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.ledger())).or(around),
             by_peer_of,
             is_for_peer: is_peer,
         }

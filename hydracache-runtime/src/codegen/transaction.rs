@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Doubt, own_write};
+use crate::engine::{Doubt, frame};
 use crate::functions::test_failure;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::PlainMutex;
@@ -133,7 +133,9 @@ impl Connections {
         for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
             watch.invalidations.add_pending(pending.clone(), place);
         }
-        if self.is_any_open && !pending.each().all(own_write::repeats) {
+        if self.is_any_open
+            && !pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true))
+        {
             pending.doubt(Doubt::Abandoned);
             report_open_transaction(place);
         }

@@ -96,9 +96,10 @@ impl Guard {
     /// Invalidates after the write, with the invalidations that are known only now. The result waits for
     /// other processes.
     pub fn apply(mut self, more: impl IntoIterator<Item = PendingInvalidation>) -> Published {
+        self.pending.extend(more);
         let (pending, place) = (mem::take(&mut self.pending), self.place);
-        let mut panicked = None;
-        let applied = pending.into_iter().chain(more).filter_map(|pending| {
+        let (_as_one, mut panicked) = (PendingInvalidation::as_one(&pending), None);
+        let applied = pending.into_iter().filter_map(|pending| {
             // A value that panics when it is dropped must not prevent the other invalidations.
             let applied = catch_unwind(AssertUnwindSafe(|| self.connections.invalidate(pending, place)));
             applied.map_err(|panic| panicked = Some(panic)).ok()
@@ -113,6 +114,7 @@ impl Guard {
 
 impl Drop for Guard {
     fn drop(&mut self) {
+        let _as_one = PendingInvalidation::as_one(&self.pending);
         for pending in self.pending.drain(..) {
             pending.doubt(Doubt::of_drop());
             let invalidate = || Published(self.connections.invalidate(pending, self.place)).fire();

@@ -4,14 +4,14 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::CallSite;
-use crate::engine::own_write::{Target, Writes};
+use crate::engine::{Frame, Target, Write};
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
 use crate::sync::Arc;
 
 /// What a write is going to invalidate.
 #[derive(Debug)]
-pub struct WriteTargets(Arc<[Target]>);
+pub struct WriteTargets(Arc<Write>);
 
 impl WriteTargets {
     /// Of targets that depend on the result, only their `functions` and the starts of `tags` are
@@ -24,17 +24,23 @@ impl WriteTargets {
         let keys = |start| Target::Keys(without_version(start).into());
         let known = known.flat_map(Target::all_of);
         let late = functions.iter().map(|site| keys(site.escaped_namespace()));
-        Self(known.chain(late).chain(tags.iter().copied().map(Target::Tags)).collect())
+        Self(Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))))
     }
 
     /// Runs a blocking body.
     pub fn run<R>(self, body: impl FnOnce() -> R) -> R {
-        Writes::of(&self.0).enter(body)
+        Frame::current().for_write(&self.0).enter(body)
     }
 
     /// Wraps an async body.
     pub fn around<F: Future>(self, body: F) -> WriteBody<F> {
         WriteBody { targets: self, body: Box::pin(body) }
+    }
+}
+
+impl Drop for WriteTargets {
+    fn drop(&mut self) {
+        self.0.finish();
     }
 }
 
@@ -50,6 +56,6 @@ impl<F: Future> Future for WriteBody<F> {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Self { targets, body } = self.get_mut();
-        Writes::of(&targets.0).enter(|| body.as_mut().poll(context))
+        Frame::current().for_write(&targets.0).enter(|| body.as_mut().poll(context))
     }
 }

@@ -88,6 +88,7 @@ impl Engine {
             CacheInvalidation::Batch(all) => {
                 // Applies all of them, and returns the first error.
                 let mut applied = Ok(());
+                let _as_one = super::AsOne::new(all.iter().map(|what| (&self.invalidating, what)));
                 for one in all {
                     applied = applied.and(self.carry_out(one, by));
                 }

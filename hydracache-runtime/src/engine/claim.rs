@@ -4,23 +4,22 @@
 
 use std::any::TypeId;
 use std::fmt;
-use std::sync::OnceLock;
-use std::sync::atomic::AtomicU64;
+use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
 
 use super::{Engine, EntrySettings};
+use crate::engine::flights::{Dismissal, Flight, Progress};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
+use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
-use crate::flights::{Dismissal, Flight};
 use crate::key::StoreKey;
 use crate::memory::Noted;
 use crate::nested::{Reads, Recursions};
-use crate::sync::{Arc, AtomicBool, Ordering, PlainMutex};
+use crate::sync::{Arc, AtomicBool, Ordering};
 use crate::tag::Cells;
 use crate::time::clock::Tick;
-use crate::validity::ReadStamp;
 
 /// A key that a call must load.
 #[derive(Debug)]
@@ -50,35 +49,34 @@ pub(crate) struct Claim {
     pub(super) asks_owner: bool,
     /// Taken before the loader runs.
     pub(crate) read_stamp: ReadStamp,
-    /// The epoch of the key at the start. See [`Flights`](crate::flights::Flights).
+    /// The epoch of the key at the start. See [`Flights`](crate::engine::flights::Flights).
     pub(super) epoch: u64,
-    /// Other loads of the key were running when this one began. Its waiters take their value if they end
-    /// first.
-    pub(crate) has_rivals: bool,
+    /// How many other loads of the key were running when this one began. Its waiters take their value if they
+    /// return first.
+    pub(crate) rivals: u32,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,
-    /// Its loader got a value that may not be committed. See `own_write.rs`.
-    pub(super) is_tentative: std::sync::atomic::AtomicBool,
+    /// The load whose loader has made the call.
+    pub(super) parent: Option<Weak<Claim>>,
+    /// Identifies the annotated write around the call; 0 for none. Only calls inside it may join the load.
+    pub(super) write: usize,
     /// Created under the lock of the key.
     pub(super) flight: OnceBox<Flight>,
     /// Set when the load no longer has a caller.
     pub(super) dismissal: OnceLock<Arc<Dismissal>>,
-    /// In a bulk load of several keys: the id of its first claim. Otherwise [`SINGLE`].
-    pub(super) bulk_load: AtomicU64,
+    /// In the youngest claim of a bulk load, which stands for its loader: the ids and keys of the others.
+    batch: OnceBox<Vec<(u64, StoreKey)>>,
+    /// Set if the caller polls the load.
+    progress: OnceLock<Arc<Progress>>,
     /// The loader waits for a connection. See [`queue`](super::queue).
     pub(super) is_queued: AtomicBool,
-    /// The loads that the loader waits for. See [`deadlock`](super::deadlock).
-    pub(super) waits_for: PlainMutex<Vec<Arc<Claim>>>,
     /// This and the next exist only for nested calls.
     pub(super) reads: OnceLock<Arc<Reads>>,
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
 }
 
-/// The value of [`Claim::bulk_load`] for a load of a single key.
-const SINGLE: u64 = u64::MAX;
-
 impl Claim {
-    /// A claim for values of type `T`. It takes the read stamp.
+    /// A claim for values of type `T`. It takes the read stamp. The last argument is what is around the call.
     #[inline]
     pub(crate) fn new<T: 'static>(
         missing: Missing,
@@ -86,6 +84,7 @@ impl Claim {
         settings: EntrySettings,
         policy: &LoadPolicy,
         asks_owner: bool,
+        (parent, write): (Option<&Arc<Self>>, usize),
     ) -> Arc<Self> {
         let Missing { engine, counters, key, absent_since } = missing;
         Arc::new(Self {
@@ -100,14 +99,15 @@ impl Claim {
             type_id: TypeId::of::<T>(),
             asks_owner,
             epoch: 0,
-            has_rivals: false,
+            rivals: 0,
             is_hedge: false,
-            is_tentative: false.into(),
+            parent: parent.map(Arc::downgrade),
+            write,
             flight: OnceBox::new(),
             dismissal: OnceLock::new(),
-            bulk_load: AtomicU64::new(SINGLE),
+            batch: OnceBox::new(),
+            progress: OnceLock::new(),
             is_queued: AtomicBool::new(false),
-            waits_for: PlainMutex::default(),
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
         })
@@ -143,7 +143,7 @@ impl Claim {
     }
 
     /// Makes the waiters look at the load again. Call it after the news can be seen.
-    pub(super) fn wake_waiters(&self) {
+    pub(crate) fn wake_waiters(&self) {
         // Pairs with the fence in `Flight::result_or_wait`.
         std::sync::atomic::fence(Ordering::SeqCst);
         if let Some(flight) = self.flight.get() {
@@ -151,16 +151,62 @@ impl Claim {
         }
     }
 
-    /// The id of the loader that serves the claim: in a bulk load of several keys that of its first claim.
-    pub(super) fn loader(&self) -> u64 {
-        match self.bulk_load.load(Ordering::Relaxed) {
-            SINGLE => self.id(),
-            first => first,
+    /// Where the calls of the loader are tracked.
+    #[inline]
+    pub(super) fn reads(&self) -> &Arc<Reads> {
+        let home = self.engine.ledger();
+        self.reads.get_or_init(|| Reads::new(home))
+    }
+
+    /// Whether the loader has called a cache.
+    pub(crate) fn has_read(&self) -> bool {
+        self.reads.get().is_some()
+    }
+
+    /// For the keys of a bulk load: each depends on all that the loader has read.
+    pub(crate) fn share_reads(&self, loader: &Self) {
+        if let Some(reads) = loader.reads.get() {
+            self.reads.get_or_init(|| Arc::clone(reads));
         }
     }
 
-    pub(super) fn is_in_bulk_load(&self) -> bool {
-        self.bulk_load.load(Ordering::Relaxed) != SINGLE
+    /// The load that waits for this one, because it leads it.
+    pub(super) fn parent(&self) -> Option<Arc<Self>> {
+        self.parent.as_ref().filter(|_| self.dismissal.get().is_none())?.upgrade()
+    }
+
+    /// Separates a background refresh from the call that starts it.
+    pub(crate) fn leave_caller(&mut self) {
+        (self.parent, self.write, self.recursions) = (None, 0, OnceBox::new());
+    }
+
+    /// Makes this claim stand for a loader that also serves `others`.
+    pub(crate) fn lead_batch(&self, others: &[Arc<Self>]) {
+        let _ =
+            self.batch.set(Box::new(others.iter().map(|claim| (claim.id(), claim.key.clone())).collect()));
+    }
+
+    /// The ids and keys of all claims that its loader serves.
+    pub(super) fn served(&self) -> impl Iterator<Item = (u64, &StoreKey)> {
+        let others = self.batch.get().into_iter().flatten().map(|(id, key)| (*id, key));
+        std::iter::once((self.id(), &self.key)).chain(others)
+    }
+
+    /// Lets the waiters see whether the caller still polls the load.
+    #[inline]
+    pub(crate) fn show_progress(&self, progress: &Arc<Progress>) {
+        self.progress.get_or_init(|| Arc::clone(progress));
+        self.wake_waiters();
+    }
+
+    /// `None` if the load has a task or a thread of its own.
+    pub(crate) fn progress(&self) -> Option<&Progress> {
+        self.progress.get().filter(|_| self.dismissal.get().is_none()).map(|progress| &**progress)
+    }
+
+    /// See [`Engine::report_obstacle`].
+    pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn fmt::Display) {
+        self.engine.report_obstacle(self.counters.as_ref(), self.cells.namespace_name(), obstacle, why);
     }
 }
 
@@ -170,12 +216,5 @@ impl fmt::Debug for Claim {
             .field("key", &self.key.as_str())
             .field("read_stamp", &self.read_stamp)
             .finish_non_exhaustive()
-    }
-}
-
-impl Claim {
-    /// See [`Engine::report_obstacle`].
-    pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
-        self.engine.report_obstacle(self.counters.as_ref(), self.cells.namespace_name(), obstacle, why);
     }
 }

@@ -3,14 +3,13 @@
 use super::Change;
 use super::claim::Claim;
 use super::key_lock::lock;
+use crate::engine::flights::FlightResult;
 use crate::entry::{Entry, StoredBy};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::flights::FlightResult;
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 use crate::sync::Arc;
 
-/// A claim that ends. Call [`store`](Self::store), [`wake_waiters`](Self::wake_waiters) and
-/// [`release`](Self::release), in this order.
+/// A claim that ends. Call [`store`](Self::store), then [`notify`](Self::notify).
 pub(crate) struct Ending<'a> {
     claim: &'a Arc<Claim>,
     /// `None` after the waiters were woken.
@@ -26,34 +25,33 @@ impl<'a> Ending<'a> {
         Self { claim, result: Some(result), rival: None, displaced: Displaced::default() }
     }
 
-    /// Gives up the claim, and stores its entry. Returns `false` instead in three cases:
+    /// Gives up the claim, and changes the store. Returns whether an entry was stored. It is not if:
     ///
-    /// - The key was written, or a later load was refused, since the load began.
+    /// - The key was written, or a later load has answered, since the load began.
     /// - The entry is already invalid, because one of its tags was invalidated since the load began. Nobody
     ///   could read it, but it could displace a valid entry. Or an abandoned write may still change its
     ///   value.
-    /// - The store holds a valid entry that was read from the source later. Otherwise a slow load could undo
-    ///   a refresh.
+    /// - The store holds a valid entry that was read from the source later.
     ///
-    /// Without an entry, a value in the result was refused: it is too large, or a setting such as `skip_none`
-    /// excludes it. Or a bulk loader returned nothing for the key. Both are newer than the stored value,
-    /// which is removed.
-    pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, by: StoredBy) -> bool {
+    /// `is_answer`: the outcome is newer than the stored value and than those of earlier loads, as an outage
+    /// is not. Without an entry that may be stored, the stored value is then removed.
+    pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, is_answer: bool, by: StoredBy) -> bool {
         let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
-        let is_refused =
-            entry.is_none() && matches!(self.result, Some(FlightResult::Value(_) | FlightResult::Absent));
         let mut absence = self.result.as_ref().and_then(|result| result.absence(entry.is_some()));
         if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
             self.result = None;
         }
         let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
-            if is_refused {
-                shard.note_refusal(key, claim.id());
+            if is_answer && entry.is_none_or(|entry| entry.stored.is_failure()) {
+                shard.note_load(key);
                 engine.take_out_older(shard, key, claim.read_stamp, displaced);
             }
             let mut allowed = false;
             let freed = shard.leave(key, |slot| {
                 allowed = slot.allows(claim.epoch, claim.id());
+                if is_answer {
+                    slot.note_answer(claim.id());
+                }
                 slot.current.take_if(|current| Arc::ptr_eq(current, claim));
             });
             let Some(entry) = entry else { return false };
@@ -81,7 +79,7 @@ impl<'a> Ending<'a> {
     }
 
     /// Nobody can join the load any more, so a claim without a flight stays without one.
-    pub(crate) fn wake_waiters(&mut self) {
+    fn wake_waiters(&mut self) {
         if let (Some(result), Some(flight)) = (self.result.take(), self.claim.flight.get()) {
             flight.finish(result);
         }
@@ -90,10 +88,11 @@ impl<'a> Ending<'a> {
         }
     }
 
-    /// Counts the evictions. The displaced values are dropped with `self`, so no waiter waits for their
+    /// Wakes the waiters, and counts the evictions. The displaced values are dropped with `self`, so no waiter waits for their
     /// destructors.
     #[inline]
-    pub(crate) fn release(&mut self) {
+    pub(crate) fn notify(&mut self) {
+        self.wake_waiters();
         self.claim.engine.note_evictions(&mut self.displaced);
     }
 }

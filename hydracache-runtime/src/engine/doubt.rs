@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::{Engine, Initiator};
+use super::{AsOne, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::key::{covers, stored, whole_segments, without_version};
 use crate::sync::{Ordering, PlainMutex};
@@ -103,6 +103,7 @@ impl Engine {
     }
 
     fn repeat(&self, invalidations: Vec<CacheInvalidation>) {
+        let _as_one = AsOne::new(invalidations.iter().map(|what| (&self.invalidating, what)));
         for what in invalidations {
             // A value that panics when it is dropped must not prevent the other invalidations.
             let _ = catch_unwind(AssertUnwindSafe(|| self.request(what, Initiator::Sweep).fire()));

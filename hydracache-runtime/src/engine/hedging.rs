@@ -11,9 +11,9 @@
 use super::Engine;
 use super::Slot;
 use super::claim::Claim;
+use crate::engine::flights::{Dismissal, Progress};
 use crate::entry::load_policy::GRACE;
 use crate::event::{Counters, LoadTimes};
-use crate::flights::Dismissal;
 use crate::sync::Arc;
 use crate::time::clock::Tick;
 
@@ -76,11 +76,18 @@ impl Claim {
         }
     }
 
+    fn is_parked(&self) -> bool {
+        self.progress().is_some_and(Progress::is_parked)
+    }
+
     /// When callers stop waiting for this claim.
     ///
     /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a
     /// second load at the moment in which the first one fails.
     pub(crate) fn overdue_at(&self, patience: Patience) -> Tick {
+        if self.is_parked() {
+            return self.read_stamp.at;
+        }
         let caller_left = self.dismissal().is_some_and(|dismissal| dismissal.caller_left);
         let limit = if caller_left { patience.caller_left } else { patience.usual };
         let overdue = self.read_stamp.at.plus(limit);
@@ -91,7 +98,7 @@ impl Claim {
 impl Slot {
     /// Whether a load may be started beside `claim`, which is overdue.
     pub(super) fn has_room_beside(&self, claim: &Claim) -> bool {
-        self.loads() < MAX_LOADS || claim.dismissal().is_some()
+        self.loads() < MAX_LOADS || claim.dismissal().is_some() || claim.is_parked()
     }
 
     /// The current claim, if callers no longer wait for it.

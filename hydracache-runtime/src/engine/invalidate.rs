@@ -13,9 +13,9 @@ use crate::error::Error;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
+use crate::memory::store::Displaced;
 use crate::nested::Written;
 use crate::observe::journal::Scope;
-use crate::store::Displaced;
 use crate::sync::Arc;
 use crate::tag;
 

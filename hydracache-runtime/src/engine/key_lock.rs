@@ -15,7 +15,7 @@ use crate::entry::Entry;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count, Parts, Wakes};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CacheKey, KeyRef, StoreKey};
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 use crate::sync::{Arc, Mutex};
 
 impl Engine {

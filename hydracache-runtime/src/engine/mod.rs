@@ -22,12 +22,13 @@
 //! | `put.rs`, `write_intent.rs` | values that do not come from a load |
 //! | `invalidate.rs` | remove, expire, tag, namespace, prefix, flush |
 //! | `zones.rs` | the entries of a key in other time zones |
-//! | `own_write.rs` | reads inside a write that has not invalidated yet |
+//! | `write_targets.rs` | writes that have not invalidated all their targets yet |
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
 //! | `unsent.rs` | waits until everything is sent, also when the process ends |
 //! | `second_tier/` | values that several processes share |
-//! | `scope.rs`, `nested/`, `deadlock.rs` | cached calls inside loaders |
+//! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
+//! | `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
 //! | `auditing.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
 
@@ -36,9 +37,12 @@ mod broadcast;
 mod bus_worker;
 mod claim;
 mod commit;
+mod context_hook;
 mod deadlock;
 mod detached_place;
 mod doubt;
+pub(crate) mod flights;
+pub(crate) mod frame;
 mod hedging;
 mod inspection;
 mod invalidate;
@@ -47,16 +51,16 @@ mod lookup;
 mod nested;
 mod new_entry;
 mod observation;
-pub(crate) mod own_write;
 mod put;
 mod queue;
-mod scope;
 mod second_tier;
 mod single_flight;
 mod stats;
 mod sweeper;
+mod task_scope;
 mod unsent;
 mod write_intent;
+mod write_targets;
 mod zones;
 
 use std::collections::BTreeSet;
@@ -68,11 +72,12 @@ use std::time::Duration;
 
 use crate::audit::Auditor;
 use crate::cluster::{ClusterLease, Session};
+use crate::engine::flights::Flights;
 use crate::entry::encoding::CacheCodec;
+use crate::entry::validity::{ReadStamp, Validity, next_id};
 use crate::error::Error;
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::flights::Flights;
 use crate::key::KeyRef;
 use crate::memory::Memory;
 use crate::nested::Ledger;
@@ -80,13 +85,14 @@ use crate::observe::Recorder;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, Tick};
 use crate::time::sleep::Sleep;
-use crate::validity::{ReadStamp, Validity, next_id};
 
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Ending;
-pub(crate) use deadlock::{Blocked, BulkKeys, Edge, repeated_bulk_load};
+pub(crate) use context_hook::{CarriedContext, ContextHook};
+pub(crate) use deadlock::{Edge, WouldDeadlock, cycle};
 pub(crate) use detached_place::DetachedPlace;
 pub(crate) use doubt::Doubt;
+pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::Patience;
 pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use nested::{note_stale, noted_in};
@@ -94,12 +100,13 @@ pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
-pub(crate) use scope::{enter, is_tracked, track_in, with_reads};
 pub(crate) use second_tier::{FoundInTier, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
+pub(crate) use task_scope::InScope;
 pub(crate) use unsent::drain_process;
 pub(crate) use write_intent::Intent;
+pub(crate) use write_targets::{AsOne, Invalidating, Target, Write, Writes};
 
 /// The settings of a cache, validated by its builder.
 #[derive(Debug)]
@@ -130,13 +137,14 @@ pub(crate) struct CacheConfig {
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
     /// The longest time to live of copies whose owner is another node. Zero: none are kept.
     pub(crate) near_ttl: Duration,
+    pub(crate) context_hooks: Vec<ContextHook>,
 }
 
 /// The loads of some keys, under their lock.
-type Shard = crate::flights::Shard<Arc<Claim>>;
+type Shard = crate::engine::flights::Shard<Arc<Claim>>;
 
 /// The loads of one key.
-type Slot = crate::flights::Slot<Arc<Claim>>;
+type Slot = crate::engine::flights::Slot<Arc<Claim>>;
 
 /// The state of one cache, shared by all its handles.
 pub(crate) struct Engine {
@@ -165,7 +173,7 @@ pub(crate) struct Engine {
     second_tier: OnceLock<Arc<SecondTier>>,
     /// Exists if the cache has nested calls, or gets values from other processes.
     ledger: OnceLock<Arc<Ledger>>,
-    writes: nested::Writes,
+    pub(crate) invalidating: Arc<Invalidating>,
     /// Set by the builder or by the configuration. Contains `None` if the audit is off.
     auditor: OnceLock<Option<Box<Auditor>>>,
     /// Exists if the cache is observed.
@@ -311,7 +319,7 @@ impl Engine {
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
             ledger: OnceLock::new(),
-            writes: nested::Writes::default(),
+            invalidating: Arc::default(),
             auditor: OnceLock::new(),
             recorder: OnceLock::new(),
         });

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Engine, ReadStamp};
 use crate::entry::load_policy::nanos;
-use crate::entry::options::{Absent, CacheOptions, Ttl};
+use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::error::{Error, ErrorKind, preview};
 use crate::nested::Dependencies;
@@ -18,6 +18,9 @@ const ENTRY_OVERHEAD: usize = 240;
 
 /// Estimated memory of a tag besides its text: about 110 bytes if one entry has it, and 8 if many do.
 const TAG_OVERHEAD: usize = 64;
+
+/// Default weight of an outcome without a value, such as a cached error, in bytes.
+const NO_VALUE_WEIGHT: u32 = 64;
 
 /// The longest time to live: 292 years. The clock of a cache counts twice as far.
 const MAX_TTL: Duration = Duration::from_nanos(u64::MAX / 2);
@@ -54,12 +57,25 @@ pub(crate) struct EntrySettings {
     pub(crate) inherits: Inherits,
 }
 
+impl EntrySettings {
+    /// Those of an error. It lives no longer than what its loader has read, and never for ever.
+    pub(crate) fn after_failure(self) -> Self {
+        let ttl = self.errors.or(self.ttl).or(Some(NONE_TTL));
+        Self { ttl, inherits: Inherits::Yes, weight: self.weight.or(Some(NO_VALUE_WEIGHT)), ..self }
+    }
+
+    /// Those of an absence: the same, with the time to live of a `None`.
+    pub(crate) fn after_absence(self) -> Self {
+        Self { ttl: self.absent.ttl(self.ttl), ..self.after_failure() }
+    }
+}
+
 /// Whether an entry expires with the first value that its loader has read.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Inherits {
     #[default]
     No,
-    /// Unless its value gives it a time to live. Otherwise it would keep a short-lived value for ever.
+    /// Unless its value gives it a time to live. For a call that states none, whatever the defaults are.
     WithoutTtl,
     Yes,
 }
@@ -99,7 +115,7 @@ impl Engine {
             independent: options.independent == Some(true),
             inherits: match options.ttl {
                 _ if options.inherit_ttl => Inherits::Yes,
-                Ttl::Inherited if self.config.default_ttl.is_none() => Inherits::WithoutTtl,
+                Ttl::Inherited | Ttl::OfModule(_) => Inherits::WithoutTtl,
                 _ => Inherits::No,
             },
         })
@@ -111,7 +127,7 @@ impl Engine {
             Ttl::Inherited => Ok(self.config.default_ttl),
             Ttl::InheritedOr(span) => Ok(self.config.default_ttl.or(Some(span))),
             Ttl::Unlimited => Ok(None),
-            Ttl::Limited(span) => check_ttl(span).map(Some),
+            Ttl::Limited(span) | Ttl::OfModule(span) => check_ttl(span).map(Some),
         }
     }
 

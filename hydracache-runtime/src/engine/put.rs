@@ -65,6 +65,13 @@ impl Engine {
         Ok((&token.key, read_stamp))
     }
 
+    /// Refuses the fills of a key that have begun, because `refresh` has read a newer value.
+    pub(crate) fn outdate_fills(&self, key: &StoreKey) {
+        self.locked(key.as_ref(), |shard, _| {
+            shard.last_write = shard.last_write.max(self.validity.next_seq())
+        });
+    }
+
     /// Removes the entry of a key whose new value cannot be stored. Keeps an entry whose source was read
     /// after `read_stamp`.
     pub(crate) fn refuse_fill(&self, key: &StoreKey, read_stamp: ReadStamp) {

@@ -7,7 +7,7 @@
 use std::future::{Future, poll_fn};
 
 use super::claim::Claim;
-use super::scope::polled;
+use super::frame::parent;
 use crate::sync::{Arc, Ordering};
 
 /// A caller that waits for a claim. Dropping it ends the waiting.
@@ -31,7 +31,7 @@ impl Drop for Waiter {
 }
 
 impl Claim {
-    /// Whether the loader queues. For a bulk load, ask its first claim.
+    /// Whether the loader queues. For a bulk load, ask the claim that stands for it.
     pub(crate) fn is_queued(&self) -> bool {
         self.is_queued.load(Ordering::SeqCst)
     }
@@ -51,7 +51,7 @@ pub(crate) fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Fu
     let mut part = Box::pin(part);
     poll_fn(move |context| {
         let polled_part = part.as_mut().poll(context);
-        if let Some(claim) = polled() {
+        if let Some(claim) = parent() {
             claim.is_queued.store(polled_part.is_pending() && is_queued(), Ordering::SeqCst);
         }
         polled_part

@@ -10,21 +10,20 @@ use super::commit::Ending;
 use super::hedging::Patience;
 use super::key_lock::lock;
 use super::{Engine, ReadStamp, Shard, Slot, next_id};
+use crate::engine::flights::FlightResult;
 use crate::entry::{Entry, StoredBy};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::flights::FlightResult;
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 use crate::sync::Arc;
 use crate::time::clock::Tick;
-
-/// How many loads of one key run at a time if its callers need results of their own.
-const MAX_SEPARATE_LOADS: u32 = 16;
 
 /// How a call joins or begins a load.
 #[derive(Debug)]
 pub(crate) struct FlightRequest {
-    /// Join only a load that began at this sequence number or later.
-    pub(crate) since: Option<u64>,
+    /// Whether the caller may wait for another load.
+    pub(crate) joins: bool,
+    /// Join only a load that began after the call.
+    pub(crate) needs_later: bool,
     pub(crate) mode: LoadMode,
     /// An entry of the store that the caller does not accept.
     pub(crate) rejected: Option<Arc<Entry>>,
@@ -41,19 +40,16 @@ pub(crate) struct FlightRequest {
 pub(crate) enum LoadMode {
     /// Join a claim, or take a value that was stored meanwhile. Otherwise start a load that others may join.
     Shared,
-    /// Start a load beside those of other callers, as long as the key has fewer than [`MAX_SEPARATE_LOADS`].
-    /// Others may join it. For callers that need a result of their own.
-    Separate,
     /// Take a value that was stored meanwhile. Otherwise start a load beside those of other callers, however
-    /// many there are. Others may join it. For callers with a database connection of their own, because
-    /// another load may be waiting for just this connection.
+    /// many there are. Others may join it. For callers that have waited long enough, and for those with a
+    /// database connection of their own, because another load may be waiting for just this connection.
     WithoutWaiting,
     /// Always start a new load. Others may join it.
     ForceReload,
     /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of
     /// the key.
     FromSource,
-    /// The same for a value that the write around the call outdates. Nobody joins it.
+    /// The same for a value that the write around the call outdates. Its outcome is private.
     InWrite,
     /// Always start a new load. Nobody joins it.
     Unshared,
@@ -83,7 +79,7 @@ struct WithoutLeader<'a>(&'a Arc<Claim>);
 
 impl Drop for WithoutLeader<'_> {
     fn drop(&mut self) {
-        Ending::new(self.0, FlightResult::Abandoned).store(None, StoredBy::Load);
+        Ending::new(self.0, FlightResult::Abandoned).store(None, false, StoredBy::Load);
     }
 }
 
@@ -92,7 +88,7 @@ impl Claim {
     fn begin(&mut self, slot: &Slot, now: Tick, is_hedge: bool) {
         self.read_stamp = ReadStamp { stamp: self.engine.validity.seq(), reading: next_id(), at: now };
         self.epoch = slot.epoch;
-        self.has_rivals = slot.loads() > 1;
+        self.rivals = slot.loads() - 1;
         self.is_hedge = is_hedge;
     }
 }
@@ -116,24 +112,26 @@ impl Engine {
         let now = self.now();
         let (mut surplus, mut displaced) = (None, Displaced::default());
         let start = lock(self.flights.shard(own.key.as_ref()), &mut displaced, |shard, displaced| {
-            if let LoadMode::Shared | LoadMode::Separate | LoadMode::WithoutWaiting = request.mode {
-                if request.mode != LoadMode::WithoutWaiting
-                    && let Some(claim) = self.joinable(shard, own, request, now)
-                {
-                    // Under the lock, so that the leader finds the flight when its claim has ended.
-                    claim.flight();
-                    return FlightStart::Joined(claim);
-                }
-                if let Some(entry) = self.just_stored(own, request, now, displaced) {
-                    return FlightStart::Found(entry);
-                }
+            if request.joins
+                && let Some(claim) = self.joinable(shard, own, request, now)
+            {
+                // Under the lock, so that the leader finds the flight when its claim has ended.
+                claim.flight();
+                return FlightStart::Joined(claim);
+            }
+            if let LoadMode::Shared | LoadMode::WithoutWaiting = request.mode
+                && let Some(entry) = self.just_stored(own, request, now, displaced)
+            {
+                return FlightStart::Found(entry);
             }
             let slot = shard.enter(&own.key);
             let overdue = slot.overdue(now, request.patience).filter(|_| request.mode == LoadMode::Shared);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
             claim.begin(slot, now, overdue.is_some());
             surplus = overdue.filter(|_| slot.is_crowded());
-            if !matches!(request.mode, LoadMode::Unshared | LoadMode::InWrite) {
+            // A load that everybody may join stays current beside one inside a write.
+            let yields = own.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
+            if request.mode != LoadMode::Unshared && !yields {
                 slot.current = Some(Arc::clone(own));
             }
             FlightStart::Leads
@@ -160,13 +158,11 @@ impl Engine {
     ) -> Option<Arc<Claim>> {
         let slot = shard.slot(own.key.as_ref())?;
         let claim = slot.current.as_ref()?;
-        if request.mode == LoadMode::Separate && slot.loads() < MAX_SEPARATE_LOADS {
-            return None;
-        }
         let joinable = slot.allows(claim.epoch, claim.id())
             && claim.type_id == own.type_id
             && !(claim.asks_owner && request.answers_peer)
-            && request.since.is_none_or(|since| claim.read_stamp.stamp >= since)
+            && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared))
+            && (!request.needs_later || claim.id() > own.id())
             && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
             && self.validity.hold_since(&claim.cells, claim.read_stamp.stamp)
             && own.cells.hold_since(claim.read_stamp.stamp)

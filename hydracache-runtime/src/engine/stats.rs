@@ -4,7 +4,7 @@ use super::bus_worker::Link;
 use super::{Engine, EntryState};
 use crate::event::queries::Queries;
 use crate::event::{CacheDiagnostics, CacheStats, Count, Counters, EventHub};
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 use crate::sync::{Arc, Ordering, PlainMutex};
 
 /// The counters of a cache.

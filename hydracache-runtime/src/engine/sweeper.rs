@@ -21,7 +21,7 @@ use super::invalidate::drop_each;
 use crate::entry::lingering;
 use crate::key::StoreKey;
 use crate::memory::clear_fronts;
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 use crate::sync::fork::process_id;
 use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
 use crate::time::clock::Tick;

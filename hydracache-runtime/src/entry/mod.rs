@@ -8,6 +8,7 @@ pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
 mod type_info;
+pub(crate) mod validity;
 pub(crate) mod value;
 mod weight;
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 
+use crate::error::Error;
 use crate::sync::Arc;
 use crate::tag::{Tag, TagSet};
 
@@ -17,6 +18,8 @@ pub(crate) enum Ttl {
     Inherited,
     /// The default of the cache. If it has none, this long.
     InheritedOr(Duration),
+    /// The default of the module.
+    OfModule(Duration),
     /// No limit: until the entry is invalidated or evicted.
     Unlimited,
     /// This long from the start of the load.
@@ -39,6 +42,17 @@ pub(crate) enum Absent {
     Skipped,
     /// With its own time to live.
     KeptFor(Duration),
+}
+
+impl Absent {
+    /// The time to live of a `None`, if other values have `ttl`.
+    pub(crate) fn ttl(self, ttl: Option<Duration>) -> Option<Duration> {
+        match self {
+            Self::KeptFor(own) => Some(own),
+            Self::Kept => ttl,
+            Self::Usual | Self::Skipped => ttl.or(Some(NONE_TTL)),
+        }
+    }
 }
 
 /// The settings of one entry: time to live, time to idle, tags, weight.
@@ -96,7 +110,7 @@ impl CacheOptions {
     /// Sets the time to live, if none was set.
     pub(crate) fn or_ttl(mut self, ttl: Option<Duration>) -> Self {
         if let (Ttl::Inherited, Some(ttl)) = (self.ttl, ttl) {
-            self.ttl = Ttl::Limited(ttl);
+            self.ttl = Ttl::OfModule(ttl);
         }
         self
     }
@@ -184,7 +198,7 @@ impl CacheOptions {
     }
 
     /// Lets the entry expire with the first cached value that its loader has read, if that is before its own
-    /// time to live ends. Otherwise the two add up. An entry without any time to live does this by default.
+    /// time to live ends. Otherwise the two add up. An entry that states no time to live does this by default.
     ///
     /// ```
     /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
@@ -266,7 +280,20 @@ pub struct RefreshOptions {
     pub(crate) load_timeout: Option<Duration>,
     pub(crate) wait_timeout: Option<Duration>,
     pub(crate) alone: bool,
+    pub(crate) stale_if: Option<StaleIf>,
 }
+
+/// See [`RefreshOptions::stale_if`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct StaleIf(pub(crate) fn(&Error) -> bool);
+
+impl PartialEq for StaleIf {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::fn_addr_eq(self.0, other.0)
+    }
+}
+
+impl Eq for StaleIf {}
 
 impl RefreshOptions {
     /// No background refresh, no stale values, no load timeout. A call waits at most 30 seconds for another
@@ -282,6 +309,7 @@ impl RefreshOptions {
             load_timeout: None,
             wait_timeout: None,
             alone: false,
+            stale_if: None,
         }
     }
 
@@ -329,6 +357,21 @@ impl RefreshOptions {
         self
     }
 
+    /// Says which errors of the loader allow a stale value. Default: all. Any other error is an answer, such
+    /// as "revoked" or "not found": the caller gets it, and the stored value is removed. That also holds for
+    /// a background refresh. A timeout of the cache always allows a stale value.
+    ///
+    /// ```
+    /// # use {hydracache_runtime::RefreshOptions, std::{io, time::Duration}};
+    /// let options = RefreshOptions::new()
+    ///     .stale_on_loader_error(Duration::from_secs(600))
+    ///     .stale_if(|error| error.downcast_ref::<io::Error>().is_some_and(|io| io.kind() != io::ErrorKind::NotFound));
+    /// ```
+    pub const fn stale_if(mut self, allows: fn(&Error) -> bool) -> Self {
+        self.stale_if = Some(StaleIf(allows));
+        self
+    }
+
     /// Back-off after a failed load (default 1 s). During this time calls return a stale value, if they may,
     /// and do not load.
     pub const fn retry_after(mut self, pause: Duration) -> Self {
@@ -353,7 +396,7 @@ impl RefreshOptions {
         self
     }
 
-    /// Waits at most this long for another caller's load, and then runs the loader itself. Default: the load
+    /// Waits at most this long in all for the loads of other callers, and then runs the loader itself. Default: the load
     /// timeout, or 30 seconds if there is none.
     ///
     /// If the other load has a timeout that ends first, the call waits 0.1 seconds longer, to receive its

@@ -84,7 +84,7 @@ impl From<Obstacle> for Count {
     fn from(obstacle: Obstacle) -> Self {
         match obstacle {
             Obstacle::InvalidCall => Self::Bypassed,
-            Obstacle::NotStored => Self::NotStored,
+            Obstacle::NotStored | Obstacle::InvalidatesItself | Obstacle::LostContext => Self::NotStored,
             Obstacle::ExpiresWhileLoading => Self::ExpiredLoad,
             Obstacle::NotDecoded => Self::DecodeFailure,
             Obstacle::NotEncoded

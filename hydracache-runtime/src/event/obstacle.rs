@@ -17,6 +17,8 @@ pub(crate) enum Obstacle {
     SlowerThanClaim,
     Namesake,
     Arguments,
+    InvalidatesItself,
+    LostContext,
 }
 
 impl Obstacle {
@@ -70,6 +72,16 @@ impl Obstacle {
                 "arguments_not_sent",
                 "the owner of a key does not load it for other nodes",
                 "Use arguments that postcard can read back whole, and the same types on all nodes. Or remove `loader`",
+            ),
+            Self::InvalidatesItself => (
+                "invalidates_itself",
+                "a loader invalidates or overwrites what it has read, so its value is never stored",
+                "Move the write out of the cached function, or put the read into `untracked(..)`",
+            ),
+            Self::LostContext => (
+                "lost_context",
+                "a background load is cancelled, because its key is another one there",
+                "If the key reads a task-local, pass it as an argument, or carry it with `carry_context` of the cache",
             ),
         }
     }

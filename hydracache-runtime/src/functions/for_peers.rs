@@ -9,9 +9,9 @@ use super::loader::loaders;
 use super::registry::Registry;
 use super::runtime::{Runtime, with_function};
 use crate::cluster::{PeerFunctions, PeerValue};
+use crate::engine::InScope;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Obstacle;
-use crate::load::task_scope::InScope;
 use crate::sync::Arc;
 
 impl Runtime {

@@ -25,6 +25,7 @@ pub(crate) mod cache_registry;
 pub(crate) mod call_site;
 pub(crate) mod config;
 pub(crate) mod db_tags;
+pub(crate) mod deprecated;
 pub(crate) mod entity;
 pub(crate) mod for_peers;
 pub(crate) mod function_state;

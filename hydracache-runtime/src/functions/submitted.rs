@@ -90,6 +90,10 @@ impl Function for CallSite {
         self.facts.name
     }
 
+    fn has_tags_of_value(&self) -> bool {
+        Self::has_tags_of_value(self)
+    }
+
     fn is_audited(&self) -> bool {
         !self.settings().contains(&("audit", "false"))
     }

@@ -8,7 +8,7 @@ use tower_layer::Layer;
 use tower_service::Service;
 
 use super::runtime::Runtime;
-use crate::load::task_scope::InScope;
+use crate::engine::InScope;
 
 /// Runs each request in the [`Runtime`] that a closure chooses for it. Annotated functions then use the
 /// caches of that runtime.

@@ -45,6 +45,7 @@ impl Insight {
             (Kind::KeyFamily, _) => format!("some key of `{name}`"),
             (Kind::TagFamily, _) => format!("some tag `{text}:…`"),
             (Kind::Flush, _) => "a whole cache that it reads".to_owned(),
+            (Kind::AnyTag, _) => "any tag".to_owned(),
             (Kind::Anything, _) => "something in a cache that it reads".to_owned(),
         };
         format!("{what} was invalidated")

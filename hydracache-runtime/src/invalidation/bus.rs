@@ -7,7 +7,7 @@ use async_trait::async_trait;
 
 use super::message::CacheInvalidationMessage;
 use crate::error::{CacheResult, Error};
-use crate::position::CachePosition;
+use crate::time::position::CachePosition;
 
 /// Carries invalidations from one cache to all other caches (invalidation bus, backplane).
 ///

@@ -10,8 +10,8 @@ use super::frame::{self, CacheInvalidationFrame};
 use super::log::{Log, Next, Tail};
 use super::message::CacheInvalidationMessage;
 use crate::error::CacheResult;
-use crate::position::CachePosition;
 use crate::sync::Arc;
+use crate::time::position::CachePosition;
 
 /// A [`CacheInvalidationBus`] within one process that encodes messages as [`CacheInvalidationFrame`]s.
 ///

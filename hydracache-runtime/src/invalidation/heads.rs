@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use smol_str::SmolStr;
 
-use crate::position::CachePosition;
+use crate::time::position::CachePosition;
 
 /// The maximum number of publisher generations that are tracked.
 pub(super) const MAX_HEADS: usize = 4_096;

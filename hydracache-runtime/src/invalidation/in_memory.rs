@@ -8,8 +8,8 @@ use super::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidati
 use super::log::{Log, Next, Tail};
 use super::message::CacheInvalidationMessage;
 use crate::error::CacheResult;
-use crate::position::CachePosition;
 use crate::sync::Arc;
+use crate::time::position::CachePosition;
 
 /// Default number of messages that a bus keeps.
 const DEFAULT_CAPACITY: usize = 4_096;

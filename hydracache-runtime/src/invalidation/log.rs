@@ -12,8 +12,8 @@ use event_listener::Event;
 use super::gap::is_whole;
 use super::heads::Heads;
 use super::message::CacheInvalidationMessage;
-use crate::position::CachePosition;
 use crate::sync::{Arc, PlainMutex};
+use crate::time::position::CachePosition;
 
 /// A log of messages in the form `F`. After it is dropped, subscribers read the rest and then receive
 /// `Closed`.

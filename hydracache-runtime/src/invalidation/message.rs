@@ -2,7 +2,7 @@
 
 use std::{mem, slice};
 
-use crate::position::CachePosition;
+use crate::time::position::CachePosition;
 
 /// What a message invalidates in every cache that receives it.
 ///

@@ -23,7 +23,7 @@ mod publish_queue;
 pub(crate) mod receipt;
 mod ticket;
 
-pub use crate::position::CachePosition;
+pub use crate::time::position::CachePosition;
 pub use bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
 pub use frame::CacheInvalidationFrame;
 pub use framed::InMemoryFramedInvalidationBus;

@@ -9,9 +9,9 @@ use smallvec::SmallVec;
 
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::invalidation::{Ticket, ticket};
-use crate::position::CachePosition;
 use crate::sync::worker::only_thread_of_runtime;
 use crate::sync::{Handle, block_on};
+use crate::time::position::CachePosition;
 use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a blocking wait may stop a current-thread runtime. A bus may need that runtime without saying so.

@@ -9,8 +9,8 @@ use std::thread::{self, ThreadId};
 use event_listener::{Event, EventListener};
 
 use crate::error::{CacheResult, Error};
-use crate::position::CachePosition;
 use crate::sync::{Arc, PlainMutex};
+use crate::time::position::CachePosition;
 
 /// A future that completes when a message was published or an attempt to publish it failed.
 ///

@@ -1,47 +1,86 @@
-//! A call inside a loader that runs without the cache. The loader depends on its key and tags all the same.
+//! A call inside a loader that runs without the cache. The loader gets its record all the same.
 
+use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;
+use super::leader::entry_without_value;
 use super::value_hook::ValueHook;
-use crate::engine::Engine;
+use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::options::CacheOptions;
+use crate::entry::validity::ReadStamp;
 use crate::sync::Arc;
 use crate::tag::{Cells, Tag};
 
-/// A read of the source that a loader depends on.
+/// A read of the source that a loader depends on. Dropping it passes its record on: that of a failure, unless
+/// it was [finished](Self::finish).
 #[derive(Debug)]
 pub struct Bypass {
     engine: Arc<Engine>,
-    stamp: u64,
-    key: String,
+    read_stamp: ReadStamp,
+    /// `None`: any key of the namespace.
+    key: Option<String>,
+    spec: EntrySpec,
+    has_tags_of_value: bool,
+    has_value: bool,
 }
 
 impl Bypass {
-    /// Notes the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the read
-    /// uses. `None` outside a loader.
+    /// Whether a loader is interested in the current call. In a write, even an independent one is.
+    pub(crate) fn is_needed() -> bool {
+        frame::is_tracked() || frame::with_writes(|_| ()).is_some()
+    }
+
+    /// Tracks the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the read
+    /// uses.
     pub(crate) fn begin(ops: &KeyOps<'_>, key: Option<&str>, since: Option<u64>) -> Option<Box<Self>> {
-        let (engine, now) = (ops.engine, ops.engine.begin_read()?);
-        let (stamp, cells) = (since.unwrap_or(now), Cells::new(ops.namespace_cell()));
+        let engine = Self::is_needed().then(|| Arc::clone(ops.engine))?;
+        let (is_tracked, now) = (engine.begin_read().is_some(), engine.read_stamp());
+        let read_stamp = ReadStamp { stamp: since.unwrap_or(now.stamp), ..now };
+        let spec = EntrySpec { cells: Cells::new(ops.namespace_cell()), ..EntrySpec::default() };
         match key {
-            Some(key) => engine.note_key(stamp, key, None),
-            None => engine.note_any_key(stamp, cells.namespace_name()),
+            _ if !is_tracked => {}
+            Some(key) => engine.note_key(read_stamp.stamp, key, None),
+            None => engine.note_any_key(read_stamp.stamp, spec.cells.namespace_name()),
         }
-        let key = key.unwrap_or(cells.namespace_name()).to_owned();
-        engine.note_cells(stamp, &key, &cells);
-        engine.note_unreported();
-        Some(Box::new(Self { engine: Arc::clone(engine), stamp, key }))
+        let key = key.map(str::to_owned);
+        Some(Box::new(Self { engine, read_stamp, key, spec, has_tags_of_value: false, has_value: false }))
     }
 
-    pub(crate) fn note_tags(&self, tags: &[Tag]) {
-        let mut cells = Cells::default();
+    pub(crate) fn add_tags(&mut self, tags: &[Tag]) {
         // A tag that is too long cannot be invalidated either.
-        let _ = self.engine.validity.take_cells(&mut cells, tags);
-        self.engine.note_cells(self.stamp, &self.key, &cells);
+        let _ = self.engine.validity.take_cells(&mut self.spec.cells, tags);
     }
 
-    /// Notes the tags that depend on the value.
-    pub fn note_value<V>(&self, hook: &ValueHook<V>, value: &V) {
-        let mut options = CacheOptions::new();
-        hook.call(value).extend(&mut options);
-        self.note_tags(&options.tags);
+    /// Adds the tags and the time to live that a load would have.
+    pub(crate) fn add_options(&mut self, options: &CacheOptions, has_tags_of_value: bool) {
+        self.add_tags(&options.tags);
+        self.spec.settings = self.engine.settings(options, 0).unwrap_or_default();
+        self.has_tags_of_value = has_tags_of_value;
+    }
+
+    /// The read has returned a value.
+    pub fn finish<V>(mut self: Box<Self>, hook: Option<&ValueHook<V>>, value: &V) {
+        let _ = hook.map(|hook| hook.call(value).apply(&self.engine, &mut self.spec));
+        self.has_value = true;
+    }
+}
+
+impl Drop for Bypass {
+    fn drop(&mut self) {
+        let mut spec = std::mem::take(&mut self.spec);
+        let without_value = spec.settings.after_failure();
+        spec.settings.weight = without_value.weight;
+        if !self.has_value {
+            spec.settings = without_value;
+        }
+        let key = self.key.clone().unwrap_or_else(|| spec.cells.namespace_name().to_owned());
+        let lacks_tags = self.has_tags_of_value && !self.has_value;
+        let (Ok(record) | Err(record)) =
+            entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, lacks_tags);
+        self.engine.note_entry(&key, &record);
+        if is_outdated_by_own_write(&key, &record)
+            || (self.key.is_none() && frame::with_writes(|_| ()).is_some())
+        {
+            frame::keep_private();
+        }
     }
 }

@@ -1,8 +1,8 @@
 //! How the error of a loader reaches the callers that waited for the load. It depends on the error type `E`:
 //!
 //! - `E: Clone`: every waiter gets a clone.
-//! - otherwise: only the caller that ran the loader gets the error. The waiters run the loader themselves, a
-//!   limited number of them at a time.
+//! - otherwise: only the caller that ran the loader gets the error. The waiters try one more shared load, and then
+//!   run the loader themselves.
 //!
 //! So all callers get the same variant for the same failure. `From<LoadError>` is not used for errors of the
 //! loader, because it would turn a "not found" of one caller into another error for the others. It is only
@@ -27,6 +27,8 @@ pub struct Sharing<E> {
     pub(crate) carry: Option<fn(LoadError) -> E>,
     /// The text of an error, for operators. `None` if `E` cannot be printed.
     pub(crate) print: Option<fn(&E) -> String>,
+    /// Which errors allow a stale value. `None`: all.
+    pub(crate) stale_if: Option<fn(&E) -> bool>,
 }
 
 impl<E> Clone for Sharing<E> {
@@ -44,6 +46,19 @@ impl<E> std::fmt::Debug for Sharing<E> {
 }
 
 impl<E> Sharing<E> {
+    const NOTHING: Self =
+        Self { share: |_| None, unshare: |_| None, carry: None, print: None, stale_if: None };
+
+    /// The same with the errors that allow a stale value (`stale_if`).
+    #[must_use]
+    pub fn stale_if(self, allows: fn(&E) -> bool) -> Self {
+        Self { stale_if: Some(allows), ..self }
+    }
+
+    pub(crate) fn allows_stale(&self, error: &E) -> bool {
+        self.stale_if.is_none_or(|allows| allows(error))
+    }
+
     /// The same with the functions that the attribute names (`share_error`).
     #[must_use]
     pub fn by_copy(
@@ -71,8 +86,8 @@ impl Sharing<Error> {
     pub(crate) const OWN: Self = Self {
         share: share_clone::<Error>,
         unshare: unshare_clone::<Error>,
-        carry: None,
         print: Some(print::<Error>),
+        ..Self::NOTHING
     };
 }
 
@@ -133,7 +148,7 @@ pub trait ShareCloneAndCarry<E> {
 
 impl<E: Clone + From<LoadError> + Send + Sync + 'static> ShareCloneAndCarry<E> for &&&&ErrorProbe<E> {
     fn sharing(&self) -> Sharing<E> {
-        Sharing { share: share_clone, unshare: unshare_clone, carry: Some(E::from), print: None }
+        Sharing { share: share_clone, unshare: unshare_clone, carry: Some(E::from), ..Sharing::NOTHING }
     }
 }
 
@@ -145,7 +160,7 @@ pub trait ShareClone<E> {
 
 impl<E: Clone + Send + Sync + 'static> ShareClone<E> for &&&ErrorProbe<E> {
     fn sharing(&self) -> Sharing<E> {
-        Sharing { share: share_clone, unshare: unshare_clone, carry: None, print: None }
+        Sharing { share: share_clone, unshare: unshare_clone, ..Sharing::NOTHING }
     }
 }
 
@@ -157,7 +172,7 @@ pub trait CarryLoadError<E> {
 
 impl<E: From<LoadError>> CarryLoadError<E> for &&ErrorProbe<E> {
     fn sharing(&self) -> Sharing<E> {
-        Sharing { share: |_| None, unshare: |_| None, carry: Some(E::from), print: None }
+        Sharing { carry: Some(E::from), ..Sharing::NOTHING }
     }
 }
 
@@ -169,6 +184,6 @@ pub trait ShareNothing<E> {
 
 impl<E> ShareNothing<E> for ErrorProbe<E> {
     fn sharing(&self) -> Sharing<E> {
-        Sharing { share: |_| None, unshare: |_| None, carry: None, print: None }
+        Sharing::NOTHING
     }
 }

@@ -2,13 +2,12 @@
 
 use std::fmt;
 
-use crate::engine::{Engine, Missing, note_stale};
+use crate::engine::{Engine, note_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
-use crate::memory::Noted;
 use crate::sync::Arc;
 use crate::tag::{Cells, TagCell};
 
@@ -36,6 +35,9 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     fn namespace_name(&self) -> &str;
 
     fn name(&self) -> &str;
+
+    /// Whether it has `tags = |value| ..`.
+    fn has_tags_of_value(&self) -> bool;
 
     /// Whether the audit may run its body.
     fn is_audited(&self) -> bool;
@@ -73,8 +75,8 @@ impl<'a> KeyOps<'a> {
         self.engine.report_read(CacheEventKind::Hit, key, Some(entry));
     }
 
+    /// Counts the miss of a read without a loader.
     pub(crate) fn miss(&self, key: KeyRef<'_>) {
-        self.engine.note_unreported();
         self.count(Count::Miss);
         self.engine.record_miss(self.counters, key, false);
         self.engine.report_read(CacheEventKind::Miss, key, None);
@@ -109,20 +111,19 @@ impl<'a> KeyOps<'a> {
     pub(crate) fn peek_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let in_loader = self.engine.begin_read();
         let entry = self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry));
-        if let Some(stamp) = in_loader {
-            self.note_read(stamp, key, entry.as_deref());
-            if entry.is_none() {
-                self.engine.note_unreported();
-            }
+        match (in_loader, &entry) {
+            (Some(stamp), Some(entry)) => self.note_read(stamp, key, entry),
+            (Some(stamp), None) => self.engine.note_absent(stamp, key.as_str()),
+            (None, _) => {}
         }
         entry
     }
 
     /// Notes a read for the loader around it.
-    pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: Option<&Entry>) {
-        self.engine.note_key(stamp, key.as_str(), entry);
+    pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
+        self.engine.note_key(stamp, key.as_str(), Some(entry));
         // For the reason given at `is_cleared`.
-        if let Some(entry) = entry.filter(|entry| !entry.cells.have_namespace())
+        if !entry.cells.have_namespace()
             && let Some(cell) = self.namespace_cell()
         {
             self.engine.note_cells(entry.stamp, key.as_str(), &Cells::new(Some(cell)));
@@ -132,17 +133,6 @@ impl<'a> KeyOps<'a> {
     /// Whether a read without a loader may see the entry. It must not see cached errors.
     pub(crate) fn is_visible(&self, entry: &Entry) -> bool {
         !self.is_cleared(entry) && !entry.stored.is_failure()
-    }
-
-    /// What the load of a key begins with.
-    #[inline]
-    pub(crate) fn missing(&self, key: KeyRef<'_>, absent_since: Option<Noted>) -> Missing {
-        Missing {
-            engine: Arc::clone(self.engine),
-            counters: self.counters.cloned(),
-            key: key.to_owned(),
-            absent_since,
-        }
     }
 
     /// Chooses what to do with a value that is stale or expires soon. Counts it and emits the event.

@@ -20,8 +20,8 @@ pub(crate) struct Looked {
     /// The version of the key before the store was asked.
     pub(crate) noted: Noted,
     pub(super) watched: Watched,
-    /// The call is inside a loader, which sees no front.
-    pub(super) is_nested: bool,
+    /// The stamp of the read, if a loader tracks it.
+    pub(crate) in_loader: Option<u64>,
 }
 
 impl Looked {
@@ -44,7 +44,7 @@ impl Looked {
     ) -> Option<&Arc<Entry>> {
         let Some((entry, Decision::Hit)) = &self.found else { return None };
         let is_wanted = format.may_linger()
-            && !self.is_nested
+            && self.in_loader.is_none()
             && space != KeySpace::NONE
             && is_offer_due(key.hash())
             && !self.watched.wants(CacheEventKind::Hit)

@@ -1,66 +1,68 @@
-//! A whole call in six steps: [`look_up`], [`decide`], [`claim`], [`load`], [`commit`], [`notify`].
+//! A call from top to bottom: [`look_up`], [`decide`], claim, load, [`commit`].
 //!
-//! A call first asks the front of its thread (`memory/front`), where most hits end. Annotated functions then
-//! come here from `codegen/lookup.rs`, calls by hand from `cache/key_ops`. [`run_blocking`] shows the last
-//! four steps in their order. `drive.rs` does the same for async callers, so both kinds share loads.
+//! A call first asks the cache of its thread (`memory/front`), where most hits end. Annotated functions then
+//! come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a miss
+//! they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] takes it from there.
 //!
-//! | if | read |
+//! | question | read |
 //! |---|---|
-//! | another caller loads the key | `call/mod.rs` |
-//! | the value may be in a second tier, or at the owner of the key | `elsewhere.rs` |
-//! | the loader waits, fails or panics | `leader.rs`, `open_claim.rs`, `error_sharing.rs`, `stale_fallback.rs` |
-//! | the caller gives up | `detached.rs`, `task_scope.rs` |
+//! | may this call take this entry? | `admit.rs` |
+//! | another caller loads the key | `call/joined.rs` |
+//! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs` |
+//! | where is a loader called? | `loader.rs` |
+//! | what does an outcome depend on, and where is it kept? | `leader/record.rs`, `value_hook.rs`, `bypass.rs` |
+//! | the loader waits, fails or panics | `leader/`, `limits.rs`, `error_sharing.rs`, `stale_fallback.rs` |
+//! | a refresh, or a caller that gives up | `background.rs` |
 //! | the loader calls cached functions | `nested/mod.rs` |
-//! | the audit checks a hit | `check.rs`, `finding.rs`, `round.rs` |
-//! | settings depend on the value | `build.rs`, `value_hook.rs` |
+//! | the audit checks a hit | `audit/` |
 
-mod build;
+pub(crate) mod admit;
+mod audit;
+pub(crate) mod background;
+pub(crate) mod bulk;
 mod bypass;
 mod call;
-mod check;
-pub(crate) mod detached;
-mod drive;
-mod elsewhere;
 pub(crate) mod error_sharing;
-mod finding;
 mod key_ops;
-pub(crate) mod leader;
+mod leader;
+mod limits;
 mod loaded;
+mod loader;
 mod looked;
-mod open_claim;
-mod params;
-mod round;
+mod request;
 pub(crate) mod spawn;
 mod stale_fallback;
-pub(crate) mod task_scope;
 pub(crate) mod value_hook;
 
-use std::time::Duration;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::{Context, Poll, ready};
 
-use tracing::Span;
-
-use self::build::{Built, Found, Place};
+use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
-use self::leader::Leader;
-use crate::engine::{Claim, Edge, Ending, LoadMode, enter, own_write};
+use self::leader::{Place, Record};
+use self::loader::Watched;
+use crate::engine::flights::FlightResult;
+use crate::engine::{Ending, LoadMode, frame};
+use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
 use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::flights::FlightResult;
 use crate::key::KeyRef;
 use crate::nested::Written;
-use crate::sync::stack::with_room;
 use crate::sync::{Arc, block_on};
 
+pub(crate) use audit::may_be_due;
 pub use bypass::Bypass;
-pub(crate) use call::{Call, Step};
-pub(crate) use check::{Audited, Check, may_be_due};
+pub(crate) use call::Call;
 pub(crate) use key_ops::{Function, KeyOps, Namespace};
+pub(crate) use leader::Leader;
 pub(crate) use loaded::Loaded;
+pub(crate) use loader::{LoaderFrame, Loading};
 pub(crate) use looked::{Looked, Verdict};
-pub(crate) use params::{Body, Failure, LoadParams};
+pub(crate) use request::{Answer, Body, Failure, Miss, Request, Split};
 
 /// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows
 /// others.
@@ -68,7 +70,7 @@ pub(crate) use params::{Body, Failure, LoadParams};
 pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Looked {
     let engine = ops.engine;
     let early = planted(PlantedBug::WatchedBeforeNoted).then(|| engine.events().watched());
-    // Noted first: if the fronts were voided before, the reason is already visible.
+    // Read the key version first, so that a subscriber who cleared the thread-local caches is visible below.
     let noted = engine.memory.note_version(key);
     let watched = early.unwrap_or_else(|| engine.events().watched());
     let in_loader = engine.begin_read();
@@ -77,10 +79,10 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
         Some(policy) => engine.get_usable(key, policy),
     };
     let found = found.filter(|(entry, _)| !ops.is_cleared(entry));
-    if let Some(stamp) = in_loader {
-        ops.note_read(stamp, key, found.as_ref().map(|(entry, _)| &**entry));
+    if let (Some(stamp), Some((entry, _))) = (in_loader, &found) {
+        ops.note_read(stamp, key, entry);
     }
-    Looked { found, noted, watched, is_nested: in_loader.is_some() }
+    Looked { found, noted, watched, in_loader }
 }
 
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is
@@ -96,13 +98,7 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     background: impl FnOnce() -> bool,
 ) -> Verdict<'e, T> {
     let Some((entry, decision)) = &looked.found else { return Verdict::Load };
-    if own_write::outdates_entry(key.as_str(), entry) {
-        return Verdict::Load;
-    }
-    let auditor = ops.engine.auditor();
-    if auditor.is_some_and(|auditor| {
-        auditor.is_dry_run() && (*decision != Decision::Hit || entry.stored.is_failure())
-    }) {
+    if !admit::may_take(ops.engine, key.as_str(), entry, *decision == Decision::Hit) {
         return Verdict::Load;
     }
     let value = match entry.stored.read(format, ops.engine.codec(), ops.version) {
@@ -116,7 +112,7 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     }
     let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
         ops.hit(key, entry);
-        if auditor.is_some_and(|auditor| check::is_due(ops.engine, auditor, ops.function(), key)) {
+        if audit::is_due(ops.engine, ops.function(), key) {
             return Verdict::Check(entry);
         }
         return Verdict::Value { value, entry, source: Source::Hit, refreshes: false };
@@ -128,102 +124,144 @@ pub(crate) fn decide<'e, T: MemoryValue>(
     }
 }
 
-/// Steps 3 to 6 on a thread that may block. `copy` lets the audit run the loader twice.
+/// Where an async call is after its first poll.
+#[allow(clippy::large_enum_variant, reason = "it is moved into a box at once")]
+enum Begun<T, E, L, F> {
+    Unclaimed(Body<L>),
+    Leads(Leader<T, E>, Loading<F>),
+}
+
+/// Steps 3 to 5 in an async task. `keep` wraps [`Leader::run`] for a load that has to wait, and so decides
+/// what happens to it if the caller gives up.
+///
+/// This is the short way: nobody else wants the key, and the loader returns in its first poll. All other
+/// calls go on in [`wait_and_load`], which is boxed so that the future of the caller stays small.
+#[inline]
+pub(crate) fn run<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Output = Answer<T, E>>>(
+    call: Call<T, E>,
+    body: Body<L>,
+    split: Split<F::Output, T, E>,
+    keep: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
+) -> impl Future<Output = Answer<T, E>> {
+    let (mut unpolled, mut start, mut rest, watched) = (Some(call), Some((body, keep)), None, Watched::new());
+    poll_fn(move |context| {
+        watched.poll(context, |context| {
+            if let (Some(call), Some((body, keep))) = (&mut unpolled, start.take()) {
+                let begun = if call.claim_free_key() {
+                    let mut leader = call.leader(Some(&watched));
+                    let mut loading = leader.begin(body.0);
+                    if !leader.may_look_remotely()
+                        && let Poll::Ready(output) = loading.poll_first(context)
+                    {
+                        let result = split(&call.own.key, output);
+                        return Poll::Ready(call.or_stale(leader.finish(loading.span(), result)));
+                    }
+                    Begun::Leads(leader, loading)
+                } else {
+                    Begun::Unclaimed(body)
+                };
+                rest = unpolled
+                    .take()
+                    .map(|call| Box::pin(wait_and_load(call, begun, watched.share(), split, keep)));
+            }
+            let rest = rest.as_mut().expect("a future must not be polled after it returned `Ready`");
+            rest.as_mut().poll(context)
+        })
+    })
+}
+
+/// No error of the loader is held across an `await` here, because it need not be `Send`.
+async fn wait_and_load<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Output = Answer<T, E>>>(
+    mut call: Call<T, E>,
+    begun: Begun<T, E, L, F>,
+    watched: Watched,
+    split: Split<F::Output, T, E>,
+    keep: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
+) -> Answer<T, E> {
+    let unanswered = Unanswered::new(&call.own);
+    let load = match begun {
+        Begun::Leads(leader, loading) => keep(leader, loading),
+        Begun::Unclaimed((loader, copy)) => {
+            if let Some(check) = call.take_check() {
+                let (key, again) = (&call.own.key, copy.map(|copy| copy(&loader)));
+                let run = |loader: L| async move { split(key, Box::pin(loader()).await) };
+                return unanswered.answer(Box::pin(check.run(run(loader), again.map(run))).await);
+            }
+            // Step 3: wait for the load of another caller (single-flight), or become the leader.
+            if let Some(answer) = poll_fn(|context| claim(&mut call, context)).await {
+                return unanswered.answer(answer);
+            }
+            let leader = call.checked_leader(Some(&watched)).map_err(Failure::Cache)?;
+            let loading = leader.begin(loader);
+            keep(leader, loading)
+        }
+    };
+    // Steps 4 and 5: `Leader::run` looks in other processes, polls the loader, and commits its outcome.
+    unanswered.answer(call.run_with_fallback(pin!(load)).await)
+}
+
+/// Steps 3 to 5 on a thread that may block.
 pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
     call: &mut Call<T, E>,
     (loader, copy): Body<L>,
     split: fn(O) -> Result<T, E>,
-) -> Result<Loaded<T>, Failure<E>> {
-    if let Some(check) = call.take_check() {
-        let (again, run) = (copy.map(|copy| copy(&loader)), |loader: L| async move { split(loader()) });
-        return block_on(Box::pin(check.run(run(loader), again.map(run)))).map_err(Failure::Loader);
-    }
+) -> Answer<T, E> {
+    let mut leader = if call.claim_free_key() {
+        call.leader(None)
+    } else {
+        if let Some(check) = call.take_check() {
+            let (again, run) = (copy.map(|copy| copy(&loader)), |loader: L| async move { split(loader()) });
+            return block_on(Box::pin(check.run(run(loader), again.map(run))));
+        }
+        if let Some(answer) = block_on(poll_fn(|context| claim(call, context))) {
+            return answer;
+        }
+        call.checked_leader(None).map_err(Failure::Cache)?
+    };
+    call.or_stale(leader.run_blocking(|| split(loader())))
+}
+
+/// Step 3. Returns the answer of another caller's load, or `None` if this call has claimed the key.
+fn claim<T: MemoryValue, E>(call: &mut Call<T, E>, context: &mut Context<'_>) -> Poll<Option<Answer<T, E>>> {
     loop {
-        match claim(call) {
-            Step::Done(result) => return result,
-            Step::Wait(waiting) => block_on(waiting),
-            Step::Leads => break,
+        match ready!(call.poll_claim(context)) {
+            Step::Done(answer) => return Poll::Ready(Some(answer)),
+            Step::Leads => return Poll::Ready(None),
+            // A bulk load has found nothing, but a single call needs an answer of its own loader.
+            Step::Absent => {}
         }
     }
-    let _edge = Edge::lead(&call.own);
-    let result = lead_blocking(&mut call.leader(None), || split(loader()));
-    call.or_stale(result)
 }
 
-/// Steps 4 to 6 on a thread that may block.
-pub(crate) fn lead_blocking<T: MemoryValue, E>(
-    leader: &mut Leader<T, E>,
-    loader: impl FnOnce() -> Result<T, E>,
-) -> Result<Loaded<T>, Failure<E>> {
-    if leader.may_look_elsewhere()
-        && let Some(found) = block_on(Box::pin(leader.look_elsewhere()))
-    {
-        return block_on(Box::pin(leader.check_found(found, async { loader() })));
-    }
-    let span = leader.claim.span();
-    let result = load(leader.claim(), &span, loader);
-    finish(leader, &span, result)
-}
-
-/// Step 3. Claims the key, which makes the call the *leader* of its load. If another caller has claimed it,
-/// joins the flight of that load and waits (single-flight). Never blocks.
+/// Step 5, for every outcome. Stores its record, unless the key was written or something in the record was
+/// invalidated since the claim. Then passes it on: to the waiters, and to the loader around the call.
 #[inline]
-fn claim<T: MemoryValue, E>(call: &mut Call<T, E>) -> Step<T, E> {
-    if let Some(kept) = call.kept_by_recursion() {
-        return Step::Done(kept);
-    }
-    if call.claim_free_key() { Step::Leads } else { call.next() }
-}
-
-/// Step 4. Runs the loader, or polls it once. Cached calls inside it know whose loader they are a part of.
-#[inline]
-fn load<R>(claim: &Arc<Claim>, span: &Span, loader: impl FnOnce() -> R) -> R {
-    let _in_write = claim.enter_in_write();
-    enter(claim, || span.in_scope(|| with_room(loader)))
-}
-
-/// Steps 5 and 6 with the result of a loader.
-#[inline]
-pub(crate) fn finish<T: MemoryValue, E>(
-    leader: &mut Leader<T, E>,
-    span: &Span,
-    result: Result<T, E>,
-) -> Result<Loaded<T>, Failure<E>> {
-    match result {
-        Ok(value) => Ok(commit(leader, value, Found::Nowhere)),
-        Err(error) => Err(leader.fail_with(span, error)),
-    }
-}
-
-/// Step 5. Builds the entry and stores it, unless its key was written or one of its tags invalidated since
-/// the claim. The caller and the waiters get the value in any case.
-fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, value: T, found: Found) -> Loaded<T> {
-    let Built { entry, source, place } = leader.build(value, found);
+fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<Entry> {
+    let Record { outcome, entry, place, is_answer } = record;
     let by = leader.claim.close();
-    let (engine, key) = (&leader.claim.engine, leader.claim.key.as_str());
-    let _writing =
-        (leader.params.mode == LoadMode::ForceReload).then(|| Box::new(engine.writing(Written::Value(key))));
+    let (claim, has_value) = (&leader.claim, !entry.stored.is_failure());
+    let (engine, key) = (&claim.engine, claim.key.as_str());
+    let _refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
+        engine.outdate_fills(&claim.key);
+        Box::new(engine.writing(Written::Value(key)))
+    });
     let result = if place == Place::Caller {
+        claim.keep_for_recursion(&entry);
+        frame::keep_private();
         FlightResult::Abandoned
     } else {
-        FlightResult::Value(Arc::clone(&entry))
+        FlightResult::Done(outcome, Arc::clone(&entry))
     };
-    let mut ending = Ending::new(&leader.claim, result);
-    let stored = ending.store((place == Place::Memory).then_some(&entry), by);
-    notify(&mut ending);
+    let mut ending = Ending::new(claim, result);
+    let stored = ending.store((place == Place::Memory).then_some(&entry), is_answer, by);
+    ending.notify();
     engine.note_entry(key, &entry);
+    claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
-        Place::Memory if !stored => leader.claim.note_discard(&entry),
-        Place::Memory | Place::Tier => leader.tier_write.store(&leader.claim, &entry),
-        Place::Caller => leader.claim.keep_for_recursion(&entry),
-        Place::Nowhere => leader.tier_write.refuse(engine, &entry),
+        Place::Memory if has_value && !stored => claim.note_discard(&entry),
+        Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
+        _ if is_answer => leader.tier_write.refuse(engine, &entry),
+        _ => {}
     }
-    Loaded::new(entry, source, Duration::ZERO)
-}
-
-/// Step 6. Wakes the waiters. Each checks that the result is recent enough for it, or starts again at step 3.
-#[inline]
-fn notify(ending: &mut Ending<'_>) {
-    ending.wake_waiters();
-    ending.release();
+    entry
 }

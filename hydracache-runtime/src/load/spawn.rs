@@ -2,8 +2,7 @@
 
 use tokio::task::JoinHandle;
 
-use super::task_scope::{InScope, TaskScope};
-use crate::engine::{tracked, tracked_sync};
+use crate::engine::{InScope, TaskScope, tracked, tracked_sync};
 
 /// `tokio::spawn` for a future with cached calls. They behave as if the caller made them:
 ///
@@ -28,10 +27,7 @@ pub fn spawn<F>(task: F) -> JoinHandle<F::Output>
 where
     F: Future<Output: Send + 'static> + Send + 'static,
 {
-    match TaskScope::current().unless_empty() {
-        Some(scope) => tokio::spawn(InScope::new(scope, tracked(task))),
-        None => tokio::spawn(tracked(task)),
-    }
+    tokio::spawn(InScope::new(TaskScope::current(), tracked(task)))
 }
 
 /// As [`spawn`], for `tokio::task::spawn_blocking` and for `web::block` of actix-web. Use it where async code
@@ -49,9 +45,6 @@ where
 /// ```
 #[track_caller]
 pub fn spawn_blocking<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> JoinHandle<R> {
-    let work = tracked_sync(work);
-    match TaskScope::current().unless_empty() {
-        Some(scope) => tokio::task::spawn_blocking(move || scope.enter(work)),
-        None => tokio::task::spawn_blocking(work),
-    }
+    let (scope, work) = (TaskScope::current(), tracked_sync(work));
+    tokio::task::spawn_blocking(move || scope.enter(work))
 }

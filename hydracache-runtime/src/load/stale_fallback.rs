@@ -1,15 +1,46 @@
 //! Stale values that a call returns when its load fails (stale-on-error) or exceeds the soft timeout.
 
-use crate::engine::{note_stale, own_write};
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::Poll;
+
+use crate::engine::flights::Dismissal;
+use crate::engine::note_stale;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
-use crate::load::{Call, Failure, Loaded};
+use crate::load::{Answer, Call, Failure, Loaded, admit};
+use crate::sync::Handle;
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// The result of the call's own load, or a stale value in place of a failure.
+    /// Waits for the call's own load. Returns a stale value instead if the load fails or exceeds the soft
+    /// timeout. After a soft timeout the caller drops `load`, which continues in the background.
+    pub(super) async fn run_with_fallback(
+        &mut self,
+        mut load: Pin<&mut impl Future<Output = Answer<T, E>>>,
+    ) -> Answer<T, E> {
+        // Without a tokio runtime the load could not continue, so the soft timeout does not apply.
+        let soft_deadline = self.soft_deadline.filter(|_| Handle::try_current().is_ok());
+        let mut timer = soft_deadline.map(|deadline| self.own.engine.sleep_until(deadline));
+        poll_fn(|context| {
+            if let Poll::Ready(answer) = load.as_mut().poll(context) {
+                return Poll::Ready(self.or_stale(answer));
+            }
+            let expired = timer.take_if(|timer| Pin::new(timer).poll(context).is_ready()).is_some();
+            let Some(stale) = self.stale_after_soft_timeout(expired) else { return Poll::Pending };
+            // The caller has a value and does not give up, so others wait for the load as long as usual.
+            self.own.detach(&Dismissal::new(false));
+            Poll::Ready(Ok(stale))
+        })
+        .await
+    }
+
+    /// The answer, or a stale value in place of a failure that allows one.
     #[inline]
-    pub(super) fn or_stale(&self, result: Result<Loaded<T>, Failure<E>>) -> Result<Loaded<T>, Failure<E>> {
-        result.or_else(|failure| self.stale_fallback().ok_or(failure))
+    pub(super) fn or_stale(&self, answer: Answer<T, E>) -> Answer<T, E> {
+        answer.or_else(|failure| match &failure {
+            Failure::Loader(error) if !self.request.sharing.allows_stale(error) => Err(failure),
+            _ => self.stale_fallback().ok_or(failure),
+        })
     }
 
     /// The stale value, if the soft timeout has `expired` and the store holds one. The soft timeout acts
@@ -30,11 +61,12 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// could have been invalidated meanwhile.
     pub(super) fn stale_fallback(&self) -> Option<Loaded<T>> {
         let policy = &self.own.policy;
-        if policy.keep() == 0 || self.own.engine.auditor().is_some_and(|auditor| auditor.is_dry_run()) {
+        if policy.keep() == 0 {
             return None;
         }
         let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
-        if !self.own.cells.hold_since(entry.stamp) || own_write::outdates_entry(self.own.key.as_str(), &entry)
+        if !self.own.cells.hold_since(entry.stamp)
+            || !admit::may_take(&self.own.engine, self.own.key.as_str(), &entry, false)
         {
             return None;
         }

@@ -1,6 +1,7 @@
 //! Entry settings derived from the loaded value.
 
 use std::fmt;
+use std::time::Duration;
 
 use smallvec::SmallVec;
 
@@ -18,14 +19,21 @@ pub enum ValueHook<T> {
     Function(fn(&T, &mut EntryOverrides)),
     /// A closure, for settings that are only known at run time.
     Closure(Arc<HookClosure<T>>),
+    /// A closure that adds tags. An outcome without a value then depends on every tag. For an attribute, its
+    /// call site says that.
+    Tagging(Arc<HookClosure<T>>),
 }
 
 impl<T> ValueHook<T> {
+    pub(crate) fn adds_tags(&self) -> bool {
+        matches!(self, Self::Tagging(_))
+    }
+
     pub(crate) fn call(&self, value: &T) -> EntryOverrides {
         let mut overrides = EntryOverrides::default();
         match self {
             Self::Function(hook) => hook(value, &mut overrides),
-            Self::Closure(hook) => hook(value, &mut overrides),
+            Self::Closure(hook) | Self::Tagging(hook) => hook(value, &mut overrides),
         }
         overrides
     }
@@ -42,6 +50,7 @@ impl<T> Clone for ValueHook<T> {
         match self {
             Self::Function(hook) => Self::Function(*hook),
             Self::Closure(hook) => Self::Closure(Arc::clone(hook)),
+            Self::Tagging(hook) => Self::Tagging(Arc::clone(hook)),
         }
     }
 }
@@ -125,6 +134,10 @@ impl EntryOverrides {
         // enough.
         let tags = engine.validity.take_cells(&mut spec.cells, &self.tags);
         if let Some(ttl) = self.ttl {
+            if let Ttl::Limited(span @ Duration::ZERO) = ttl {
+                // The value is refused, and what is made of it must not live longer.
+                spec.settings.ttl = Some(span);
+            }
             spec.settings.ttl = engine.resolve_ttl(ttl)?;
             if spec.settings.inherits == Inherits::WithoutTtl {
                 spec.settings.inherits = Inherits::No;
@@ -132,18 +145,10 @@ impl EntryOverrides {
         }
         spec.settings.weight = self.weight.or(spec.settings.weight);
         spec.settings.tier_only = self.tier_only.unwrap_or(spec.settings.tier_only);
-        let stored = match spec.settings.absent {
-            Absent::Skipped if self.is_none => false,
-            Absent::KeptFor(ttl) if self.is_none => {
-                spec.settings.ttl = Some(ttl);
-                true
-            }
-            Absent::Usual if self.is_none => {
-                spec.settings.ttl = spec.settings.ttl.or(Some(NONE_TTL));
-                true
-            }
-            _ => true,
-        };
+        if self.is_none {
+            spec.settings.ttl = spec.settings.absent.ttl(spec.settings.ttl);
+        }
+        let stored = !self.is_none || spec.settings.absent != Absent::Skipped;
         tags.map(|()| stored && !self.skipped)
     }
 }

@@ -2,11 +2,12 @@
 //! most.
 
 mod front;
+pub(crate) mod store;
 
 use self::front::{Changing, KeyVersions, Room};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::store::{Displaced, Store};
+use crate::memory::store::{Displaced, Store};
 use crate::sync::{Arc, Ordering};
 
 pub(crate) use front::{

@@ -30,8 +30,8 @@ pub(crate) struct Dependencies {
     stale_end: Tick,
     /// Something that was read may change unnoticed, so the entry is never valid.
     pub(crate) is_incomplete: bool,
-    /// A value was read that is older than the load. See [`Recursions`](super::Recursions).
-    pub(crate) has_reused: bool,
+    /// Something was read that only the caller may see: it may never be committed, or is already outdated.
+    pub(crate) is_private: bool,
 }
 
 impl Dependencies {
@@ -43,7 +43,7 @@ impl Dependencies {
             least_end: None,
             stale_end: Tick::NEVER,
             is_incomplete: false,
-            has_reused: false,
+            is_private: false,
         }
     }
 
@@ -81,7 +81,6 @@ impl Dependencies {
         }
         self.stale_end = self.stale_end.min(self.at_home(&inner.home().ledger, inner.stale_end));
         self.is_incomplete |= inner.is_incomplete;
-        self.has_reused |= inner.has_reused;
     }
 
     /// Notes when a value of that cache expires.

@@ -1,6 +1,5 @@
 //! [`Ledger`]: the cells of a cache that only nested calls need.
 
-use std::collections::HashSet;
 use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
@@ -20,13 +19,15 @@ pub(crate) enum Kind {
     Tag,
     /// A key, without the version of its function.
     Key,
-    /// A key that the loader has read and then stored itself. Other loaders that do the same do not raise its
-    /// cell.
+    /// A key that the loader has found absent and then stored itself. Other loaders that do the same do not
+    /// change its version.
     RewrittenKey,
     KeyFamily,
     TagFamily,
     /// Every change of the cache.
     Anything,
+    /// Every tag invalidation of the cache, for an outcome that lacks the value from which its tags come.
+    AnyTag,
 }
 
 /// What a dependency is on.
@@ -43,7 +44,7 @@ pub(crate) enum Written<'a> {
     Key(&'a str),
     /// A key got a value that is not from an ordinary load.
     Value(&'a str),
-    /// The same, by a loader that had read the key.
+    /// The same, by a loader that had found the key absent.
     Rewritten(&'a str),
     Prefix(&'a str),
     Tag(&'a str),
@@ -66,8 +67,8 @@ pub(crate) fn family(text: &str) -> &str {
 const FLUSH: &str = ":flush";
 const ANYTHING: &str = ":anything";
 
-/// The most keys of which a ledger remembers that their loader invalidates what it reads.
-const MAX_HABITS: usize = 16_384;
+/// After how many loads in a row a key counts as one that is never stored.
+const SELF_INVALIDATIONS: u64 = 3;
 
 #[derive(Debug)]
 pub(crate) struct Ledger {
@@ -82,9 +83,9 @@ pub(crate) struct Ledger {
     dependents: PlainMutex<Vec<Weak<dyn Dependent>>>,
     /// The id of the cache that was last added to them. It spares loads the lock.
     last_dependent: AtomicU64,
-    /// The hashes of keys whose last load has invalidated what it had read.
-    habits: PlainMutex<HashSet<u64>>,
-    has_habits: AtomicBool,
+    /// Some keys whose last loads have invalidated what they had read: their hash, and the count in its two
+    /// lowest bits.
+    self_invalidated: [AtomicU64; 32],
     is_closed: AtomicBool,
 }
 
@@ -101,8 +102,7 @@ impl Ledger {
             tag_families: TagTable::new(),
             dependents: PlainMutex::default(),
             last_dependent: AtomicU64::new(u64::MAX),
-            habits: PlainMutex::default(),
-            has_habits: AtomicBool::new(false),
+            self_invalidated: Default::default(),
             is_closed: AtomicBool::new(false),
         }
     }
@@ -119,7 +119,7 @@ impl Ledger {
             Kind::RewrittenKey => self.rewritten_keys.take(text),
             Kind::KeyFamily => self.key_families.take(text),
             Kind::TagFamily => self.tag_families.take(text),
-            Kind::Anything | Kind::Tag | Kind::Namespace => self.key_families.take(ANYTHING),
+            Kind::Anything | Kind::AnyTag | Kind::Tag | Kind::Namespace => self.key_families.take(ANYTHING),
         }
     }
 
@@ -171,20 +171,15 @@ impl Ledger {
         dependents.iter().filter_map(Weak::upgrade).for_each(|cache| cache.check_again());
     }
 
-    /// Whether the last load of the key with this hash has invalidated what it had read.
-    pub(super) fn is_habit(&self, key: u64) -> bool {
-        self.habits.lock().contains(&key)
-    }
-
-    pub(super) fn note_habit(&self, key: u64, has_invalidated: bool) {
-        if has_invalidated || self.has_habits.load(Ordering::Relaxed) {
-            let mut habits = self.habits.lock();
-            if habits.len() == MAX_HABITS {
-                habits.clear();
-            }
-            _ = if has_invalidated { habits.insert(key) } else { habits.remove(&key) };
-            self.has_habits.store(!habits.is_empty(), Ordering::Relaxed);
+    /// Records whether a load has invalidated what it had read. Returns whether this key does so each time.
+    pub(crate) fn always_invalidates_itself(&self, key_hash: u64, has_done_so: bool) -> bool {
+        let (slot, key) = (&self.self_invalidated[(key_hash >> 59) as usize], key_hash & !3);
+        let before = Some(slot.load(Ordering::Relaxed) ^ key).filter(|count| *count <= SELF_INVALIDATIONS);
+        let count = if has_done_so { SELF_INVALIDATIONS.min(before.unwrap_or(0) + 1) } else { 0 };
+        if has_done_so || before.is_some() {
+            slot.store(key | count, Ordering::Relaxed);
         }
+        count == SELF_INVALIDATIONS
     }
 
     /// Releases the cells of keys, because the cache is gone.

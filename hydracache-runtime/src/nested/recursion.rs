@@ -1,11 +1,11 @@
-//! Recursions over something that changes faster than they end.
+//! Recursions whose values cannot be stored: they run inside a write, or over data that changes faster than
+//! they finish.
 //!
-//! Their values are outdated before they can be stored, so a recursion that branches would take exponential
-//! time. But these values were loaded after its outermost call began, which makes them recent enough for that
-//! call. So the recursion keeps them for itself. What it makes of them is neither stored nor given to other
-//! callers.
+//! A recursion that branches would then take exponential time. But these values were loaded after its
+//! outermost call began, which makes them recent enough for that call. So the recursion keeps the latest ones
+//! for itself. What it makes of them is private.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 
 use smallvec::SmallVec;
 use smol_str::SmolStr;
@@ -17,9 +17,6 @@ use crate::sync::{Arc, PlainMutex};
 /// coincidence: keys that are written by hand count as one function if their first segment is the same.
 const DEEP: u8 = 3;
 
-/// The most values that a recursion keeps.
-const MAX_VALUES: usize = 100_000;
-
 /// The functions whose loaders are around a load. Its own function is the last one.
 pub(crate) struct Recursions<V>(SmallVec<[Level<V>; 2]>);
 
@@ -28,7 +25,14 @@ struct Level<V> {
     /// The id of the cache, and the family of the keys.
     function: (u64, SmolStr),
     around: u8,
-    outdated: Arc<PlainMutex<HashMap<StoreKey, V>>>,
+    kept: Arc<PlainMutex<Option<Kept<V>>>>,
+}
+
+struct Kept<V> {
+    values: HashMap<StoreKey, V>,
+    /// The keys with their weights, the oldest first.
+    order: VecDeque<(StoreKey, u32)>,
+    weight: u64,
 }
 
 impl<V: Clone> Recursions<V> {
@@ -39,7 +43,7 @@ impl<V: Clone> Recursions<V> {
         let own = match levels.iter().position(|level| level.function == function).map(|at| levels.remove(at))
         {
             Some(level) => Level { around: level.around.saturating_add(1), ..level },
-            None => Level { function, around: 0, outdated: Arc::default() },
+            None => Level { function, around: 0, kept: Arc::default() },
         };
         // If each level has a family of its own, the list would grow with the depth.
         levels.truncate(16);
@@ -51,19 +55,35 @@ impl<V: Clone> Recursions<V> {
         self.0.last().expect("a load has its own function")
     }
 
-    pub(crate) fn keep(&self, key: &StoreKey, value: &V) {
-        let mut outdated = self.own().outdated.lock();
-        if self.own().around >= DEEP && outdated.len() < MAX_VALUES {
-            outdated.entry(key.clone()).or_insert_with(|| value.clone());
+    /// Whether the load is a part of a recursion.
+    pub(crate) fn is_deep(&self) -> bool {
+        self.own().around >= DEEP
+    }
+
+    /// Keeps a value, and drops the oldest ones above the weight `limit`.
+    pub(crate) fn keep(&self, key: &StoreKey, value: V, weight: u32, limit: u64) {
+        // Dropped after the lock, because that runs user code.
+        let mut dropped = Vec::new();
+        let mut kept = self.own().kept.lock();
+        let kept =
+            kept.get_or_insert_with(|| Kept { values: HashMap::new(), order: VecDeque::new(), weight: 0 });
+        while kept.weight + u64::from(weight) > limit
+            && let Some((oldest, weight)) = kept.order.pop_front()
+        {
+            kept.weight -= u64::from(weight);
+            dropped.extend(kept.values.remove(&oldest));
         }
+        kept.weight += u64::from(weight);
+        kept.order.push_back((key.clone(), weight));
+        dropped.extend(kept.values.insert(key.clone(), value));
     }
 
     pub(crate) fn kept(&self, key: &StoreKey) -> Option<V> {
-        (self.own().around >= DEEP).then(|| self.own().outdated.lock().get(key).cloned())?
+        self.own().kept.lock().as_ref()?.values.get(key).cloned()
     }
 
     /// For a recursion that has changed something itself, and must see that.
     pub(crate) fn forget(&self) {
-        let _outdated = std::mem::take(&mut *self.own().outdated.lock());
+        let _kept = self.own().kept.lock().take();
     }
 }

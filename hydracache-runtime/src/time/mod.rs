@@ -3,6 +3,7 @@
 pub(crate) mod clock;
 #[cfg(target_os = "linux")]
 mod coarse;
+pub(crate) mod position;
 pub(crate) mod sleep;
 pub(crate) mod suspend;
 pub(crate) mod text;

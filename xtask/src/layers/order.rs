@@ -90,9 +90,9 @@ pub(super) const CRATES: &[Layers] = &[
     Layers {
         folder: "hydracache-runtime",
         rows: &[
-            &["deprecated", "testing"],
+            &["testing"],
             // What transports, generated code and `hydracache-db` call; reports for operators.
-            &["bus_support", "codegen", "db_support", "insight"],
+            &["codegen", "insight", "support"],
             // The registry of annotated functions, and the `Runtime` that selects their caches.
             &["functions"],
             // The API used by hand: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
@@ -101,13 +101,11 @@ pub(super) const CRATES: &[Layers] = &[
             &["load"],
             // One cache: what needs several of the parts below, such as commits and invalidations.
             &["engine"],
-            // Running loads; the store with the fronts of threads; records for the reports.
-            &["flights", "memory", "observe"],
-            // Comparing values with their source; the numbers of invalidations.
-            &["audit", "validity"],
-            // Eviction policies, behind the trait `Store`.
-            &["store"],
-            // One entry: value, byte form, options, load policy.
+            // The store with the fronts of threads; records for the reports.
+            &["memory", "observe"],
+            // Comparing values with their source.
+            &["audit"],
+            // One entry: value, encoded bytes, options, load policy, validity.
             &["entry"],
             // What a loader has read.
             &["nested"],
@@ -120,9 +118,10 @@ pub(super) const CRATES: &[Layers] = &[
             &["tag"],
             &["key"],
             &["error"],
+            // Clocks, and positions on the bus.
             &["time"],
-            // Planted bugs; positions on the bus; locks and atomics, which a model checker can replace.
-            &["fault_injection", "position", "sync"],
+            // Planted bugs; locks and atomics, which a model checker can replace.
+            &["fault_injection", "sync"],
         ],
     },
 ];

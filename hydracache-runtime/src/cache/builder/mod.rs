@@ -7,10 +7,11 @@ use std::time::Duration;
 use crate::audit::Audit;
 use crate::cache::HydraCache;
 use crate::cluster::ClusterLease;
+use crate::engine::ContextHook;
 use crate::entry::encoding::CacheCodec;
 use crate::event::DEFAULT_EVENT_CAPACITY;
 use crate::invalidation::CacheInvalidationBus;
-use crate::store::{Eviction, Store};
+use crate::memory::store::{Eviction, Store};
 use crate::sync::Arc;
 use crate::tier::Tier;
 use crate::time::clock::Clock;
@@ -71,6 +72,7 @@ pub struct LocalBuilder {
     max_detached_loads: u64,
     detached_load_timeout: Duration,
     abandoned_write_timeout: Duration,
+    context_hooks: Vec<ContextHook>,
     is_standalone: bool,
     bus: Option<Arc<dyn CacheInvalidationBus>>,
     lease: Option<Arc<dyn ClusterLease>>,
@@ -103,6 +105,7 @@ impl LocalBuilder {
             max_detached_loads: DEFAULT_DETACHED_LOADS,
             detached_load_timeout: DEFAULT_DETACHED_LOAD_TIMEOUT,
             abandoned_write_timeout: DEFAULT_ABANDONED_WRITE_TIMEOUT,
+            context_hooks: Vec::new(),
             is_standalone: false,
             bus: None,
             lease: None,
@@ -235,6 +238,28 @@ impl LocalBuilder {
     /// except bulk loads.
     pub fn detached_load_timeout(mut self, limit: Duration) -> Self {
         self.detached_load_timeout = limit;
+        self
+    }
+
+    /// Carries a task-local or a thread-local of the caller into background refreshes, and into loads that
+    /// continue after their caller was cancelled. Each call adds one context.
+    ///
+    /// `capture` runs in the caller, and returns `None` if there is nothing to carry. `enter` runs around
+    /// each poll of the load, and must call its second argument. Otherwise the load is cancelled.
+    ///
+    /// ```
+    /// tokio::task_local!(static TENANT: String);
+    ///
+    /// let cache = hydracache_runtime::HydraCache::local()
+    ///     .carry_context(|| TENANT.try_with(String::clone).ok(), |name, load| TENANT.sync_scope(name.clone(), load))
+    ///     .build();
+    /// ```
+    pub fn carry_context<C: Send + 'static>(
+        mut self,
+        capture: impl Fn() -> Option<C> + Send + Sync + 'static,
+        enter: impl Fn(&C, &mut dyn FnMut()) + Send + Sync + 'static,
+    ) -> Self {
+        self.context_hooks.push(ContextHook::new(capture, enter));
         self
     }
 

@@ -7,7 +7,7 @@ use crate::entry::encoding::PostcardCodec;
 use crate::entry::load_policy::nanos;
 use crate::error::{Error, ErrorKind};
 use crate::memory::Memory;
-use crate::store::{self, Capacity, Eviction, LeasedStore};
+use crate::memory::store::{self, Capacity, Eviction, LeasedStore};
 use crate::sync::Arc;
 use crate::time::clock::SystemClock;
 
@@ -68,6 +68,7 @@ impl LocalBuilder {
             codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
             lease: self.lease,
             near_ttl: self.near_ttl,
+            context_hooks: self.context_hooks,
         };
         let engine = Engine::start(config, memory);
         if let Some(audit) = &self.audit {

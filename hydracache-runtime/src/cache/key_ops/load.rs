@@ -1,25 +1,73 @@
-//! The first steps of a `get_or_load`: look up the key and decide between a hit, a refresh and a load.
+//! `get_or_load` of the manual API and of `hydracache-db`: builds the request, and converts the result.
+
+use std::error::Error as StdError;
+
+use futures_util::future::{Either, FutureExt as _, TryFuture};
 
 use super::KeyOps;
-use super::read_through::{BackgroundRefresh, ReadThrough};
-use crate::engine::{Claim, LoadMode, Missing};
+use crate::engine::LoadMode;
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
-use crate::entry::value::ValueFormat;
+use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::error::{CacheResult, Error};
-use crate::key::KeyRoom;
+use crate::key::{KeyRoom, StoreKey};
 use crate::load::error_sharing::Sharing;
 use crate::load::value_hook::ValueHook;
-use crate::load::{Audited, Call, LoadParams, Verdict, decide, look_up};
+use crate::load::{self, Answer, Call, Failure, Miss, Request, Verdict, decide, look_up};
 use crate::sync::{Arc, Handle};
 use crate::tag::Tag;
+
+/// The parameters of a read that may load, except the key.
+#[allow(missing_debug_implementations, reason = "it consists of closures")]
+pub struct LoadRequest<'a, T> {
+    /// Tags, time to live and other settings that are known before the load.
+    pub options: &'a CacheOptions,
+    /// Refresh-ahead, stale windows and timeouts.
+    pub refresh: Option<&'a RefreshOptions>,
+    /// Settings derived from the loaded value.
+    pub value_hook: Option<&'a ValueHook<T>>,
+    /// Additional tags. Only computed if the value is loaded.
+    pub tags: Option<&'a dyn Fn() -> Vec<Tag>>,
+    /// Which cached values the caller accepts. A value that is not accepted is loaded again.
+    pub accepts: fn(&T) -> bool,
+    /// The load runs in the task of the caller, on its database connection. So there is no background
+    /// refresh, and the caller never waits for the load of another one, which may need this connection.
+    pub in_place: bool,
+}
+
+impl<'a, T> LoadRequest<'a, T> {
+    pub(crate) fn new(options: &'a CacheOptions) -> Self {
+        Self { options, refresh: None, value_hook: None, tags: None, accepts: |_| true, in_place: false }
+    }
+}
+
+impl<'a, T> LoadRequest<'a, Option<T>> {
+    /// For an `Option`, so that `none_ttl` and `skip_none` apply.
+    pub(crate) fn optional(options: &'a CacheOptions) -> Self {
+        Self {
+            value_hook: Some(&ValueHook::Function(|value, overrides| overrides.none(value.is_none()))),
+            ..Self::new(options)
+        }
+    }
+}
+
+/// A read that has looked up its key. It does not borrow the key, so the future of the caller keeps no key
+/// buffer.
+#[allow(missing_debug_implementations, reason = "the value need not implement it")]
+pub struct ReadThrough<T>(pub(crate) Started<T>);
+
+pub(crate) enum Started<T> {
+    /// Perhaps with the refresh of its entry, which is about to start.
+    Hit(T, Option<Box<(Call<T, Error>, Arc<Entry>)>>),
+    Miss(Call<T, Error>),
+}
 
 impl KeyOps<'_> {
     /// Looks up a key for a caller that will load it on a miss.
     ///
     /// If the cached value has another type, it is counted as a type mismatch and the load replaces it.
-    pub(crate) fn start<T: Clone + Send + Sync + 'static>(
+    pub(crate) fn start<T: MemoryValue>(
         &self,
         text: &str,
         format: ValueFormat<T>,
@@ -33,85 +81,124 @@ impl KeyOps<'_> {
                 .map_err(|error| error.about(text))?,
         };
         let looked = look_up(self, key, Some(&policy));
-        let accepts = |value: &T| request.accepts.is_none_or(|accepts| accepts(value));
         let background = || !request.in_place && Handle::try_current().is_ok();
-        let checking =
-            |hit| self.call(self.missing(key, looked.absent_since()), format, request, &policy, hit);
-        let call = || checking(None);
-        Ok(match decide(self, key, &looked, &format, Some(&policy), accepts, background) {
-            Verdict::Value { value, refreshes: false, .. } => {
-                self.offer(key, &looked, &format);
-                ReadThrough::Hit(value.clone())
+        let miss = || Miss::new(self, key, self.namespace_cell(), looked.absent_since());
+        let call = |miss| self.call(miss, format, request, &policy);
+        Ok(ReadThrough(
+            match decide(self, key, &looked, &format, Some(&policy), request.accepts, background) {
+                Verdict::Value { value, refreshes: false, .. } => {
+                    self.offer(key, &looked, &format);
+                    Started::Hit(value.clone(), None)
+                }
+                Verdict::Value { value, entry, .. } => {
+                    Started::Hit(value.clone(), Some(Box::new((call(miss())?, Arc::clone(entry)))))
+                }
+                Verdict::Error(shared, entry) => match (Sharing::OWN.unshare)(&shared) {
+                    Some(error) => {
+                        self.hit(key, entry);
+                        return Err(error);
+                    }
+                    None => Started::Miss(call(miss())?),
+                },
+                Verdict::Rejected(entry) => Started::Miss(call(miss())?.rejecting(entry)),
+                Verdict::Check(entry) => Started::Miss(call(miss().checking(entry))?),
+                Verdict::Load => Started::Miss(call(miss())?),
+            },
+        ))
+    }
+
+    fn call<T: MemoryValue>(
+        &self,
+        miss: Miss,
+        format: ValueFormat<T>,
+        given: &LoadRequest<'_, T>,
+        policy: &LoadPolicy,
+    ) -> CacheResult<Call<T, Error>> {
+        let stale_if = given.refresh.and_then(|refresh| refresh.stale_if).map(|allows| allows.0);
+        let request = Request {
+            function: None,
+            version: self.version,
+            format,
+            value_hook: given.value_hook.cloned(),
+            compare: None,
+            sharing: Sharing { stale_if, ..Sharing::OWN },
+            mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
+        };
+        let tags = given.tags.map(|tags| tags()).unwrap_or_default();
+        Call::new(miss, (given.options, &tags), policy, request)
+            .map_err(|invalid| invalid.1.about(invalid.0.key.as_str()))
+    }
+}
+
+impl<T: MemoryValue> ReadThrough<T> {
+    /// Returns the cached value, or loads it. If the caller is dropped, the load continues in the background.
+    ///
+    /// # Errors
+    ///
+    /// The error of the loader or of the cache.
+    pub fn or_load<E, F, Fut>(self, loader: F) -> impl Future<Output = CacheResult<T>>
+    where
+        E: Into<Box<dyn StdError + Send + Sync>>,
+        F: FnOnce() -> Fut,
+        Fut: Future<Output = Result<T, E>> + Send + 'static,
+    {
+        value_of(match self.0 {
+            Started::Hit(value, refresh) => {
+                if let Some(refresh) = refresh {
+                    refresh.0.refresh(refresh.1, loader, with_key::<T, Fut>);
+                }
+                Err(value)
             }
-            Verdict::Value { value, entry, .. } => ReadThrough::HitAndRefresh(
-                value.clone(),
-                Box::new(BackgroundRefresh { call: call()?, entry: Arc::clone(entry) }),
-            ),
-            Verdict::Error(shared, entry) => {
-                let Some(error) = (Sharing::OWN.unshare)(&shared) else {
-                    return call().map(ReadThrough::Miss);
-                };
-                self.hit(key, entry);
-                return Err(error);
+            Started::Miss(call) => {
+                Ok(load::run(call, (loader, None), with_key::<T, Fut>, |leader, loading| {
+                    leader.run_adoptable(loading, with_key::<T, Fut>)
+                }))
             }
-            Verdict::Rejected(entry) => ReadThrough::Miss(call()?.rejecting(Arc::clone(entry))),
-            Verdict::Check(entry) => ReadThrough::Miss(checking(Some(Arc::clone(entry)))?),
-            Verdict::Load => ReadThrough::Miss(call()?),
         })
     }
 
-    fn call<T: Clone + Send + Sync + 'static>(
-        &self,
-        missing: Missing,
-        format: ValueFormat<T>,
-        request: &LoadRequest<'_, T>,
-        policy: &LoadPolicy,
-        hit: Option<Arc<Entry>>,
-    ) -> CacheResult<Call<T, Error>> {
-        let (arrival, key) = (self.engine.arrive(), missing.key.as_str());
-        let mut spec = self.spec(key, request.options)?;
-        if let Some(tags) = request.tags {
-            self.engine.validity.take_cells(&mut spec.cells, &tags()).map_err(|error| error.about(key))?;
-        }
-        let claim = Claim::new::<T>(missing, spec.cells, spec.settings, policy, false);
-        let params = LoadParams {
-            format,
-            value_hook: request.value_hook.cloned(),
-            sharing: Sharing::OWN,
-            mode: if request.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
-            at_owner: None,
-            audit: self.engine.auditor().map(|_| Box::new(Audited { function: None, compare: None, hit })),
-        };
-        Ok(Call::new(claim, arrival, params))
+    /// As [`or_load`](Self::or_load), but the load runs in the task of the caller. If the caller is dropped,
+    /// so is the load, and one of the waiters loads instead.
+    ///
+    /// # Errors
+    ///
+    /// The error of the loader or of the cache.
+    pub fn or_load_in_place<E, F, Fut>(self, loader: F) -> impl Future<Output = CacheResult<T>>
+    where
+        E: Into<Box<dyn StdError + Send + Sync>>,
+        F: FnOnce() -> Fut,
+        Fut: Future<Output = Result<T, E>>,
+    {
+        value_of(match self.0 {
+            Started::Hit(value, _) => Err(value),
+            Started::Miss(call) => {
+                Ok(load::run(call, (loader, None), with_key::<T, Fut>, |leader, loading| {
+                    Box::pin(leader.run(loading, with_key::<T, Fut>))
+                }))
+            }
+        })
     }
 }
 
-/// The parameters of a read that may load.
-pub(crate) struct LoadRequest<'a, T> {
-    pub(crate) options: &'a CacheOptions,
-    pub(crate) refresh: Option<&'a RefreshOptions>,
-    pub(crate) value_hook: Option<&'a ValueHook<T>>,
-    /// Further tags. Only computed if the value is loaded.
-    pub(crate) tags: Option<&'a dyn Fn() -> Vec<Tag>>,
-    /// Which cached values the caller accepts. `None`: all. A value that is not accepted is loaded again.
-    pub(crate) accepts: Option<fn(&T) -> bool>,
-    /// The load runs in the task of the caller, on its database connection. So there is no background
-    /// refresh, and the caller never waits for the load of another one.
-    pub(crate) in_place: bool,
-}
-
-impl<'a, T> LoadRequest<'a, T> {
-    pub(crate) fn new(options: &'a CacheOptions) -> Self {
-        Self { options, refresh: None, value_hook: None, tags: None, accepts: None, in_place: false }
+/// The value of a load, or of a hit.
+#[inline]
+fn value_of<T: MemoryValue>(
+    loading: Result<impl Future<Output = Answer<T, Error>>, T>,
+) -> impl Future<Output = CacheResult<T>> {
+    match loading {
+        Ok(loading) => Either::Left(loading.map(|loaded| match loaded {
+            Ok(loaded) => Ok(loaded.into_value()),
+            Err(Failure::Loader(error) | Failure::Cache(error)) => Err(error),
+        })),
+        Err(hit) => Either::Right(std::future::ready(Ok(hit))),
     }
 }
 
-impl<'a, T> LoadRequest<'a, Option<T>> {
-    /// For an `Option`, so that `none_ttl` and `skip_none` apply.
-    pub(crate) fn optional(options: &'a CacheOptions) -> Self {
-        Self {
-            value_hook: Some(&ValueHook::Function(|value, overrides| overrides.none(value.is_none()))),
-            ..Self::new(options)
-        }
-    }
+/// Adds the key to an error of the loader. Generic over the future, because the error type need not be
+/// `'static`.
+fn with_key<T, Fut>(key: &StoreKey, result: Result<T, Fut::Error>) -> CacheResult<T>
+where
+    Fut: TryFuture<Error: Into<Box<dyn StdError + Send + Sync>>>,
+{
+    result.map_err(|error| Error::load(key.as_str(), error.into()))
 }

@@ -6,18 +6,16 @@
 //! | `keys.rs` | the stored form of a key |
 //! | `read.rs` | reads that do not load |
 //! | `write.rs` | put, fill, remove, expire, write intents |
-//! | `load.rs` | the first steps of a `get_or_load`: look up and decide |
-//! | `read_through.rs` | the result of these steps: a hit, or a load that is about to start |
+//! | `load.rs` | `get_or_load`: builds the request, and converts the result |
 //! | `view.rs` | how caches and typed views turn their keys into texts |
 
 mod front;
 mod keys;
 mod load;
 mod read;
-mod read_through;
 pub(crate) mod view;
 mod write;
 
 pub(crate) use crate::load::{Function, KeyOps, Namespace};
-pub(crate) use load::LoadRequest;
-pub(crate) use read_through::ReadThrough;
+pub(crate) use load::Started;
+pub use load::{LoadRequest, ReadThrough};

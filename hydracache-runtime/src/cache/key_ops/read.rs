@@ -5,7 +5,6 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::KeyOps;
-use crate::engine::own_write;
 use crate::entry::Entry;
 use crate::entry::cached::{Cached, Source};
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -15,7 +14,7 @@ use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::{Count, Obstacle};
 use crate::key::{KeyRef, KeyRoom};
-use crate::load::{Looked, look_up, may_be_due};
+use crate::load::{Looked, admit, look_up, may_be_due};
 use crate::memory::ThisThread;
 use crate::sync::Arc;
 
@@ -127,14 +126,12 @@ impl KeyOps<'_> {
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room)?;
         let looked = look_up(self, key, None);
-        let Some((entry, _)) = &looked.found else {
+        let found = looked.found.as_ref().map_or(Ok(None), |(entry, _)| read(key, entry, &looked));
+        if let (Ok(Some(_)), Some((entry, _))) = (&found, &looked.found) {
+            self.hit(key, entry);
+        } else {
+            looked.in_loader.inspect(|&stamp| self.engine.note_absent(stamp, key.as_str()));
             self.miss(key);
-            return Ok(None);
-        };
-        let found = read(key, entry, &looked);
-        match found {
-            Ok(Some(_)) => self.hit(key, entry),
-            _ => self.miss(key),
         }
         found
     }
@@ -157,8 +154,8 @@ impl KeyOps<'_> {
         let looked = look_up(self, key, Some(policy));
         let Some((entry, Decision::Hit)) = &looked.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
-        let value =
-            (accepts(value) && !own_write::outdates_entry(key.as_str(), entry)).then(|| value.clone())?;
+        let value = (accepts(value) && admit::may_take(self.engine, key.as_str(), entry, true))
+            .then(|| value.clone())?;
         self.hit(key, entry);
         self.offer(key, &looked, format);
         Some(value)

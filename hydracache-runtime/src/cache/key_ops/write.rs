@@ -3,18 +3,19 @@
 use bytes::Bytes;
 
 use super::KeyOps;
-use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, own_write};
+use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, frame};
 use crate::entry::content::of_bytes;
 use crate::entry::encoding::Envelope;
 use crate::entry::options::CacheOptions;
+use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
 use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyRef, KeyRoom, StoreKey, stored};
+use crate::load::admit::is_outdated_by_own_write;
 use crate::sync::Arc;
-use crate::validity::ReadStamp;
 
 impl KeyOps<'_> {
     /// Removes a key. Returns `true` if a read would have returned its value.
@@ -197,6 +198,9 @@ impl KeyOps<'_> {
         spec.dependencies =
             self.engine.dependencies_by_name(&found.inner, key.as_str(), &spec.cells, read_stamp.stamp);
         found.limit(&mut spec);
+        if frame::is_tracked() {
+            self.engine.note_key(read_stamp.stamp, key.as_str(), None);
+        }
         // An entry that the memory does not accept stays in the tier.
         match self.engine.entry(key.as_str(), new, read_stamp, spec) {
             Ok(entry) => _ = self.engine.fill(key, entry),
@@ -250,7 +254,7 @@ impl KeyOps<'_> {
         // in the cell, or in the memory of the tag table from which a new cell starts.
         let spec = self.spec(key.as_str(), options);
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
-            Ok(entry) => Ok(!own_write::outdates_entry(key.as_str(), &entry) && self.engine.fill(key, entry)),
+            Ok(entry) => Ok(!is_outdated_by_own_write(key.as_str(), &entry) && self.engine.fill(key, entry)),
             Err(error) => {
                 self.refuse_fill(key, read_stamp);
                 Err(error)

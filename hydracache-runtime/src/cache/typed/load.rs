@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::future::Future;
 
 use super::TypedCache;
-use crate::cache::bulk::{self, BulkKey, NoExtras};
+use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
@@ -150,7 +150,10 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnMut(Vec<K>) -> Fut,
         Fut: Future<Output = Result<M, E>> + Send + 'static,
     {
-        Ok(bulk::get_many_or_load(self, keys, options, NoExtras, loader).await?.into_iter().collect())
+        Ok(bulk::get_many_or_load(self, keys, options, PerEntryOptions::NONE, loader)
+            .await?
+            .into_iter()
+            .collect())
     }
 }
 

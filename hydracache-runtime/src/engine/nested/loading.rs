@@ -1,36 +1,17 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
-use super::reading::note;
 use crate::engine::claim::Claim;
-use crate::engine::own_write;
-use crate::engine::scope::{is_tracked, polled};
+use crate::engine::frame::keep_private;
 use crate::entry::Entry;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::nested::{Dependencies, Reads, Recursions, family};
+use crate::event::Obstacle;
+use crate::nested::{Dependencies, Recursions, family};
 use crate::sync::Arc;
-use crate::tier::Near;
+
+/// The number of values that a recursion may keep in a small cache that is bounded in entries.
+const KEPT_AT_LEAST: u64 = 16_384;
 
 impl Claim {
-    /// Where the calls of the loader are noted.
-    #[inline]
-    pub(in crate::engine) fn reads(&self) -> &Arc<Reads> {
-        let home = self.engine.ledger();
-        self.reads.get_or_init(|| Reads::new(home, self.key.hash_value()))
-    }
-
-    /// Whether the loader has called a cache.
-    pub(crate) fn has_read(&self) -> bool {
-        self.reads.get().is_some()
-    }
-
-    /// For the keys of a bulk load: each depends on all that the loader has read.
-    pub(crate) fn share_reads(&self, first: &Self) {
-        if let Some(reads) = first.reads.get() {
-            self.reads.get_or_init(|| Arc::clone(reads));
-        }
-    }
-
-    /// What the loader has read. Call it after the loader has ended.
+    /// What the loader has read. Call it after the loader has returned.
     #[inline]
     pub(crate) fn dependencies(&self) -> Option<Arc<Dependencies>> {
         let all = self.reads.get()?.seal();
@@ -40,28 +21,25 @@ impl Claim {
         Some(all)
     }
 
-    /// Rule 5: whether what this ended load has read is recent enough for the call with the claim `waiter`.
-    pub(crate) fn suits(&self, waiter: &Self) -> bool {
-        let is_later = self.id() > waiter.id() || planted(PlantedBug::WaiterIgnoresDependencies);
-        self.dependencies().is_none_or(|all| (is_later && !all.has_reused) || all.hold_under_leases())
-    }
-
-    /// Notes a call that missed, for the loader around it.
+    /// Tracks a call that missed, for the loader around it.
     #[inline]
-    pub(crate) fn note_miss(&self) {
-        if is_tracked() {
-            self.note_nested_miss();
+    pub(crate) fn note_miss(&self, parent: Option<&Arc<Self>>) {
+        if let Some(stamp) = self.engine.begin_read() {
+            self.engine.note_key(stamp, self.key.as_str(), None);
+            self.engine.note_cells(self.read_stamp.stamp, self.key.as_str(), &self.cells);
+        }
+        if let Some(parent) = parent {
+            self.recursions_in(Some(parent.recursions_in(None)));
         }
     }
 
-    fn note_nested_miss(&self) {
-        // Otherwise the look-up has noted it.
-        if let (None, Some(stamp)) = (self.absent_since, self.engine.begin_read()) {
-            self.engine.note_key(stamp, self.key.as_str(), None);
-        }
-        self.engine.note_cells(self.read_stamp.stamp, self.key.as_str(), &self.cells);
-        if let Some(outer) = polled() {
-            self.recursions_in(Some(outer.recursions_in(None)));
+    /// Warns about a key whose loader invalidates what it has read, each time.
+    #[inline]
+    pub(crate) fn check_own_writes(&self, is_stored: bool) {
+        let Some(reads) = self.reads.get() else { return };
+        let has_done_so = !is_stored && reads.has_written();
+        if self.engine.ledger().always_invalidates_itself(self.key.hash_value(), has_done_so) {
+            self.report_obstacle(Obstacle::InvalidatesItself, &"that has happened in several loads in a row");
         }
     }
 
@@ -70,34 +48,34 @@ impl Claim {
             .get_or_init(|| Box::new(Recursions::new(outer, self.engine.id(), family(self.key.as_str()))))
     }
 
-    /// Notes a load that has ended without a value, for the loader around the call.
-    pub(crate) fn note_no_value(&self, near: impl FnOnce() -> Option<Arc<Near>>) {
-        if !is_tracked() {
-            return;
-        }
-        self.engine.note_cells(self.read_stamp.stamp, self.key.as_str(), &self.cells);
-        if let Some(inner) = self.dependencies() {
-            note(|all| all.add_all(&inner));
-        }
-        match near() {
-            Some(near) => note(|all| all.of_cache(self.engine.ledger()).add_copy(&near)),
-            None => self.engine.note_unreported(),
-        }
+    #[inline]
+    fn recursion(&self) -> Option<&Recursions<Arc<Entry>>> {
+        self.recursions.get().filter(|recursions| recursions.is_deep())
     }
 
-    /// For an entry that was not stored.
+    pub(crate) fn is_in_recursion(&self) -> bool {
+        self.recursion().is_some()
+    }
+
+    /// For a value that was not stored. A recursion may use half as much memory as the cache.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
-        if let Some(recursions) = self.recursions.get()
-            && (entry.dependencies().is_some_and(|all| !all.hold())
-                || own_write::outdates_entry(self.key.as_str(), entry))
+        let config = self.engine.config();
+        let limit = if config.in_bytes { config.capacity / 2 } else { config.capacity.max(KEPT_AT_LEAST) };
+        // An entry without a weight was too large.
+        if let Some(recursion) = self.recursion().filter(|_| entry.weight() > 0 && !entry.stored.is_failure())
         {
-            recursions.keep(&self.key, entry);
+            recursion.keep(&self.key, Arc::clone(entry), entry.weight(), limit);
         }
     }
 
-    /// An outdated entry that the recursion around the call has loaded.
+    #[inline]
+    pub(crate) fn has_kept_value(&self) -> bool {
+        self.recursion().is_some_and(|recursion| recursion.kept(&self.key).is_some())
+    }
+
+    /// A value that the recursion around the call has loaded, but could not store.
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
-        self.recursions.get()?.kept(&self.key).inspect(|_| note(|all| all.has_reused = true))
+        self.recursion()?.kept(&self.key).inspect(|_| keep_private())
     }
 }

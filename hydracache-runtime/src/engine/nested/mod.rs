@@ -13,7 +13,6 @@ use crate::sync::Arc;
 pub(crate) use reading::note_stale;
 pub(crate) use tracking::noted_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
-pub(super) use writing::Writes;
 
 impl Engine {
     /// From the first call on, each change of the cache is recorded.

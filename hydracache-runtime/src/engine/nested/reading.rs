@@ -3,11 +3,12 @@
 use std::sync::atomic::{Ordering, fence};
 
 use crate::engine::Engine;
-use crate::engine::scope::{is_tracked, polled, reads_so_far, with_reads};
+use crate::engine::frame::{is_tracked, parent, reads_so_far, with_reads};
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
-use crate::nested::{Dependencies, Kind};
+use crate::nested::{Dependencies, Kind, Reads};
+use crate::sync::Arc;
 use crate::tag::Cells;
 use crate::tier::{CopyUse, SeenMarkers};
 
@@ -45,8 +46,19 @@ impl Engine {
             here.add(Kind::Key, entry.key_cell(cell), stamp);
             self.add_entry(all, entry);
         });
+        self.record_nested_read(key);
+    }
+
+    /// Tracks a key that a read without a loader has found absent.
+    pub(crate) fn note_absent(&self, stamp: u64, key: &str) {
+        with_reads(|reads| reads.note_absent(self.ledger(), &without_version(key), stamp));
+        self.note_unreported();
+        self.record_nested_read(key);
+    }
+
+    fn record_nested_read(&self, key: &str) {
         if self.recorder().is_some()
-            && let Some(outer) = polled()
+            && let Some(outer) = parent()
         {
             outer.engine.record_read(outer.counters.as_ref(), key);
         }
@@ -70,13 +82,27 @@ impl Engine {
         });
     }
 
-    /// Notes an entry that the loader stores itself, if it has read the key: it has probably found nothing.
+    /// Notes an entry that the loader stores itself, if it has found the key absent.
     pub(in crate::engine) fn note_own_entry(&self, key: &str, entry: &Entry) {
         if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get())
-            && reads.has_key(ledger, &without_version(key))
+            && reads.fills_absent(ledger, &without_version(key))
         {
             self.note_entry(key, entry);
         }
+    }
+
+    /// The dependencies of an outcome that lacks the value from which its tags come: `inner`, and every tag.
+    pub(crate) fn with_any_tag(&self, inner: Option<&Dependencies>, stamp: u64) -> Arc<Dependencies> {
+        let (ledger, reads) = (self.ledger(), Reads::new(self.ledger()));
+        reads.note(|all| {
+            if let Some(inner) = inner {
+                all.add_all(inner);
+                all.add_end(ledger, inner.end(true));
+                all.is_private = inner.is_private;
+            }
+            all.of_cache(ledger).add(Kind::AnyTag, &self.validity.any_tag, stamp);
+        });
+        reads.seal()
     }
 
     /// Notes the tags and the namespace of a key that was noted before.

@@ -31,7 +31,7 @@ impl Engine {
     pub(crate) fn dependencies_for_peer(&self, reads: &Reads) -> Bytes {
         let all = reads.seal();
         let left = Some(all.end(true)).filter(|end| *end != Tick::NEVER).map(|end| end.since(self.now()));
-        postcard::to_stdvec(&Sent { names: all.names(), left })
+        postcard::to_stdvec(&Sent { names: all.names().filter(|_| !all.is_private), left })
             .expect("a vector accepts any number of bytes")
             .into()
     }
@@ -46,7 +46,7 @@ impl Engine {
     ) -> Option<Arc<Dependencies>> {
         let mut reads = None;
         for name in of_others(names, key, cells) {
-            self.add_name(reads.get_or_insert_with(|| Reads::new(self.ledger(), 0)), name, stamp);
+            self.add_name(reads.get_or_insert_with(|| Reads::new(self.ledger())), name, stamp);
         }
         reads.map(|reads| reads.seal())
     }
@@ -56,6 +56,7 @@ impl Engine {
         let add = |cell| _ = reads.note(|all| all.of_cache(ledger).add(*kind, &cell, stamp));
         match kind {
             Kind::Tag => add(self.validity.tag_cell(text)),
+            Kind::AnyTag => add(Arc::clone(&self.validity.any_tag)),
             Kind::Namespace => {
                 let all = in_all_versions(&without_version(text)).chain([text.clone()]).collect::<Vec<_>>();
                 for namespace in &all {

@@ -3,8 +3,7 @@
 use std::future::{Future, IntoFuture, poll_fn};
 use std::pin::pin;
 
-use crate::engine::own_write::Writes;
-use crate::engine::scope::{track_in, with_reads};
+use crate::engine::frame::Frame;
 use crate::nested::Reads;
 use crate::sync::Arc;
 
@@ -30,14 +29,14 @@ pub fn untracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
 /// let visitors = hydracache_runtime::untracked_sync(|| cache.peek::<u64>("visitors"));
 /// ```
 pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
-    track_in(None, calls)
+    Frame::current().tracking_in(None).enter(calls)
 }
 
 /// Makes a future a part of the loader or the annotated write that calls this function, also in another task.
 ///
 /// The loader depends on its cached calls. Inside the write, they read the new values back. Calls after the
-/// end of the loader or the write are ordinary ones, and outside both it changes nothing. It is as cancel
-/// safe as `calls`.
+/// end of the loader or the write are ordinary ones, and outside both it changes nothing. In a task
+/// without a [`Runtime::scope`](crate::Runtime::scope), they use that of the caller. It is as cancel safe as `calls`.
 ///
 /// [`spawn`](crate::spawn) does this for a task of tokio.
 ///
@@ -48,10 +47,10 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 /// # }
 /// ```
 pub fn tracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
-    let (caller, calls) = (Caller::current(), calls.into_future());
+    let (caller, calls) = (Frame::current().for_other_task(), calls.into_future());
     async move {
         let mut calls = pin!(calls);
-        poll_fn(|context| caller.enter(|| calls.as_mut().poll(context))).await
+        poll_fn(|context| Frame::current().with_caller(&caller).enter(|| calls.as_mut().poll(context))).await
     }
 }
 
@@ -62,28 +61,13 @@ pub fn tracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
 /// let name = std::thread::spawn(hydracache_runtime::tracked_sync(move || cache.peek::<String>("name"))).join();
 /// ```
 pub fn tracked_sync<R>(calls: impl FnOnce() -> R) -> impl FnOnce() -> R {
-    let caller = Caller::current();
-    move || caller.enter(calls)
-}
-
-/// The loader and the writes around a call.
-struct Caller {
-    reads: Option<Arc<Reads>>,
-    writes: Writes,
-}
-
-impl Caller {
-    fn current() -> Self {
-        Self { reads: with_reads(Arc::clone), writes: Writes::for_other_task() }
-    }
-
-    fn enter<R>(&self, work: impl FnOnce() -> R) -> R {
-        self.writes.enter(|| if self.reads.is_some() { track_in(self.reads.as_ref(), work) } else { work() })
-    }
+    let caller = Frame::current().for_other_task();
+    move || Frame::current().with_caller(&caller).enter(calls)
 }
 
 /// Awaits `calls`, and notes what they read in `reads`, or nowhere.
 pub(crate) async fn noted_in<F: Future>(reads: Option<Arc<Reads>>, calls: F) -> F::Output {
     let mut calls = pin!(calls);
-    poll_fn(|context| track_in(reads.as_ref(), || calls.as_mut().poll(context))).await
+    poll_fn(|context| Frame::current().tracking_in(reads.as_ref()).enter(|| calls.as_mut().poll(context)))
+        .await
 }

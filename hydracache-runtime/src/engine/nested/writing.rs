@@ -1,41 +1,35 @@
 //! Rule 1: a change of a cache reaches the entries that were made of it.
 
-use std::sync::atomic::{AtomicU64, Ordering, fence};
+use std::sync::atomic::{Ordering, fence};
 
 use crate::engine::Engine;
-use crate::engine::scope::{polled, reads_so_far};
+use crate::engine::frame::{parent, reads_so_far};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
-use crate::nested::{Dependent as _, Reads, Written};
-use crate::sync::Arc;
-
-/// Counts the changes of a cache, so that a loader can tell its own from those of others.
-#[derive(Debug, Default)]
-#[repr(align(128))]
-pub(in crate::engine) struct Writes {
-    begun: AtomicU64,
-    ended: AtomicU64,
-}
+use crate::nested::{Dependent as _, Written};
 
 /// A change in progress. It is recorded when this is dropped, so also if a removed value panics.
 #[must_use = "keep it until the cache is changed"]
 pub(crate) struct Writing<'a> {
     engine: &'a Engine,
     written: Written<'a>,
-    /// The number of writes that began before.
-    number: u64,
-    /// What the loader around this call has read, if all of it held and no other write was in progress.
-    spared: Option<Arc<Reads>>,
 }
 
 impl Engine {
     /// Call it before the cache is changed, and drop the result after that, without a lock.
-    pub(crate) fn writing<'a>(&'a self, written: Written<'a>) -> Writing<'a> {
-        let number = self.writes.begun.fetch_add(1, Ordering::SeqCst);
-        let mut writing = Writing { engine: self, number, written, spared: None };
-        if let Some(reads) = reads_so_far() {
-            writing.by_a_loader(reads);
+    pub(crate) fn writing<'a>(&'a self, mut written: Written<'a>) -> Writing<'a> {
+        if let Some(recursions) = parent().as_ref().and_then(|load| load.recursions.get()) {
+            recursions.forget();
         }
+        if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get()) {
+            reads.note_write();
+            if let Written::Value(key) = written
+                && reads.fills_absent(ledger, &without_version(key))
+            {
+                written = Written::Rewritten(key);
+            }
+        }
+        let writing = Writing { engine: self, written };
         if planted(PlantedBug::RecordedBeforeChange) {
             writing.record();
         }
@@ -44,23 +38,6 @@ impl Engine {
 }
 
 impl Writing<'_> {
-    fn by_a_loader(&mut self, reads: Arc<Reads>) {
-        let Some(ledger) = self.engine.ledger.get() else { return };
-        if let Some(claim) = polled()
-            && let Some(recursions) = claim.recursions.get()
-        {
-            recursions.forget();
-        }
-        if let Written::Value(key) = self.written
-            && reads.has_key(ledger, &without_version(key))
-        {
-            self.written = Written::Rewritten(key);
-            reads.rewrite(ledger, &without_version(key));
-        }
-        let is_alone = self.engine.writes.ended.load(Ordering::SeqCst) == self.number;
-        self.spared = Some(reads).filter(|reads| is_alone && reads.hold_in(ledger));
-    }
-
     fn record(&self) {
         // Pairs with the fence in `begin_read`.
         fence(Ordering::SeqCst);
@@ -71,12 +48,6 @@ impl Writing<'_> {
                 ledger.tell_dependents();
             }
         }
-        if let Some(reads) = &self.spared {
-            let stamp = validity.seq();
-            if self.engine.writes.begun.load(Ordering::SeqCst) == self.number + 1 {
-                reads.spare_habit(ledger, stamp);
-            }
-        }
     }
 }
 
@@ -85,6 +56,5 @@ impl Drop for Writing<'_> {
         if !planted(PlantedBug::RecordedBeforeChange) {
             self.record();
         }
-        self.engine.writes.ended.fetch_add(1, Ordering::SeqCst);
     }
 }

@@ -30,6 +30,7 @@ impl SecondTier {
                 Kind::Tag => _ = (tags.insert(text), markers.insert(self.names.tag(text))),
                 // Each key has their markers.
                 Kind::Flush | Kind::Namespace => {}
+                Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
                 Kind::KeyFamily | Kind::TagFamily | Kind::Anything => {
                     return Err("its loader reads too many keys and tags");
                 }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use super::{CLAIM_TTL, LONGEST_TTL, MARKER_TTL, SecondTier};
 use crate::engine::Engine;
 use crate::engine::claim::Claim;
-use crate::engine::scope::is_tracked;
+use crate::engine::frame::is_tracked;
 use crate::entry::Entry;
 use crate::entry::encoding::{CacheCodec, Envelope};
 use crate::error::{CacheResult, Error, ErrorKind};

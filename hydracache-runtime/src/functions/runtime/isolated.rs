@@ -40,7 +40,7 @@ impl Runtime {
         let tokio = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .on_thread_start(move || {
-                of_threads.0.clone().enter_thread();
+                crate::engine::Frame::EMPTY.in_scope(of_threads.0.clone()).enter_thread();
                 of_threads.1.enter_thread();
             })
             .build()

@@ -13,13 +13,13 @@ use std::sync::{Arc, OnceLock};
 use crate::audit::Audit;
 use crate::cache::HydraCache;
 use crate::engine::Engine;
+use crate::engine::{InScope, TaskScope};
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, Ttl};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::HydraCacheConfig;
 use crate::functions::function_state::FunctionState;
 use crate::functions::submitted::{self, position_of};
-use crate::load::task_scope::{InScope, TaskScope};
 use crate::tag::TagCell;
 
 pub use builder::RuntimeBuilder;
@@ -267,7 +267,7 @@ fn scoped() -> Option<Runtime> {
     /// Not inlined, because most programs have no scopes.
     #[inline(never)]
     fn find() -> Option<Runtime> {
-        let inner = TaskScope::current().into_scoped()?.downcast::<Inner>();
+        let inner = TaskScope::current_runtime()?.downcast::<Inner>();
         Some(Runtime(inner.expect("only `Runtime` creates scopes")))
     }
     if TaskScope::any() { find() } else { None }

@@ -12,7 +12,7 @@ use smol_str::SmolStr;
 
 use super::gap::Gap;
 use super::message::{CacheInvalidation, CacheInvalidationMessage};
-use crate::position::CachePosition;
+use crate::time::position::CachePosition;
 
 /// The maximum number of publishers that are tracked.
 const MAX_PUBLISHERS: usize = 4_096;

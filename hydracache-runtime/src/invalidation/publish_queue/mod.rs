@@ -10,8 +10,8 @@ use smol_str::SmolStr;
 use super::message::{CacheInvalidation, CacheInvalidationMessage};
 use super::ticket::{Resolver, Ticket, ticket};
 use crate::error::{Error, ErrorKind};
-use crate::position::CachePosition;
 use crate::sync::PlainMutex;
+use crate::time::position::CachePosition;
 
 /// The maximum memory of waiting invalidations: about 120,000 of them with texts of 40 bytes.
 const MAX_BYTES: usize = 16 << 20;

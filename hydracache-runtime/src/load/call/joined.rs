@@ -1,159 +1,175 @@
-//! A call that has joined a flight: how long it waits, and whether it may take the result.
+//! A call that has joined a flight: how long it waits, and what it does with the outcome.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
-use super::{Call, Step, Waiting};
-use crate::engine::{Claim, LoadMode, own_write};
+use super::{Call, MAX_WAITS, Step};
+use crate::engine::flights::{FlightResult, Outcome, POLL_DELAY, Watcher};
+use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::GRACE;
+use crate::entry::value::MemoryValue;
 use crate::event::Count;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::flights::FlightResult;
-use crate::load::{Failure, Loaded};
+use crate::load::{Failure, admit};
 use crate::sync::Arc;
 use crate::time::clock::Tick;
+use crate::time::sleep::Sleep;
 
-impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// Waits for a flight, or returns a stale value after the soft timeout. `None` if the flight takes too
-    /// long: the call then loads itself.
-    pub(super) fn wait_for(&mut self, claim: Arc<Claim>, finished: EventListener) -> Option<Step<T, E>> {
+/// A flight that the call waits for.
+pub(super) struct Joined {
+    claim: Arc<Claim>,
+    /// Registers the wait for deadlock detection.
+    _edge: Option<Edge>,
+    /// Tells the load that it is needed.
+    _waiter: Waiter,
+    since: Tick,
+    /// News of the flight, and the next timeout of the call.
+    wakes: Option<(EventListener, Sleep)>,
+    watcher: Watcher,
+}
+
+impl Joined {
+    /// Ready when the call should look at the flight again.
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        let Self { claim, wakes: Some((news, timer)), watcher, .. } = self else { return Poll::Ready(()) };
+        if Pin::new(news).poll(context).is_ready() || Pin::new(timer).poll(context).is_ready() {
+            return Poll::Ready(());
+        }
+        let pause = || claim.engine.sleep_until(claim.engine.now().plus(POLL_DELAY));
+        let parked = claim.progress().map_or(Poll::Pending, |load| watcher.poll(load, pause, context));
+        parked.map(|()| claim.wake_waiters())
+    }
+}
+
+impl<T: MemoryValue, E> Call<T, E> {
+    pub(super) fn join(&mut self, claim: Arc<Claim>) {
+        let edge = match Edge::join(&claim) {
+            Ok(edge) => edge,
+            Err(WouldDeadlock) => return self.stop_waiting(),
+        };
+        // Before it is counted, so that a thread that sees the counter can rely on the waiter.
+        let waiter = Waiter::new(&claim);
+        self.count_call(Count::Join, None);
+        let since = self.own.engine.now();
+        self.wait_deadline = self.wait_deadline.min(since.plus(self.own.policy.wait_timeout));
+        let watcher = Watcher::default();
+        self.joined =
+            Some(Box::new(Joined { claim, _edge: edge, _waiter: waiter, since, wakes: None, watcher }));
+    }
+
+    /// Waits for the joined flight, if there is one. `None`: the call must join or lead again.
+    pub(super) fn poll_flight(&mut self, context: &mut Context<'_>) -> Poll<Option<Step<T, E>>> {
+        while let Some(joined) = &mut self.joined {
+            std::task::ready!(joined.poll(context));
+            let claim = Arc::clone(&joined.claim);
+            let step = match claim.flight().result_or_wait() {
+                Ok(result) => self.on_result(&claim, result),
+                Err(news) => self.stored_by_rival(&claim).or_else(|| self.keep_waiting(&claim, news)),
+            };
+            if step.is_some() {
+                return Poll::Ready(step);
+            }
+        }
+        Poll::Ready(None)
+    }
+
+    /// The value of a concurrent load of the key that has returned before `claim`.
+    fn stored_by_rival(&mut self, claim: &Claim) -> Option<Step<T, E>> {
+        let request = (claim.rivals > 0).then(|| self.flight_request(self.patience()))?;
+        self.on_found(self.own.engine.stored_by_rival(&self.own, &request)?)
+    }
+
+    /// Sets the next timeout, or leaves a flight that takes too long. Returns a stale value after the soft
+    /// timeout.
+    fn keep_waiting(&mut self, claim: &Arc<Claim>, news: EventListener) -> Option<Step<T, E>> {
         let now = self.own.engine.now();
-        let soft_timeout_expired = self.soft_deadline.is_some_and(|deadline| now >= deadline);
-        if let Some(stale) = self.stale_after_soft_timeout(soft_timeout_expired) {
+        if let Some(stale) = self.stale_after_soft_timeout(self.soft_deadline.is_some_and(|soft| now >= soft))
+        {
             return Some(Step::Done(Ok(stale)));
         }
-        let deadline = self.joined.as_ref().map_or(now, |joined| joined.deadline);
+        // If the load timeout of the flight expires first, the call waits a little longer than that.
+        // Otherwise all waiters would load at the moment in which the flight reports its timeout.
+        let (own, theirs) = (self.wait_deadline, claim.deadline());
+        let deadline = if theirs <= own { own.max(theirs.plus(GRACE)) } else { own };
+        let overdue_at = claim.overdue_at(self.patience());
         if now >= deadline {
             self.count(Count::WaitTimeout);
             self.end_wait();
-            self.timed_out = Some(claim);
-            return None;
-        }
-        let overdue_at = claim.overdue_at(self.patience());
-        if now >= overdue_at && self.own.engine.can_leave(&claim) {
+            self.stop_waiting();
+        } else if now >= overdue_at && self.own.engine.can_leave(claim) {
             self.end_wait();
-            self.timed_out = Some(claim);
-            return None;
+            self.left = Some(Arc::clone(claim));
+        } else {
+            let wake_at = if now < overdue_at { deadline.min(overdue_at) } else { deadline };
+            let timer =
+                self.own.engine.sleep_until(self.soft_deadline.map_or(wake_at, |soft| soft.min(wake_at)));
+            self.joined.as_mut()?.wakes = Some((news, timer));
         }
-        let wake_at = if now < overdue_at { deadline.min(overdue_at) } else { deadline };
-        let timer = self.own.engine.sleep_until(self.soft_deadline.map_or(wake_at, |soft| soft.min(wake_at)));
-        Some(Step::Wait(Box::new(Waiting { finished, timer })))
+        None
     }
 
-    /// Ends the wait for a load that was made of something invalidated.
-    pub(super) fn after_outdated(&mut self, claim: &Claim) {
+    fn on_result(&mut self, claim: &Claim, result: &FlightResult) -> Option<Step<T, E>> {
         self.end_wait();
-        self.count(Count::Rejoin);
-        // If even a load that began after this call is outdated, the next one may be too.
-        if claim.id() > self.own.id() {
-            self.params.mode = LoadMode::WithoutWaiting;
+        let step = match result {
+            FlightResult::Done(outcome, record) if self.admits(claim, record) => {
+                self.on_outcome(outcome, record)
+            }
+            _ => None,
+        };
+        if !matches!(step, Some(Step::Done(_))) {
+            self.waits += 1;
         }
+        if step.is_none() && self.waits == MAX_WAITS {
+            self.count(Count::SelfLoad);
+            self.stop_waiting();
+        }
+        step
     }
 
-    /// Ends the wait for a flight and records how long it took.
-    pub(super) fn end_wait(&mut self) {
+    fn admits(&mut self, claim: &Claim, record: &Entry) -> bool {
+        let is_recent = admit::is_recent_enough(record, claim, &self.own, self.arrival);
+        if !is_recent {
+            self.count(Count::Rejoin);
+        }
+        self.survives_own_write(record) && is_recent
+    }
+
+    fn on_outcome(&mut self, outcome: &Outcome, record: &Arc<Entry>) -> Option<Step<T, E>> {
+        let answer = match outcome {
+            Outcome::Value => {
+                let read =
+                    self.read(record).map(|()| Some(Step::Done(Ok(self.loaded(record, Source::Joined)))));
+                return read.unwrap_or_else(|error| self.count_read_error(&error));
+            }
+            Outcome::Absent => Step::Absent,
+            Outcome::TimedOut(error) => Step::Done(self.or_stale(Err(Failure::Cache(error.clone())))),
+            Outcome::Failed(shared) => {
+                Step::Done(match shared.as_ref().and_then(self.request.sharing.unshare) {
+                    Some(error) => self.or_stale(Err(Failure::Loader(error))),
+                    None => Ok(self.stale_fallback()?),
+                })
+            }
+        };
+        self.own.engine.note_entry(self.own.key.as_str(), record);
+        Some(answer)
+    }
+
+    /// Leaves the flight, and records how long the call has waited.
+    fn end_wait(&mut self) {
         if let Some(joined) = self.joined.take() {
             let waited = self.own.engine.now().nanos_since(joined.since);
             self.own.engine.record_waiting(self.own.counters.as_ref(), waited);
         }
     }
 
-    /// When the call stops waiting for `claim`: after the wait timeout.
-    ///
-    /// If the load timeout of the flight expires by then, the call waits a little longer than that. Otherwise
-    /// all waiters would start loads of their own at the moment in which the flight reports its timeout.
-    pub(super) fn wait_deadline(&self, claim: &Claim, since: Tick) -> Tick {
-        let deadline = since.plus(self.own.policy.wait_timeout);
-        if claim.deadline() <= deadline { deadline.max(claim.deadline().plus(GRACE)) } else { deadline }
-    }
-
-    /// Turns the result of a joined flight into the result of this call. `None` if the call must join or lead
-    /// again.
-    pub(super) fn on_flight_result(
-        &mut self,
-        claim: &Claim,
-        result: &FlightResult,
-    ) -> Option<Result<Loaded<T>, Failure<E>>> {
-        match result {
-            FlightResult::Value(entry) if own_write::outdates_entry(self.own.key.as_str(), entry) => {
-                self.params.mode = LoadMode::InWrite;
-                None
-            }
-            FlightResult::Value(entry) if self.is_recent_enough(claim, entry) => match self.read(entry) {
-                Ok(()) => Some(Ok(self.loaded(entry, Source::Joined))),
-                Err(error) => {
-                    self.count_read_error(&error);
-                    None
-                }
-            },
-            FlightResult::Value(_) => {
-                self.count(Count::Rejoin);
-                self.since = Some(self.arrival);
-                None
-            }
-            FlightResult::Refused(error) => {
-                Some(self.stale_fallback().ok_or_else(|| Failure::Cache(error.clone())))
-            }
-            FlightResult::Failed(shared) => {
-                if let Some(stale) = self.stale_fallback() {
-                    return Some(Ok(stale));
-                }
-                if let Some(error) = shared.as_ref().and_then(|shared| (self.params.sharing.unshare)(shared))
-                {
-                    return Some(Err(Failure::Loader(error)));
-                }
-                self.after_unshared_failure();
-                None
-            }
-            FlightResult::Panicked => {
-                self.after_unshared_failure();
-                None
-            }
-            FlightResult::Absent | FlightResult::Abandoned => None,
+    /// From now on the call waits for no other load, neither here nor in another process.
+    fn stop_waiting(&mut self) {
+        self.waits = MAX_WAITS;
+        if self.request.mode == LoadMode::Shared {
+            self.request.mode = LoadMode::WithoutWaiting;
         }
-    }
-
-    /// Lets the call load itself after the second flight without a result for it. Otherwise the waiters of a
-    /// source that always fails would wait for each other, one after the other.
-    fn after_unshared_failure(&mut self) {
-        self.unshared_failures = self.unshared_failures.saturating_add(1);
-        if self.unshared_failures == 2 {
-            self.count(Count::SelfLoad);
-            self.params.mode = LoadMode::Separate;
-        }
-    }
-
-    /// Whether `claim`, which found no value, reflects every invalidation from before this call.
-    ///
-    /// A missing value has no tags, so any invalidation between the start of the flight and this call may
-    /// have been about it. In that case the call then joins only flights that began after it.
-    pub(super) fn knows_absence(&mut self, claim: &Claim) -> bool {
-        let recent = self.since.is_some()
-            || claim.read_stamp.stamp >= self.arrival
-            || planted(PlantedBug::OutdatedAbsence);
-        if !recent {
-            self.count(Count::Rejoin);
-            self.since = Some(self.arrival);
-        }
-        recent
-    }
-
-    /// Whether the value of a joined flight reflects every invalidation from before this call.
-    ///
-    /// That is so if the flight began after the call arrived. An older flight qualifies if nothing that its
-    /// value depends on was invalidated since the flight began. This includes tags that were derived from the
-    /// value, and the tags of this call, because callers of one key may declare different tags.
-    ///
-    /// It would be wrong to check only for invalidations between the start of the flight and the arrival of
-    /// the call: a tag remembers its latest invalidation only, so a later one hides an earlier one.
-    fn is_recent_enough(&self, claim: &Claim, entry: &Entry) -> bool {
-        if planted(PlantedBug::JoinerChecksArrival) {
-            return !entry.cells.last_raised_within(claim.read_stamp.stamp, self.arrival);
-        }
-        self.since.is_some()
-            || claim.read_stamp.stamp >= self.arrival
-            || (self.own.engine.validity.hold_since(&entry.cells, claim.read_stamp.stamp)
-                && self.own.cells.hold_since(claim.read_stamp.stamp))
     }
 }

@@ -1,301 +1,186 @@
-//! The state machine of a load: join a flight or lead one.
+//! A call that missed: it joins the load of another caller, or leads one.
 
 mod joined;
 
-use std::future::Future;
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
-use event_listener::EventListener;
-
-use crate::audit::Auditor;
+use self::joined::Joined;
+use super::audit::Check;
+use super::loader::Watched;
+use super::request::Extras;
+use super::{Answer, Failure, Leader, Loaded, Miss, Request, admit};
 use crate::engine::{
-    Arrival, Blocked, Claim, Edge, FlightRequest, FlightStart, LoadMode, Patience, Waiter, own_write,
+    Claim, Engine, FlightRequest, FlightStart, LoadMode, Missing, Patience, TaskScope, Writes, cycle, frame,
 };
 use crate::entry::Entry;
 use crate::entry::cached::Source;
+use crate::entry::load_policy::LoadPolicy;
+use crate::entry::options::CacheOptions;
 use crate::entry::read::ReadError;
+use crate::entry::value::MemoryValue;
 use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
-use crate::flights::FlightResult;
-use crate::load::check::Check;
-use crate::load::leader::Leader;
-use crate::load::task_scope::TaskScope;
-use crate::load::{Failure, LoadParams, Loaded};
 use crate::sync::Arc;
-use crate::time::clock::Tick;
-use crate::time::sleep::Sleep;
+use crate::tag::{Cells, Tag};
+use crate::time::clock::{Tick, nanos};
 
-/// A call that missed. [`next`](Self::next) returns what its driver must do: return, run the loader, or wait.
+/// A call waits for at most this many loads that return nothing for it. Otherwise the callers of a source
+/// that always fails would wait for each other, one after the other.
+const MAX_WAITS: u8 = 2;
+
 pub(crate) struct Call<T, E> {
     /// Begins if the call becomes a leader.
     pub(in crate::load) own: Arc<Claim>,
-    pub(in crate::load) params: LoadParams<T, E>,
+    pub(in crate::load) request: Request<T, E>,
+    pub(in crate::load) extras: Option<Box<Extras>>,
     /// The sequence number at the start of the call. Whatever was invalidated before it must not be returned.
     arrival: u64,
-    /// Join only flights that began at this sequence number or later. Set when a joined value was too old.
-    since: Option<u64>,
     /// Boxed, because most calls never wait.
     joined: Option<Box<Joined>>,
-    /// The flight for which the call has waited long enough, or must not wait. It is not joined again.
-    timed_out: Option<Arc<Claim>>,
+    /// The flight that the call has left because it takes too long. It is not joined again.
+    left: Option<Arc<Claim>>,
     rejected: Option<Arc<Entry>>,
+    /// When the wait timeout expires. It starts with the first wait.
+    wait_deadline: Tick,
     /// When the soft timeout expires. `None` after that.
     pub(in crate::load) soft_deadline: Option<Tick>,
-    /// Joined flights that failed or panicked without an error for this call.
-    unshared_failures: u8,
-    /// The loader that makes this call is a bulk load that already loads the key.
-    beside_bulk_load: bool,
+    /// Joined loads that returned nothing for this call.
+    waits: u8,
     /// The call was counted as a hit, a miss or a join.
     counted: bool,
 }
 
-/// A flight that the call waits for.
-struct Joined {
-    claim: Arc<Claim>,
-    /// Registers the wait for deadlock detection.
-    #[allow(dead_code, reason = "it acts when it is dropped")]
-    edge: Option<Edge>,
-    /// When the wait began.
-    since: Tick,
-    /// Tells the load that it is needed.
-    #[allow(dead_code, reason = "it acts when it is dropped")]
-    waiter: Waiter,
-    /// When the wait timeout expires.
-    deadline: Tick,
-}
-
-/// What the driver of a [`Call`] does next.
-pub(crate) enum Step<T, E> {
-    /// Return the result.
-    Done(Result<Loaded<T>, Failure<E>>),
+/// How the wait for a key has ended.
+pub(in crate::load) enum Step<T, E> {
+    Done(Answer<T, E>),
+    /// The bulk load of another caller has found no value for the key.
+    Absent,
     /// Take the [`leader`](Call::leader) at once, and run the loader.
     Leads,
-    /// Wait, then call [`Call::next`] again.
-    Wait(Box<Waiting>),
 }
 
-/// Ends when the joined flight has finished or a timeout of the call has expired.
-pub(crate) struct Waiting {
-    finished: EventListener,
-    timer: Sleep,
-}
-
-impl Future for Waiting {
-    type Output = ();
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        match Pin::new(&mut self.finished).poll(context) {
-            Poll::Ready(()) => Poll::Ready(()),
-            Poll::Pending => Pin::new(&mut self.timer).poll(context),
-        }
-    }
-}
-
-impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
-    /// A call whose look-up missed.
-    ///
-    /// `arrival` may be noted after the look-up: a later number only makes the check of joined values
-    /// stricter.
+impl<T: MemoryValue, E> Call<T, E> {
+    /// Validates the options of a call, and prepares its claim. `tags` are additional ones.
     #[inline]
-    pub(crate) fn new(own: Arc<Claim>, arrival: Arrival, mut params: LoadParams<T, E>) -> Self {
-        own.note_miss();
-        let is_dry_run = params.audit.is_some() && own.engine.auditor().is_some_and(Auditor::is_dry_run);
-        if (!arrival.may_share || is_dry_run) && !params.mode.reloads() {
-            params.mode = LoadMode::FromSource;
+    pub(crate) fn new(
+        miss: Miss,
+        (options, tags): (&CacheOptions, &[Tag]),
+        policy: &LoadPolicy,
+        mut request: Request<T, E>,
+    ) -> Result<Self, Box<(Missing, Error)>> {
+        let Miss { missing, namespace, arrival, mut extras } = miss;
+        let (engine, mut cells) = (&missing.engine, Cells::new(namespace));
+        engine.take_zone_cell(missing.key.as_str(), &mut cells);
+        let mut tagged = engine.validity.take_cells(&mut cells, &options.tags);
+        if !tags.is_empty() {
+            tagged = tagged.and_then(|()| engine.validity.take_cells(&mut cells, tags));
         }
-        if own_write::outdates(own.key.as_str(), &own.cells) && params.mode != LoadMode::ForceReload {
-            params.mode = LoadMode::InWrite;
-        }
-        let soft_timeout = own.policy.soft_timeout;
-        let soft_deadline = (soft_timeout != 0).then(|| own.read_stamp.at.plus(soft_timeout));
-        Self {
+        let settings =
+            match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
+                Ok(settings) => settings,
+                Err(error) => return Err(Box::new((missing, error))),
+            };
+        let at_owner = extras.as_mut().and_then(|extras| extras.at_owner.as_mut());
+        let asks_owner =
+            at_owner.map(|call| call.timeout = Duration::from_nanos(policy.wait_timeout)).is_some();
+        let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
+        let own = Claim::new::<T>(missing, cells, settings, policy, asks_owner, (parent.as_ref(), write));
+        own.note_miss(parent.as_ref());
+        request.mode = admit::load_mode(&own, arrival, request.mode);
+        Ok(Self {
+            soft_deadline: (policy.soft_timeout != 0).then(|| own.read_stamp.at.plus(policy.soft_timeout)),
             own,
-            params,
+            request,
+            extras,
             arrival: arrival.seq,
-            since: None,
             joined: None,
-            timed_out: None,
+            left: None,
             rejected: None,
-            soft_deadline,
-            unshared_failures: 0,
-            beside_bulk_load: false,
+            wait_deadline: Tick::NEVER,
+            waits: 0,
             counted: false,
-        }
+        })
     }
 
     /// Makes the call ignore `entry`, which the store holds but the caller does not accept.
-    pub(crate) fn rejecting(mut self, entry: Arc<Entry>) -> Self {
-        self.rejected = Some(entry);
+    pub(crate) fn rejecting(mut self, entry: &Arc<Entry>) -> Self {
+        self.rejected = Some(Arc::clone(entry));
         self
     }
 
-    /// Starts a background refresh of `entry`. Returns `None` if the key is already being loaded.
-    pub(crate) fn begin_refresh(mut self, entry: Arc<Entry>) -> Option<Leader<T, E>> {
-        self.rejected = Some(Arc::clone(&entry));
-        let patience = Patience::of_refresh(self.own.policy.wait_timeout);
-        match self.request_flight(patience) {
-            FlightStart::Leads => {
-                self.count(Count::Refresh);
-                Some(self.leader(Some(entry)))
-            }
-            FlightStart::Found(_) | FlightStart::Joined(_) => None,
-        }
+    /// The check, if the call is a hit that the audit checks. Then the call has no other step.
+    pub(in crate::load) fn take_check(&mut self) -> Option<Check<T>> {
+        let hit = self.extras.as_mut()?.checked.take()?;
+        Some(Check::new(&self.own, &self.request, hit, Source::Hit))
     }
 
-    /// The check, if the call is a hit that the audit checks. Then the call has no further step.
+    /// Claims the key if this is the first step, and nobody else has or wants its value. Then take the
+    /// [`leader`](Self::leader) at once.
     #[inline]
-    pub(crate) fn take_check(&mut self) -> Option<Check<T>> {
-        let audited = self.params.audit.as_mut()?;
-        let hit = audited.hit.take()?;
-        Some(audited.check(&self.own, hit, Source::Hit))
-    }
-
-    /// See [`Recursions`](crate::nested::Recursions).
-    #[inline]
-    pub(in crate::load) fn kept_by_recursion(&mut self) -> Option<Result<Loaded<T>, Failure<E>>> {
-        let mode = self.params.mode;
-        let entry = self.own.kept_by_recursion().filter(|_| mode == LoadMode::InWrite || !mode.reloads())?;
-        self.answer_with(entry)
-    }
-
-    /// Claims the key if this is the first step and nobody else wants it. Then go on as after
-    /// [`Step::Leads`].
-    #[inline]
-    pub(crate) fn claim_free_key(&mut self) -> bool {
-        let is_shared = !self.own.policy.alone && self.params.mode != LoadMode::InWrite;
-        let leads = !self.counted && is_shared && self.own.engine.claim(&self.own);
+    pub(in crate::load) fn claim_free_key(&mut self) -> bool {
+        let is_plain = !self.counted && !self.own.policy.alone && !self.own.has_kept_value();
+        let leads = is_plain && self.own.engine.claim(&self.own);
         if leads {
             self.count_call(Count::Miss, None);
         }
         leads
     }
 
-    /// The load that the call could not join, because its own loader is a part of a bulk load.
-    pub(crate) fn beside_bulk_load(&self) -> Option<Arc<Claim>> {
-        self.timed_out.clone().filter(|_| self.beside_bulk_load)
-    }
-
-    /// Advances the call and returns what its driver must do. Never blocks.
-    pub(crate) fn next(&mut self) -> Step<T, E> {
+    /// Waits until the call has an answer, or leads a load.
+    pub(in crate::load) fn poll_claim(&mut self, context: &mut Context<'_>) -> Poll<Step<T, E>> {
         loop {
-            // A single call needs a value. If a bulk load has found none, the call loads itself.
-            if let Some(step) = self.next_in_bulk() {
-                return step;
+            let step = ready!(self.poll_flight(context));
+            if let Some(step) = step.or_else(|| self.kept_by_recursion()).or_else(|| self.join_or_lead()) {
+                return Poll::Ready(step);
             }
         }
     }
 
-    /// As [`next`](Self::next), for one key of a bulk call. `None` ends the call without a value: the bulk
-    /// load of another caller has found none for this key.
-    pub(crate) fn next_in_bulk(&mut self) -> Option<Step<T, E>> {
-        loop {
-            if let Some(joined) = &self.joined {
-                let claim = Arc::clone(&joined.claim);
-                match claim.flight().result_or_wait() {
-                    // Without a value, nothing says whether the write outdates the answer.
-                    Ok(FlightResult::Absent | FlightResult::Failed(_)) if own_write::is_running() => {
-                        self.end_wait();
-                        self.params.mode = LoadMode::InWrite;
-                    }
-                    Ok(result) if result.is_answer() && !claim.suits(&self.own) => {
-                        self.after_outdated(&claim);
-                    }
-                    Ok(result) => {
-                        self.end_wait();
-                        if result.is_answer() && !matches!(result, FlightResult::Value(_)) {
-                            claim.note_no_value(|| None);
-                        }
-                        if let FlightResult::Absent = result
-                            && self.knows_absence(&claim)
-                        {
-                            return None;
-                        }
-                        if let Some(result) = self.on_flight_result(&claim, result) {
-                            return Some(Step::Done(result));
-                        }
-                    }
-                    Err(finished) => {
-                        if let Some(result) = self.stored_by_rival(&claim) {
-                            return Some(Step::Done(result));
-                        }
-                        if let Some(step) = self.wait_for(claim, finished) {
-                            return Some(step);
-                        }
-                    }
-                }
-            }
-            if let Some(step) = self.join_or_lead() {
-                return Some(step);
-            }
-        }
-    }
-
-    /// How long the call waits for a load.
-    fn patience(&self) -> Patience {
-        let usual = self.own.engine.load_times(self.own.counters.as_ref()).usual();
-        Patience::new(usual, self.own.policy.wait_timeout)
-    }
-
-    /// The value of another load of the key that has ended before `claim`.
-    fn stored_by_rival(&mut self, claim: &Claim) -> Option<Result<Loaded<T>, Failure<E>>> {
-        if !claim.has_rivals {
-            return None;
-        }
-        let entry = self.own.engine.stored_by_rival(&self.own, &self.flight_request(self.patience()))?;
-        self.on_found(entry)
-    }
-
-    fn flight_request(&self, patience: Patience) -> FlightRequest {
-        FlightRequest {
-            since: self.since,
-            mode: if self.own.policy.alone { LoadMode::Unshared } else { self.params.mode },
-            rejected: self.rejected.clone(),
-            timed_out: self.timed_out.clone(),
-            patience,
-            answers_peer: TaskScope::answers_peer(),
-        }
-    }
-
-    fn request_flight(&mut self, patience: Patience) -> FlightStart {
-        let (engine, request) = (Arc::clone(&self.own.engine), self.flight_request(patience));
-        engine.begin(&mut self.own, &request)
-    }
-
-    /// `refreshes` is the entry that callers get during a background refresh.
+    /// `watched` is the async call that polls the load.
     #[inline]
-    pub(crate) fn leader(&mut self, refreshes: Option<Arc<Entry>>) -> Leader<T, E> {
-        let reloads = self.rejected.is_some() || self.params.mode.reloads();
-        Leader::new(Arc::clone(&self.own), self.params.take(), refreshes, reloads)
+    pub(in crate::load) fn leader(&mut self, watched: Option<&Watched>) -> Leader<T, E> {
+        watched.inspect(|watched| watched.show_in(&self.own));
+        let reloads = self.rejected.is_some() || self.request.mode.reloads();
+        Leader::new(Arc::clone(&self.own), (self.request.take(), self.extras.take()), None, reloads)
     }
 
-    /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on in
-    /// [`next`](Self::next).
+    /// The leader of a key that has other loads too, unless these show that it needs itself.
+    pub(in crate::load) fn checked_leader(
+        &mut self,
+        watched: Option<&Watched>,
+    ) -> Result<Leader<T, E>, Error> {
+        let leader = self.leader(watched);
+        let cycle = cycle(std::slice::from_ref(&self.own)).inspect(|_| self.count(Count::Cycle));
+        cycle.map_or(Ok(leader), Err)
+    }
+
+    /// Starts a background refresh of `entry`. Returns `None` if the key is already being loaded.
+    pub(in crate::load) fn refresh_leader(mut self, entry: Arc<Entry>) -> Option<Leader<T, E>> {
+        Arc::get_mut(&mut self.own)?.leave_caller();
+        self.rejected = Some(Arc::clone(&entry));
+        let FlightStart::Leads = self.request_flight(Patience::of_refresh(self.own.policy.wait_timeout))
+        else {
+            return None;
+        };
+        self.count(Count::Refresh);
+        Some(Leader::new(self.own, (self.request, self.extras), Some(entry), true))
+    }
+
+    /// See [`Recursions`](crate::nested::Recursions).
+    fn kept_by_recursion(&mut self) -> Option<Step<T, E>> {
+        let mode = self.request.mode;
+        let entry =
+            (mode == LoadMode::InWrite || !mode.reloads()).then(|| self.own.kept_by_recursion())??;
+        self.answer_with(entry)
+    }
+
+    /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on.
     fn join_or_lead(&mut self) -> Option<Step<T, E>> {
-        if self.params.mode == LoadMode::InWrite
-            && let Some(cycle) = self.own.cycle_in_write()
-        {
-            return Some(self.in_cycle(cycle));
-        }
         match self.request_flight(self.patience()) {
-            FlightStart::Found(entry) => self.on_found(entry).map(Step::Done),
+            FlightStart::Found(entry) => self.on_found(entry),
             FlightStart::Joined(claim) => {
-                match Edge::join(&claim) {
-                    Ok(edge) => {
-                        // Before it is counted, so that a thread that sees the counter can rely on the
-                        // waiter.
-                        let waiter = Waiter::new(&claim);
-                        self.count_call(Count::Join, None);
-                        let since = self.own.engine.now();
-                        let deadline = self.wait_deadline(&claim, since);
-                        self.joined = Some(Box::new(Joined { claim, edge, since, waiter, deadline }));
-                    }
-                    Err(Blocked::ByBulkLoad) => {
-                        self.beside_bulk_load = true;
-                        self.timed_out = Some(claim);
-                    }
-                    Err(Blocked::Cycle(cycle)) => return Some(self.in_cycle(cycle)),
-                }
+                self.join(claim);
                 None
             }
             FlightStart::Leads => {
@@ -308,47 +193,66 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         }
     }
 
-    fn in_cycle(&mut self, cycle: Error) -> Step<T, E> {
-        self.count_call(Count::Join, None);
-        self.count(Count::Cycle);
-        Step::Done(Err(Failure::Cache(cycle)))
+    /// How long the call waits for one load.
+    fn patience(&self) -> Patience {
+        let usual = self.own.engine.load_times(self.own.counters.as_ref()).usual();
+        Patience::new(usual, self.own.policy.wait_timeout)
+    }
+
+    fn flight_request(&self, patience: Patience) -> FlightRequest {
+        let mode = if self.own.policy.alone { LoadMode::Unshared } else { self.request.mode };
+        // A recursion gets private values of its own loads. Without them it would take exponential time.
+        let is_shared = mode == LoadMode::Shared || (mode == LoadMode::InWrite && self.own.is_in_recursion());
+        FlightRequest {
+            joins: is_shared && self.waits < MAX_WAITS,
+            needs_later: self.waits > 0,
+            mode,
+            rejected: self.rejected.clone(),
+            timed_out: self.left.clone(),
+            patience,
+            answers_peer: TaskScope::answers_peer(),
+        }
+    }
+
+    fn request_flight(&mut self, patience: Patience) -> FlightStart {
+        let (engine, request) = (Arc::clone(&self.own.engine), self.flight_request(patience));
+        engine.begin(&mut self.own, &request)
     }
 
     /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use
     /// it.
-    fn on_found(&mut self, entry: Arc<Entry>) -> Option<Result<Loaded<T>, Failure<E>>> {
-        if own_write::outdates_entry(self.own.key.as_str(), &entry) {
-            self.params.mode = LoadMode::InWrite;
-            return None;
-        }
-        self.answer_with(entry)
+    fn on_found(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
+        self.survives_own_write(&entry).then(|| self.answer_with(entry))?
     }
 
-    fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Result<Loaded<T>, Failure<E>>> {
-        match self.read(&entry) {
-            Ok(()) => {
-                self.count_call(Count::Hit, Some(&entry));
-                Some(Ok(self.loaded(&entry, Source::Hit)))
-            }
-            Err(error) => {
-                if let ReadError::Failure(shared) = &error
-                    && let Some(error) = (self.params.sharing.unshare)(shared)
-                {
-                    self.count_call(Count::Hit, Some(&entry));
-                    self.own.engine.note_entry(self.own.key.as_str(), &entry);
-                    return Some(Err(Failure::Loader(error)));
-                }
-                self.count_read_error(&error);
-                self.rejected = Some(entry);
-                None
-            }
+    /// If not, the call reads the result of that write back from the source.
+    fn survives_own_write(&mut self, entry: &Entry) -> bool {
+        let is_outdated = admit::is_outdated_by_own_write(self.own.key.as_str(), entry);
+        if is_outdated {
+            self.request.mode = LoadMode::InWrite;
         }
+        !is_outdated
+    }
+
+    fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
+        let answer = match self.read(&entry) {
+            Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
+            Err(ReadError::Failure(shared)) => (self.request.sharing.unshare)(&shared).map(|error| {
+                self.own.engine.note_entry(self.own.key.as_str(), &entry);
+                Err(Failure::Loader(error))
+            }),
+            Err(error) => self.count_read_error(&error),
+        };
+        match answer {
+            Some(_) => self.count_call(Count::Hit, Some(&entry)),
+            None => self.rejected = Some(entry),
+        }
+        answer.map(Step::Done)
     }
 
     /// Reads the value of an entry as a `T`.
     pub(in crate::load) fn read(&self, entry: &Entry) -> Result<(), ReadError> {
-        let version = self.own.settings.version;
-        entry.stored.read(&self.params.format, self.own.engine.codec(), version).map(drop)
+        entry.stored.read(&self.request.format, self.own.engine.codec(), self.request.version).map(drop)
     }
 
     /// The value of an entry. It must have been [read](Self::read) before.
@@ -361,36 +265,54 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// nothing from the second time on, so that a call which joins several flights is counted once.
     #[inline]
     fn count_call(&mut self, count: Count, entry: Option<&Entry>) {
-        if !self.counted {
-            self.counted = true;
-            self.count(count);
-            let key = self.own.key.as_ref();
-            let kind = match entry {
-                Some(entry) => {
-                    entry.note_hits(1);
-                    CacheEventKind::Hit
-                }
-                None => {
-                    // A dry run reports why the cache would have missed.
-                    let is_forced = match self.params.mode {
-                        LoadMode::FromSource => !self.own.engine.auditor().is_some_and(Auditor::is_dry_run),
-                        mode => mode.reloads(),
-                    };
-                    self.own.engine.record_miss(self.own.counters.as_ref(), key, is_forced);
-                    CacheEventKind::Miss
-                }
-            };
-            self.own.engine.report_read(kind, key, entry);
+        if std::mem::replace(&mut self.counted, true) {
+            return;
         }
+        self.count(count);
+        let (engine, key) = (&self.own.engine, self.own.key.as_ref());
+        if let Some(entry) = entry {
+            entry.note_hits(1);
+            return engine.report_read(CacheEventKind::Hit, key, Some(entry));
+        }
+        // A dry run reports why the cache would have missed.
+        let is_forced = match self.request.mode {
+            LoadMode::FromSource => !admit::is_dry_run(engine),
+            mode => mode.reloads(),
+        };
+        engine.record_miss(self.own.counters.as_ref(), key, is_forced);
+        engine.report_read(CacheEventKind::Miss, key, None);
     }
 
-    fn count_read_error(&self, error: &ReadError) {
-        if let Some(count) = error.counts_as() {
-            self.count(count);
-        }
+    fn count_read_error<A>(&self, error: &ReadError) -> Option<A> {
+        self.count(error.counts_as()?);
+        None
     }
 
-    pub(crate) fn count(&self, count: Count) {
+    pub(in crate::load) fn count(&self, count: Count) {
         self.own.count(count);
+    }
+}
+
+/// A call inside a loader that waits. If it is cancelled, what the loader returns instead expires as after an
+/// error.
+pub(in crate::load) struct Unanswered(Option<(Arc<Engine>, Tick)>);
+
+impl Unanswered {
+    pub(in crate::load) fn new(own: &Claim) -> Self {
+        let ttl = own.settings.after_failure().ttl.filter(|_| frame::is_tracked());
+        Self(ttl.map(|ttl| (Arc::clone(&own.engine), own.read_stamp.at.plus(nanos(ttl)))))
+    }
+
+    pub(in crate::load) fn answer<A>(mut self, answer: A) -> A {
+        self.0 = None;
+        answer
+    }
+}
+
+impl Drop for Unanswered {
+    fn drop(&mut self) {
+        if let Some((engine, end)) = &self.0 {
+            frame::with_reads(|reads| reads.note(|all| all.add_end(engine.ledger(), *end)));
+        }
     }
 }

@@ -39,10 +39,10 @@ mod table;
 
 use super::Memory;
 use crate::entry::Entry;
+use crate::entry::validity::Validity;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CompactKey, KeyParts};
 use crate::sync::{Arc, Ordering, StaticU64};
-use crate::validity::Validity;
 
 pub(super) use key_versions::{Changing, KeyVersions};
 pub(crate) use pace::is_offer_due;

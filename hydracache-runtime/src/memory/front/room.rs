@@ -17,10 +17,10 @@
 use std::sync::atomic::AtomicU32;
 
 use crate::entry::Entry;
+use crate::entry::validity::next_id;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::store::Store;
+use crate::memory::store::Store;
 use crate::sync::{Arc, AtomicU64, Ordering, cores};
-use crate::validity::next_id;
 
 /// The part of the capacity that all fronts may keep.
 const SHARE: u64 = 16;

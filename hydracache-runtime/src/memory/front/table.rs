@@ -12,9 +12,9 @@ use super::room::{MAX_SLOTS, Place, Room};
 use super::slot::{HITS, Slot};
 use super::{KeySpace, Noted};
 use crate::entry::Entry;
+use crate::entry::validity::sources_read;
 use crate::key::{CompactKey, KeyParts, KeyRest};
 use crate::sync::{Arc, Ordering, StaticU64, thread_local};
-use crate::validity::sources_read;
 
 /// Raised when all threads must clear their fronts.
 static CLEARINGS: StaticU64 = StaticU64::new(0);

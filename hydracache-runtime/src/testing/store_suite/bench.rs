@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, EntryParts};
 use crate::key::KeyRef;
-use crate::store::{Displaced, Store};
+use crate::memory::store::{Displaced, Store};
 use crate::tag::Cells;
 use crate::time::clock::Tick;
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::bench::{Bench, Make, key, release};
 use crate::key::KeyRef;
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 
 fn name(number: usize) -> String {
     format!("key:{number}")

@@ -91,7 +91,7 @@ macro_rules! store_suite {
 
 #[cfg(test)]
 mod built_in {
-    use crate::store::{Capacity, ClockStore, S3FifoStore, TinyLfuStore};
+    use crate::memory::store::{Capacity, ClockStore, S3FifoStore, TinyLfuStore};
 
     fn in_entries(entries: u64) -> Capacity {
         let estimated_entries = usize::try_from(entries).expect("the capacity of a test is small");

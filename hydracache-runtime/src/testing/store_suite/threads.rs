@@ -6,7 +6,7 @@
 use std::thread;
 
 use super::bench::{Bench, Make, key, release};
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 
 const THREADS: usize = 4;
 const ROUNDS: usize = 2_000;

@@ -15,6 +15,7 @@ pub struct TaskReceiver {
 }
 
 impl TaskReceiver {
+    /// The wrapped value.
     pub fn new(messages: mpsc::Receiver<CacheInvalidationReceive>, task: JoinHandle<()>) -> Self {
         Self { messages, task }
     }

@@ -50,36 +50,37 @@ impl Flight {
     }
 }
 
-/// The result of a flight, as the waiters see it.
-pub(crate) enum FlightResult {
-    /// A value. It may or may not have been stored.
-    Value(Arc<Entry>),
-    /// The loader failed. Contains a copy of the error if it can be copied.
-    Failed(Option<SharedError>),
-    /// The cache ended the load, for example at the load timeout.
-    Refused(Error),
+/// How a loader has returned.
+#[derive(Clone)]
+pub(crate) enum Outcome {
+    Value,
     /// A bulk loader returned nothing for the key.
     Absent,
+    /// The loader failed. Contains a copy of the error if it can be copied.
+    Failed(Option<SharedError>),
+    /// The cache has stopped the load at its timeout.
+    TimedOut(Error),
+}
+
+/// The result of a flight, as the waiters see it.
+pub(crate) enum FlightResult {
+    /// An outcome with its record: what it depends on, when it expires, and the value if there is one.
+    Done(Outcome, Arc<Entry>),
     /// The loader panicked.
     Panicked,
-    /// There is no result, because the leader was dropped.
+    /// The leader was dropped, or its outcome is private.
     Abandoned,
 }
 
 impl FlightResult {
-    /// Whether the loader has returned it.
-    pub(crate) fn is_answer(&self) -> bool {
-        matches!(self, Self::Value(_) | Self::Failed(_) | Self::Absent)
-    }
-
     /// Why the key is absent after a load with this result, if nothing was stored. `has_entry`: there was
     /// something to store.
     pub(crate) fn absence(&self, has_entry: bool) -> Option<MissReason> {
         match self {
-            Self::Value(_) if has_entry => Some(MissReason::Overtaken),
-            Self::Value(_) | Self::Absent => Some(MissReason::NotStored),
-            Self::Failed(_) | Self::Refused(_) | Self::Panicked => Some(MissReason::Error),
-            // The caller was cancelled, which says nothing about the key.
+            Self::Done(Outcome::Value, _) if has_entry => Some(MissReason::Overtaken),
+            Self::Done(Outcome::Value | Outcome::Absent, _) => Some(MissReason::NotStored),
+            Self::Done(..) | Self::Panicked => Some(MissReason::Error),
+            // That says nothing about the key.
             Self::Abandoned => None,
         }
     }

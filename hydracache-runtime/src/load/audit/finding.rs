@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use super::key_ops::Function;
-use super::round::Round;
-use crate::audit::{AuditFinding, Auditor, Comparison, Mode, Suspect};
+use crate::audit::{AuditFinding, AuditScope, Auditor, Comparison, Mode, Suspect};
 use crate::engine::Claim;
+use crate::engine::frame::audit_scope;
 use crate::entry::cached::Source;
 use crate::entry::{Entry, StoredBy};
+use crate::load::key_ops::Function;
 use crate::nested::{Reads, family};
 use crate::observe::journal::{self, Author, Happened, Scope};
 use crate::sync::Arc;
@@ -31,7 +31,7 @@ pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &
 pub(super) struct Answer {
     pub(super) claim: Arc<Claim>,
     pub(super) entry: Arc<Entry>,
-    pub(super) round: Arc<Round>,
+    pub(super) round: Arc<AuditScope>,
     /// What the loader reads of caches. Only a test of an independent function needs it.
     pub(super) reads: Option<Arc<Reads>>,
     source: Source,
@@ -47,10 +47,9 @@ impl Answer {
         source: Source,
         function: Option<&'static dyn Function>,
     ) -> Self {
-        let round = Round::current().unwrap_or_default();
+        let round = audit_scope().unwrap_or_default();
         let is_test = claim.engine.auditor().is_some_and(|auditor| auditor.settings.mode == Mode::Test);
-        let reads = (is_test && claim.settings.independent)
-            .then(|| Reads::new(claim.engine.ledger(), claim.key.hash_value()));
+        let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.ledger()));
         Self {
             claim: Arc::clone(claim),
             entry,

@@ -1,46 +1,67 @@
 //! Values that another process has loaded: in the second tier, or at the owner of the key.
 
-use super::build::Found;
-use super::check::is_due;
-use super::leader::Leader;
-use super::params::Failure;
-use super::{Loaded, commit};
+use super::Leader;
+use super::record::Found;
 use crate::cluster::{PeerCall, PeerValue, Session};
-use crate::engine::{Claim, LoadMode, SecondTier, TierAnswer, TierLookup, own_write};
+use crate::engine::flights::FlightResult;
+use crate::engine::{Claim, LoadMode, SecondTier, TierAnswer, TierLookup};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::encoding::PostcardCodec;
 use crate::event::{Count, Obstacle};
-use crate::flights::FlightResult;
 use crate::key::is_private;
+use crate::load::audit::{Check, is_due};
+use crate::load::{Loaded, admit};
 use crate::sync::Arc;
 
 impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
-    /// Whether a value that another process has loaded is not good enough.
-    fn needs_source(&self) -> bool {
-        let (claim, may_add_tags) = (&self.claim, self.params.value_hook.is_some());
-        self.reloads
-            || claim.engine.is_in_doubt(claim.key.as_str(), &claim.cells)
-            || (may_add_tags && (claim.engine.doubts_any_tag() || own_write::outdates_any_tag()))
+    /// Whether the value may exist in the second tier, or at the owner of the key.
+    #[inline]
+    pub(in crate::load) fn may_look_remotely(&self) -> bool {
+        self.claim.engine.second_tier().is_some()
+            || self.extras.as_ref().is_some_and(|all| all.at_owner.is_some())
+    }
+
+    /// `None`: the loader must run.
+    pub(in crate::load) async fn look_remotely(&mut self) -> Option<Loaded<T>> {
+        match self.extras.as_mut().and_then(|extras| extras.at_owner.take()) {
+            Some(call) => self.ask_owner(call).await,
+            None => self.look_in_tier(true).await,
+        }
+    }
+
+    /// The audit checks a value of another process like a hit.
+    pub(in crate::load) fn check_of(&self, found: &Loaded<T>) -> Option<Check<T>> {
+        let entry = found
+            .entry()
+            .filter(|_| is_due(&self.claim.engine, self.request.function, self.claim.key.as_ref()))?;
+        Some(Check::new(&self.claim, &self.request, Arc::clone(entry), found.origin().source))
+    }
+
+    /// Whether a value that another process has loaded is not good enough. `may_depend`: it may be made of
+    /// other values.
+    fn needs_source(&self, may_depend: bool) -> bool {
+        let may_add_tags = self.request.has_tags_of_value();
+        self.reloads || admit::distrusts_remote(&self.claim, &self.writes, may_add_tags, may_depend)
     }
 
     /// Looks for the value in the second tier, if there is one. `None`: the loader must run.
     ///
     /// `alone`: the load serves no other key. Loads of several keys do not wait for other processes, which
     /// may wait for them.
-    pub(crate) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
-        let engine = self.engine();
+    pub(in crate::load) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
+        let engine = Arc::clone(&self.claim.engine);
         let tier = engine.second_tier()?;
         if let Some(entry) = self.wait_for_lease(tier).await {
             // The waiters look again, and find the entry too.
-            self.claim.finish(None, FlightResult::Abandoned);
+            self.claim.abandon(FlightResult::Abandoned);
             engine.note_entry(self.claim.key.as_str(), &entry);
             let age = engine.now().since(entry.created);
             return Some(Loaded::new(entry, Source::Joined, age));
         }
         let mut value = None;
         let looked = {
-            let (claim, format): (&Claim, _) = (&self.claim, self.params.format);
+            let (claim, format): (&Claim, _) = (&self.claim, self.request.format);
             let fingerprint = format.fingerprint(claim.settings.version);
             if fingerprint.is_some() && is_private(claim.key.as_str()) {
                 claim.report_obstacle(Obstacle::Namesake, &"another function has the same name");
@@ -55,38 +76,41 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 key: claim.key.as_str(),
                 fingerprint,
                 tags: &tags,
-                may_add_tags: self.params.value_hook.is_some(),
-                reloads: self.needs_source() || self.claim.refreshes.is_some(),
-                waits: alone && self.params.mode != LoadMode::WithoutWaiting,
+                may_add_tags: self.request.has_tags_of_value(),
+                reloads: self.needs_source(false),
+                waits: alone && self.may_wait(),
             };
             tier.look(&engine, lookup, &mut decodes).await
         };
         match looked {
             TierAnswer::Load(write) => self.tier_write = write,
             // What it was made of may still change.
-            TierAnswer::Found(found)
-                if !found.inner.is_empty() && (engine.doubts_anything() || own_write::is_running()) => {}
+            TierAnswer::Found(found) if !found.inner.is_empty() && self.needs_source(true) => {}
             TierAnswer::Found(found) => {
                 let value = value.expect("the tier finds only values that were decoded");
-                return Some(commit(self, value, Found::InTier(Box::new(found))));
+                return Some(self.commit_value(value, Found::InTier(Box::new(found))));
             }
         }
         self.claim.begin_load();
         None
     }
 
+    /// A hedged load would wait for the claim of the load that it has left.
+    fn may_wait(&self) -> bool {
+        self.request.mode != LoadMode::WithoutWaiting && !self.claim.is_hedge
+    }
+
     /// The entry of the last load, if it could not be used yet because the tier had to confirm the tags of
     /// its value. A new load would begin that wait again, so a busy key would never be cached.
     async fn wait_for_lease(&mut self, tier: &SecondTier) -> Option<Arc<Entry>> {
-        let wants_source = self.needs_source() || self.claim.refreshes.is_some() || own_write::is_running();
-        if self.params.value_hook.is_none() || wants_source || self.params.mode == LoadMode::WithoutWaiting {
+        if !self.request.has_tags_of_value() || self.needs_source(true) || !self.may_wait() {
             return None;
         }
         let (engine, key) = (&self.claim.engine, self.claim.key.as_ref());
         let near = engine.peek_valid(key)?.near().filter(|near| near.expects_markers()).cloned()?;
         tier.wait_for_markers(&near).await;
         let entry = engine.peek_valid(key).filter(|entry| entry.is_fresh(|| engine.now()))?;
-        (entry.stored.decoded(&self.params.format).is_some() && !self.needs_source()).then_some(entry)
+        (entry.stored.decoded(&self.request.format).is_some() && !self.needs_source(true)).then_some(entry)
     }
 
     /// Asks the owner of the key for the value. `None`: the loader must run.
@@ -94,14 +118,14 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// The claim has begun before, so an invalidation that arrives meanwhile keeps the value out of the
     /// cache.
     async fn ask_owner(&mut self, call: PeerCall) -> Option<Loaded<T>> {
-        let engine = self.engine();
+        let engine = Arc::clone(&self.claim.engine);
         let loads = engine.session().and_then(Session::loads);
-        if let Some(loads) = loads.filter(|_| !self.needs_source() && !own_write::is_running()) {
+        if let Some(loads) = loads.filter(|_| !self.needs_source(true)) {
             match loads.load(call).await {
                 Ok(sent) => {
                     if let Some(value) = self.read_answer(&sent) {
                         self.claim.count(Count::OwnerLoad);
-                        return Some(commit(self, value, Found::AtOwner(Box::new(sent))));
+                        return Some(self.commit_value(value, Found::AtOwner(Box::new(sent))));
                     }
                 }
                 Err(error) => {
@@ -121,37 +145,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             claim.report_obstacle(Obstacle::Arguments, &why);
             return None;
         }
-        let decoded = self.params.format.decode(sent.value(), &PostcardCodec, claim.settings.version);
+        let decoded = self.request.format.decode(sent.value(), &PostcardCodec, claim.settings.version);
         decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok()
-    }
-
-    /// Lets the audit check a value that was found elsewhere, like a hit.
-    pub(super) async fn check_found(
-        &self,
-        found: Loaded<T>,
-        load: impl Future<Output = Result<T, E>>,
-    ) -> Result<Loaded<T>, Failure<E>> {
-        let engine = &self.claim.engine;
-        if let (Some(audited), Some(auditor), Some(entry)) =
-            (&self.params.audit, engine.auditor(), found.entry())
-            && is_due(engine, auditor, audited.function, self.claim.key.as_ref())
-        {
-            let check = audited.check(&self.claim, entry.clone(), found.origin().source);
-            return check.run(load, None).await.map_err(Failure::Loader);
-        }
-        Ok(found)
-    }
-
-    /// Whether the value may exist elsewhere: in the second tier, or at the owner of the key.
-    #[inline]
-    pub(super) fn may_look_elsewhere(&self) -> bool {
-        self.params.at_owner.is_some() || self.claim.engine.second_tier().is_some()
-    }
-
-    pub(super) async fn look_elsewhere(&mut self) -> Option<Loaded<T>> {
-        match self.params.at_owner.take() {
-            Some(call) => self.ask_owner(*call).await,
-            None => self.look_in_tier(true).await,
-        }
     }
 }

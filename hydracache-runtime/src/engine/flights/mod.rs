@@ -2,8 +2,10 @@
 
 mod dismissal;
 mod flight;
+mod progress;
 mod table;
 
 pub(crate) use dismissal::Dismissal;
-pub(crate) use flight::{Flight, FlightResult};
+pub(crate) use flight::{Flight, FlightResult, Outcome};
+pub(crate) use progress::{POLL_DELAY, Progress, Watcher};
 pub(crate) use table::{Flights, Shard, Slot};

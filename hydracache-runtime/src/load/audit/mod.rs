@@ -3,18 +3,23 @@
 //! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under
 //! suspicion.
 
+mod finding;
+
 use std::any::Any;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
-use super::finding::{Answer, name_of};
+use self::finding::{Answer, name_of};
 use super::key_ops::Function;
 use super::loaded::Loaded;
-use super::round::Round;
-use crate::audit::{Auditor, Compare, Comparison, Mode};
-use crate::engine::{Claim, Engine};
+use super::loader::LoaderFrame;
+use super::request::{Failure, Request};
+use crate::audit::{Compare, Comparison, Mode};
+use crate::engine::frame::audit_scope;
+use crate::engine::{Claim, Engine, Frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::value::MemoryValue;
@@ -26,64 +31,52 @@ use crate::time::sleep::{first_of, system_sleep};
 /// How long a sample waits for a source that is usually fast. Its caller could have the answer already.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What a call knows for the audit. Exists only if its cache has one.
-#[derive(Debug)]
-pub(crate) struct Audited<T> {
-    pub(crate) function: Option<&'static dyn Function>,
-    pub(crate) compare: Option<Compare<T>>,
-    /// The entry of a hit that is checked.
-    pub(crate) hit: Option<Arc<Entry>>,
-}
-
 /// Whether the next hit of a cache may be checked, for paths that cannot load.
 #[inline]
 pub(crate) fn may_be_due(engine: &Engine) -> bool {
-    engine.auditor().is_some_and(|auditor| auditor.is_due() || Round::current().is_some())
+    engine.auditor().is_some_and(|auditor| auditor.is_due() || audit_scope().is_some())
 }
 
 /// Whether to check this answer.
-pub(super) fn is_due(
-    engine: &Engine,
-    auditor: &Auditor,
-    function: Option<&dyn Function>,
-    key: KeyRef<'_>,
-) -> bool {
+#[inline]
+pub(super) fn is_due(engine: &Engine, function: Option<&dyn Function>, key: KeyRef<'_>) -> bool {
+    let Some(auditor) = engine.auditor() else { return false };
     // In a dry run, each call runs its loader anyway.
     auditor.is_dry_run()
-        || (Round::current().map_or_else(|| auditor.is_due(), |round| round.is_new(key.hash()))
+        || (audit_scope().map_or_else(|| auditor.is_due(), |round| round.is_new(key.hash()))
             && auditor.admits(name_of(function, key.as_str()), engine.now())
             && function.is_none_or(Function::is_audited))
 }
 
-pub(crate) struct Check<T> {
+pub(super) struct Check<T> {
     answer: Answer,
     compare: Option<Compare<T>>,
     cached: Loaded<T>,
     began: Instant,
 }
 
-impl<T> Audited<T> {
-    pub(super) fn check(&self, claim: &Arc<Claim>, entry: Arc<Entry>, source: Source) -> Check<T>
-    where
-        T: MemoryValue,
-    {
-        let cached = Loaded::new(Arc::clone(&entry), source, claim.engine.now().since(entry.created));
-        Check {
-            answer: Answer::new(claim, entry, source, self.function),
-            compare: self.compare,
-            cached,
-            began: Instant::now(),
-        }
-    }
-}
-
 impl<T: MemoryValue> Check<T> {
+    pub(super) fn new<E>(
+        claim: &Arc<Claim>,
+        request: &Request<T, E>,
+        entry: Arc<Entry>,
+        source: Source,
+    ) -> Self {
+        let cached = Loaded::new(Arc::clone(&entry), source, claim.engine.now().since(entry.created));
+        let answer = Answer::new(claim, entry, source, request.function);
+        Self { answer, compare: request.compare, cached, began: Instant::now() }
+    }
+
+    pub(super) fn key(&self) -> &crate::key::StoreKey {
+        &self.answer.claim.key
+    }
+
     /// Returns the cached value, or in a dry run the result of `load`. `again` runs the loader once more.
     pub(super) async fn run<E, F: Future<Output = Result<T, E>>>(
         self,
         load: F,
         again: Option<F>,
-    ) -> Result<Loaded<T>, E> {
+    ) -> Result<Loaded<T>, Failure<E>> {
         if !self.is_wanted() {
             return Ok(self.cached);
         }
@@ -103,10 +96,10 @@ impl<T: MemoryValue> Check<T> {
     }
 
     /// As [`run`](Self::run), for the hits of a bulk call.
-    pub(crate) async fn run_all<K: Clone + Eq + std::hash::Hash, E, M: IntoIterator<Item = (K, T)>>(
+    pub(super) async fn run_all<K: Clone + Eq + std::hash::Hash, E, M: IntoIterator<Item = (K, T)>>(
         mut checks: Vec<(K, Self)>,
         load: impl Future<Output = Result<M, E>>,
-    ) -> Result<Vec<(K, T)>, E> {
+    ) -> Result<Vec<(K, T)>, Failure<E>> {
         let (round, reads) = (Arc::clone(&checks[0].1.answer.round), checks[0].1.answer.reads.clone());
         for (_, check) in &mut checks {
             check.answer.round = Arc::clone(&round);
@@ -138,12 +131,15 @@ impl<T: MemoryValue> Check<T> {
     }
 
     /// `None` if the loader fails, except in a dry run. A sample also survives a loader that hangs or panics.
-    async fn load<V, E>(&self, load: impl Future<Output = Result<V, E>>) -> Result<Option<V>, E> {
-        let (Answer { claim, round, reads, .. }, mut load) = (&self.answer, Box::pin(load));
+    async fn load<V, E>(&self, load: impl Future<Output = Result<V, E>>) -> Result<Option<V>, Failure<E>> {
+        let Answer { claim, round, reads, .. } = &self.answer;
+        // No entry depends on what this loader reads.
+        let mut load =
+            LoaderFrame::new(Frame::current().for_audit(round).tracking_in(reads.as_ref())).begin(|| load);
         let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
         claim.count(Count::AuditLoad);
         let load = poll_fn(|context| {
-            let mut poll = || round.enter(reads.as_ref(), || load.as_mut().poll(context)).map(Some);
+            let mut poll = || Pin::new(&mut load).poll(context).map(Some);
             if is_sample { catch_unwind(AssertUnwindSafe(poll)).unwrap_or(Poll::Ready(None)) } else { poll() }
         });
         let result = if is_sample {
@@ -151,7 +147,7 @@ impl<T: MemoryValue> Check<T> {
         } else {
             load.await
         };
-        result.filter(|result| result.is_ok() || self.is_dry_run()).transpose()
+        result.filter(|result| result.is_ok() || self.is_dry_run()).transpose().map_err(Failure::Loader)
     }
 
     /// How long all runs of a sample may take together.

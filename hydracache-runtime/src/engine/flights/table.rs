@@ -36,9 +36,9 @@ pub(crate) struct Slot<C> {
     pub(crate) epoch: u64,
     /// Loads and write intents.
     users: u32,
-    /// The latest load whose value was refused, as a [`reading`](crate::validity::ReadStamp::reading).
+    /// The latest load that has returned an answer, as a [`reading`](crate::entry::validity::ReadStamp::reading).
     /// Earlier loads are outdated.
-    refused: u64,
+    answered: u64,
     /// The load that new callers join.
     pub(crate) current: Option<C>,
     /// Open write intents. They count as users too.
@@ -70,13 +70,18 @@ impl<C> Slot<C> {
     }
 
     fn new(key: StoreKey) -> Self {
-        Self { key, epoch: 0, refused: 0, users: 0, current: None, intents: 0, contested: false }
+        Self { key, epoch: 0, answered: 0, users: 0, current: None, intents: 0, contested: false }
+    }
+
+    /// Outdates the loads that began before this one. Its entry cannot do that: it may be evicted first.
+    pub(crate) fn note_answer(&mut self, reading: u64) {
+        self.answered = self.answered.max(reading);
     }
 
     /// Whether the value of a load may still be stored: the key was not written since its epoch, and no later
-    /// load was refused.
+    /// load has answered.
     pub(crate) fn allows(&self, epoch: u64, reading: u64) -> bool {
-        epoch == self.epoch && reading >= self.refused
+        epoch == self.epoch && reading >= self.answered
     }
 }
 
@@ -141,22 +146,12 @@ impl<C> Shard<C> {
         }
     }
 
-    /// Records that a load of `key` was stored. If a write intent is open, nobody knows whether the load read
+    /// Records that a load of `key` has changed the store. If a write intent is open, nobody knows whether the load read
     /// the source before or after that write, so the intent must not store its value.
     pub(crate) fn note_load(&mut self, key: KeyRef<'_>) {
         if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
             slot.epoch += 1;
         }
-    }
-
-    /// Records that the value of a load must not be stored. Loads of the key that read the source earlier
-    /// will not be stored either, because their values are older. The same applies to open write intents, as
-    /// in [`note_load`](Self::note_load).
-    pub(crate) fn note_refusal(&mut self, key: KeyRef<'_>, reading: u64) {
-        if let Some(slot) = self.slot(key) {
-            slot.refused = slot.refused.max(reading);
-        }
-        self.note_load(key);
     }
 
     /// Opens a write intent and returns the current epoch.

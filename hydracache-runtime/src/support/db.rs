@@ -1,66 +1,35 @@
 //! The interface for `hydracache-db`. Not part of the public API: it may change in any release.
 
 use std::error::Error as StdError;
-use std::fmt;
 use std::future::Future;
 use std::hash::Hash;
 
+pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
+pub use crate::cache::key_ops::{LoadRequest as Request, ReadThrough};
+pub use crate::entry::validity::ReadStamp;
 pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
 pub use crate::key::{KeyBuf, STORED_KEY_BYTES};
 pub use crate::load::Bypass;
 pub use crate::load::value_hook::{EntryOverrides, ValueHook};
-pub use crate::validity::ReadStamp;
 
 use crate::cache::HydraCache;
-use crate::cache::bulk::{self, PerEntry};
+use crate::cache::bulk;
 use crate::cache::key_ops::view::{self, CacheView};
-use crate::cache::key_ops::{LoadRequest, ReadThrough};
 use crate::cache::typed::TypedCache;
 use crate::engine::{self, Initiator};
-use crate::entry::options::{CacheOptions, RefreshOptions};
+use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue};
 use crate::error::{CacheResult, Error};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyRoom;
-use crate::load::detached::Adoptable;
+use crate::load::admit;
+use crate::load::background::Adoptable;
 use crate::sync::Arc;
 use crate::tag::Tag;
-
-/// The parameters of one read, except the key.
-pub struct Request<'a, V> {
-    /// Tags, time to live and other settings that are known before the load.
-    pub options: &'a CacheOptions,
-    /// Refresh-ahead, stale windows and timeouts.
-    pub refresh: Option<&'a RefreshOptions>,
-    /// Further tags. Only computed if the value is loaded.
-    pub tags: Option<&'a (dyn Fn() -> Vec<Tag> + Sync)>,
-    /// Settings derived from the loaded value.
-    pub value_hook: Option<&'a ValueHook<V>>,
-    /// Which cached values are accepted. A value that is not accepted is loaded again.
-    pub accepts: fn(&V) -> bool,
-    /// The load runs in the task of the caller, on its database connection. So there is no background
-    /// refresh, and the caller never waits for the load of another one, which may need this connection.
-    pub in_place: bool,
-}
-
-impl<V> fmt::Debug for Request<'_, V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Request").field("options", self.options).finish_non_exhaustive()
-    }
-}
-
-/// A read that has looked up its key.
-pub struct StartedRead<V>(ReadThrough<V>);
-
-impl<V> fmt::Debug for StartedRead<V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("StartedRead").finish_non_exhaustive()
-    }
-}
 
 /// The hit path: returns the value if it is fresh and accepted. `write` writes the whole key, including the
 /// namespace.
@@ -77,10 +46,13 @@ pub fn hit<V: MemoryValue>(
     view.found(key.as_str(), request.options, request.refresh, request.accepts)
 }
 
-/// Whether the call is inside an annotated write. There, `get` may return a value that the write has
-/// outdated; [`hit`] does not.
-pub fn is_in_write() -> bool {
-    crate::engine::own_write::is_running()
+/// The value for a read that may not wait for others or store: in memory, or in the second tier.
+pub async fn cached<V: MemoryValue>(view: &TypedCache<V>, key: &str, accepts: fn(&V) -> bool) -> Option<V> {
+    if !admit::may_take_unchecked(&view.cache().engine) {
+        return view.with_key(key, |_, _| view.found(key, &CacheOptions::new(), None, accepts));
+    }
+    // An error means that the entry has another type, such as a list instead of a row.
+    view.get(key).await.unwrap_or_default().filter(accepts)
 }
 
 /// Looks up a key for a caller that will load it on a miss.
@@ -93,80 +65,8 @@ pub fn begin<V: MemoryValue>(
     view: &TypedCache<V>,
     key: &str,
     request: &Request<'_, V>,
-) -> CacheResult<StartedRead<V>> {
-    let request = LoadRequest {
-        options: request.options,
-        refresh: request.refresh,
-        value_hook: request.value_hook,
-        tags: request.tags.map(|tags| tags as _),
-        accepts: Some(request.accepts),
-        in_place: request.in_place,
-    };
-    view::start(view, key, &request).map(StartedRead)
-}
-
-impl<V: MemoryValue> StartedRead<V> {
-    /// Returns the cached value, or loads it. If the caller is dropped, the load continues in the background.
-    ///
-    /// # Errors
-    ///
-    /// The error of the loader or of the cache.
-    pub fn load<E, F, Fut>(self, loader: F) -> impl Future<Output = CacheResult<V>>
-    where
-        E: Into<Box<dyn StdError + Send + Sync>>,
-        F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<V, E>> + Send + 'static,
-    {
-        self.0.or_load(loader)
-    }
-
-    /// Returns the cached value, or loads it in the task of the caller. If the caller is dropped, so is the
-    /// load. Never waits for the load of another caller, if the [`Request`] was `in_place`.
-    ///
-    /// # Errors
-    ///
-    /// The error of the loader or of the cache.
-    pub fn load_in_place<E, F, Fut>(self, loader: F) -> impl Future<Output = CacheResult<V>>
-    where
-        E: Into<Box<dyn StdError + Send + Sync>>,
-        F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<V, E>>,
-    {
-        self.0.or_load_in_place(loader)
-    }
-}
-
-/// Settings of single entries in a bulk read.
-pub struct PerEntryOptions<TagOf, V> {
-    /// Returns further tags for the entry of a key.
-    pub tags: TagOf,
-    /// Settings derived from the loaded value.
-    pub value_hook: ValueHook<V>,
-}
-
-impl<TagOf: Clone, V> Clone for PerEntryOptions<TagOf, V> {
-    fn clone(&self) -> Self {
-        Self { tags: self.tags.clone(), value_hook: self.value_hook.clone() }
-    }
-}
-
-impl<TagOf, V> fmt::Debug for PerEntryOptions<TagOf, V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("PerEntryOptions").finish_non_exhaustive()
-    }
-}
-
-impl<K, V: 'static, TagOf> PerEntry<K, V> for PerEntryOptions<TagOf, V>
-where
-    TagOf: Fn(&K) -> Vec<Tag> + Clone + Send + Sync + 'static,
-{
-    fn tags(&self, key: &K) -> Vec<Tag> {
-        (self.tags)(key)
-    }
-
-    fn value_hook(&self) -> Option<&ValueHook<V>> {
-        Some(&self.value_hook)
-    }
+) -> CacheResult<ReadThrough<V>> {
+    view::start(view, key, request)
 }
 
 /// Notes that a cache has a namespace of query results. Returns the begin of its tags.
@@ -275,11 +175,11 @@ pub fn publish_too<T>(
 }
 
 /// Makes work continue in the background if its caller is dropped inside a tokio runtime.
-pub fn adoptable<F>(_cache: &HydraCache, work: F) -> impl Future<Output = F::Output> + use<F>
+pub fn adoptable<F>(cache: &HydraCache, work: F) -> impl Future<Output = F::Output> + use<F>
 where
     F: Future<Output: Send> + Send + 'static,
 {
-    Adoptable::uncounted(work)
+    Adoptable::new(&cache.engine, work, Vec::new())
 }
 
 /// Runs a part of a loader in which it queues for a connection. A load that queues ends when no caller waits
@@ -311,7 +211,7 @@ pub fn load_error(key: &str, source: Box<dyn StdError + Send + Sync>) -> Error {
     Error::load(key, source)
 }
 
-/// Lets the loader around a read that does not use the cache depend on it. `since` is the begin of its
+/// Records an uncached read as a dependency of the enclosing loader. `since` is the start of its
 /// transaction. `None` outside a loader.
 pub fn bypass<V: MemoryValue>(
     view: &TypedCache<V>,
@@ -319,17 +219,12 @@ pub fn bypass<V: MemoryValue>(
     since: Option<ReadStamp>,
     request: &Request<'_, V>,
 ) -> Option<Box<Bypass>> {
-    let bypass = view.with_key(key, |ops, text| {
+    let mut bypass = view.with_key(key, |ops, text| {
         let mut room = KeyRoom::new();
         let key = ops.key(text, &mut room).ok();
         Bypass::begin(&ops, key.map(|key| key.as_str()), since.map(|since| since.stamp))
     })?;
-    bypass.note_tags(&request.options.tags);
-    bypass.note_tags(&request.tags.map(|tags| tags()).unwrap_or_default());
+    bypass.add_options(request.options, request.value_hook.is_some_and(ValueHook::adds_tags));
+    bypass.add_tags(&request.tags.map(|tags| tags()).unwrap_or_default());
     Some(bypass)
-}
-
-/// Whether no read with a loader may return a cached value.
-pub fn is_dry_run(cache: &HydraCache) -> bool {
-    cache.engine.auditor().is_some_and(crate::audit::Auditor::is_dry_run)
 }

@@ -43,6 +43,8 @@ pub(crate) struct Validity {
     flushing: Mutex<()>,
     tags: TagTable,
     namespaces: TagTable,
+    /// The number of the latest invalidation of any tag.
+    pub(crate) any_tag: Arc<TagCell>,
 }
 
 impl Validity {
@@ -54,6 +56,7 @@ impl Validity {
             flushing: Mutex::default(),
             tags: TagTable::new(),
             namespaces: TagTable::new(),
+            any_tag: Arc::new(TagCell::new("", 0, 0)),
         }
     }
 
@@ -153,7 +156,10 @@ impl Validity {
             self.check_again();
             return self.tags.invalidate(tag, || self.next_seq());
         }
-        self.tags.invalidate(tag, || self.number())
+        let is_carried = self.tags.invalidate(tag, || self.number());
+        self.any_tag.raise(self.seq());
+        self.check_again();
+        is_carried
     }
 
     pub(crate) fn invalidate_namespace(&self, namespace: &str) {

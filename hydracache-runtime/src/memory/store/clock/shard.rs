@@ -19,7 +19,7 @@ use super::evicted::EvictedKeys;
 use super::slots::{Queue, Slot, Slots};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::store::Displaced;
+use crate::memory::store::Displaced;
 
 /// The window has this part of the capacity.
 const WINDOW_PART: u64 = 12;

@@ -1,0 +1,54 @@
+//! The user's own context, such as a task-local, on its way into a background load.
+
+use std::fmt;
+
+use crate::sync::Arc;
+
+/// Runs its argument in a context that was captured before.
+type Enter = Box<dyn Fn(&mut dyn FnMut()) + Send>;
+
+/// See [`LocalBuilder::carry_context`](crate::LocalBuilder::carry_context).
+#[derive(Clone)]
+pub(crate) struct ContextHook(Arc<dyn Fn() -> Option<Enter> + Send + Sync>);
+
+impl ContextHook {
+    pub(crate) fn new<C: Send + 'static>(
+        capture: impl Fn() -> Option<C> + Send + Sync + 'static,
+        enter: impl Fn(&C, &mut dyn FnMut()) + Send + Sync + 'static,
+    ) -> Self {
+        let enter = Arc::new(enter);
+        Self(Arc::new(move || {
+            let (context, enter) = (capture()?, Arc::clone(&enter));
+            Some(Box::new(move |work| enter(&context, work)))
+        }))
+    }
+}
+
+impl fmt::Debug for ContextHook {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ContextHook")
+    }
+}
+
+/// What the hooks of a cache have captured.
+#[derive(Default)]
+pub(crate) struct CarriedContext(Vec<Enter>);
+
+impl CarriedContext {
+    pub(crate) fn capture(hooks: &[ContextHook]) -> Self {
+        Self(hooks.iter().filter_map(|hook| (hook.0)()).collect())
+    }
+
+    /// Runs `work` in the context. `None` if a hook has not called it.
+    pub(crate) fn enter<R>(&self, work: impl FnOnce() -> R) -> Option<R> {
+        fn enter_all(all: &[Enter], work: &mut dyn FnMut()) {
+            match all {
+                [] => work(),
+                [first, rest @ ..] => first(&mut || enter_all(rest, work)),
+            }
+        }
+        let (mut work, mut result) = (Some(work), None);
+        enter_all(&self.0, &mut || result = work.take().map(|work| work()).or(result.take()));
+        result
+    }
+}

@@ -1,0 +1,249 @@
+//! The frame: what a cached call knows about the code around it.
+//!
+//! A thread has one current frame. Loaders, annotated writes, audit checks, `Runtime::scope`, `tracked` and
+//! `untracked` each copy it, change their part, and [enter](Frame::enter) the copy. A load keeps its frame,
+//! so it is polled and dropped in the same context, also after it has moved to another task.
+//!
+//! A hit in the thread-local cache does not read the frame. Instead, a frame whose calls need more than a
+//! value hides that cache.
+
+use std::cell::{Cell, RefCell};
+
+use tokio::task;
+
+use super::claim::Claim;
+use super::write_targets::{Write, Writes};
+use crate::audit::AuditScope;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::memory::HiddenFront;
+use crate::nested::Reads;
+use crate::sync::{Arc, thread_local};
+
+thread_local! {
+    static CURRENT: RefCell<Frame> = const { RefCell::new(Frame::EMPTY) };
+
+    /// A summary of `CURRENT`. It is cheaper to read, because it has no destructor.
+    static FLAGS: Cell<u8> = const { Cell::new(0) };
+}
+
+const IS_SET: u8 = 1;
+const IS_TRACKED: u8 = 2;
+const IS_IN_WRITE: u8 = 4;
+
+/// Which `Runtime` annotated functions use. Empty outside `Runtime::scope`.
+#[derive(Clone, Default)]
+pub(crate) struct TaskScope {
+    /// `dyn Any`, because `Runtime` belongs to a higher layer.
+    pub(super) runtime: Option<Arc<dyn std::any::Any + Send + Sync>>,
+    /// The task answers another node of a cluster, so it must not ask other nodes itself.
+    pub(super) answers_peer: bool,
+}
+
+#[derive(Clone)]
+pub(crate) struct Frame {
+    /// The parent of the calls in this frame: the load that waits for them.
+    load: Option<Arc<Claim>>,
+    /// Where the outcomes of the calls are recorded, if not in `load`.
+    reads: Option<Arc<Reads>>,
+    /// Whether the outcomes become dependencies.
+    is_tracked: bool,
+    /// The task to which `load` and `reads` belong.
+    task: Option<task::Id>,
+    writes: Writes,
+    audit: Option<Arc<AuditScope>>,
+    scope: TaskScope,
+}
+
+impl Frame {
+    pub(crate) const EMPTY: Self = Self {
+        load: None,
+        reads: None,
+        is_tracked: false,
+        task: None,
+        writes: Writes::NONE,
+        audit: None,
+        scope: TaskScope { runtime: None, answers_peer: false },
+    };
+
+    #[inline]
+    pub(crate) fn current() -> Self {
+        let copy = |frame: &Self| {
+            let shared = Self { writes: frame.writes.running(), ..Self::EMPTY };
+            let shared = Self { audit: frame.audit.clone(), scope: frame.scope.clone(), ..shared };
+            if !frame.is_of_this_task() {
+                return shared;
+            }
+            Self {
+                load: frame.load.clone(),
+                reads: frame.reads.clone(),
+                is_tracked: frame.is_tracked,
+                ..shared
+            }
+        };
+        with_frame(IS_SET, copy).unwrap_or(Self::EMPTY)
+    }
+
+    /// For the loader of `claim`.
+    #[inline]
+    pub(crate) fn for_load(self, claim: &Arc<Claim>) -> Self {
+        Self { load: Some(Arc::clone(claim)), reads: None, is_tracked: !claim.settings.independent, ..self }
+    }
+
+    /// For the body of an annotated write.
+    pub(crate) fn for_write(mut self, write: &Arc<Write>) -> Self {
+        self.writes.add(write);
+        self
+    }
+
+    /// For the loader of an audit check.
+    pub(crate) fn for_audit(self, audit: &Arc<AuditScope>) -> Self {
+        Self { audit: Some(Arc::clone(audit)), ..self }
+    }
+
+    /// For calls whose dependencies go to `reads`, or nowhere.
+    pub(crate) fn tracking_in(self, reads: Option<&Arc<Reads>>) -> Self {
+        Self { is_tracked: reads.is_some(), reads: reads.cloned().or(self.reads), ..self }
+    }
+
+    pub(crate) fn in_scope(self, scope: TaskScope) -> Self {
+        Self { scope, ..self }
+    }
+
+    /// The part of the frame that another task can take along. Nobody knows whether the load waits for that
+    /// task, so it is not the parent of its calls.
+    pub(super) fn for_other_task(self) -> Self {
+        let is_needed = self.is_tracked || !self.writes.is_empty();
+        let reads = self.record().filter(|_| is_needed).cloned();
+        Self { load: None, reads, audit: None, ..self }
+    }
+
+    /// Adds what [`for_other_task`](Self::for_other_task) has returned.
+    pub(super) fn with_caller(mut self, caller: &Self) -> Self {
+        self.writes.extend(&caller.writes.running());
+        if caller.reads.is_some() {
+            (self.reads, self.is_tracked) = (caller.reads.clone(), caller.is_tracked);
+        }
+        if self.scope.runtime.is_none() {
+            self.scope.runtime.clone_from(&caller.scope.runtime);
+        }
+        self
+    }
+
+    /// Runs `work` in this frame.
+    #[inline]
+    pub(crate) fn enter<R>(&mut self, work: impl FnOnce() -> R) -> R {
+        let _entered = Entered::new(self);
+        work()
+    }
+
+    /// Makes this the frame of the current thread, until the thread ends.
+    pub(crate) fn enter_thread(mut self) {
+        std::mem::forget(Entered::new(&mut self));
+    }
+
+    /// While a thread ends, destructors of values may still call cached functions. They have no frame.
+    fn swap_with_current(&mut self) {
+        let _ = CURRENT.try_with(|current| std::mem::swap(&mut *current.borrow_mut(), self));
+    }
+
+    /// A loader that blocks its thread on an executor lets other tasks run here. They are not its calls.
+    #[inline]
+    fn is_of_this_task(&self) -> bool {
+        task::try_id().is_none_or(|task| Some(task) == self.task)
+    }
+
+    #[inline]
+    fn record(&self) -> Option<&Arc<Reads>> {
+        self.reads.as_ref().or_else(|| Some(self.load.as_ref()?.reads()))
+    }
+}
+
+/// Holds the outer frame, and restores it.
+struct Entered<'a> {
+    outer: &'a mut Frame,
+    outer_flags: u8,
+    _front: Option<HiddenFront>,
+}
+
+impl<'a> Entered<'a> {
+    fn new(frame: &'a mut Frame) -> Self {
+        let (is_tracked, is_in_write) = (frame.is_tracked, !frame.writes.is_empty());
+        let flags = IS_SET | (u8::from(is_tracked) * IS_TRACKED) | (u8::from(is_in_write) * IS_IN_WRITE);
+        let hides =
+            (is_tracked && !planted(PlantedBug::LoaderSeesFront)) || is_in_write || frame.audit.is_some();
+        frame.task = task::try_id();
+        frame.swap_with_current();
+        let outer_flags = FLAGS.try_with(|outer| outer.replace(flags)).unwrap_or(0);
+        Self { outer: frame, outer_flags, _front: hides.then(HiddenFront::new) }
+    }
+}
+
+impl Drop for Entered<'_> {
+    fn drop(&mut self) {
+        let _ = FLAGS.try_with(|flags| flags.set(self.outer_flags));
+        self.outer.swap_with_current();
+    }
+}
+
+#[inline]
+fn has(flag: u8) -> bool {
+    FLAGS.try_with(Cell::get).is_ok_and(|flags| flags & flag != 0)
+}
+
+/// `work` must not call user code.
+#[inline]
+fn with_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> R) -> Option<R> {
+    has(flag).then(|| CURRENT.try_with(|frame| work(&frame.borrow())).ok())?
+}
+
+#[inline]
+fn with_own_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> Option<R>) -> Option<R> {
+    with_frame(flag, |frame| frame.is_of_this_task().then(|| work(frame))?)?
+}
+
+/// Whether the outcome of this call may become a dependency.
+#[inline]
+pub(crate) fn is_tracked() -> bool {
+    has(IS_TRACKED)
+}
+
+/// The load whose loader makes this call.
+#[inline]
+pub(crate) fn parent() -> Option<Arc<Claim>> {
+    with_own_frame(IS_SET, |frame| frame.load.clone())
+}
+
+/// Calls `work` if the outcome of this call becomes a dependency. It must not call user code.
+#[inline]
+pub(crate) fn with_reads<R>(work: impl FnOnce(&Arc<Reads>) -> R) -> Option<R> {
+    with_own_frame(IS_TRACKED, |frame| frame.record().map(work))
+}
+
+/// What the loader around this call has read, if anything.
+pub(super) fn reads_so_far() -> Option<Arc<Reads>> {
+    with_own_frame(IS_SET, |frame| frame.reads.as_ref().or_else(|| frame.load.as_ref()?.reads.get()).cloned())
+}
+
+/// Records that this call returns something that only its caller may see. So does the load around it, even
+/// if it does not track the call.
+pub(crate) fn keep_private() {
+    with_own_frame(IS_SET, |frame| frame.record()?.note(|all| all.is_private = true));
+}
+
+/// Calls `work` with the annotated writes around this call, if there are any. It must not call user code.
+#[inline]
+pub(crate) fn with_writes<R>(work: impl FnOnce(&Writes) -> R) -> Option<R> {
+    with_frame(IS_IN_WRITE, |frame| {
+        Some(frame.writes.running()).filter(|all| !all.is_empty()).as_ref().map(work)
+    })?
+}
+
+/// The audit check around this call.
+pub(crate) fn audit_scope() -> Option<Arc<AuditScope>> {
+    with_frame(IS_SET, |frame| frame.audit.clone())?
+}
+
+#[inline]
+pub(super) fn with_scope<R>(work: impl FnOnce(&TaskScope) -> R) -> Option<R> {
+    with_frame(IS_SET, |frame| work(&frame.scope))
+}

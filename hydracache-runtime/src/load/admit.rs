@@ -1,0 +1,80 @@
+//! May this call take this entry? Asked for hits, stale values, joined loads and values of other processes.
+//!
+//! The store has already checked that the entry is valid and young enough. These are the reasons that lie in
+//! the call: a write around it, a dry run, and the time at which it arrived.
+
+use crate::audit::Auditor;
+use crate::engine::frame::with_writes;
+use crate::engine::{Arrival, Claim, Engine, LoadMode, Writes};
+use crate::entry::Entry;
+use crate::fault_injection::{PlantedBug, planted};
+
+/// Whether a call that could load may take a stored entry. `is_hit`: it is fresh, and no fallback.
+#[inline]
+pub(crate) fn may_take(engine: &Engine, key: &str, entry: &Entry, is_hit: bool) -> bool {
+    // A dry run needs fresh values, to compare them. It returns nothing from the cache.
+    !is_outdated_by_own_write(key, entry) && (!is_dry_run(engine) || (is_hit && !entry.stored.is_failure()))
+}
+
+/// Whether a write around the call is going to invalidate the entry. The call may be reading its result back.
+#[inline]
+pub(crate) fn is_outdated_by_own_write(key: &str, entry: &Entry) -> bool {
+    with_writes(|writes| writes.reach_entry(key, entry)) == Some(true)
+}
+
+/// Whether a read that cannot check its value may ask the second tier, as `get` does.
+pub(crate) fn may_take_unchecked(engine: &Engine) -> bool {
+    with_writes(|_| ()).is_none() && !is_dry_run(engine)
+}
+
+#[inline]
+pub(crate) fn is_dry_run(engine: &Engine) -> bool {
+    engine.auditor().is_some_and(Auditor::is_dry_run)
+}
+
+/// How a call that missed may use the loads of others.
+#[inline]
+pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> LoadMode {
+    if requested == LoadMode::ForceReload {
+        requested
+    } else if with_writes(|writes| writes.reach(own.key.as_str(), &own.cells, None)) == Some(true) {
+        LoadMode::InWrite
+    } else if !arrival.may_share || is_dry_run(&own.engine) {
+        LoadMode::FromSource
+    } else {
+        requested
+    }
+}
+
+/// Whether the outcome of `joined` reflects every invalidation from before the call `own` arrived.
+///
+/// That is so if the load began after the call. An older load qualifies if nothing in its record was
+/// invalidated since it began. The tags of the call count too, because callers of one key may declare
+/// different tags.
+///
+/// It would be wrong to check only for invalidations between the start of the load and the arrival of the
+/// call: a tag remembers its latest invalidation only, so a later one hides an earlier one.
+pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
+    let stamp = joined.read_stamp.stamp;
+    if planted(PlantedBug::JoinerChecksArrival) {
+        return !record.cells.last_raised_within(stamp, arrival);
+    }
+    let tags_hold = stamp >= arrival
+        || (own.engine.validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
+    let dependencies_hold = || {
+        planted(PlantedBug::WaiterIgnoresDependencies)
+            || record.dependencies().is_none_or(|all| all.hold_under_leases())
+    };
+    joined.id() > own.id()
+        || (tags_hold && dependencies_hold())
+        || (planted(PlantedBug::OutdatedAbsence) && record.stored.is_failure())
+}
+
+/// Whether a value of another process may be older than a write that this process knows of. `writes` are
+/// those of the load. `may_add_tags`, `may_depend`: its tags, or what it was made of, are not known here.
+pub(super) fn distrusts_remote(own: &Claim, writes: &Writes, may_add_tags: bool, may_depend: bool) -> bool {
+    let engine = &own.engine;
+    engine.is_in_doubt(own.key.as_str(), &own.cells)
+        || (may_add_tags && (engine.doubts_any_tag() || writes.reach_any_tag()))
+        || (may_depend && (engine.doubts_anything() || !writes.is_empty()))
+}

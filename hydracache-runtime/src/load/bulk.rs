@@ -1,0 +1,241 @@
+//! Bulk loads: one call and one claim for each key, but one run of the loader for all missing keys.
+//!
+//! The order prevents deadlocks between two bulk callers with overlapping keys:
+//!
+//! 1. Join or start the claims of all missing keys.
+//! 2. Run the loader for the keys that this call leads, and commit their outcomes.
+//! 3. Only then wait for the claims of others, each in turn. If one returns nothing, start again with its
+//!    key. So the loader may be called more than once and is an `FnMut`.
+
+use std::collections::{HashMap, VecDeque};
+use std::future::poll_fn;
+use std::hash::Hash;
+use std::pin::pin;
+use std::task::{Context, Poll};
+
+use foldhash::fast::RandomState;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+
+use super::audit::Check;
+use super::call::{Step, Unanswered};
+use super::leader::Found;
+use super::limits::{Stopped, within_limits};
+use super::loader::Watched;
+use super::{Call, Failure, Leader, LoaderFrame, Loading};
+use crate::engine::{Claim, cycle};
+use crate::entry::validity::ReadStamp;
+use crate::entry::value::MemoryValue;
+use crate::error::{CacheResult, SharedError};
+use crate::event::{Count, Obstacle};
+use crate::key::StoreKey;
+use crate::sync::Arc;
+use crate::time::clock::Tick;
+
+/// What a loader returned, by key.
+pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
+
+type Leaders<K, T, E> = Vec<(K, Leader<T, E>)>;
+
+/// Steps 3 to 5 for the keys that missed. `loader` also gets the stored form of its first key. `keep` wraps
+/// [`Batch::run`], and so decides what happens to a load if the caller gives up.
+pub(crate) async fn load_many<K, T, E, F, R>(
+    calls: Vec<(K, Call<T, E>)>,
+    mut loader: impl FnMut(&StoreKey, Vec<K>) -> F,
+    mut keep: impl FnMut(Batch<K, T, E>, Loading<F>) -> R,
+) -> Result<Vec<(K, T)>, Failure<E>>
+where
+    K: Eq + Hash + Clone,
+    T: MemoryValue,
+    F: Future<Output = Result<Values<K, T>, E>>,
+    R: Future<Output = Result<Vec<(K, T)>, Failure<E>>>,
+{
+    let Some((_, first)) = calls.first() else { return Ok(Vec::new()) };
+    let (unanswered, unshare, watched) =
+        (Unanswered::new(&first.own), first.request.sharing.unshare, Watched::new());
+    let mut keys = Keys::new(calls, watched.share());
+    let mut all = pin!(async move {
+        while !keys.waiting.is_empty() || !keys.checks.is_empty() {
+            if let Some(first) = keys.checks.first().map(|(_, check)| check.key().clone()) {
+                let checks = std::mem::take(&mut keys.checks);
+                let checked: Vec<K> = checks.iter().map(|(key, _)| key.clone()).collect();
+                let load = async { loader(&first, checked).await };
+                keys.found.extend(Box::pin(Check::run_all(checks, load)).await?);
+            }
+            let leaders = poll_fn(|context| keys.poll_leaders(context)).await;
+            let leaders = keys.look_in_tier(leaders).await;
+            if !leaders.is_empty() {
+                let batch = Batch::new(leaders)?;
+                let loading = batch.begin(&mut loader);
+                keys.found.extend(keep(batch, loading).await?);
+            }
+        }
+        match keys.failure {
+            None => Ok(keys.found),
+            Some(Failure::Cache(error)) => Err(Failure::Cache(error)),
+            Some(Failure::Loader(shared)) => {
+                Err(Failure::Loader(shared.as_ref().and_then(unshare).expect("the error was copied before")))
+            }
+        }
+    });
+    unanswered.answer(poll_fn(|context| watched.poll(context, |context| all.as_mut().poll(context))).await)
+}
+
+/// The keys of one bulk call.
+struct Keys<K, T, E> {
+    waiting: VecDeque<(K, Call<T, E>)>,
+    /// Whether each of them has claimed its key or joined a flight.
+    have_claimed: bool,
+    /// Values that the audit checks.
+    checks: Vec<(K, Check<T>)>,
+    found: Vec<(K, T)>,
+    /// The first failure of another caller's load. The error itself may not be `Send`.
+    failure: Option<Failure<Option<SharedError>>>,
+    watched: Watched,
+}
+
+impl<K, T: MemoryValue, E> Keys<K, T, E> {
+    fn new(mut calls: Vec<(K, Call<T, E>)>, watched: Watched) -> Self
+    where
+        K: Clone,
+    {
+        let mut checks = Vec::new();
+        calls.retain_mut(|(key, call)| {
+            call.take_check().map(|check| checks.push((key.clone(), check))).is_none()
+        });
+        Self { waiting: calls.into(), have_claimed: false, checks, found: Vec::new(), failure: None, watched }
+    }
+
+    /// Waits until this call leads a key or has all answers. Returns all keys that it leads by then.
+    fn poll_leaders(&mut self, context: &mut Context<'_>) -> Poll<Leaders<K, T, E>> {
+        let mut leaders = Vec::new();
+        while self.have_claimed && leaders.is_empty() && !self.waiting.is_empty() {
+            if !self.poll_next_key(&mut leaders, context) {
+                return Poll::Pending;
+            }
+        }
+        self.have_claimed = true;
+        for _ in 0..self.waiting.len() {
+            if !self.poll_next_key(&mut leaders, context) {
+                self.waiting.rotate_left(1);
+            }
+        }
+        Poll::Ready(leaders)
+    }
+
+    /// Returns `false` if the first key still waits.
+    fn poll_next_key(&mut self, leaders: &mut Leaders<K, T, E>, context: &mut Context<'_>) -> bool {
+        let call = &mut self.waiting[0].1;
+        let polled = if call.claim_free_key() { Poll::Ready(Step::Leads) } else { call.poll_claim(context) };
+        let Poll::Ready(step) = polled else { return false };
+        let (key, mut call) = self.waiting.pop_front().expect("it was just polled");
+        match step {
+            Step::Absent => {}
+            Step::Leads => leaders.push((key, call.leader(Some(&self.watched)))),
+            Step::Done(Ok(loaded)) => self.found.push((key, loaded.into_value())),
+            Step::Done(Err(failure)) => {
+                self.failure.get_or_insert_with(|| match failure {
+                    Failure::Loader(error) => Failure::Loader((call.request.sharing.share)(&error)),
+                    Failure::Cache(error) => Failure::Cache(error),
+                });
+            }
+        }
+        true
+    }
+
+    /// Looks for all keys in the second tier at once, if there is one. Returns those that it does not have.
+    async fn look_in_tier(&mut self, leaders: Leaders<K, T, E>) -> Leaders<K, T, E> {
+        if leaders.first().is_none_or(|(_, first)| first.claim.engine.second_tier().is_none()) {
+            return leaders;
+        }
+        let (keys, leaders): (Vec<K>, Vec<_>) = leaders.into_iter().unzip();
+        let look = |(at, mut leader): (usize, Leader<T, E>)| async move {
+            let found = leader.look_in_tier(false).await;
+            (at, found.map(|found| (leader.check_of(&found), found)).ok_or(leader))
+        };
+        let mut results: Vec<_> =
+            leaders.into_iter().enumerate().map(look).collect::<FuturesUnordered<_>>().collect().await;
+        results.sort_by_cached_key(|(at, _)| *at);
+        let mut missing = Vec::new();
+        for (key, (_, result)) in keys.into_iter().zip(results) {
+            match result {
+                Ok((Some(check), _)) => self.checks.push((key, check)),
+                Ok((None, found)) => self.found.push((key, found.into_value())),
+                Err(leader) => missing.push((key, leader)),
+            }
+        }
+        missing
+    }
+}
+
+/// The claims that one run of the loader serves.
+pub(crate) struct Batch<K, T, E> {
+    leaders: Leaders<K, T, E>,
+    /// The youngest one is first. It stands for the loader.
+    claims: Vec<Arc<Claim>>,
+    /// Taken before the source is read. Used for values of keys that were not requested.
+    read_stamp: ReadStamp,
+}
+
+impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
+    fn new(leaders: Leaders<K, T, E>) -> Result<Self, Failure<E>> {
+        let mut claims: Vec<_> = leaders.iter().map(|(_, leader)| Arc::clone(&leader.claim)).collect();
+        let youngest = (0..claims.len()).max_by_key(|&at| claims[at].id()).unwrap_or(0);
+        claims.swap(0, youngest);
+        if let Some(cycle) = cycle(&claims) {
+            claims[0].count(Count::Cycle);
+            return Err(Failure::Cache(cycle));
+        }
+        claims[0].lead_batch(&claims[1..]);
+        Ok(Self { read_stamp: claims[0].engine.read_stamp(), leaders, claims })
+    }
+
+    pub(crate) fn claims(&self) -> Vec<Arc<Claim>> {
+        self.claims.clone()
+    }
+
+    fn begin<F>(&self, loader: impl FnOnce(&StoreKey, Vec<K>) -> F) -> Loading<F> {
+        let (keys, first) =
+            (self.leaders.iter().map(|(key, _)| key.clone()).collect(), &self.leaders[0].1.claim.key);
+        LoaderFrame::of(&self.claims[0], true).begin(|| loader(first, keys))
+    }
+
+    /// Runs the loader and commits all outcomes. Values of keys that were not requested are passed to
+    /// `store_extra`.
+    pub(crate) async fn run(
+        self,
+        mut loading: Loading<impl Future<Output = Result<Values<K, T>, E>>>,
+        mut store_extra: impl FnMut(K, T, ReadStamp) -> CacheResult<bool>,
+    ) -> Result<Vec<(K, T)>, Failure<E>> {
+        let Self { leaders, claims, read_stamp } = self;
+        let loaded = within_limits(&mut loading, &claims, Tick::NEVER).await;
+        claims.iter().for_each(|claim| claim.share_reads(&claims[0]));
+        let mut values = match loaded {
+            Ok(Ok(values)) => values,
+            Ok(Err(error)) => {
+                // All keys have the same error, so it is recorded once.
+                let failed = leaders[0].1.examine(loading.span(), &error);
+                leaders.into_iter().for_each(|(_, mut leader)| leader.commit_failure(failed.clone()));
+                return Err(Failure::Loader(error));
+            }
+            Err(Stopped::WithoutCaller(error)) => return Err(Failure::Cache(error)),
+            Err(Stopped::AtLoadTimeout) => unreachable!("a bulk load has no timeout"),
+        };
+        // A fill has no dependencies, and does not know of the writes around its load.
+        let stores_extras = !claims[0].has_read() && leaders[0].1.writes.is_empty();
+        let (mut found, mut absent) = (Vec::with_capacity(leaders.len()), Vec::new());
+        for (key, mut leader) in leaders {
+            match values.remove(&key) {
+                Some(value) => found.push((key, leader.commit_value(value, Found::Nowhere).into_value())),
+                None => absent.push(leader),
+            }
+        }
+        for (key, value) in values.into_iter().filter(|_| stores_extras) {
+            if let Err(error) = store_extra(key, value, read_stamp) {
+                claims[0].report_obstacle(Obstacle::NotStored, &error);
+            }
+        }
+        // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.
+        absent.into_iter().for_each(Leader::commit_absence);
+        Ok(found)
+    }
+}

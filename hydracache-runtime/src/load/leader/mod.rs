@@ -1,0 +1,187 @@
+//! The leader of a load: runs its loader, and commits each kind of outcome.
+
+mod open_claim;
+mod record;
+mod remote;
+
+use std::time::Duration;
+
+use tracing::Span;
+
+use self::open_claim::OpenClaim;
+pub(super) use self::record::{Found, Place, Record, entry_without_value};
+use super::limits::{Stopped, within_limits};
+use super::request::Extras;
+use super::{Answer, Failure, Loaded, LoaderFrame, Loading, Request, Split, commit};
+use crate::engine::flights::{Dismissal, Outcome};
+use crate::engine::{Claim, Frame, TierWrite, Writes, frame};
+use crate::entry::Entry;
+use crate::entry::value::MemoryValue;
+use crate::error::{Error, ErrorKind, SharedError, preview};
+use crate::event::{CacheEventKind, Count};
+use crate::sync::{Arc, block_on};
+
+/// The caller that must run the loader of a claim.
+///
+/// If it is dropped before the claim is finished, the claim counts as abandoned or panicked, and one of the
+/// waiters becomes the leader of a new one.
+pub(crate) struct Leader<T, E> {
+    pub(super) claim: OpenClaim,
+    pub(super) request: Request<T, E>,
+    pub(super) extras: Option<Box<Extras>>,
+    /// The writes that had not invalidated all their targets when the load began.
+    pub(super) writes: Writes,
+    /// The caller wants a new value, so one from the second tier will not do.
+    pub(super) reloads: bool,
+    /// What the second tier has allowed after a look-up without a value.
+    pub(super) tier_write: TierWrite,
+}
+
+/// An error of a loader, as the cache knows it.
+#[derive(Clone)]
+pub(super) struct Failed {
+    /// The copy for the waiters, if the error can be copied.
+    shared: Option<SharedError>,
+    allows_stale: bool,
+}
+
+impl<T: MemoryValue, E> Leader<T, E> {
+    /// The leader of a claim that has just begun. `refreshes` is the entry that callers get during a
+    /// background refresh.
+    #[inline]
+    pub(super) fn new(
+        claim: Arc<Claim>,
+        (request, extras): (Request<T, E>, Option<Box<Extras>>),
+        refreshes: Option<Arc<Entry>>,
+        reloads: bool,
+    ) -> Self {
+        let mut writes = frame::with_writes(Writes::clone).unwrap_or_default();
+        claim.engine.invalidating.add_to(&mut writes);
+        let claim = OpenClaim::new(claim, refreshes);
+        let leader = Self { claim, request, extras, writes, reloads, tier_write: TierWrite::default() };
+        if !leader.may_look_remotely() {
+            leader.claim.begin_load();
+        }
+        leader
+    }
+
+    /// Creates the future of the loader.
+    #[inline]
+    pub(super) fn begin<F>(&self, loader: impl FnOnce() -> F) -> Loading<F> {
+        LoaderFrame::of(&self.claim, !self.may_look_remotely()).begin(loader)
+    }
+
+    /// Finds the value in another process, or polls the loader and commits its outcome.
+    pub(crate) async fn run<F: Future>(
+        mut self,
+        mut loading: Loading<F>,
+        split: Split<F::Output, T, E>,
+    ) -> Answer<T, E> {
+        if self.may_look_remotely() {
+            // Boxed, so that the futures of other caches stay small.
+            if let Some(found) = Box::pin(self.look_remotely()).await {
+                let Some(check) = self.check_of(&found) else { return Ok(found) };
+                let (key, future) = (&self.claim.key, loading.into_future());
+                return Box::pin(check.run(async move { split(key, future.await) }, None)).await;
+            }
+            loading.frame.open_span(&self.claim);
+        }
+        if self.claim.refreshes.is_some() {
+            // The callers already have a value, so the cache must stop a refresh that hangs. It cannot stop
+            // blocking ones.
+            self.claim.detach(&Dismissal::new(false));
+        }
+        let claims = std::slice::from_ref(&*self.claim);
+        match within_limits(&mut loading, claims, self.claim.deadline()).await {
+            Ok(output) => self.finish(loading.span(), split(&self.claim.key, output)),
+            Err(Stopped::AtLoadTimeout) => Err(Failure::Cache(self.time_out(loading.span()))),
+            Err(Stopped::WithoutCaller(error)) => Err(Failure::Cache(error)),
+        }
+    }
+
+    /// The same on a thread that may block.
+    #[inline]
+    pub(super) fn run_blocking(&mut self, loader: impl FnOnce() -> Result<T, E>) -> Answer<T, E> {
+        if self.may_look_remotely()
+            && let Some(found) = block_on(Box::pin(self.look_remotely()))
+        {
+            let Some(check) = self.check_of(&found) else { return Ok(found) };
+            return block_on(Box::pin(check.run(async { loader() }, None)));
+        }
+        let mut frame = LoaderFrame::of(&self.claim, true);
+        let result = frame.call(loader);
+        self.finish(frame.span(), result)
+    }
+
+    /// Commits the result of the loader.
+    #[inline]
+    pub(super) fn finish(&mut self, span: &Span, result: Result<T, E>) -> Answer<T, E> {
+        match result {
+            Ok(value) => Ok(self.commit_value(value, Found::Nowhere)),
+            Err(error) => {
+                let failed = self.examine(span, &error);
+                self.commit_failure(failed);
+                Err(Failure::Loader(error))
+            }
+        }
+    }
+
+    #[inline]
+    pub(super) fn commit_value(&mut self, value: T, found: Found) -> Loaded<T> {
+        let (record, source) = self.record_of_value(value, found);
+        Loaded::new(commit(self, record), source, Duration::ZERO)
+    }
+
+    /// For a key for which a bulk loader returned nothing.
+    pub(super) fn commit_absence(mut self) {
+        let record = self.record_without_value(Outcome::Absent, true);
+        commit(&mut self, record);
+    }
+
+    /// Records an error for operators, and copies it for the waiters.
+    #[cold]
+    pub(super) fn examine(&self, span: &Span, error: &E) -> Failed {
+        mark_failed(span);
+        let sharing = &self.request.sharing;
+        self.user_code(|| {
+            self.claim.record_failure(|| sharing.print.map(|print| print(error)));
+            Failed { shared: (sharing.share)(error), allows_stale: sharing.allows_stale(error) }
+        })
+    }
+
+    pub(super) fn commit_failure(&mut self, Failed { shared, allows_stale }: Failed) {
+        self.commit_error(Outcome::Failed(shared), Count::LoadFailure, allows_stale);
+    }
+
+    fn time_out(&mut self, span: &Span) -> Error {
+        mark_failed(span);
+        let limit = Duration::from_nanos(self.claim.policy.load_timeout);
+        let key = preview(self.claim.key.as_str());
+        let message = format!("loading `{key}` took longer than its limit of {limit:?}");
+        let error = Error::new(ErrorKind::LoadTimeout, message);
+        self.claim.record_failure(|| Some(error.to_string()));
+        self.commit_error(Outcome::TimedOut(error.clone()), Count::LoadTimeout, true);
+        error
+    }
+
+    fn commit_error(&mut self, outcome: Outcome, count: Count, allows_stale: bool) {
+        self.claim.record_end();
+        self.claim.count(count);
+        self.claim.emit(CacheEventKind::LoadFailed, None);
+        let record = self.record_without_value(outcome, !allows_stale);
+        if allows_stale && !record.is_private() {
+            self.claim.back_off();
+        }
+        commit(self, record);
+    }
+
+    /// Runs code of the user besides the loader, such as `Clone`. Its cached calls are a part of the load.
+    pub(super) fn user_code<R>(&self, work: impl FnOnce() -> R) -> R {
+        Frame::current().for_load(&self.claim).enter(work)
+    }
+}
+
+/// Marks the span of a failed load. The field has this name in `tracing-opentelemetry`.
+fn mark_failed(span: &Span) {
+    span.record("otel.status_code", "ERROR");
+}

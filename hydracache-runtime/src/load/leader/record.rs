@@ -1,0 +1,194 @@
+//! The record of an outcome: what it depends on, and when it expires.
+//!
+//! A value, an error, an absence and a bypassed call all have an [`Entry`] as their record. So the store, the
+//! waiters and the loader around the call need one test for all of them.
+
+use std::time::Duration;
+
+use super::Leader;
+use crate::cluster::PeerValue;
+use crate::engine::flights::Outcome;
+use crate::engine::{Claim, Engine, EntrySpec, FoundInTier, LoadMode};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
+use crate::entry::content::of_error;
+use crate::entry::validity::ReadStamp;
+use crate::error::{Error, SharedError};
+use crate::event::{CacheEventKind, Obstacle};
+use crate::sync::Arc;
+use crate::tier::{CopyUse, SeenMarkers};
+use crate::time::clock::Tick;
+
+/// The time to live of a value that has expired on its way from another node.
+const SHORTEST_TTL: Duration = Duration::from_millis(1);
+
+/// Where a value was found instead of being loaded.
+pub(in crate::load) enum Found {
+    Nowhere,
+    InTier(Box<FoundInTier>),
+    AtOwner(Box<PeerValue>),
+}
+
+/// An outcome that nobody else knows yet.
+pub(in crate::load) struct Record {
+    pub(in crate::load) outcome: Outcome,
+    pub(in crate::load) entry: Arc<Entry>,
+    pub(in crate::load) place: Place,
+    /// It says what the source has now, and so outdates older values. An outage does not.
+    pub(in crate::load) is_answer: bool,
+}
+
+/// How far an outcome goes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::load) enum Place {
+    /// It is private: only the caller gets it, and the stored value stays.
+    Caller,
+    /// The waiters get it too, but it is not stored.
+    Waiters,
+    Tier,
+    /// A value also goes to the second tier, if there is one.
+    Memory,
+}
+
+impl Record {
+    pub(in crate::load) fn is_private(&self) -> bool {
+        self.place == Place::Caller
+    }
+}
+
+/// The entry of an outcome that has no value for the cache. `lacks_tags`: a value would have added tags.
+pub(in crate::load) fn entry_without_value(
+    engine: &Engine,
+    (key, read_stamp): (&str, ReadStamp),
+    mut spec: EntrySpec,
+    error: Option<SharedError>,
+    lacks_tags: bool,
+) -> Result<Arc<Entry>, Arc<Entry>> {
+    if lacks_tags {
+        spec.dependencies = Some(engine.with_any_tag(spec.dependencies.as_deref(), read_stamp.stamp));
+    }
+    if lacks_tags || spec.markers.is_none() {
+        // The second tier does not report these changes, so the record is used for one lease at most.
+        spec.markers = Some(SeenMarkers::default());
+        if let CopyUse::Leased(_) = spec.copy_use {
+            spec.copy_use = CopyUse::Once;
+        }
+    }
+    let content = of_error(error.unwrap_or_else(|| Arc::new(())));
+    engine.entry(key, content, read_stamp, spec).map_err(|(entry, _)| entry)
+}
+
+impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
+    #[inline]
+    pub(in crate::load) fn record_of_value(&self, value: T, found: Found) -> (Record, Source) {
+        let claim: &Arc<Claim> = &self.claim;
+        let (engine, now) = (&claim.engine, claim.engine.now());
+        let mut spec =
+            EntrySpec { cells: claim.cells.clone(), settings: claim.settings, ..EntrySpec::default() };
+        let hook = self.request.value_hook.as_ref();
+        let wanted =
+            hook.map_or(Ok(true), |hook| self.user_code(|| hook.call(&value)).apply(engine, &mut spec));
+        let source = self.limit(&mut spec, found, now);
+        spec.dependencies = claim.dependencies();
+        let tier_only = spec.settings.tier_only;
+        // The weight does not see spare capacity, and a clone has none.
+        let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();
+        let new =
+            self.request.format.enter(if is_weighed { self.user_code(|| value.clone()) } else { value });
+        let finish = || engine.entry(claim.key.as_str(), new, claim.read_stamp, spec);
+        let (entry, wanted) = match if is_weighed { self.user_code(finish) } else { finish() } {
+            Ok(entry) => (entry, wanted),
+            Err((entry, error)) => (entry, wanted.and(Err(error))),
+        };
+        let place = self.place(&entry, wanted, source, tier_only);
+        if place != Place::Waiters && entry.fresh_until() <= now {
+            let took = now.since(claim.read_stamp.at);
+            claim.report_obstacle(Obstacle::ExpiresWhileLoading, &format_args!("it took {took:?}"));
+        }
+        if source == Source::Loaded {
+            self.claim.emit(CacheEventKind::LoadSucceeded, Some(&entry));
+        }
+        (Record { outcome: Outcome::Value, entry, place, is_answer: place != Place::Caller }, source)
+    }
+
+    /// An error is stored if the call caches errors, unless the store holds a value that the call may return
+    /// instead.
+    pub(in crate::load) fn record_without_value(&self, outcome: Outcome, is_answer: bool) -> Record {
+        let Claim { engine, key, settings, policy, read_stamp, .. } = &**self.claim;
+        let error = if let Outcome::Failed(shared) = &outcome { shared.clone() } else { None };
+        let has_fallback =
+            || engine.peek_valid(key.as_ref()).is_some_and(|older| engine.now() < older.end(policy.keep()));
+        let is_cached = error.is_some() && settings.errors.is_some() && (is_answer || !has_fallback());
+        let settings =
+            if let Outcome::Absent = outcome { settings.after_absence() } else { settings.after_failure() };
+        let ((copy_use, markers), cells) = (self.tier_write.of_copy(false), self.claim.cells.clone());
+        let spec = EntrySpec { cells, settings, copy_use, markers, dependencies: self.claim.dependencies() };
+        let lacks_tags = self.request.has_tags_of_value();
+        let (entry, place) =
+            match entry_without_value(engine, (key.as_str(), *read_stamp), spec, error, lacks_tags) {
+                Ok(entry) | Err(entry) if self.is_private(&entry) => (entry, Place::Caller),
+                Ok(entry) if is_cached => (entry, Place::Memory),
+                Ok(entry) | Err(entry) => (entry, Place::Waiters),
+            };
+        Record { outcome, entry, place, is_answer: is_answer && place != Place::Caller }
+    }
+
+    /// Whether only the caller may see an outcome. A `refresh` is asked to store its value, so it does.
+    #[inline]
+    fn is_private(&self, entry: &Entry) -> bool {
+        let mode = self.request.mode;
+        mode != LoadMode::ForceReload
+            && (mode == LoadMode::InWrite
+                || entry.dependencies().is_some_and(|all| all.is_private)
+                || self.writes.reach_entry(self.claim.key.as_str(), entry))
+    }
+
+    /// Limits an entry by where its value is from.
+    #[inline]
+    fn limit(&self, spec: &mut EntrySpec, found: Found, now: Tick) -> Source {
+        let Claim { engine, counters, cells, read_stamp, .. } = &**self.claim;
+        match found {
+            Found::Nowhere => {
+                let took = now.nanos_since(read_stamp.at);
+                engine.load_times(counters.as_ref()).add(took);
+                engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
+                (spec.copy_use, spec.markers) =
+                    self.tier_write.of_copy(spec.cells.tag_count() > cells.tag_count());
+                Source::Loaded
+            }
+            Found::InTier(found) => {
+                self.claim.add_names(&found.inner, &spec.cells);
+                found.limit(spec);
+                Source::Tier
+            }
+            Found::AtOwner(sent) => {
+                let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
+                let left = own.into_iter().chain(self.claim.add_sent(sent.dependencies(), &spec.cells)).min();
+                let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
+                spec.settings.ttl =
+                    Some(left.min(engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
+                Source::Owner
+            }
+        }
+    }
+
+    #[inline]
+    fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
+        let Claim { engine, key, .. } = &**self.claim;
+        let is_in_tier =
+            || source == Source::Tier || self.user_code(|| self.tier_write.stores(engine, entry));
+        match wanted {
+            _ if self.is_private(entry) => Place::Caller,
+            Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Waiters,
+            Ok(true) if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
+                Place::Tier
+            }
+            Ok(true) => Place::Memory,
+            Ok(false) => Place::Waiters,
+            Err(error) => {
+                self.claim.report_obstacle(Obstacle::NotStored, &error);
+                Place::Waiters
+            }
+        }
+    }
+}

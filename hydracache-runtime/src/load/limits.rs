@@ -1,0 +1,80 @@
+//! When the cache stops a load: at its timeout, or when it has no caller and is not worth continuing.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use event_listener::EventListener;
+
+use super::loader::Loading;
+use crate::engine::Claim;
+use crate::engine::flights::Dismissal;
+use crate::error::{Error, ErrorKind, preview};
+use crate::event::Count;
+use crate::sync::Arc;
+use crate::time::clock::Tick;
+use crate::time::sleep::Sleep;
+
+/// Whether a load still queues for a connection, and no other caller waits for any of its claims.
+pub(super) fn queues_for_nobody(claims: &[Arc<Claim>]) -> bool {
+    claims[0].is_queued() && !claims.iter().any(|claim| claim.has_waiters())
+}
+
+/// Why the cache has stopped a load.
+pub(super) enum Stopped {
+    AtLoadTimeout,
+    /// Dropping its leaders finishes the claims.
+    WithoutCaller(Error),
+}
+
+/// Polls a loader until `deadline`. Once it has no caller, it is also stopped: after the time limit of the
+/// cache, when it is cancelled, or when its last waiter leaves while it still queues for a connection.
+pub(super) fn within_limits<F: Future>(
+    loading: &mut Loading<F>,
+    claims: &[Arc<Claim>],
+    deadline: Tick,
+) -> impl Future<Output = Result<F::Output, Stopped>> {
+    let engine = &claims[0].engine;
+    let (mut timer, mut detached) = ((deadline != Tick::NEVER).then(|| engine.sleep_until(deadline)), None);
+    poll_fn(move |context| {
+        if let Poll::Ready(output) = Pin::new(&mut *loading).poll(context) {
+            return Poll::Ready(Ok(output));
+        }
+        if timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready()) {
+            return Poll::Ready(Err(Stopped::AtLoadTimeout));
+        }
+        let Some(dismissal) = claims[0].dismissal() else { return Poll::Pending };
+        let detached = detached.get_or_insert_with(|| {
+            // A load with a timeout of its own needs no other one.
+            let until = engine.now().plus(engine.config().detached_load_timeout);
+            Box::new(Detached {
+                woken: dismissal.listen(),
+                timer: timer.is_none().then(|| engine.sleep_until(until)),
+            })
+        });
+        detached.poll(dismissal, claims, context).map(|()| {
+            claims[0].count(Count::AdoptedEnded);
+            let key = preview(claims[0].key.as_str());
+            let message = format!("loading `{key}` was ended, because nobody waited for it");
+            Err(Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message)))
+        })
+    })
+}
+
+struct Detached {
+    woken: EventListener,
+    timer: Option<Sleep>,
+}
+
+impl Detached {
+    fn poll(&mut self, dismissal: &Dismissal, claims: &[Arc<Claim>], context: &mut Context<'_>) -> Poll<()> {
+        // A load whose caller left with a stale value, or never had one, is a refresh. It needs no waiters.
+        while !(dismissal.is_dismissed() || (dismissal.caller_left && queues_for_nobody(claims))) {
+            if Pin::new(&mut self.woken).poll(context).is_pending() {
+                return self.timer.as_mut().map_or(Poll::Pending, |timer| Pin::new(timer).poll(context));
+            }
+            self.woken = dismissal.listen();
+        }
+        Poll::Ready(())
+    }
+}

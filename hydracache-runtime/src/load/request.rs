@@ -1,0 +1,119 @@
+//! The one description of a call that missed: of an attribute, the manual API, a bulk call or `hydracache-db`.
+
+use super::error_sharing::Sharing;
+use super::key_ops::{Function, KeyOps};
+use super::loaded::Loaded;
+use super::value_hook::ValueHook;
+use crate::audit::Compare;
+use crate::cluster::PeerCall;
+use crate::engine::{Arrival, LoadMode, Missing};
+use crate::entry::Entry;
+use crate::entry::value::ValueFormat;
+use crate::error::Error;
+use crate::key::{KeyRef, StoreKey};
+use crate::memory::Noted;
+use crate::sync::Arc;
+use crate::tag::TagCell;
+
+/// What the look-up knows: the cache and the key.
+pub(crate) struct Miss {
+    pub(crate) missing: Missing,
+    pub(crate) namespace: Option<Arc<TagCell>>,
+    /// The result must be valid as of this moment.
+    pub(super) arrival: Arrival,
+    pub(crate) extras: Option<Box<Extras>>,
+}
+
+/// Whether a call would have this key in the current context.
+pub(crate) type SameKey = Box<dyn Fn(&str) -> bool + Send + Sync>;
+
+/// What few calls have.
+#[derive(Default)]
+pub(crate) struct Extras {
+    /// The tag that the key shares with its case variants.
+    pub(crate) spellings: Option<Box<str>>,
+    /// The same call at the owner of the key, if that is another node of the cluster.
+    pub(crate) at_owner: Option<PeerCall>,
+    /// The entry of a hit that the audit checks.
+    pub(crate) checked: Option<Arc<Entry>>,
+    /// For a key that may depend on a task-local.
+    pub(crate) same_key: Option<SameKey>,
+}
+
+impl Miss {
+    /// `absent_since`: see [`Missing`].
+    #[inline]
+    pub(crate) fn new(
+        ops: &KeyOps<'_>,
+        key: KeyRef<'_>,
+        namespace: Option<Arc<TagCell>>,
+        absent_since: Option<Noted>,
+    ) -> Self {
+        let (engine, counters) = (Arc::clone(ops.engine), ops.counters.cloned());
+        let missing = Missing { engine, counters, key: key.to_owned(), absent_since };
+        Self { missing, namespace, arrival: ops.engine.arrive(), extras: None }
+    }
+
+    pub(crate) fn extras(&mut self) -> &mut Extras {
+        self.extras.get_or_insert_default()
+    }
+
+    /// For a hit that the audit checks.
+    pub(crate) fn checking(mut self, hit: &Arc<Entry>) -> Self {
+        self.extras().checked = Some(Arc::clone(hit));
+        self
+    }
+
+    pub(crate) fn spellings(&self) -> Option<&str> {
+        self.extras.as_ref()?.spellings.as_deref()
+    }
+}
+
+impl std::fmt::Debug for Miss {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Miss").field("key", &self.missing.key).finish_non_exhaustive()
+    }
+}
+
+/// How a call handles its values and errors, and how it loads.
+pub(crate) struct Request<T, E> {
+    pub(crate) function: Option<&'static dyn Function>,
+    pub(crate) version: u32,
+    pub(crate) format: ValueFormat<T>,
+    pub(crate) value_hook: Option<ValueHook<T>>,
+    pub(crate) compare: Option<Compare<T>>,
+    pub(crate) sharing: Sharing<E>,
+    pub(crate) mode: LoadMode,
+}
+
+impl<T, E> Request<T, E> {
+    /// Moves out what only the leader needs.
+    #[inline]
+    pub(super) fn take(&mut self) -> Self {
+        Self { value_hook: self.value_hook.take(), ..*self }
+    }
+
+    /// Whether a value may bring tags that are not known before the load.
+    pub(super) fn has_tags_of_value(&self) -> bool {
+        self.function.is_some_and(Function::has_tags_of_value)
+            || self.value_hook.as_ref().is_some_and(ValueHook::adds_tags)
+    }
+}
+
+/// What a call returns.
+pub(crate) type Answer<T, E> = Result<Loaded<T>, Failure<E>>;
+
+/// Why a call returns no value.
+#[derive(Debug)]
+pub(crate) enum Failure<E> {
+    /// The loader failed, in this call or in the claim that it waited for.
+    Loader(E),
+    /// The cache stopped the load, for example with a timeout.
+    Cache(Error),
+}
+
+/// A loader, and how to copy it if that is possible.
+pub(crate) type Body<L> = (L, Option<fn(&L) -> L>);
+
+/// Separates what a loader returns into value and error.
+pub(crate) type Split<O, T, E> = fn(&StoreKey, O) -> Result<T, E>;
