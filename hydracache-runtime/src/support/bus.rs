@@ -15,7 +15,7 @@ pub struct TaskReceiver {
 }
 
 impl TaskReceiver {
-    /// The wrapped value.
+    /// A receiver of the messages that `task` sends.
     pub fn new(messages: mpsc::Receiver<CacheInvalidationReceive>, task: JoinHandle<()>) -> Self {
         Self { messages, task }
     }
