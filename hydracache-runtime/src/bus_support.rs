@@ -7,7 +7,7 @@ use tokio::task::JoinHandle;
 
 use crate::invalidation::{CacheInvalidationReceive, CacheInvalidationReceiver};
 
-/// The receiving end of a subscription whose messages a task sends. Dropping it ends the task.
+/// The receiving end of a subscription whose messages a task sends. Dropping it stops the task.
 #[derive(Debug)]
 pub struct TaskReceiver {
     messages: mpsc::Receiver<CacheInvalidationReceive>,
@@ -39,7 +39,7 @@ pub fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
 }
 
-/// The bytes of a text from [`to_hex`]. Everything up to the first character that is no digit.
+/// Decodes a string from [`to_hex`], up to the first non-digit.
 pub fn from_hex(text: &str) -> Vec<u8> {
     let digits: Vec<u32> = text.chars().map_while(|digit| digit.to_digit(16)).collect();
     digits.chunks_exact(2).filter_map(|pair| u8::try_from(pair[0] * 16 + pair[1]).ok()).collect()

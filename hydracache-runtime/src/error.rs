@@ -207,7 +207,7 @@ impl StdError for Error {
     }
 }
 
-/// A failed load: the error of its loader, or the reason why the cache ended it.
+/// A failed load: the error of its loader, or why the cache cancelled it.
 ///
 /// Implement `From<LoadError>` for the error type of an annotated function. Then the cache can report its own
 /// errors: a load that exceeds its `load_timeout`, and a load that waits for itself. Errors of the function
@@ -263,7 +263,7 @@ impl StdError for LoadError {
     }
 }
 
-/// The first 48 characters of a text, for messages.
+/// The first 48 characters of a string, for messages.
 pub(crate) fn preview(text: &str) -> String {
     text.chars().take(48).collect()
 }

@@ -24,7 +24,7 @@
 //! - **A hit takes no write lock, allocates nothing and decodes nothing.**
 //! - **No async runtime is required.** Async and blocking callers share the same entries and loads.
 //!
-//! How stale writes are prevented: a cache has one sequence number. A load notes it before it reads the
+//! How stale writes are prevented: a cache has one sequence number. A load reads it before it reads the
 //! source (the read stamp). An invalidation increments it. An entry is valid while nothing it depends on was
 //! invalidated with a higher number than its read stamp.
 //!

@@ -1,11 +1,11 @@
 //! [`Validity`]: which entries of a cache were invalidated by a tag, a namespace or a flush.
 //!
-//! Each cache has a counter of sequence numbers. Each tag has a *cell* with the number of its latest
-//! invalidation. A load notes the current number (its *read stamp*) before it reads its source. An entry is
-//! valid as long as none of its cells holds a higher number. So invalidating a tag takes constant time,
+//! Each cache has a counter of sequence numbers. Each tag has a *version*: the number of its latest
+//! invalidation. A load takes the current number (its *read stamp*) before it reads its source. An entry is
+//! valid as long as none of its tag versions is higher. So invalidating a tag takes constant time,
 //! without an index from tags to keys.
 //!
-//! Order matters: take the cells first, then the read stamp, then read the source.
+//! Order matters: take the tag versions first, then the read stamp, then read the source.
 
 use crate::entry::Entry;
 use crate::error::Error;
@@ -60,8 +60,7 @@ impl Validity {
     /// Whether nothing the entry depends on was invalidated since its source was read.
     ///
     /// The result is remembered in the entry, together with the number of invalidations so far. While that
-    /// number stays the same, the cells are not read again. This is safe because an invalidation raises its
-    /// cell first and the number second, and this function reads them in the opposite order.
+    /// number stays the same, the tag versions are not reread. This is safe because an invalidation bumps its version first and the number second, and this function reads them in the opposite order.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
@@ -102,7 +101,7 @@ impl Validity {
         self.seq.0.fetch_add(1, Ordering::AcqRel) + 1
     }
 
-    /// Adds the cells of `tags`. If some tags are invalid, adds the cells of the others and returns an error.
+    /// Adds the versions of `tags`. If some tags are invalid, adds the others and returns an error.
     pub(crate) fn take_cells(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
         if tags.len() > FEW_TAGS || !tags.iter().all(|tag| forms::is_simple(tag.as_str())) {
             return self.take_all_forms(cells, tags);
@@ -172,13 +171,12 @@ impl Validity {
         self.check_again();
     }
 
-    /// Makes readers check the cells of their entries again. Call it after a cell was raised.
+    /// Makes readers recheck the tag versions of their entries. Call it after a bump.
     pub(crate) fn check_again(&self) {
         self.invalidations.0.fetch_add(1, Ordering::Release);
     }
 
-    /// The number of an invalidation whose cell is raised. No load with this stamp finds an entry that it has
-    /// ended.
+    /// The number of an invalidation whose tag version is bumped. No load with this stamp finds an entry that it invalidated.
     fn number(&self) -> u64 {
         self.check_again();
         self.next_seq()

@@ -2,7 +2,7 @@
 //! live.
 //!
 //! Allocations are counted per thread, so neither the sweeper nor the test harness is in the figures. Futures
-//! are polled once by hand: a hit has nothing to wait for, and no executor is in the figures either.
+//! are polled once manually: a hit has nothing to wait for, and no executor is in the figures either.
 
 #![allow(clippy::unwrap_used, reason = "this is a test")]
 
@@ -29,7 +29,7 @@ thread_local! {
 struct Counting;
 
 fn count() {
-    // A thread that is ending has nothing to count with any more, and nobody asks it.
+    // An exiting thread has no counter any more, and nobody reads it.
     let _ = ALLOCATIONS.try_with(|count| count.set(count.get() + 1));
 }
 
@@ -66,7 +66,7 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// A text whose clone shares it.
+/// A string whose clone shares it.
 #[derive(Debug, Clone, PartialEq)]
 struct Shared(Arc<str>);
 

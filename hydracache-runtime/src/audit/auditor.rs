@@ -15,7 +15,7 @@ use crate::time::clock::{Tick, nanos};
 /// The most checks of one function in a second of a sample.
 const PER_SECOND: u8 = 5;
 
-/// The most names in a report. Keys that are written by hand may have any number of first segments.
+/// The limit of names in a report. Keys of the manual API may have any number of first segments.
 const MAX_NAMES: usize = 2_000;
 
 /// The most entries that wait for the end of their grace period.
@@ -106,7 +106,7 @@ impl Auditor {
         self.suspects.lock().contains_key(&(entry.reading, key.clone()))
     }
 
-    /// Begins the grace period of an answer. `is_repeatable`: a further run has given the same value.
+    /// Begins the grace period of an answer. `is_repeatable`: a second run gave the same value.
     pub(crate) fn suspect(&self, suspect: Suspect, is_repeatable: bool) {
         let (id, mut suspects) = ((suspect.entry.reading, suspect.key.clone()), self.suspects.lock());
         let has_room = suspects.len() < MAX_SUSPECTS;
@@ -124,7 +124,7 @@ impl Auditor {
         }
     }
 
-    /// Judges the answers whose grace period has ended.
+    /// Judges the answers whose grace period is over.
     pub(crate) fn judge(&self, now: Tick, is_served: impl Fn(&Suspect) -> bool) {
         let is_due = |suspect: &Suspect| suspect.noticed.plus(nanos(self.grace)) <= now;
         let due: Vec<_> = self.suspects.lock().extract_if(|_, (suspect, _)| is_due(suspect)).collect();

@@ -1,4 +1,4 @@
-//! The audit: a share of the hits runs the loader all the same, and compares.
+//! The audit: a share of the hits runs the loader anyway, and compares.
 //!
 //! | file | contains |
 //! |---|---|

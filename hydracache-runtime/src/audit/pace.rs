@@ -1,4 +1,4 @@
-//! Which hits a sample checks. Each thread counts its own, and its front reports them in rounds.
+//! Which hits a sample checks. Each thread counts its own, and reports thread-local hits in batches.
 
 use std::cell::Cell;
 use std::hash::{BuildHasher, RandomState};

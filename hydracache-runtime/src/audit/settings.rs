@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::error::{Error, ErrorKind, preview};
 
-/// How a cache checks its own answers: a hit runs the loader all the same, and compares.
+/// How a cache checks its own answers: a hit runs the loader anyway, and compares.
 ///
 /// The variable `HYDRACACHE_AUDIT` sets it for all caches, and
 /// [`LocalBuilder::audit`](crate::LocalBuilder::audit) for one. By default it is off.

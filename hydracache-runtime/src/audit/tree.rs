@@ -1,6 +1,6 @@
-//! A value as a tree of texts, in which two values can be compared part by part.
+//! A value as a tree of strings, in which two values can be compared part by part.
 //!
-//! A format such as JSON would not do: it loses keys that are no texts, `NaN`, and nested options.
+//! A format such as JSON would not do: it loses non-string keys, `NaN`, and nested options.
 
 use std::fmt::{self, Error};
 

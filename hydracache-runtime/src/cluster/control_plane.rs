@@ -79,7 +79,7 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// Why this node cannot work until somebody acts, with the cure. The default implementation returns
+    /// Why this node cannot work until somebody acts, with the fix. The default implementation returns
     /// `None`.
     fn failure(&self) -> Option<String> {
         None

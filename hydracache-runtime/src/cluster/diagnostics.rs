@@ -37,7 +37,7 @@ pub struct ClusterLogStatus {
     pub position: u64,
     /// The node id of the leader. Without one, no invalidation becomes final.
     pub leader: Option<String>,
-    /// How long this node may still answer from its caches if it hears nothing of the others.
+    /// How long this node may still answer from its caches if it is isolated.
     pub lease: Duration,
 }
 

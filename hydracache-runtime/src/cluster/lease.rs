@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-/// The permission of a node to answer reads from its cache. It ends by itself unless the cluster extends it.
+/// The permission of a node to answer reads from its cache. It expires unless the cluster extends it.
 ///
 /// A cluster that makes invalidations final on all nodes waits until every node with a lease has applied
-/// them. A node that hears nothing of the cluster loses its lease, so nobody has to wait for it. Until it has
+/// them. An isolated node loses its lease, so nobody has to wait for it. Until it has
 /// one again, its cache returns nothing: reads load from the source, each by itself. What they load may be
 /// stored.
 ///

@@ -45,7 +45,7 @@ pub trait PeerFunctions: Send + Sync + 'static {
     fn names(&self) -> BTreeSet<String>;
 
     /// Calls a function for another node. It returns the cached value, or shares one load with other callers.
-    /// It never asks another node itself, so requests do not go round in circles.
+    /// It never asks another node itself, so requests cannot loop.
     ///
     /// # Errors
     ///

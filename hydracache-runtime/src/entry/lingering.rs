@@ -1,4 +1,4 @@
-//! Which values the fronts of threads may keep. An idle thread keeps them after the cache has removed them.
+//! Which values thread-local caches may retain. An idle thread holds them even after their removal.
 //!
 //! Small values are bounded by the number of slots. Large ones share a budget, which they return when they
 //! are dropped.
@@ -46,7 +46,7 @@ impl Drop for Loan {
     }
 }
 
-/// Whether a front may keep a value of this size. `false` until it is measured.
+/// Whether a thread may retain a value of this size. `false` until it is measured.
 pub(crate) fn may_linger(entry: &Arc<Entry>) -> bool {
     let state = entry.lingers.load(Ordering::Relaxed);
     if state == NOT_MEASURED
@@ -61,12 +61,12 @@ pub(crate) fn may_linger(entry: &Arc<Entry>) -> bool {
 /// Starts a thread for the waiting values, unless the last one still runs.
 pub(crate) fn measure_in_background() {
     if WAITING.try_lock().is_some_and(|waiting| !waiting.is_empty()) && MEASURING.try_lock().is_some() {
-        // Without a thread the values stay out of the fronts.
+        // Without a thread the values stay out of thread-local caches.
         let _ = thread::Builder::new().name("hydracache-sizes".into()).spawn(measure_values);
     }
 }
 
-/// Measures the values that wait to enter the fronts of threads.
+/// Measures the values that wait to enter thread-local caches.
 pub fn measure_values() {
     let _alone = MEASURING.lock();
     let waiting: Vec<_> = WAITING.lock().drain(..).collect();

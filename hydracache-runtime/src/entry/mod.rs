@@ -72,7 +72,7 @@ const _: () = assert!(std::mem::offset_of!(Entry<()>, rare) >= 64 + size_of::<u3
 struct Links {
     /// What its loader has read.
     dependencies: Option<Arc<Dependencies>>,
-    /// The cell of its key, once a loader has read it.
+    /// The version of its key, once a loader has read it.
     key: OnceLock<Arc<TagCell>>,
 }
 
@@ -84,7 +84,7 @@ impl std::panic::UnwindSafe for Links {}
 /// copies of values in a second tier.
 #[derive(Debug, Default)]
 struct Rare {
-    /// A [`Pause`] in one number: the time it ends. The lowest bit is set if a load failed.
+    /// A [`Pause`] in one number: the time it expires. The lowest bit is set if a load failed.
     pause: AtomicU64,
     /// The time to idle in nanoseconds; 0 for none.
     idle: u64,
@@ -94,7 +94,7 @@ struct Rare {
     unlimited_until: AtomicU64,
     /// Subscribers were notified that the entry has expired.
     expiry_reported: AtomicBool,
-    /// The byte form of the value, if it was encoded.
+    /// The encoded bytes of the value, if any.
     bytes: OnceLock<Bytes>,
     loan: OnceLock<lingering::Loan>,
 }
@@ -196,7 +196,7 @@ impl fmt::Debug for Entry {
 }
 
 impl Entry {
-    /// Whether a call by hand has offered the entry to the front of its thread.
+    /// Whether a manual call has offered the entry to a thread-local cache.
     #[inline]
     pub(crate) fn is_in_front_by_text(&self) -> bool {
         self.is_in_front_by_text.load(Ordering::Relaxed)
@@ -212,12 +212,12 @@ impl Entry {
         self.weight
     }
 
-    /// The number of hits so far, without those that the fronts of threads have not reported yet.
+    /// The number of hits so far, without unreported thread-local hits.
     pub(crate) fn hits(&self) -> u32 {
         self.hits.load(Ordering::Relaxed)
     }
 
-    /// Counts hits. The fronts of threads report theirs in groups.
+    /// Counts hits. Thread-local caches report theirs in batches.
     #[inline]
     pub(crate) fn note_hits(&self, count: u32) {
         // Not an atomic addition, which would cost more than the rest of a hit if many threads read the
@@ -267,7 +267,7 @@ impl Entry {
         Tick::from_raw(self.fresh_until.load(Ordering::Acquire))
     }
 
-    /// Before this time, neither a time to idle nor a lease of the second tier ends the use of the entry.
+    /// Before this time, neither the entry's time to idle nor its second-tier lease expires.
     #[inline]
     fn unlimited_until(&self) -> Tick {
         self.rare
@@ -312,7 +312,7 @@ impl Entry {
         self.links.get()?.dependencies.as_ref()
     }
 
-    /// The cell of the key, for loaders that read the entry.
+    /// The version of the key, for loaders that read the entry.
     #[inline]
     pub(crate) fn key_cell(&self, find: impl FnOnce() -> Arc<TagCell>) -> &Arc<TagCell> {
         let known = &self.links.get_or_init(Box::default).key;
@@ -329,7 +329,7 @@ impl Entry {
         self.rare.get()?.near.as_ref()
     }
 
-    /// Notes the markers of the entry in the second tier, and allows its use during their lease.
+    /// Records the markers of the entry in the second tier, and allows its use during their lease.
     pub(crate) fn begin_lease(&self, lease: Option<LeaseEnd>, markers: SeenMarkers) {
         if let Some(near) = self.near() {
             // An entry is written to the tier once.
@@ -428,7 +428,7 @@ impl Entry {
             && until.compare_exchange(known, claimed, Ordering::AcqRel, Ordering::Relaxed).is_ok()
     }
 
-    /// Records a failed load. Until the back-off ends, callers that accept a stale value do not load.
+    /// Records a failed load. Until the back-off expires, callers that accept a stale value do not load.
     pub(crate) fn note_failure(&self, now: Tick, pause: u64) {
         let until = &self.rare.get_or_init(Box::default).pause;
         until.store(now.plus(pause).raw() | 1, Ordering::Release);

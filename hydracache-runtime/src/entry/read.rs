@@ -95,7 +95,7 @@ impl dyn Content {
         encode((value, info.serializable(value, "encoded")?), info.name(), codec, version)
     }
 
-    /// A value of the same type as something that can be serialized. `None` if the type has no byte form.
+    /// A value of the same type as something that can be serialized. `None` if the type cannot be encoded.
     pub(crate) fn serializable<'a>(
         &self,
         value: &'a (dyn std::any::Any + Send + Sync),
@@ -103,7 +103,7 @@ impl dyn Content {
         self.value()?.1.serializable(value, "compared").ok()
     }
 
-    /// A hash of the encoded value, to compare two values. `None` if the value has no byte form.
+    /// A hash of the encoded value, to compare two values. `None` if it cannot be encoded.
     pub(crate) fn value_hash(&self, codec: &dyn CacheCodec) -> Option<u64> {
         let (value, info) = self.value()?;
         let mut bytes = Vec::new();

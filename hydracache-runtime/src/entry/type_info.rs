@@ -25,7 +25,7 @@ impl TypeInfo {
         self.serialize.is_some()
     }
 
-    /// The value as something that can be serialized. An error if the type has no byte form; `done` says what
+    /// The value as something that can be serialized. An error if the type cannot be encoded; `done` says what
     /// was tried.
     pub(super) fn serializable<'a>(
         &self,
@@ -64,13 +64,13 @@ pub(super) fn not_encodable(name: &str, done: &str) -> Error {
     )
 }
 
-/// Whether values of `T` have a byte form. The type information of a value is part of its type, so that no
+/// Whether values of `T` can be encoded. The type information of a value is part of its type, so that no
 /// entry needs a field for it.
 pub(super) trait Mode<T>: Send + Sync + 'static {
     const INFO: &'static TypeInfo;
 }
 
-/// With a byte form.
+/// Encodable.
 pub(super) struct Encodable;
 
 /// Without one.

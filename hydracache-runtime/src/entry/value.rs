@@ -28,8 +28,7 @@ pub trait CacheValue: Serialize + DeserializeOwned + Clone + Send + Sync + 'stat
 #[diagnostic::do_not_recommend]
 impl<T: Serialize + DeserializeOwned + Clone + Send + Sync + 'static> CacheValue for T {}
 
-/// A value that is kept in memory only and needs no serde traits. See [`CacheValue`] for values with a byte
-/// form.
+/// A value that is kept in memory only and needs no serde traits. See [`CacheValue`] for encodable values.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be cached, not even in memory",
     label = "a `memory_only` value must be `Clone + Send + Sync + 'static`",
@@ -46,7 +45,7 @@ type Decode<T> = fn(&[u8], &dyn CacheCodec, u32) -> Result<T, Error>;
 /// Puts a value into a new entry.
 type Enter<T> = fn(T) -> Unfinished;
 
-/// How values of `T` are stored: with a byte form or in memory only, and in the entry or in an `Arc` of their
+/// How values of `T` are stored: encodable or in memory only, and in the entry or in an `Arc` of their
 /// own.
 pub struct ValueFormat<T> {
     info: &'static TypeInfo,
@@ -111,7 +110,7 @@ impl<T> fmt::Debug for ValueFormat<T> {
 
 // The bounds are on the functions, so that the compiler shows their notes at the call.
 impl<T> ValueFormat<T> {
-    /// Values with a byte form.
+    /// Encodable values.
     pub const fn encodable() -> Self
     where
         T: CacheValue,
@@ -170,7 +169,7 @@ impl<T> ValueFormat<T> {
         Self::shareable::<InMemory>()
     }
 
-    /// Values with a byte form that are stored but not read.
+    /// Encodable values that are stored but not read.
     pub(crate) const fn write_only() -> Self
     where
         T: Serialize + Clone + Send + Sync + 'static,
@@ -206,12 +205,12 @@ impl<T> ValueFormat<T> {
     }
 
     /// Identifies the type of the values, and the version of their function, in a second tier. `None` for
-    /// values without a byte form.
+    /// memory-only values.
     pub(crate) fn fingerprint(&self, version: u32) -> Option<u64> {
         self.may_be_encoded().then(|| fingerprint(self.info.name(), version))
     }
 
-    /// Whether values have a byte form.
+    /// Whether values can be encoded.
     #[inline]
     pub(crate) fn may_be_encoded(&self) -> bool {
         self.info.is_encodable()

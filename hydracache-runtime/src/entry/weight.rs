@@ -21,7 +21,7 @@ const HANDLE: usize = size_of::<String>();
 /// `preserve_order`.
 const DYNAMIC: usize = 48;
 
-/// A text of up to this length may be the form of an id or a date, which have no allocation.
+/// A string up to this length may be a serialized id or date, which does not allocate.
 const SHORT_TEXT: usize = 64;
 
 /// Deeper parts are not counted, so that the stack cannot overflow.
@@ -37,7 +37,7 @@ pub(super) fn of<T: Serialize>(value: &T) -> usize {
 struct Size {
     inline: usize,
     heap: usize,
-    /// The value is a number or a text, with no type around it.
+    /// The value is a number or a string, with no type around it.
     is_bare: bool,
 }
 

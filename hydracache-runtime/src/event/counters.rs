@@ -142,7 +142,7 @@ impl Stripe {
 
 /// A set of counters, striped over threads and summed when read.
 ///
-/// Each thread has its own stripe and updates it without a locked instruction. Threads that are ending share
+/// Each thread has its own stripe and updates it without a locked instruction. Exiting threads share
 /// one.
 #[derive(Debug)]
 pub(crate) struct Counters {
@@ -240,8 +240,7 @@ impl Counters {
     }
 }
 
-/// A small number of the current thread, unique among running threads. 0 is shared by threads that are
-/// ending.
+/// A small number of the current thread, unique among running threads. 0 is shared by exiting threads.
 #[inline]
 pub(crate) fn thread_number() -> usize {
     number::of_this_thread()

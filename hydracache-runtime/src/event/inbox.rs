@@ -57,7 +57,7 @@ impl Inbox {
         full
     }
 
-    /// Ends delivery. Unread events remain readable.
+    /// Stops delivery. Unread events remain readable.
     pub(super) fn close(&self, wakes: &mut Wakes) {
         let mut state = self.state.lock();
         state.closed = true;

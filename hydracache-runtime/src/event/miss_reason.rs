@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub(crate) enum MissReason {
     /// The key was not requested before, or so long ago that the cache no longer knows of it.
     First,
-    /// The time to live or the time to idle had ended.
+    /// The time to live or the time to idle expired.
     Expired,
     /// The entry was evicted because the cache was full.
     Evicted,

@@ -21,11 +21,11 @@ pub struct CacheStats {
     pub loads: u64,
     /// Background refreshes started.
     pub refreshes: u64,
-    /// Loads that ended with an error.
+    /// Loads that returned an error.
     pub load_failures: u64,
-    /// Loads that ended with a panic, of the loader or of the task that ran it.
+    /// Loads that panicked, in the loader or in the task that ran it.
     pub load_panics: u64,
-    /// Loads ended by their timeout.
+    /// Loads that timed out.
     pub load_timeouts: u64,
     /// Callers that received a stale value because the load took longer than their soft timeout.
     pub soft_timeouts: u64,
@@ -49,11 +49,11 @@ pub struct CacheStats {
     pub rejoins: u64,
     /// Loads that a caller ran alone, because the error of the shared load could not be shared.
     pub self_loads: u64,
-    /// Loads that ended because their caller was cancelled.
+    /// Loads that were cancelled with their caller.
     pub cancelled: u64,
     /// Loads that continued in the background after their caller was cancelled.
     pub adopted: u64,
-    /// Loads without a caller that the cache ended: there were too many, they took too long, or they still
+    /// Loads without a caller that the cache cancelled: there were too many, they took too long, or they still
     /// queued for a connection. See [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
     /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout). They count as `cancelled` too.
     pub adopted_ended: u64,
@@ -116,7 +116,7 @@ pub struct CacheStats {
     pub distributed_invalidation_decode_errors: u64,
     /// Failed attempts to publish. Each is retried.
     pub distributed_invalidation_publish_failures: u64,
-    /// Subscriptions to the bus that ended. Each is renewed.
+    /// Subscriptions to the bus that were closed. Each is renewed.
     pub distributed_invalidation_receivers_closed: u64,
 }
 

@@ -1,13 +1,13 @@
-//! Small unique numbers for threads. The number of a thread that ended is used again.
+//! Small unique numbers for threads. The number of an exited thread is reused.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-/// The number of a thread that has none yet, or that is ending.
+/// The number of a thread that has none yet, or that is exiting.
 pub(super) const NONE: usize = 0;
 
-/// Numbers of ended threads, and the next number that was never used.
+/// Numbers of exited threads, and the next number that was never used.
 struct Free {
     returned: BTreeSet<usize>,
     next: usize,
@@ -19,7 +19,7 @@ fn with_free<R>(work: impl FnOnce(&mut Free) -> R) -> R {
     work(&mut FREE.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
-/// Returns the number when the thread ends. The lock orders the thread's updates before those of the next
+/// Returns the number when the thread exits. The lock orders the thread's updates before those of the next
 /// owner.
 struct Held(usize);
 

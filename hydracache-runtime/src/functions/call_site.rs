@@ -240,7 +240,7 @@ impl CallSite {
         !self.complained.swap(true, Ordering::Relaxed)
     }
 
-    /// As [`complains_first`](Self::complains_first), for loads that have ended with their caller.
+    /// As [`complains_first`](Self::complains_first), for loads cancelled with their caller.
     pub(crate) fn loses_first_load(&self) -> bool {
         !self.has_lost_a_load.swap(true, Ordering::Relaxed)
     }

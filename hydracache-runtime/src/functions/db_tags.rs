@@ -14,7 +14,7 @@ static ENTITIES: LazyLock<Vec<(String, Option<String>)>> = LazyLock::new(|| {
     submitted::entities().iter().map(|one| (escaped(one.entity()), one.collection().map(escaped))).collect()
 });
 
-/// The begin of all tags in a namespace.
+/// The prefix of all tags in a namespace.
 pub(crate) fn prefix(namespace: &str) -> String {
     format!("{}:", Tag::entity("db", namespace))
 }

@@ -8,7 +8,7 @@ use crate::tag::{Tag, TagSet};
 
 /// A type whose values are cached by an id, such as the rows of a table.
 ///
-/// Use `#[derive(HydraCacheEntity)]` to implement it. By hand you only need `Id` and `ENTITY`. The key and
+/// Use `#[derive(HydraCacheEntity)]` to implement it. A manual impl needs only `Id` and `ENTITY`. The key and
 /// the tag of a value are `entity:id`, for example `user:42`.
 ///
 /// ```
@@ -89,7 +89,7 @@ pub trait CacheEntity {
     }
 }
 
-/// The tag of an id. If the entity ignores case, also the tags of its other spellings.
+/// The tag of an id. If the entity ignores case, also the tags of its case variants.
 #[doc(hidden)]
 pub fn tags_of_id<T: CacheEntity + ?Sized>(id: &T::Id) -> impl Iterator<Item = Tag> + use<T> {
     let own = Tag::from(T::entity_tag(id));

@@ -16,9 +16,9 @@ use crate::tag::TagCell;
 pub(crate) struct FunctionState {
     /// `None` if the cache is an expression of the attribute, or if the runtime has no cache with that name.
     pub(crate) cache: Option<HydraCache>,
-    /// Its number in the fronts of threads.
+    /// Its number in thread-local caches.
     pub(crate) space: KeySpace,
-    /// The cell of its namespace in `cache`.
+    /// The version of its namespace in `cache`.
     pub(super) namespace: OnceLock<Arc<TagCell>>,
     counters: OnceLock<Arc<Counters>>,
     /// Calls run the function without the cache.
@@ -36,7 +36,7 @@ pub(in crate::functions) struct Configured {
 
 impl FunctionState {
     pub(super) fn new(cache: Option<HydraCache>, configured: Configured) -> Self {
-        // Fronts do not ask for the lease of a cluster.
+        // Thread-local hits skip the cluster lease check.
         let has_lease = cache.as_ref().is_some_and(|cache| cache.engine.config().lease.is_some());
         let space = if has_lease { KeySpace::NONE } else { KeySpace::new() };
         let bypassed = AtomicBool::new(false);

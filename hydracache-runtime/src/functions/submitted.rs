@@ -57,7 +57,7 @@ impl CallSite {
         self.escaped_namespace().rsplit('@').next().unwrap_or_default()
     }
 
-    /// Writes the prefix. A hit in the front needs no text, so it does not even read it.
+    /// Writes the prefix. A thread-local hit needs no string key, so it never reads it.
     #[doc(hidden)]
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]

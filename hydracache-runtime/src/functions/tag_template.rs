@@ -2,7 +2,7 @@
 //!
 //! They tell whether a tag that a function invalidates exists at all.
 
-/// A character, or any text.
+/// A character, or any string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Piece {
     Char(char),
@@ -39,13 +39,13 @@ impl TagTemplate {
         Self(pieces)
     }
 
-    /// A text without placeholders.
+    /// A string without placeholders.
     pub(crate) fn exact(text: &str) -> Self {
         Self(text.chars().map(Piece::Char).collect())
     }
 
     /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can
-    /// create any tag, and probably those whose texts it contains.
+    /// create any tag, and probably those whose literals it contains.
     pub(crate) fn all_of(written: &str) -> Vec<Self> {
         let whole = Self::new(written);
         if !whole.is_unknown() {

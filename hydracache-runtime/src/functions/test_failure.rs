@@ -1,6 +1,6 @@
 //! Mistakes that are warnings in production, and fail a test with `#[hydracache::test]`.
 //!
-//! The test fails at its end. A panic at the mistake could end in a task whose result nobody checks.
+//! The test fails at its end. A panic at the mistake could happen in a task whose result nobody checks.
 
 use std::cell::RefCell;
 use std::sync::{Arc, OnceLock};
@@ -19,7 +19,7 @@ impl TestFailure {
         OF_THREAD.set(Some(self.clone()));
     }
 
-    /// Ends the test on this thread, and panics if it had a mistake.
+    /// Finishes the test on this thread, and panics if it had a mistake.
     pub(super) fn finish(self) {
         OF_THREAD.set(None);
         if let Some(message) = self.0.get() {

@@ -117,7 +117,7 @@ impl Insight {
         vec![escaped.as_str().to_owned()]
     }
 
-    /// Ends the time to live of all entries of a function, so that they are loaded again. `None` if there is
+    /// Expires all entries of a function, so that they are loaded again. `None` if there is
     /// no such function. Visits every entry: O(entries).
     pub fn refresh(&self, function: &str, who: &str, dry_run: bool) -> Option<Changed> {
         let subject = &self.subjects[self.position(function)?];
@@ -163,7 +163,7 @@ impl Insight {
         Some(Changed { entries, background: None })
     }
 
-    /// Ends the bypasses whose time is over.
+    /// Removes expired bypasses.
     pub(super) fn end_bypasses(&self) {
         let now = self.elapsed();
         self.bypasses.lock().retain(|bypass| {
@@ -205,7 +205,7 @@ fn count(known: &Watched, fits: impl Fn(&str, &Entry) -> bool) -> u64 {
 }
 
 impl Drop for Insight {
-    /// Nobody could end the bypasses any more.
+    /// Nobody could remove the bypasses any more.
     fn drop(&mut self) {
         for bypass in &*self.bypasses.lock() {
             if let Some(state) = self.subjects[bypass.subject].state() {

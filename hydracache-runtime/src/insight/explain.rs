@@ -38,7 +38,7 @@ pub struct Explanation {
     tags: Vec<TagReport>,
     /// Who removed the entry, if it was not by a tag.
     removed_by: Option<AuthorReport>,
-    /// Set if the last value has ended with something that it was made of.
+    /// Set if the last value was invalidated through a dependency.
     #[serde(skip_serializing_if = "Option::is_none")]
     because: Option<String>,
 }
@@ -157,7 +157,7 @@ impl Insight {
             .collect();
         let entry = found.entry.map(|FoundEntry { facts: entry, removed, bytes: weight_bytes }| {
             let stored_at = calendar.unix(entry.created);
-            // The sweeper removes an entry some time after its tag was invalidated, which is what ended it.
+            // The sweeper removes an entry some time after its tag was invalidated, but the invalidation is the cause.
             let by_tag = tags.iter().filter_map(|tag| tag.invalidated_at).filter(|at| *at >= stored_at).max();
             let removed_at = match found.reason {
                 Some(MissReason::Invalidated) => {

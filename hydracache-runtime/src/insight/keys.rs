@@ -64,7 +64,7 @@ impl KeyNames {
         }
     }
 
-    /// The stored keys that somebody may mean by a text: the text itself, and that key of each function.
+    /// The stored keys that a string may refer to: the string itself, and that key of each function.
     pub(crate) fn meant(&self, text: &str) -> Vec<String> {
         let wanted = KeyTemplate(text.split(':').map(TagTemplate::exact).collect());
         // The digest of a long key hides its other segments.

@@ -22,7 +22,7 @@ pub struct Family {
     pub samples: Vec<Sample>,
 }
 
-/// How the numbers of a family behave.
+/// How the samples of a metric behave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// They only rise.

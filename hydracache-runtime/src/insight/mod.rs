@@ -12,7 +12,7 @@
 //! | `explain.rs`, `keys.rs` | why a key is in the cache or not |
 //! | `graph.rs`, `authors.rs` | which writes invalidate which functions |
 //! | `events.rs` | invalidations and failures as they happen |
-//! | `health.rs`, `warnings.rs` | what is wrong, and the cure |
+//! | `health.rs`, `warnings.rs` | what is wrong, and the fix |
 //! | `what_if.rs`, `reloads.rs` | simulated cache sizes, and whether reloads bring new values; only while somebody looks |
 //! | `elsewhere.rs` | the cluster and the second tier |
 //! | `measurements.rs`, `cache_measurements.rs` | the same numbers for monitoring systems |
@@ -114,7 +114,7 @@ struct Mark {
 const MARKS: usize = 5;
 
 impl Insight {
-    /// Starts to watch the caches. This ends when the last reference is dropped.
+    /// Watches the caches until the last reference is dropped.
     pub fn start(registry: &HydraCacheRegistry) -> Arc<Self> {
         let insight = Arc::new(Self::new(&registry.clone().with_other_caches()));
         watcher::start(&insight);

@@ -1,4 +1,4 @@
-//! Nested calls: which functions read which, and what has ended a value.
+//! Nested calls: which functions read which, and what invalidated a value.
 
 use serde::Serialize;
 

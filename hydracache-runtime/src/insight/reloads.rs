@@ -71,7 +71,7 @@ impl ReloadCheck {
             return;
         }
         for (key, entry) in engine.observe().reloads.take() {
-            // A value without a byte form cannot be compared.
+            // A memory-only value cannot be compared.
             let Some(value) = entry.stored.value_hash(engine.codec()) else { continue };
             if running.values.len() == KNOWN {
                 running.values.clear();

@@ -1,6 +1,6 @@
-//! Warnings: functions that waste time or do not work, with the reason and a cure.
+//! Warnings: functions that waste time or do not work, with the reason and a fix.
 //!
-//! Each rule is a function from the numbers of one cached function to a warning. Backticks in the texts mark
+//! Each rule is a function from the numbers of one cached function to a warning. Backticks in messages mark
 //! code.
 
 use std::collections::HashSet;
@@ -126,7 +126,7 @@ fn never_called(facts: &Facts<'_>) -> Option<Warning> {
     is_unused.then(|| facts.warning(Severity::Hint, "never_called", text, cure))
 }
 
-/// The time to live ends before the next use of the key.
+/// The entry expires before the next use of the key.
 fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
     let ttl = facts.report.declared.ttl_ms.filter(|_| facts.mostly_missed(MissReason::Expired))?;
     let totals = facts.totals();

@@ -1,4 +1,4 @@
-//! The thread that takes snapshots. It ends when nobody uses the reports any more.
+//! The thread that takes snapshots. It exits when nobody uses the reports any more.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Weak;

@@ -173,6 +173,6 @@ pub enum CacheInvalidationReceive {
     Lagged(u64),
     /// Received bytes for this cluster could not be decoded. They may have been a message.
     Undecodable(Error),
-    /// The subscription has ended. The cache subscribes again.
+    /// The subscription is closed. The cache subscribes again.
     Closed,
 }

@@ -20,7 +20,7 @@ pub enum CacheInvalidation {
     Tag(String),
     /// Invalidates all entries of this namespace.
     Namespace(String),
-    /// Removes all entries whose key equals this prefix or continues it with further segments. A `:` at the
+    /// Removes all entries whose key equals this prefix or continues it with more segments. A `:` at the
     /// end is ignored.
     Prefix(String),
     /// Invalidates all entries. Also replaces all earlier messages of the same publisher.
@@ -28,7 +28,7 @@ pub enum CacheInvalidation {
     /// Several invalidations in one message, in their order. Contains neither `Flush` nor `Position` nor
     /// another batch.
     ///
-    /// Caches send batches when many invalidations wait. The texts of a batch have at most 5 KiB. If a
+    /// Caches send batches when many invalidations wait. The strings of a batch total at most 5 KiB. If a
     /// transport cannot carry batches, its `publish` returns [`ErrorKind::Encode`](crate::ErrorKind::Encode),
     /// and the cache publishes a flush instead.
     Batch(Vec<CacheInvalidation>),

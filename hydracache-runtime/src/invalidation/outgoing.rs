@@ -1,4 +1,4 @@
-//! Invalidations as other processes get them: with texts that every release accepts and means the same by.
+//! Invalidations as other processes get them: with strings that all releases accept and interpret alike.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use crate::key::{STORED_KEY_BYTES, Writer, check_key, stored, whole_segments};
 use crate::tag;
 
 impl CacheInvalidation {
-    /// The same invalidation with stored forms and without time zones, or a wider one. A text over the limits
+    /// The same invalidation with stored forms and without time zones, or a wider one. A string over the limits
     /// stays as it is, and is refused where it arrives.
     pub(crate) fn outgoing(self) -> Self {
         self.changed_for_others().unwrap_or(self)

@@ -36,7 +36,7 @@ const LONGEST_STANDSTILL: Duration = Duration::from_secs(10);
 ///
 /// # Cancellation
 ///
-/// Dropping the future only ends the wait.
+/// Dropping the future only cancels the wait.
 ///
 /// An invalidation that stands after a write in your own code **never runs if the caller gives up before
 /// it**, as when a client disconnects. The database may still commit. `#[invalidates]` on the writing

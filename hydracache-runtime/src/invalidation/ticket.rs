@@ -45,7 +45,7 @@ impl Ticket {
         &self.shared.position
     }
 
-    /// Notes a thread without which the message cannot be published.
+    /// Records a thread without which the message cannot be published.
     pub(crate) fn needing(self, thread: Option<ThreadId>) -> Self {
         Self { needs: thread, ..self }
     }

@@ -129,7 +129,7 @@ impl KeyBuf {
         self.form != Form::Compact
     }
 
-    /// Adds a text to the compact form. Returns whether it is wanted as text too.
+    /// Adds a string to the compact form. Returns whether it is wanted as text too.
     #[inline(always)]
     pub(super) fn note_text(&mut self, text: &str) -> bool {
         if self.form != Form::Text {
@@ -157,7 +157,7 @@ impl KeyBuf {
         self.form != Form::Compact
     }
 
-    /// Notes that the text has other spellings. Returns whether it is a tag.
+    /// Marks the string as having case variants. Returns whether it is a tag.
     pub(super) fn note_ignored_case(&mut self) -> bool {
         if self.case == Case::ExactKey {
             self.case = Case::KeyWithSpellings;
@@ -165,12 +165,12 @@ impl KeyBuf {
         self.case == Case::Tag
     }
 
-    /// Whether the key has other spellings, with other keys.
+    /// Whether the key has case variants, with other keys.
     pub fn has_spellings(&self) -> bool {
         self.case == Case::KeyWithSpellings
     }
 
-    /// The tag that the key shares with its other spellings.
+    /// The tag that the key shares with its case variants.
     pub(crate) fn tag_of_spellings(&self) -> Option<Box<str>> {
         self.has_spellings().then(|| spelling::tag_of_key(self.as_str()).into())
     }

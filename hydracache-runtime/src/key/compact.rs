@@ -1,12 +1,12 @@
 //! The compact form of a key: its values as numbers, which are compared without writing text.
 //!
-//! A hit in the front of a thread (`memory/front`) needs no text key. It compares the values of a call with
-//! those of an earlier one. Each value has a kind, and texts also have a length. So the same compact key
-//! always means the same text key, whatever the types of the values are.
+//! A thread-local hit (`memory/front`) needs no string key. It compares the values of a call with
+//! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
+//! always means the same string key, whatever the types of the values are.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
-/// The number of words in a compact key. A text needs one for every eight bytes.
+/// The number of words in a compact key. A string needs one for every eight bytes.
 const WORDS: usize = 11;
 
 /// The number of words in the first part of a key. Keys of up to three numbers have no second part.
@@ -64,7 +64,7 @@ impl Kind {
     pub(super) const DURATION: Self = Self(27);
     pub(super) const SOCKET_V4: Self = Self(28);
     pub(super) const SOCKET_V6: Self = Self(29);
-    /// A text without bytes. Longer ones follow, up to [`MAX_TEXT`].
+    /// An empty string. Longer ones follow, up to [`MAX_TEXT`].
     const TEXT: u8 = 32;
 
     /// The bit of the last value of a segment. Without it, `("a", "bc")` and `("ab", "c")` could be equal for
@@ -95,7 +95,7 @@ pub(crate) struct KeyHead {
     words: [u64; HEAD],
 }
 
-/// A key for a look-up in a front.
+/// A key for a thread-local lookup.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct KeyParts<'k> {
     pub(crate) hash: u64,
@@ -116,7 +116,7 @@ impl KeyHead {
         product(0).wrapping_add(product(1)).wrapping_add(product(2)).wrapping_add(self.kinds << 48)
     }
 
-    /// The key of a text of 8 to 24 bytes, as [`CompactKey::push_text`] writes it. It stays in registers.
+    /// The key of a string of 8 to 24 bytes, as [`CompactKey::push_text`] writes it. It stays in registers.
     #[inline(always)]
     pub(crate) fn parts_of_text(text: &str) -> Option<KeyParts<'static>> {
         let bytes = text.as_bytes();
@@ -174,7 +174,7 @@ impl CompactKey {
         }
     }
 
-    /// Adds a text.
+    /// Adds a string.
     #[inline]
     pub(crate) fn push_text(&mut self, text: &str) {
         let bytes = text.as_bytes();
@@ -244,7 +244,7 @@ impl CompactKey {
         KeyHead { kinds: self.kinds, words: [first, second, third] }
     }
 
-    /// All that a look-up in a front needs.
+    /// All that a thread-local lookup needs.
     #[inline]
     pub(crate) fn parts(&self) -> KeyParts<'_> {
         KeyParts { hash: self.hash(), head: self.head(), rest: self.rest() }
@@ -278,7 +278,7 @@ impl CompactKey {
     }
 }
 
-/// A text of one to seven bytes in a word. Bytes may be in it twice: texts of one length still give different
+/// A string of one to seven bytes in a word. Bytes may be in it twice: strings of one length still give different
 /// words.
 #[inline]
 fn short_text(bytes: &[u8]) -> u64 {
@@ -326,7 +326,7 @@ mod tests {
             |out| 0_i8.write_segment(out),
             |out| (-1_i64).write_segment(out),
             |out| u64::MAX.write_segment(out),
-            // The bytes of this number are a text.
+            // The bytes of this number are a string.
             |out| u64::from_le_bytes(*b"00000000").write_segment(out),
             |out| u128::MAX.write_segment(out),
             |out| (-1_i128).write_segment(out),

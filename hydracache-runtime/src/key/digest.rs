@@ -1,4 +1,4 @@
-//! Texts whose end is replaced by a digest: `<head>:%sha256=<digest of the rest>`.
+//! Strings whose end is replaced by a digest: `<head>:%sha256=<digest of the rest>`.
 
 use std::fmt::Write as _;
 
@@ -23,18 +23,18 @@ pub(super) fn digest(text: &str) -> String {
     digits
 }
 
-/// Keeps up to `head_bytes` of a text, and replaces the rest.
+/// Keeps up to `head_bytes` of a string, and replaces the rest.
 pub(crate) fn shorten(text: &str, head_bytes: usize) -> String {
     let (head, rest) = text.split_at(text.floor_char_boundary(head_bytes));
     format!("{head}{SEPARATOR}{}", digest(rest))
 }
 
-/// The head of a text that looks like a result of [`shorten`].
+/// The head of a string that looks like a result of [`shorten`].
 pub(crate) fn head_of(text: &str) -> Option<&str> {
     before_digest(text)?.strip_suffix(SEPARATOR)
 }
 
-/// What precedes the digest at the end of a text.
+/// What precedes the digest at the end of a string.
 pub(super) fn before_digest(text: &str) -> Option<&str> {
     let (before, digits) = text.split_at_checked(text.len().checked_sub(DIGITS)?)?;
     (before.ends_with('=') && digits.bytes().all(|digit| digit.is_ascii_hexdigit())).then_some(before)
@@ -44,7 +44,7 @@ pub(super) fn before_digest(text: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
-    /// Other processes and releases must get the same text.
+    /// Other processes and releases must get the same string.
     #[test]
     fn the_form_never_changes() {
         let short = shorten("headabc", 4);

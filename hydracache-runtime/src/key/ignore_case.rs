@@ -11,10 +11,9 @@ use super::{KeySegment, SegmentWriter, spelling};
 ///   `Émile` and `émile` are two people in SQLite. In a Turkish collation `I` and `i` differ too; there, use
 ///   the option of entities.
 /// - In a **tag**, case, accents and spaces at the end do not count at all, so a write reaches every
-///   spelling.
+///   case variant.
 ///
-/// Annotated functions and `hydracache-db` invalidate all spellings of such a key. If you build the key by
-/// hand, give its entry the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
+/// Annotated functions and `hydracache-db` invalidate all case variants of such a key. If you build the key manually, give its entry the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
 ///
 /// ```
 /// use hydracache_runtime::{CacheKeyBuilder, IgnoreCase};

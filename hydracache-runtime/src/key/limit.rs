@@ -17,7 +17,7 @@ const NAME_BYTES: usize = 4096;
 /// bytes of a UUID in a list become 40, with two `%`.
 const GROWTH: usize = 16;
 
-/// Whether a text may have been written from at most `limit` bytes.
+/// Whether a string may have been written from at most `limit` bytes.
 pub(crate) fn is_within(text: &str, limit: usize) -> bool {
     text.len() <= limit
         || (text.len() <= GROWTH * limit && text.len() <= limit + GROWTH * text.matches('%').count())

@@ -200,14 +200,14 @@ pub(crate) fn whole_segments(prefix: &str) -> &str {
     prefix.strip_suffix(':').unwrap_or(prefix)
 }
 
-/// Whether a prefix reaches a stored key: the key equals it or has further segments after it, in any time
+/// Whether a prefix reaches a stored key: the key equals it or extends it by whole segments, in any time
 /// zone. Of a long key only the head is known, so every prefix that begins with that head reaches it.
 pub(crate) fn covers(prefix: &str, key: &str) -> bool {
     let (prefix, key) = (zones::without_zones(prefix), zones::without_zones(key));
     begins_with(&key, &prefix) || stored::head_of(&key).is_some_and(|head| prefix.starts_with(head))
 }
 
-/// Whether `text` equals `prefix` or has further segments after it.
+/// Whether `text` equals `prefix` or extends it by whole segments.
 pub(crate) fn begins_with(text: &str, prefix: &str) -> bool {
     text == prefix || lies_under(text, prefix)
 }

@@ -100,7 +100,7 @@ impl<'a> SegmentWriter<'a> {
         Self(Sink::Heap { string: text, has_spellings: false })
     }
 
-    /// Notes that the text has other spellings. Returns whether it is a tag.
+    /// Marks the string as having case variants. Returns whether it is a tag.
     pub(super) fn note_ignored_case(&mut self) -> bool {
         match &mut self.0 {
             Sink::Stack(buffer) => buffer.note_ignored_case(),

@@ -1,7 +1,7 @@
-//! Spellings of an id that a database may take for the same one.
+//! Case variants: ids that a database may treat as equal.
 //!
 //! Collations disagree. So a key equates only what all of them equate, or one person would get the row of
-//! another. A tag equates whatever any of them equates, or a write would miss a spelling. All texts here are
+//! another. A tag equates whatever any of them equates, or a write would miss a variant. All strings here are
 //! escaped, as in keys.
 
 use std::cmp::Ordering;
@@ -13,10 +13,10 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::versions::without_version;
 
-/// The prefix of the tags that the spellings of a key share.
+/// The prefix of the tags that the case variants of a key share.
 pub(crate) const TAG: &str = "%spellings:";
 
-/// Whether a key has other spellings. Comparisons and hashes ignore it, because a key equals its text.
+/// Whether a key has case variants. Comparisons and hashes ignore it, because a key equals its string.
 #[derive(Debug, Clone, Copy, Eq)]
 pub(super) struct HasSpellings(pub(super) bool);
 
@@ -79,7 +79,7 @@ pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
     forms
 }
 
-/// A tag that the keys of an annotated function share if they may be spellings of each other.
+/// A tag that the keys of an annotated function share if they may be case variants.
 pub(super) fn tag_of_key(key: &str) -> String {
     let mut letters: Vec<char> = in_tag(&without_version(key)).chars().filter(|c| *c != ' ').collect();
     letters.dedup_by(|next, before| matches!((before, next), ('s', 's') | ('a' | 'o' | 'u', 'e')));

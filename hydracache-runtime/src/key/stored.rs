@@ -68,13 +68,13 @@ pub(crate) fn of(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// The stored form of a key that may be any text. If it imitates a stored form, it is shortened itself, so
+/// The stored form of an arbitrary key. If it imitates a stored form, it is shortened itself, so
 /// that it cannot read or write the entry of a long key.
 pub(crate) fn of_caller(text: &str) -> Cow<'_, str> {
     if looks_stored(text) { Cow::Owned(cut(text)) } else { of(text) }
 }
 
-/// Whether a text may be the stored form of a long key.
+/// Whether a string may be the stored form of a long key.
 #[inline]
 pub(crate) fn looks_stored(text: &str) -> bool {
     (HEAD_BYTES..=ROOM_BYTES).contains(&text.len())

@@ -33,7 +33,7 @@ fn split(text: &str) -> Option<(&str, &str, &str)> {
     version.parse::<u32>().is_ok().then_some((name, namespace, rest))
 }
 
-/// The same key, prefix or namespace for each other version of its function in this process. Empty for a text
+/// The same key, prefix or namespace for each other version of its function in this process. Empty for a string
 /// that does not belong to a function.
 pub(crate) fn in_other_versions(text: &str) -> impl Iterator<Item = String> {
     let (name, namespace, rest) = split(text).unwrap_or_default();
@@ -41,7 +41,7 @@ pub(crate) fn in_other_versions(text: &str) -> impl Iterator<Item = String> {
     known.filter(move |other| **other != namespace).map(move |other| format!("{other}{rest}"))
 }
 
-/// The begin of a label, in place of the version, that may mean another function in another process.
+/// The prefix of a label, in place of the version, that may mean another function in another process.
 pub(crate) const PRIVATE_LABEL: &str = "00";
 
 /// Whether the value of a key must not leave this process. See [`PRIVATE_LABEL`].

@@ -4,8 +4,7 @@
 //! may return something else there. An invalidation concerns the instant, and so all zones:
 //!
 //! - Other processes get the key without marks, which earlier releases have too.
-//! - An entry with marks has the tag of its instants, which each write of such a key
-//!   raises.
+//! - An entry with marks has the tag of its instants, whose version each write of such a key bumps.
 //! - Tags have no marks.
 
 use std::borrow::Cow;
@@ -30,7 +29,7 @@ pub(crate) fn may_have_time(key: &str) -> bool {
     key.as_bytes().contains(&b'%') && (key.contains("3A") || head_of(key).is_some())
 }
 
-/// The same text in UTC. Borrowed if it has no marks.
+/// The same string in UTC. Borrowed if it has no marks.
 #[inline]
 pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     // Most keys have a `%`, but few have a parenthesis.
@@ -41,7 +40,7 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// `None` also for a text written by hand that only resembles one with marks.
+/// `None` also for a manual key that only resembles one with marks.
 fn remove_marks(text: &str) -> Option<String> {
     let (first, rest) = text.split_once(BEGIN)?;
     let mut instants = first.to_owned();

@@ -1,5 +1,4 @@
-//! [`Memory`]: the entries of one cache. A store holds them, and the front of each thread those that it reads
-//! most.
+//! [`Memory`]: the entries of one cache. A store holds them, and thread-local caches hold the hottest ones.
 
 mod front;
 
@@ -13,19 +12,19 @@ pub(crate) use front::{
     FoundInFront, Front, HiddenFront, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due,
 };
 
-/// A store with its fronts. Write only through this type and under the lock of the key, so that the fronts
+/// A store with its thread-local caches. Write only through this type and under the key's lock, so that they
 /// notice.
 #[derive(Debug)]
 pub(crate) struct Memory {
     store: Arc<dyn Store>,
     versions: KeyVersions,
     rooms: [Room; 2],
-    /// The keys of calls by hand in the fronts.
+    /// The thread-local key space of the manual API.
     pub(crate) texts: KeySpace,
 }
 
 impl Memory {
-    /// `needs_each_read`: calls by hand always ask the store, for example because it counts how often a key
+    /// `needs_each_read`: manual calls always ask the store, for example because it counts how often a key
     /// is read.
     pub(crate) fn new(store: Arc<dyn Store>, capacity: u64, in_bytes: bool, needs_each_read: bool) -> Self {
         let texts = if needs_each_read { KeySpace::NONE } else { KeySpace::new() };
@@ -43,7 +42,7 @@ impl Memory {
         &*self.store
     }
 
-    /// Notes the version of a key. Call it before the store is asked.
+    /// Reads the version of a key. Call it before the store lookup.
     #[inline]
     pub(crate) fn note_version(&self, key: KeyRef<'_>) -> Noted {
         self.versions.note(key)
@@ -64,7 +63,7 @@ impl Memory {
         }
     }
 
-    /// Call it also if the store has no entry: a front may have one that was evicted.
+    /// Call it also if the store has no entry: a thread-local cache may have one that was evicted.
     pub(crate) fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) {
         let _changing = self.changing(key);
         self.store.remove(key, displaced);
@@ -84,8 +83,7 @@ impl Memory {
 
     /// Makes each later call ask the store, until it has found its entry there.
     ///
-    /// Call it after entries of unknown keys were removed, or something was switched on that hits in a front
-    /// do not ask for.
+    /// Call it after entries of unknown keys were removed, or something was switched on that thread-local hits do not check.
     pub(crate) fn void_fronts(&self) {
         self.versions.change_all();
     }

@@ -1,4 +1,4 @@
-//! Which dependency has ended the last value of a key.
+//! Which dependency invalidated the last value of a key.
 
 use std::sync::OnceLock;
 
@@ -15,7 +15,7 @@ type Place = PlainMutex<Option<(u64, Name)>>;
 pub(crate) struct Broken(OnceLock<Box<[Place]>>);
 
 impl Broken {
-    /// Notes the end of a value. `None` if no dependency was the reason.
+    /// Records why a value is gone. `None` if no dependency was the reason.
     pub(crate) fn note(&self, key: u64, name: Option<Name>) {
         if let Some(name) = name {
             *place(self.0.get_or_init(|| (0..PLACES).map(|_| Place::default()).collect()), key).lock() =

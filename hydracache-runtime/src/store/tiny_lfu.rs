@@ -50,7 +50,7 @@ struct Left {
 thread_local! {
     /// Entries whose slots were dropped during the current call into mini-moka.
     ///
-    /// `ManuallyDrop`, because a thread-local without a destructor stays usable until the thread has ended.
+    /// `ManuallyDrop`, because a thread-local without a destructor stays usable until the thread exits.
     /// So the cache works in destructors of other thread-locals. Nothing leaks: each call takes out what it
     /// has put in.
     static DROPPED: RefCell<ManuallyDrop<Vec<Left>>> = const { RefCell::new(ManuallyDrop::new(Vec::new())) };

@@ -9,7 +9,7 @@
 //!   ([`PlainMutex`], [`StaticU64`]).
 //! - `Arc` and `OnceLock`. Their order relative to other steps makes no difference.
 //! - Locks of other crates: those inside stores and wait lists. No step that shuttle schedules happens under
-//!   one of them. A task stopped there would block all others for ever, because all run on one thread.
+//!   one of them. A task stopped there would block all others forever, because all run on one thread.
 //!
 //! [shuttle]: https://docs.rs/shuttle
 

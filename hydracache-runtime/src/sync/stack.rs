@@ -5,7 +5,7 @@ use std::cell::Cell;
 /// How much of the thread's own stack nested loads use. Nobody knows how much of it is left.
 const ON_THREAD: usize = 192 << 10;
 
-/// How much of each further stack they use. The innermost loader has as much again, like a new thread.
+/// How much of each stack segment they use. The innermost loader has as much again, like a new thread.
 const ON_FURTHER: usize = 2 << 20;
 
 /// An endless recursion overflows the last stack instead of taking all memory.
@@ -13,7 +13,7 @@ const MAX_FURTHER: usize = 512;
 
 #[derive(Clone, Copy)]
 struct Nesting {
-    /// A load below this address needs a further stack.
+    /// A load below this address needs a new segment.
     limit: usize,
     further: usize,
 }
@@ -30,7 +30,7 @@ impl Drop for Restore {
     }
 }
 
-/// Runs a loader: on a further stack, if the loaders around it have used their share of this one.
+/// Runs a loader: on a new stack segment if the enclosing loaders have used their share of this one.
 pub(crate) fn with_room<R>(loader: impl FnOnce() -> R) -> R {
     let (mut loader, mut result) = (Some(loader), None);
     run(&mut || result = loader.take().map(|loader| loader()));

@@ -1,4 +1,4 @@
-//! Tag cells: the number that tells whether the entries with a tag are still valid.
+//! Tag versions, which tell whether the entries with a tag are still valid.
 
 use std::collections::HashSet;
 
@@ -12,8 +12,7 @@ use crate::sync::{Arc, AtomicU64, Ordering};
 
 /// A tag or namespace that is in use, with the sequence number of its latest invalidation.
 ///
-/// All entries with the tag share the cell. An entry is valid while none of its cells has a number above the
-/// entry's stamp.
+/// All entries with the tag share it. An entry is valid while none of its tag versions exceeds its stamp.
 #[derive(Debug)]
 pub(crate) struct TagCell {
     text: SmolStr,
@@ -45,9 +44,9 @@ impl TagCell {
         self.last_invalidated.fetch_max(seq, Ordering::Release);
     }
 
-    /// Records an invalidation. Call it under a lock that all invalidations of the cell take.
+    /// Records an invalidation. Call it under a lock that all invalidations of the tag take.
     ///
-    /// All entries with the cell are invalid while `number` runs. Otherwise a load with the new number could
+    /// All entries with the tag are invalid while `number` runs. Otherwise a load with the new number could
     /// read one of them, and its own entry would count as newer than the invalidation.
     pub(crate) fn invalidate(&self, number: impl FnOnce() -> u64) {
         let before = self.last_invalidated();
@@ -58,7 +57,7 @@ impl TagCell {
     }
 }
 
-/// The cells of an entry or a load: its tags and, if it has one, its namespace.
+/// The versions of an entry or a load: its tags and, if it has one, its namespace.
 #[derive(Debug, Default)]
 pub(crate) struct Cells {
     tags: SmallVec<[Arc<TagCell>; 2]>,
@@ -66,7 +65,7 @@ pub(crate) struct Cells {
 }
 
 impl Clone for Cells {
-    /// Each miss calls it, and `SmallVec::clone` takes several times as long for few cells.
+    /// Each miss calls it, and `SmallVec::clone` takes several times as long for few tags.
     #[inline]
     fn clone(&self) -> Self {
         let mut tags = SmallVec::new();
@@ -85,7 +84,7 @@ impl Cells {
         self.namespace.is_some()
     }
 
-    /// Adds a tag, without duplicates. `cell` finds the cell of a new one.
+    /// Adds a tag, without duplicates. `cell` finds the version of a new one.
     #[inline]
     pub(crate) fn add(&mut self, tag: &str, cell: impl FnOnce() -> Arc<TagCell>) {
         if !self.tag_names().any(|known| known == tag) {
@@ -93,9 +92,9 @@ impl Cells {
         }
     }
 
-    /// Adds the cells of tags, without duplicates, in linear time.
+    /// Adds tag versions, without duplicates, in linear time.
     pub(crate) fn add_many(&mut self, cells: impl Iterator<Item = Arc<TagCell>>) {
-        // A tag has one cell as long as something holds it.
+        // A tag has one shared version as long as something holds it.
         let mut known: HashSet<_> = self.tags.iter().map(Arc::as_ptr).collect();
         self.tags.extend(cells.filter(|cell| known.insert(Arc::as_ptr(cell))));
     }

@@ -2,7 +2,7 @@
 //!
 //! A template escapes its values and `format!` does not, but both mean the same tag. So a tag with escapes
 //! stands for two: itself, which earlier releases know, and its *plain* form. An entry has both, and an
-//! invalidation raises both.
+//! invalidation bumps both.
 //!
 //! A tag that is longer than [`STORED_TAG_BYTES`] is stored as the head of its plain form and a digest.
 

@@ -58,8 +58,7 @@ impl Tag {
         Self::written(&text)
     }
 
-    /// The tag of [`entity`](Self::entity). For an id that ignores case, also the tags of its other
-    /// spellings.
+    /// The tag of [`entity`](Self::entity). For an id that ignores case, also the tags of its case variants.
     #[doc(hidden)]
     pub fn all_of_entity(name: &str, id: impl KeySegment) -> Vec<Self> {
         let mut key = KeyBuf::new();

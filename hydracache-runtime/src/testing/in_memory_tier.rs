@@ -93,7 +93,7 @@ impl InMemoryTier {
         lock(&self.connection).state = State::Closed;
     }
 
-    /// Makes the calls of this connection wait for ever. It reports no changes until it is
+    /// Makes the calls of this connection wait forever. It reports no changes until it is
     /// [resumed](Self::resume).
     pub fn freeze(&self) {
         lock(&self.connection).state = State::Frozen;

@@ -127,10 +127,10 @@ fn play(
     (schedules.load(Ordering::Relaxed), result)
 }
 
-/// Ends the process if a schedule takes longer than [`STUCK_AFTER`]. Dropping the result ends the watch.
+/// Terminates the process if a schedule takes longer than [`STUCK_AFTER`]. Dropping the result stops the watchdog.
 ///
 /// All tasks of a model run on one thread. If one waits for a lock that shuttle does not schedule, that
-/// thread sleeps for ever, and nothing else would notice.
+/// thread sleeps forever, and nothing else would notice.
 fn watch(schedules: Arc<AtomicUsize>) -> Sender<()> {
     let (watched, ended) = channel();
     let test = std::thread::current().name().unwrap_or("a model").to_owned();

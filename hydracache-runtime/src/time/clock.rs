@@ -30,7 +30,7 @@ pub trait Clock: fmt::Debug + Send + Sync + 'static {
     /// Wakes `waker` when [`now`](Self::now) has reached `at`, unless the returned alarm is dropped first.
     ///
     /// Load timeouts and wait timeouts use this. The default implementation uses the operating system's
-    /// clock, on one timer thread for the whole process. A clock that is advanced by hand must wake its
+    /// clock, on one timer thread for the whole process. A manual clock must wake its
     /// wakers when it advances.
     fn wake_at(&self, at: Duration, waker: Waker) -> Alarm {
         Alarm::after(at.saturating_sub(self.now()), waker)

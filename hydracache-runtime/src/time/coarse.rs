@@ -31,7 +31,7 @@ impl CoarseClock {
     }
 }
 
-/// The kernel returns neither negative times nor more than a thousand million nanoseconds.
+/// The kernel returns neither negative times nor more than a billion nanoseconds.
 #[inline]
 fn of(time: Timespec, suspended: u64) -> Duration {
     let nanos = u32::try_from(time.tv_nsec).ok().filter(|nanos| *nanos < 1_000_000_000).unwrap_or(0);

@@ -48,7 +48,7 @@ pub(crate) fn system_sleep(duration: Duration) -> Sleep {
     sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
 }
 
-/// The output of `first`, or `None` if `limit` ends earlier.
+/// The output of `first`, or `None` if `limit` completes first.
 pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
     let mut first = pin!(first);
     poll_fn(|context| match first.as_mut().poll(context) {

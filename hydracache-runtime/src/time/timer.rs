@@ -1,7 +1,7 @@
 //! The timer thread: one thread per process that wakes tasks at a given time.
 //!
 //! The crate works without an async runtime, so it cannot use the timer of one. The thread starts with the
-//! first alarm and ends after ten seconds without alarms.
+//! first alarm and exits after ten seconds without alarms.
 
 use std::collections::BTreeMap;
 use std::fmt;

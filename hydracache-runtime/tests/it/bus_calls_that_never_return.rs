@@ -52,7 +52,7 @@ async fn replaying(endless: Endless) -> Pair {
     pair
 }
 
-/// Runs `work` and checks that it returns. On its own thread, because it would block for ever if it waited
+/// Runs `work` and checks that it returns. On its own thread, because it would block forever if it waited
 /// for the bus.
 async fn at_once(work: impl FnOnce() + Send + 'static) {
     let (done, end) = oneshot::channel();

@@ -48,7 +48,7 @@ impl<B: CacheInvalidationBus> World<B> {
                 let source = Arc::clone(&self.source);
                 let load = || async move { read(&source, key) };
                 let cache = &self.nodes[node].cache;
-                // A running load ends later.
+                // A running load finishes later.
                 if self.loading.is_empty() {
                     cache.get_or_insert_with(KEYS[key], options(key), load).await.unwrap();
                 }

@@ -1,4 +1,4 @@
-//! Shutdown: when a cache is dropped, the thread between it and its bus ends, whatever that thread is doing.
+//! Shutdown: when a cache is dropped, the thread between it and its bus exits, whatever that thread is doing.
 
 use std::sync::Arc;
 

@@ -54,7 +54,7 @@ impl std::fmt::Debug for BusWithRuntime {
     }
 }
 
-/// A subscription with its own runtime, which ends after each message.
+/// A subscription with its own runtime, which shuts down after each message.
 struct ReceiverWithRuntime {
     inner: Box<dyn CacheInvalidationReceiver>,
     received: bool,

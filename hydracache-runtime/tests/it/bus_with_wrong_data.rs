@@ -153,7 +153,7 @@ async fn wrong_positions_of_subscriptions_leave_nothing_stale() {
     ];
     for lie in lies {
         let received = AtomicU64::new(0);
-        // Every fifth message is lost and ends its subscription.
+        // Every fifth message is lost and closes its subscription.
         let close = move |message| {
             let closes = received.fetch_add(1, Ordering::SeqCst) % 5 == 4;
             vec![if closes { CacheInvalidationReceive::Closed } else { message }]

@@ -168,7 +168,7 @@ async fn an_old_announcement_does_not_replace_a_newer_one() {
     assert_eq!(discovery.candidates(), []);
 }
 
-/// A discovery that cannot tell anybody anything.
+/// A discovery that cannot announce anything.
 #[derive(Debug)]
 struct Unreachable;
 

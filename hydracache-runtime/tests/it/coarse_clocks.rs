@@ -1,4 +1,4 @@
-//! Clocks whose alarms fire too early: the waiter sets a new alarm and does not wait for ever.
+//! Clocks whose alarms fire too early: the waiter sets a new alarm and does not wait forever.
 
 use std::io;
 use std::pin::pin;

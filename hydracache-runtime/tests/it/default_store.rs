@@ -1,4 +1,4 @@
-//! The default store, and calls by hand that the front of their thread answers.
+//! The default store, and thread-local hits of the manual API.
 
 use hydracache_runtime::{CacheOptions, HydraCache};
 

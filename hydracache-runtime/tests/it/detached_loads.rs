@@ -82,7 +82,7 @@ async fn the_limits_are_settings_of_the_cache(eviction: Eviction) {
     assert_says(zero, ErrorKind::Configuration, &["detached_load_timeout", "max_detached_loads"]);
 }
 
-/// Loads usually take 40 seconds here, so a caller waits for the load of another one until the cache ends it.
+/// Loads usually take 40 seconds here, so a caller waits for another's load until the cache cancels it.
 async fn a_waiter_loads_when_a_load_without_a_caller_ends(eviction: Eviction) {
     let scene = Scene::empty(eviction);
     let mut usual = pin!(scene.view.get_or_load("other", plain(), || scene.source.load()));

@@ -157,7 +157,7 @@ async fn a_cache_still_works_after_concurrent_overwrites(eviction: Eviction) {
     for n in 0..32_u32 {
         found += u32::from(cache.contains_key(n.to_string()).await);
     }
-    // An eviction policy may take a while to admit new keys, but not for ever.
+    // An eviction policy may take a while to admit new keys, but not forever.
     assert!(found >= 8, "only {found} of 32 frequently requested keys are cached");
 }
 

@@ -1,4 +1,4 @@
-//! Fill tokens: a value that was read by hand is stored only if its key was not written or invalidated since.
+//! Fill tokens: a value loaded manually is stored only if its key was not written or invalidated since.
 
 use hydracache_runtime::{Eviction, HydraCache};
 

@@ -1,4 +1,4 @@
-//! Annotated functions, written by hand as an attribute would write them.
+//! Annotated functions, expanded manually as an attribute would.
 
 use std::future::Future;
 

@@ -13,7 +13,7 @@ fn key(end: &str) -> String {
     format!("docs:{}:{end}", "é".repeat(2_000))
 }
 
-/// Pairs of a tag of an entry and a text that must invalidate it.
+/// Pairs of a tag of an entry and a string that must invalidate it.
 fn spellings() -> Vec<(String, String)> {
     let urls = ["https://a.example/?q=b%3Ac%25".to_owned(), ":".repeat(100), ":".repeat(MAX_TAG_BYTES - 5)];
     let both = urls.map(|url| (Tag::entity("page", &url).to_string(), format!("page:{url}")));
@@ -123,7 +123,7 @@ async fn a_limit_counts_bytes_before_escaping() {
 mod zones {
     use super::*;
 
-    /// One instant in UTC and two other zones, between texts of this length.
+    /// One instant in UTC and two other zones, between strings of this length.
     fn keys(length: usize) -> [String; 3] {
         [0, 9, -4].map(|hours| {
             let zone = chrono::FixedOffset::east_opt(hours * 3_600).unwrap();

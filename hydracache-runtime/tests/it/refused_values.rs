@@ -126,7 +126,7 @@ async fn a_value_that_was_put_during_a_refused_reload_stays(eviction: Eviction) 
     assert_eq!(get(&runtime).await, "newer");
 }
 
-/// The write began before the reload and ended after it had begun.
+/// The write began before the reload and finished after it had begun.
 async fn a_value_that_was_written_during_a_refused_reload_stays(eviction: Eviction) {
     let cache = cache(eviction);
     let runtime = with_old_value(&cache).await;

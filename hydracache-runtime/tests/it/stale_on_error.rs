@@ -67,7 +67,7 @@ async fn the_window_for_stale_on_error_starts_at_the_expiry(eviction: Eviction) 
     }
 }
 
-/// A slow load may fail after the window has ended.
+/// A slow load may fail after the window has closed.
 async fn the_window_is_checked_when_the_stale_value_is_returned(eviction: Eviction) {
     let scene = Scene::new(eviction).await;
     scene.clock.advance(seconds(29));

@@ -114,7 +114,7 @@ async fn reading_a_stale_value_does_not_remove_it(eviction: Eviction) {
     assert_eq!(ready(scene.ask(revalidating())).unwrap(), 1);
 }
 
-/// A call may receive the same stale value again until its window ends, no matter how the value was stored.
+/// A call may receive the same stale value again until its window closes, no matter how the value was stored.
 async fn the_sweeper_keeps_stale_values_that_a_call_may_use(eviction: Eviction) {
     for way in ["load with a window", "load", "put", "fill"] {
         let scene = Scene::empty(eviction);

@@ -1,4 +1,4 @@
-//! Statistics of loads: how each load ended, and what its waiters received.
+//! Statistics of loads: each load's outcome, and what its waiters received.
 
 use std::io;
 

@@ -84,7 +84,7 @@ pub(crate) fn only(events: &mut CacheEvents) -> CacheEvent {
     }
 }
 
-/// Waits for an event that must happen. The timeout only ends a failed test.
+/// Waits for an event that must happen. The timeout only stops a failed test.
 pub(crate) async fn soon<F: Future>(future: F) -> F::Output {
     tokio::time::timeout(seconds(20), future).await.expect("the event must happen within 20 seconds")
 }

@@ -1,4 +1,4 @@
-//! The cache in destructors of thread-locals, which run while their thread ends.
+//! The cache in destructors of thread-locals, which run while their thread exits.
 
 use std::cell::RefCell;
 

@@ -1,4 +1,4 @@
-//! Wait timeouts: a leader that is not polled does not block its waiters for ever, and its late result does
+//! Wait timeouts: a leader that is not polled does not block its waiters forever, and its late result does
 //! not replace newer values.
 
 use std::pin::pin;

@@ -1,4 +1,4 @@
-//! Models of load cycles: at least one caller gets an error, and no caller waits for ever.
+//! Models of load cycles: at least one caller gets an error, and no caller waits forever.
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;

@@ -1,4 +1,4 @@
-//! Models of leaders that are cancelled or panic: the waiters neither wait for ever nor end without a value.
+//! Models of leaders that are cancelled or panic: the waiters neither hang nor return without a value.
 
 use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

@@ -1,4 +1,4 @@
-//! Models of the fronts of threads: a write reaches them as soon as anybody can read the new value.
+//! Models of thread-local caches: a write reaches them as soon as anybody can read the new value.
 
 use std::sync::Arc;
 
@@ -17,12 +17,12 @@ fn world() -> Arc<World> {
     world
 }
 
-/// Two readers with fronts of their own, and a writer. After the write no reader may get the old row.
+/// Two readers with thread-local caches, and a writer. After the write no reader may get the old row.
 fn write(upset: Upset) -> impl Fn() + Send + Sync + 'static {
     move || {
         let world = world();
         let read = |world: &Arc<World>| {
-            // The first call fills the front. The others find the row there, until it is written.
+            // The first call fills the thread-local cache. The others find the row there, until it is written.
             for _ in 0..3 {
                 world.ask(World::get);
             }

@@ -42,7 +42,7 @@ fn complete_with_timeouts(world: &Arc<World>) -> Row {
     panic!("the call still waits after {MOST_POLLS} polls");
 }
 
-/// A leader that is not polled, callers whose wait timeout ends, and a source that changes without an
+/// A leader that is not polled, callers whose wait timeout expires, and a source that changes without an
 /// invalidation.
 fn stalled_leader() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
@@ -70,7 +70,7 @@ fn stalled_leader() {
 
 /// The first caller is cancelled, but its load continues. The second caller starts a second load and is no
 /// longer polled. The third caller waits for the second load, and must get the value of the first. The clock
-/// stands still, so no timeout ends the wait.
+/// stands still, so no timeout expires.
 fn first_of_two_loads() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
     in_runtime(|| {

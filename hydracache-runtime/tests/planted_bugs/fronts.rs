@@ -1,4 +1,4 @@
-//! Fronts of threads that keep too much, or answer where the store would not.
+//! Thread-local caches that keep too much, or answer where the store would not.
 
 use std::thread;
 
@@ -18,7 +18,7 @@ pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::FrontIgnoresView,
 ];
 
-/// Runs a scenario on a new thread, whose front is empty.
+/// Runs a scenario on a new thread, with an empty thread-local cache.
 fn with_new_front(scenario: fn() -> u64) -> u64 {
     thread::spawn(scenario).join().expect("the scenario does not panic")
 }

@@ -1,4 +1,4 @@
-//! Values whose drop calls their cache. If the cache drops one under a lock, it blocks for ever.
+//! Values whose drop calls their cache. If the cache drops one under a lock, it blocks forever.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
@@ -61,7 +61,7 @@ impl Callers {
     }
 }
 
-/// The number of stores for which `work` does not end in time. A blocked thread is left behind.
+/// The number of stores for which `work` does not return in time. A blocked thread is left behind.
 pub(crate) fn hangs(limit: Duration, work: fn(&Callers)) -> u64 {
     let started = EVICTIONS.map(|eviction| {
         let (done, wait) = mpsc::channel();

@@ -1,4 +1,4 @@
-//! A store that evicts on request. So a test can tell an entry in the front of a thread from one in the
+//! A store that evicts on request. So a test can tell a thread-local entry from one in the
 //! store.
 
 use std::collections::HashMap;

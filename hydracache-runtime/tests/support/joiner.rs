@@ -21,7 +21,7 @@ pub(crate) struct Masked {
 }
 
 /// A load reads the row. The row is changed, and its tag is invalidated. The load does not know this tag yet,
-/// so a new caller joins it. The tag is invalidated again, and the load returns. Now the tag cell only
+/// so a new caller joins it. The tag is invalidated again, and the load returns. Now the tag version only
 /// contains the second invalidation. The new caller must not conclude that nothing was invalidated before it
 /// joined.
 pub(crate) async fn masked_invalidation(cache: &HydraCache) -> Masked {

@@ -1,4 +1,4 @@
-//! Functions with values of any type, and the number of values that the fronts of threads keep.
+//! Functions with values of any type, and the number of values that thread-local caches retain.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Barrier};
@@ -21,7 +21,7 @@ static SITE: CallSite = CallSite::new(Facts {
 
 inventory::submit!(Submitted(&SITE));
 
-/// The most entries that all fronts together may keep of the cache.
+/// The most entries that all threads together may keep of the cache.
 pub(crate) const LIMIT: u64 = 100;
 
 /// The limit is a sixteenth of the capacity.
@@ -36,7 +36,7 @@ pub(crate) struct Reader<V> {
 }
 
 impl<V: MemoryValue> Reader<V> {
-    /// For values with a byte form.
+    /// For encodable values.
     pub(crate) fn new(capacity: u64) -> Self
     where
         V: CacheValue,
@@ -64,7 +64,7 @@ impl<V: MemoryValue> Reader<V> {
         })
     }
 
-    /// As [`read`](Self::read). The next read of a value that was a hit can put it into the front.
+    /// As [`read`](Self::read). The next read of a value that was a hit can put it into the thread-local cache.
     pub(crate) fn read_and_measure(&self, key: u64, load: impl FnOnce() -> V) -> V {
         let value = self.read(key, load);
         hydracache_runtime::codegen::measure_values();
@@ -91,12 +91,12 @@ pub(crate) fn kept_by_threads() -> u64 {
     kept(ValueFormat::encodable())
 }
 
-/// As [`kept_by_threads`], for values without a byte form.
+/// As [`kept_by_threads`], for memory-only values.
 pub(crate) fn kept_in_memory_only() -> u64 {
     kept(ValueFormat::memory_only())
 }
 
-/// Lets a thread read entries often, waits until it has ended, and removes all entries. Returns how many of
+/// Lets a thread read entries often, waits until it exits, and removes all entries. Returns how many of
 /// them are still kept.
 pub(crate) fn kept_by_an_ended_thread() -> u64 {
     let reader = Reader::of(CAPACITY, ValueFormat::encodable());
@@ -119,7 +119,7 @@ fn kept(format: ValueFormat<Counted>) -> u64 {
         for first in 0..threads as u64 {
             let (reader, value, read_all, counted) = (&reader, &value, &read_all, &counted);
             scope.spawn(move || {
-                // Each thread has keys of its own, so that the fronts keep different entries.
+                // Each thread has its own keys, so that the threads retain different entries.
                 for key in (20 * first..20 * (first + 1)).cycle().take(200) {
                     reader.read_and_measure(key, || value.clone());
                 }

@@ -101,7 +101,7 @@ pub(crate) async fn leased(eviction: Eviction) -> (HydraCache, Arc<Lease>) {
     (builder.node_id("a").start().await.unwrap(), lease)
 }
 
-/// A node without a lease has missed an invalidation. During a read it hears of it and gets a lease. True if
+/// A node without a lease has missed an invalidation. During a read it receives it and gets a lease. True if
 /// the read returns the old value.
 pub(crate) async fn lease_begins_during_a_read(eviction: Eviction) -> bool {
     let (cache, lease) = leased(eviction).await;
@@ -132,8 +132,8 @@ pub(crate) async fn load_of_a_node_without_a_lease(eviction: Eviction) -> bool {
     row.version < acknowledged
 }
 
-/// As [`load_of_a_node_without_a_lease`], but the node hears of the invalidation and gets a lease while the
-/// call arrives. The invalidated tag is known only when the load has ended.
+/// As [`load_of_a_node_without_a_lease`], but the node receives the invalidation and gets a lease while the
+/// call arrives. The invalidated tag is known only when the load returns.
 pub(crate) async fn lease_begins_while_a_call_arrives(eviction: Eviction) -> bool {
     let (cache, lease) = leased(eviction).await;
     let (function, source) = (Function::new(cache.clone()), Source::new(1));

@@ -1,4 +1,4 @@
-//! Shared by the concurrency tests: loaders that pause, an annotated function written by hand, and the
+//! Shared by the concurrency tests: loaders that pause, a manually expanded annotated function, and the
 //! staleness checker.
 
 #![allow(dead_code, reason = "each test binary uses some of the items")]

@@ -1,4 +1,4 @@
-//! Compares two texts of `Debug`, whatever the order of their maps and sets.
+//! Compares two `Debug` strings, whatever the order of their maps and sets.
 
 /// Brackets that are deeper than this are plain text.
 const MAX_DEPTH: usize = 300;

@@ -65,7 +65,7 @@ impl Limits {
         Limited { inner, limits: self, depth: 0, is_open: false }
     }
 
-    /// The limit that ended the decoding. The deserializer's own error may not tell.
+    /// The limit that aborted decoding. The deserializer's own error may not tell.
     pub(super) fn exceeded(&self) -> Option<Exceeded> {
         self.exceeded.get()
     }

@@ -1,7 +1,7 @@
 //! Reads the bytes of a value back, and compares the result with the value.
 //!
 //! Only the code that stores a value knows whether its type has `Deserialize`, `PartialEq` and `Debug`. It
-//! notes that in a table of all types, so that no entry needs a field for it.
+//! records that in a table of all types, so that no entry needs a field for it.
 
 use std::any::TypeId;
 use std::fmt::{self, Debug};
@@ -41,7 +41,7 @@ pub(super) enum Loss {
 }
 
 impl ReadBack {
-    /// Notes that `T` can be decoded.
+    /// Records that `T` can be decoded.
     pub(crate) fn learn<T: Serialize + DeserializeOwned + Send + Sync + 'static>() -> &'static Self {
         Self::find_or_add(TypeId::of::<T>(), |bytes, codec| {
             let value = super::read::<T>(bytes, codec)?;

@@ -23,7 +23,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// A text without the spaces, line ends and quotes that `cmd.exe` and files of variables leave around it.
+/// Trims the spaces, line endings and quotes that `cmd.exe` and env files leave around a value.
 pub(super) fn bare(text: &str) -> &str {
     let text = text.trim();
     ['"', '\'']

@@ -62,7 +62,7 @@ struct Inner {
 
 /// What the state of a function adds to its attribute.
 impl FunctionState {
-    /// The cell of the function's namespace in the cache that a call uses. That of its own cache is kept, so
+    /// The version of the function's namespace in the cache that a call uses. That of its own cache is kept, so
     /// that a miss does not search for it.
     pub(crate) fn namespace(&self, engine: &Arc<Engine>, site: &CallSite) -> Arc<TagCell> {
         let is_own = self.cache.as_ref().is_some_and(|own| Arc::ptr_eq(&own.engine, engine));
@@ -104,7 +104,7 @@ pub(super) struct Installed {
 pub(super) static INSTALLED: OnceLock<Installed> = OnceLock::new();
 
 impl Runtime {
-    /// A builder. Without further settings the runtime has one local cache with default settings.
+    /// A builder. By default the runtime has one local cache with default settings.
     pub fn builder() -> RuntimeBuilder {
         RuntimeBuilder::default()
     }

@@ -71,7 +71,7 @@ impl CacheInvalidationFrame {
     ///
     /// # Errors
     ///
-    /// [`ErrorKind::Encode`] if a text is longer than its limit.
+    /// [`ErrorKind::Encode`] if a string is longer than its limit.
     pub fn encode(&self) -> CacheResult<Bytes> {
         encode(&self.cluster, &self.message)
     }
@@ -141,7 +141,7 @@ fn put_invalidated(out: &mut Vec<u8>, invalidation: &CacheInvalidation) -> Cache
     put_text(out, named(kind), invalidation.text().unwrap_or_default(), max_len(kind))
 }
 
-/// Appends a length and a text.
+/// Appends a length-prefixed string.
 fn put_text(out: &mut Vec<u8>, what: &str, text: &str, max: usize) -> CacheResult<()> {
     check_len(what, text.len(), max).map_err(|what| Error::new(ErrorKind::Encode, what))?;
     let len = u16::try_from(text.len()).expect("all limits fit into 16 bits");
@@ -188,12 +188,12 @@ fn take_batch(rest: &mut &[u8]) -> Result<CacheInvalidation, String> {
     Ok(CacheInvalidation::Batch(all))
 }
 
-/// Whether a batch may contain this kind: only one with a text. So batches are not nested.
+/// Whether a batch may contain this kind: only one with a string. So batches are not nested.
 fn check_batched(kind: u8) -> Result<(), String> {
     if (1..=5).contains(&kind) { Ok(()) } else { Err(format!("a batch cannot contain kind {kind}")) }
 }
 
-/// Reads a length and a text from the front of `rest`.
+/// Reads a length-prefixed string from the start of `rest`.
 fn take_text<'a>(rest: &mut &'a [u8], what: &str, max: usize) -> Result<&'a str, String> {
     let cut = || format!("they end inside the {what}");
     let (len, behind) = rest.split_first_chunk::<2>().ok_or_else(cut)?;

@@ -13,13 +13,13 @@ use crate::error::{Error, ErrorKind};
 use crate::position::CachePosition;
 use crate::sync::PlainMutex;
 
-/// The maximum memory of waiting invalidations: about 120,000 of them with texts of 40 bytes.
+/// The maximum memory of waiting invalidations: about 120,000 of them with 40-byte strings.
 const MAX_BYTES: usize = 16 << 20;
 /// Estimated memory of a waiting invalidation besides its text.
 const OVERHEAD: usize = 100;
-/// With this many waiting messages, further invalidations share messages.
+/// With this many waiting messages, new invalidations share messages.
 const BATCH_FROM: usize = 64;
-/// The maximum size of the texts in a batch. Small enough for transports with short messages: a `NOTIFY` of
+/// The maximum size of the strings in a batch. Small enough for transports with short messages: a `NOTIFY` of
 /// PostgreSQL carries 8,000 bytes.
 const MAX_BATCH_BYTES: usize = 5 << 10;
 
@@ -28,7 +28,7 @@ const MAX_BATCH_BYTES: usize = 5 << 10;
 /// The publisher takes the [`head`](Self::head), publishes it, and calls [`confirm`](Self::confirm) or
 /// [`failed`](Self::failed). The head stays in place until it is confirmed, so messages are never reordered.
 ///
-/// When many messages wait, the last one takes up further invalidations and becomes a batch. So a burst needs
+/// When many messages wait, the last one absorbs new invalidations and becomes a batch. So a burst needs
 /// few messages, and receivers can keep up. Each message has one number, however many invalidations it
 /// contains.
 ///
@@ -61,7 +61,7 @@ struct State {
 #[derive(Debug)]
 struct Queued {
     message: CacheInvalidationMessage,
-    /// The size of the texts in a frame.
+    /// The size of the strings in a frame.
     texts: usize,
     resolvers: SmallVec<[Resolver; 1]>,
 }

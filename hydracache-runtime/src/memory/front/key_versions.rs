@@ -1,16 +1,14 @@
-//! Versions of keys. They tell the fronts of all threads that a key was written.
+//! Key versions. They tell all thread-local caches that a key was written.
 //!
-//! Many keys share a version. So a write also makes the fronts forget some other entries, which they then
-//! read from the store again.
+//! Many keys share a version. So a write also drops some other thread-local entries, which are then reread from the store.
 //!
 //! # Before and after
 //!
-//! A write raises the version **before and after** it changes the store. A reader notes the version before it
-//! asks the store. Both halves are necessary:
+//! A write bumps the version **before and after** it changes the store. A reader takes a snapshot of it before the store lookup. Both halves are necessary:
 //!
 //! - Without the one before, a thread could read the new value and tell another one, which would still answer
 //!   with the old value.
-//! - Without the one after, a reader could note the new version and still read the old value.
+//! - Without the one after, a reader could see the new version and still read the old value.
 //!
 //! An odd version means that a write is in progress.
 
@@ -38,7 +36,7 @@ impl KeyVersions {
         Self(versions.try_into().expect("there are as many as the type says"))
     }
 
-    /// The current version of the keys with this cell.
+    /// The current version of the keys at this index.
     ///
     /// `Acquire`: a reader that sees the version from after a write also sees the write.
     #[inline]
@@ -52,7 +50,7 @@ impl KeyVersions {
         Noted { cell, version: self.load(cell) }
     }
 
-    /// Begins a write of `key`. The write ends when the result is dropped, also by a panic.
+    /// Begins a write of `key`. It lasts until the guard is dropped, even by a panic.
     pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
         let version = &self.0[usize::from(cell_of(key)) % VERSIONS];
         let by = steps(PlantedBug::VersionRaisedOnlyAfter, PlantedBug::VersionRaisedOnlyBefore);
@@ -65,12 +63,12 @@ impl KeyVersions {
         self.load(noted.cell) == noted.version
     }
 
-    /// Raises the version of a key without a write. It needs no lock.
+    /// Bumps the version of a key without a write. It needs no lock.
     pub(crate) fn change(&self, key: KeyRef<'_>) {
         self.0[usize::from(cell_of(key)) % VERSIONS].fetch_add(2, Ordering::AcqRel);
     }
 
-    /// Raises all versions. No write is in progress afterwards that was not before.
+    /// Bumps all versions. No write is in progress afterwards that was not before.
     pub(crate) fn change_all(&self) {
         for version in self.0.iter() {
             version.fetch_add(2, Ordering::AcqRel);
@@ -85,7 +83,7 @@ impl Drop for Changing<'_> {
     }
 }
 
-/// By how much one half of a write raises the version: by 1. Planted bugs leave out one half, and the other
+/// What each half of a write adds to the version: 1. Planted bugs leave out one half, and the other
 /// one makes up for it, so that the version is still even between writes.
 fn steps(without_this: PlantedBug, without_the_other: PlantedBug) -> u64 {
     match (planted(without_this), planted(without_the_other)) {

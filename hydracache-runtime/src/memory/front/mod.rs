@@ -1,28 +1,27 @@
-//! The front of a thread: a small table with the entries that the thread reads most.
+//! The thread-local cache: a small table of the entries that a thread reads most.
 //!
-//! A hit in the store writes a text key, hashes it, takes a lock of the store and changes a reference count.
+//! A hit in the store builds a string key, hashes it, takes a lock and changes a reference count.
 //! All cores write to the lock and the count of a hot key, which limits how fast they can read it together. A
-//! hit in the front does none of this: it compares the arguments of the call with those of an earlier call of
-//! this thread, and reads memory that no other thread writes to. Calls by hand compare the text of their key
+//! thread-local hit does none of this: it compares the arguments of the call with those of an earlier call of
+//! this thread, and reads memory that no other thread writes to. Manual calls compare their string key
 //! instead.
 //!
 //! # Why it returns nothing stale
 //!
 //! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does
 //!   ([`Validity::is_valid`]).
-//! - **Single keys.** The front does not learn of writes. Instead, a write changes the version of its key,
+//! - **Single keys.** Threads are not notified of writes. Instead, a write bumps the version of its key,
 //!   before and after it changes the store. A slot is used only while the version is the one from before its
 //!   entry was read. See `key_versions.rs`.
-//! - **Evictions** need nothing: an evicted value is as correct as before. They change the version of a key
-//!   that was read by hand all the same, so that `get` agrees with `contains_key`.
+//! - **Evictions** need nothing: an evicted value is as correct as before. They still bump the version of a key that the manual API has read, so that `get` agrees with `contains_key`.
 //!
-//! # What a front may keep
+//! # What it may retain
 //!
 //! Its entries stay in memory, even if the cache has removed them. So there are limits, see `room.rs`.
 //!
 //! # What does not use it
 //!
-//! Calls inside loaders, calls while somebody watches the hits of the cache, entries with a time to idle,
+//! Calls inside loaders, calls while hits are observed, entries with a time to idle,
 //! `cache = expression`, `fetch`, `peek` and `refresh`. Caches with a lease of a cluster, because the lease
 //! must be checked for each read before anything is looked up: their functions are [`KeySpace::NONE`].
 //!
@@ -50,7 +49,7 @@ pub(super) use room::Room;
 use slot::Slot;
 pub(crate) use table::{Front, HiddenFront, ThisThread, clear_fronts};
 
-/// A valid entry in the front of a thread.
+/// A valid entry in a thread-local cache.
 #[derive(Debug)]
 pub(crate) struct FoundInFront<'f> {
     pub(crate) entry: &'f Entry,
@@ -65,28 +64,28 @@ impl FoundInFront<'_> {
     }
 }
 
-/// Which limit applies to an entry in the fronts.
+/// Which limit applies to a thread-local entry.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Quota {
     Usual,
-    /// For small values without memory on the heap that are read by hand.
+    /// For small values without heap memory, read by the manual API.
     Small,
 }
 
 impl Quota {
-    /// The quota of values that are read by hand.
+    /// The quota of values read by the manual API.
     #[inline]
     pub(crate) const fn of<T>() -> Self {
         if std::mem::needs_drop::<T>() || size_of::<T>() > 256 { Self::Usual } else { Self::Small }
     }
 }
 
-/// The keys of one annotated function in one runtime, or the text keys of one cache. Equal keys of two spaces
+/// The keys of one annotated function in one runtime, or the string keys of one cache. Equal keys of two spaces
 /// differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct KeySpace(u32);
 
-/// The version of a key, noted before the store was asked for its entry.
+/// The version of a key, read before the store lookup.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Noted {
     cell: u16,
@@ -94,10 +93,10 @@ pub(crate) struct Noted {
 }
 
 impl KeySpace {
-    /// Does not use the front.
+    /// Skips the thread-local cache.
     pub(crate) const NONE: Self = Self(0);
 
-    /// A new number. After four thousand million numbers, further functions do not use the front.
+    /// A new number. After four billion, new functions skip the thread-local cache.
     pub(crate) fn new() -> Self {
         static NEXT: StaticU64 = StaticU64::new(1);
         if planted(PlantedBug::FrontIgnoresRuntime) {
@@ -114,7 +113,7 @@ impl KeySpace {
 }
 
 impl Memory {
-    /// Finds the entry of a call in the front of its thread. `None` if the call must ask the store. The
+    /// Finds the entry of a call in the thread-local cache. `None` if the call must ask the store. The
     /// caller decides whether the entry is fresh.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
@@ -137,7 +136,7 @@ impl Memory {
         None
     }
 
-    /// Puts the entry of a hit into the front of this thread, if it is read often enough. Call it without a
+    /// Puts the entry of a hit into the thread-local cache, if it is read often enough. Call it without a
     /// lock.
     pub(crate) fn offer_to_front(
         &self,

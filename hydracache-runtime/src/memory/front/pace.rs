@@ -1,6 +1,6 @@
-//! How often a thread offers entries to its front.
+//! How often a thread offers entries to its thread-local cache.
 //!
-//! A thread that reads many more keys than its front has slots gains little from offers, but pays for each.
+//! A thread that reads many more keys than it has slots gains little from offers, but pays for each.
 //! So while most offers fail, it offers only a part of its keys: half of them, then a quarter, and at least
 //! one in 64.
 //!
@@ -54,7 +54,7 @@ pub(super) fn make_offer_due() {
     PACE.with(|pace| pace.set(Pace { is_next_due: true, ..pace.get() }));
 }
 
-/// Notes whether an offer got a slot.
+/// Records whether an offer got a slot.
 pub(super) fn note_offer(accepted: bool) {
     PACE.with(|pace| {
         let now = pace.get();

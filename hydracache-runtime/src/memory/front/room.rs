@@ -1,18 +1,17 @@
-//! How much the fronts of all threads may keep of one cache.
+//! How much of one cache the thread-local caches may retain.
 //!
-//! An entry in a front stays in memory after the cache has removed it. So:
+//! A thread-local entry stays in memory after the cache has removed it. So:
 //!
-//! - All fronts together keep at most a sixteenth of the capacity. The slots are divided among as many
-//!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Further threads get a place only if
-//!   there is one left.
-//! - Small values that are read by hand may use all slots of two threads for each core.
+//! - All threads together keep at most a sixteenth of the capacity. The slots are divided among as many
+//!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Additional threads get only what is left.
+//! - Small values read by the manual API may use all slots of two threads for each core.
 //! - In a cache bounded in bytes, only entries of at most 4 KiB are kept.
 //! - Larger values of all caches together take at most 16 MiB, see `entry/lingering.rs`.
 //! - The capacity of a custom store is not known. It is taken to be 10,000 entries, or less if that is the
 //!   greatest weight of an entry.
-//! - Values without a byte form are kept only if they need no `drop`. So a connection or a file is never kept
+//! - Memory-only values are kept only if they need no `drop`. So a connection or a file is never kept
 //!   open.
-//! - After a sweep has removed entries, each thread clears its front.
+//! - After a sweep has removed entries, each thread clears its table.
 
 use std::sync::atomic::AtomicU32;
 
@@ -22,19 +21,19 @@ use crate::store::Store;
 use crate::sync::{Arc, AtomicU64, Ordering, cores};
 use crate::validity::next_id;
 
-/// The part of the capacity that all fronts may keep.
+/// The part of the capacity that all threads may keep.
 const SHARE: u64 = 16;
 
 /// The most entries that the capacity of a custom store is taken to be.
 const CUSTOM_CAPACITY: u64 = 10_000;
 
-/// The largest entry that a front keeps, in bytes, if the weights of entries are known.
+/// The largest entry that a thread keeps, in bytes, if the weights of entries are known.
 const MAX_ENTRY_BYTES: u32 = 4 << 10;
 
 /// The most slots of one thread.
 pub(super) const MAX_SLOTS: usize = 4_096;
 
-/// The least capacity in which small values get more slots. The store hardly learns of hits in a front, until
+/// The least capacity in which small values get more slots. The store hardly sees thread-local hits, until
 /// writes of other keys have changed the version: after about 1,000. In a smaller cache the entry would be
 /// evicted by then.
 const LARGE_ENOUGH: u64 = 2_000;
@@ -110,9 +109,9 @@ impl Room {
         self.base
     }
 
-    /// Whether a front may keep the entry.
+    /// Whether a thread may keep the entry.
     pub(super) fn admits(&self, entry: &Entry) -> bool {
-        // A front asks the audit only after a round of hits.
+        // A thread-local cache asks the audit only after a round of hits.
         !(1..64).contains(&self.audited.load(Ordering::Relaxed))
             && !entry.has_time_to_idle()
             && (!self.in_bytes || entry.weight() <= MAX_ENTRY_BYTES)

@@ -1,4 +1,4 @@
-//! One slot of a front: an entry, the arguments of the calls that return it, and the version of its key.
+//! A thread-local slot: an entry, the arguments of the calls that return it, and the version of its key.
 
 use std::cell::Cell;
 
@@ -61,7 +61,7 @@ impl Slot {
         self.space == space && self.head.is(&head)
     }
 
-    /// The entry, if its key was not written since. `version` returns the current version of a cell, and
+    /// The entry, if its key was not written since. `version` returns the current version at an index, and
     /// ignores the bits after [`CELL_BITS`].
     #[inline]
     pub(super) fn entry(&self, version: impl FnOnce(u16) -> u64) -> Option<&Arc<Entry>> {
@@ -80,7 +80,7 @@ impl Slot {
         self.left.set(self.left.get().wrapping_sub(1) | RECENT);
     }
 
-    /// Starts the next round of hits, after one has ended.
+    /// Starts the next round of hits.
     pub(super) fn next_round(&self) {
         let unreported = u32::from(HITS) * (u32::from(self.rounds()) + 1);
         if self.rounds() < MAX_ROUNDS
@@ -141,7 +141,7 @@ impl Slot {
         self.rival == rival && self.left.get() & RECENT == 0
     }
 
-    /// Notes that another key wants the slot.
+    /// Records that another key wants the slot.
     pub(super) fn note_rival(&mut self, rival: u8) {
         self.rival = rival;
         self.left.set(self.left.get() & !RECENT);

@@ -16,10 +16,10 @@ use crate::key::{CompactKey, KeyParts, KeyRest};
 use crate::sync::{Arc, Ordering, StaticU64, thread_local};
 use crate::validity::sources_read;
 
-/// Raised when all threads must clear their fronts.
+/// Bumped to clear all thread-local caches.
 static CLEARINGS: StaticU64 = StaticU64::new(0);
 
-/// How many entries are dropped at once while a front is cleared.
+/// How many entries are dropped at once while a table is cleared.
 const BATCH: usize = 64;
 
 thread_local! {
@@ -29,13 +29,13 @@ thread_local! {
     /// destructor has run.
     static FRONT: Cell<ManuallyDrop<Option<Box<Front>>>> = const { Cell::new(ManuallyDrop::new(None)) };
 
-    /// Whether the thread has a front.
+    /// Whether the thread has a thread-local cache.
     static EXISTS: Cell<bool> = const { Cell::new(false) };
 
     static AT_END: ReleaseFront = const { ReleaseFront };
 }
 
-/// Releases the front when its thread ends.
+/// Releases the table when its thread exits.
 struct ReleaseFront;
 
 impl Drop for ReleaseFront {
@@ -45,7 +45,7 @@ impl Drop for ReleaseFront {
     }
 }
 
-/// The front of the current thread, while a call uses it. Calls inside that call find none, for example those
+/// The thread-local cache, while a call uses it. Calls inside that call find none, for example those
 /// in the `Clone` of a value.
 #[derive(Debug)]
 pub struct ThisThread(Option<Box<Front>>);
@@ -67,13 +67,13 @@ impl Drop for ThisThread {
     #[inline(always)]
     fn drop(&mut self) {
         if let Some(front) = self.0.take() {
-            // Its place is empty: while the front exists, nobody creates another one.
+            // Its place is empty: while the table exists, nobody creates another one.
             let _ = FRONT.try_with(|place| place.set(ManuallyDrop::new(Some(front))));
         }
     }
 }
 
-/// While it exists, the thread finds no front and creates none.
+/// While it exists, the thread finds no thread-local cache and creates none.
 #[derive(Debug)]
 pub(crate) struct HiddenFront {
     _front: ThisThread,
@@ -120,12 +120,12 @@ struct CacheLine<T>(T);
 /// The key did not get a slot.
 struct Refused;
 
-/// Makes each thread clear its front soon.
+/// Makes each thread clear its thread-local cache soon.
 pub(crate) fn clear_fronts() {
     CLEARINGS.fetch_add(1, Ordering::Relaxed);
 }
 
-/// Puts an entry into the front of this thread, if its key is wanted often enough and the cache still has
+/// Puts an entry into the thread-local cache, if its key is wanted often enough and the cache still has
 /// room.
 pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
     let clearings = CLEARINGS.load(Ordering::Relaxed);
@@ -142,7 +142,7 @@ pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted
     drop(before);
 }
 
-/// Changes the front of this thread. `None` if a call uses it, or if the thread ends: then the next call asks
+/// Changes the thread-local cache. `None` if a call uses it, or if the thread is exiting: then the next call asks
 /// the store again.
 ///
 /// `work` must not call user code.
@@ -224,7 +224,7 @@ impl Front {
         slot.has_hits_left() || self.renew(slot, room)
     }
 
-    /// Allows further hits if no source was read since a call last asked the store: then nothing was evicted
+    /// Allows more hits if no source was read since a call last asked the store: then nothing was evicted
     /// either.
     #[cold]
     #[inline(never)]

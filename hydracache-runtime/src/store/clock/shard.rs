@@ -8,7 +8,7 @@
 //!   This is the rule of LIRS (Jiang and Zhang, 2002). If every returning key did, a loop over too many keys
 //!   would never hit.
 //!
-//! Time is the number of insertions. A hit only raises a small counter.
+//! Time is the number of insertions. A hit only increments a small counter.
 
 use std::mem;
 use std::sync::Arc;

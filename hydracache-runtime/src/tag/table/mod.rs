@@ -1,9 +1,9 @@
-//! The table of tag cells, and a bounded memory of invalidated tags that no entry carries.
+//! The table of tag versions, and a bounded memory of invalidated tags that no entry carries.
 //!
 //! There is no index from a tag to its keys: invalidating a tag updates one number. The difficult case is a
 //! tag that is not in the table. A running load may still add it, when the loaded value determines the tags.
 //! So each shard remembers the last 64 invalidations of absent tags by hash. Older ones raise the floor: the
-//! lowest number with which a new cell starts. Because of the floor a fresh value may not be stored; a stale
+//! lowest version at which a new tag starts. Because of the floor a fresh value may not be stored; a stale
 //! one never is.
 
 use std::collections::VecDeque;
@@ -21,10 +21,10 @@ const SHARDS: usize = shards(32);
 /// How many invalidations of absent tags a shard remembers. Few in a model, so that the floor is reached.
 const RING: usize = if cfg!(hydracache_shuttle) { 2 } else { 64 };
 
-/// A shard with fewer cells does not look for unused ones.
+/// A shard with fewer tags does not look for unused ones.
 const FEW_CELLS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
-/// Maps the text of a tag or namespace to its shared cell.
+/// Maps a tag or namespace to its shared version.
 #[derive(Debug)]
 pub(crate) struct TagTable {
     hasher: RandomState,
@@ -33,13 +33,13 @@ pub(crate) struct TagTable {
 
 #[derive(Debug, Default)]
 struct Shard {
-    /// With their hashes, so that the table grows without reading the cells.
+    /// With their hashes, so that the table grows without reading the tags.
     cells: HashTable<(u64, Arc<TagCell>)>,
-    /// The number of cells after the last search for unused ones.
+    /// The number of tags after the last search for unused ones.
     in_use: usize,
     /// Hashes of absent tags with the number of their latest invalidation, the oldest first.
     ring: VecDeque<(u64, u64)>,
-    /// The number with which a new cell starts, unless the ring has a higher one.
+    /// The version at which a new tag starts, unless the ring has a higher one.
     floor: u64,
 }
 
@@ -48,7 +48,7 @@ impl TagTable {
         Self { hasher: RandomState::default(), shards: (0..SHARDS).map(|_| Mutex::default()).collect() }
     }
 
-    /// The cell of `text`. Creates it if no entry or load uses it.
+    /// The version of `text`. Creates it if no entry or load uses it.
     pub(crate) fn take(&self, text: &str) -> Arc<TagCell> {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
@@ -76,7 +76,7 @@ impl TagTable {
         shard.find(hash, text).map(|cell| cell.raise(seq)).ok_or_else(|| shard.remember(hash, seq)).is_ok()
     }
 
-    /// Raises the cells whose text is covered, and all that are created later. O(cells).
+    /// Bumps the versions of covered tags, and of all tags created later. O(tags).
     pub(crate) fn raise_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
         for mut shard in self.shards.iter().map(Mutex::lock) {
             shard.floor = number();
@@ -88,7 +88,7 @@ impl TagTable {
         }
     }
 
-    /// Drops a reference to a cell, and removes the cell if only the table has another one.
+    /// Drops a reference to a version, and removes the version if only the table has another one.
     #[inline]
     pub(crate) fn give_back(&self, cell: Arc<TagCell>) {
         if Arc::strong_count(&cell) > 2 {
@@ -103,17 +103,17 @@ impl TagTable {
         }
     }
 
-    /// Removes all cells that no entry or load uses.
+    /// Removes all tags that no entry or load uses.
     pub(crate) fn prune(&self) {
         self.shards.iter().for_each(|shard| shard.lock().remove_unused());
     }
 
-    /// Forgets all cells. Nothing may be invalidated afterwards.
+    /// Forgets all tags. Nothing may be invalidated afterwards.
     pub(crate) fn clear(&self) {
         self.shards.iter().for_each(|shard| *shard.lock() = Shard::default());
     }
 
-    /// The number of cells.
+    /// The number of tags.
     pub(crate) fn len(&self) -> usize {
         self.shards.iter().map(|shard| shard.lock().cells.len()).sum()
     }
@@ -131,7 +131,7 @@ impl Shard {
     }
 
     fn insert(&mut self, hash: u64, text: &str) -> Arc<TagCell> {
-        // Evicted entries give their cells back, so a full cache rarely gets here.
+        // Evicted entries release their tags, so a full cache rarely gets here.
         if self.cells.len() >= (2 * self.in_use).max(FEW_CELLS) {
             self.remove_unused();
         }
@@ -140,7 +140,7 @@ impl Shard {
         cell
     }
 
-    /// The number with which a new cell starts: its tag was not invalidated after it.
+    /// The version at which a new tag starts: it was not invalidated after it.
     fn known_invalidation(&self, hash: u64) -> u64 {
         if planted(PlantedBug::NoFloor) {
             return 0;
@@ -149,7 +149,7 @@ impl Shard {
         self.floor.max(remembered)
     }
 
-    /// Remembers an invalidation of a tag without a cell. Tags with the same hash share one record, which can
+    /// Remembers an invalidation of an absent tag. Tags with the same hash share one record, which can
     /// only invalidate too much.
     fn remember(&mut self, hash: u64, seq: u64) {
         if seq <= self.floor {
@@ -166,7 +166,7 @@ impl Shard {
         self.ring.push_back((hash, known.map_or(seq, |(_, known)| known.max(seq))));
     }
 
-    /// Removes the cells that only the table holds.
+    /// Removes the versions that only the table holds.
     ///
     /// A reference count of 1 is reliable: new references are created under this shard's lock, or from
     /// another reference.

@@ -1,5 +1,4 @@
-//! Models of the tag table: a cell knows every invalidation that returned before the cell was requested, even
-//! if the cell was removed and created again. Unused cells are removed.
+//! Models of the tag table: a tag version reflects every invalidation that returned before it was requested, even if it was removed and recreated. Unused versions are removed.
 
 use super::{RING, TagTable};
 use crate::fault_injection::PlantedBug;
@@ -22,7 +21,7 @@ struct World {
 type Role = fn(&World);
 
 impl World {
-    /// Checks that the cell knows every invalidation that returned before it was requested.
+    /// Checks that the version reflects every invalidation that returned before it was requested.
     fn check(&self, cell: impl FnOnce() -> Arc<TagCell>) -> Arc<TagCell> {
         let acknowledged = self.acknowledged.load(Ordering::SeqCst);
         let cell = cell();
@@ -42,7 +41,7 @@ impl World {
         self.table.invalidate(text, || self.seq.fetch_add(1, Ordering::AcqRel) + 1);
     }
 
-    /// Checks that every cell is found under its text, that none is there twice, and that the ring is
+    /// Checks that every version is found under its tag, that none is there twice, and that the ring is
     /// bounded.
     fn check_shape(&self) {
         for shard in &self.table.shards {
@@ -64,13 +63,13 @@ fn invalidate(world: &World) {
     }
 }
 
-/// Uses the cell as a load does, and checks it again later, as a read does.
+/// Uses the version as a load does, and checks it again later, as a read does.
 fn load_and_read(world: &World) {
     let cell = world.take();
     world.check(move || cell);
 }
 
-/// Takes the cell and drops it at once, twice.
+/// Takes the version and drops it at once, twice.
 fn take_and_drop(world: &World) {
     drop(world.take());
     drop(world.take());
@@ -88,7 +87,7 @@ fn invalidate_absent_tags(world: &World) {
     }
 }
 
-/// Takes and drops cells of other tags. Each insertion removes some unused cells.
+/// Takes and drops other tags. Each insertion removes some unused ones.
 fn take_others(world: &World) {
     let held = world.table.take("one");
     for other in ["two", "three", "four"] {

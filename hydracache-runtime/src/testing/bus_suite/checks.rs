@@ -21,7 +21,7 @@ pub fn every_subscriber_receives_every_message(make: Make<'_>) {
     });
 }
 
-/// A bus must not interpret messages: any text, any order of numbers and position messages must arrive
+/// A bus must not interpret messages: any string, any order of numbers and position messages must arrive
 /// unchanged.
 pub fn every_kind_of_message_arrives_unchanged(make: Make<'_>) {
     let bench = Bench::new(make, 64);

@@ -23,7 +23,7 @@ pub use replay::{
 /// messages that the bus should keep; a bus without this setting can ignore it. Several buses may share one
 /// backend: each test uses a unique publisher name and ignores other messages.
 ///
-/// With a third argument, `if condition`, the tests end at once where the condition is false, for example
+/// With a third argument, `if condition`, the tests return at once if the condition is false, for example
 /// without a server.
 ///
 /// The tests poll the bus outside any async runtime, as caches do. One test also uses a tokio runtime.

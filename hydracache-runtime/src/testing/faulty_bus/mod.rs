@@ -133,7 +133,7 @@ impl<B> FaultyBus<B> {
 }
 
 impl<B: CacheInvalidationBus> FaultyBus<B> {
-    /// Publishes all messages that were held back, in order, and ends [`hold`](Self::hold).
+    /// Publishes all messages that were held back, in order, and cancels [`hold`](Self::hold).
     ///
     /// # Errors
     ///
@@ -180,7 +180,7 @@ impl Faults {
         passed
     }
 
-    /// The next message that was held back. If there is none, holding ends.
+    /// The next message that was held back. If there is none, holding stops.
     fn next_held(&mut self) -> Option<CacheInvalidationMessage> {
         self.held.extend(mem::take(&mut self.overtaken));
         let next = self.held.pop_front();

@@ -15,7 +15,7 @@ pub use checks::{
 /// Arguments: the name of the module, and a closure that returns a new connection. All connections must reach
 /// the same data. The data may be shared with other tests: each test uses names of its own.
 ///
-/// With a third argument, `if condition`, the tests end at once where the condition is false, for example
+/// With a third argument, `if condition`, the tests return at once if the condition is false, for example
 /// without a server.
 ///
 /// The tests poll the tier outside any async runtime, as caches do. One test also uses a tokio runtime.

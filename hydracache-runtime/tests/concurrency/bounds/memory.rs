@@ -27,7 +27,7 @@ impl Drop for OnDrop {
     fn drop(&mut self) {
         self.dropped.fetch_add(1, Ordering::SeqCst);
         if let Some(sender) = &self.sender {
-            // The test may have ended already.
+            // The test may have finished already.
             let _ = sender.send(());
         }
     }

@@ -1,4 +1,4 @@
-//! A hit in the front behaves like one in the store: it expires, it is counted, and subscribers learn of it.
+//! A thread-local hit behaves like one in the store: it expires, it is counted, and subscribers learn of it.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ fn an_entry_expires_at_the_end_of_its_time_to_live() {
 fn an_entry_is_refreshed_ahead_of_its_expiry() {
     let calls = calls_at([0, 1, 2, 7, 8, 8, 10]);
     let hits = [Done::Hit; 3];
-    // The refresh at 8 seconds is only started by the first call. Here it never ends.
+    // The refresh at 8 seconds is only started by the first call. Here it never completes.
     assert_eq!(calls[1..4], hits);
     assert_eq!(calls[4..], [Done::HitAndRefresh, Done::Hit, Done::Load]);
 }

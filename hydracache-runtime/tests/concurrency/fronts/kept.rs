@@ -1,4 +1,4 @@
-//! What the fronts keep after the cache has removed it.
+//! What thread-local caches retain after the cache has removed it.
 
 use crate::support::kept::{LIMIT, kept_by_an_ended_thread, kept_by_threads, kept_in_memory_only};
 

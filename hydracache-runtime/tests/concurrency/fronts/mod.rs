@@ -1,6 +1,6 @@
-//! The front of a thread: it answers like the store, and nothing in it outlives an invalidation.
+//! The thread-local cache: it answers like the store, and nothing in it outlives an invalidation.
 //!
-//! The store of these tests evicts on request. After that, only the front can answer.
+//! The store of these tests evicts on request. After that, only the thread-local cache can answer.
 
 #[cfg(feature = "test-util")]
 mod behaviour;
@@ -18,7 +18,7 @@ use crate::support::source::Row;
 /// The row that is cached in each test.
 const ROW: Row = Row { key: 1, version: 0 };
 
-/// A function and its store. The front of this thread has the entry of [`ROW`].
+/// A function and its store. The thread-local cache has the entry of [`ROW`].
 struct Scene {
     function: Function,
     store: Forgetful,
@@ -30,7 +30,7 @@ impl Scene {
         let cache = settings(HydraCache::local()).store(store.clone()).build();
         let scene = Self { function: Function::new(cache), store };
         scene.load(ROW);
-        // The first hit puts the entry into the front.
+        // The first hit fills the thread-local cache.
         assert_eq!(scene.function.get(1), Some(ROW));
         scene
     }

@@ -1,4 +1,4 @@
-//! Every kind of invalidation reaches the fronts, also if the store has evicted the entry.
+//! Every kind of invalidation reaches thread-local caches, even if the store has evicted the entry.
 
 use hydracache_runtime::{CacheOptions, HydraCache};
 
@@ -53,7 +53,7 @@ fn an_entry_whose_prefix_is_invalidated() {
     let change = |_: &Function, cache: &HydraCache| {
         let key = Function::key(1);
         let (prefix, _) = key.rsplit_once(':').unwrap();
-        // More than the namespace, whose cell would already invalidate the entry.
+        // More than the namespace, whose version would already invalidate the entry.
         assert_eq!(cache.invalidate_prefix(&key).local().unwrap(), 0, "the store has no entry of `{prefix}`");
     };
     assert_eq!(overtaken(change), None);

@@ -96,7 +96,7 @@ async fn a_write_is_remembered_until_all_earlier_loads_have_ended() {
         assert!(poll!(slow.as_mut()).is_pending());
         source.raise();
         function.invalidate(1).await.unwrap();
-        // Other loads of the key start and end while the slow one is running.
+        // Other loads of the key start and finish while the slow one is running.
         for _ in 0..10 {
             function.refresh(1, || source.load()).await;
         }

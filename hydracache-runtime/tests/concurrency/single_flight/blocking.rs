@@ -15,7 +15,7 @@ use crate::support::{EVICTIONS, roomy, within};
 const BLOCKING: usize = 8;
 const AWAITING: usize = 500;
 
-/// Runs `work` on its own thread and fails if it does not end.
+/// Runs `work` on its own thread and fails if it hangs.
 fn assert_ends(what: &'static str, work: impl FnOnce() + Send + 'static) {
     let (done, wait) = mpsc::channel();
     let thread = std::thread::spawn(move || {

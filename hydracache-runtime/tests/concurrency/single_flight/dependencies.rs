@@ -111,7 +111,7 @@ async fn loads_with_cycles_always_end() {
         assert!(cache.stats().load_cycles > 0, "{eviction:?}: at least one cycle must have occurred");
         let other = errors.iter().find(|error| is_other(error));
         assert!(other.is_none(), "{eviction:?}: {other:?}");
-        // All loads have ended, so every key can be loaded.
+        // All loads have finished, so every key can be loaded.
         for key in 0..KEYS {
             cache.remove(key.to_string()).await.unwrap();
             let call = cache.get_or_insert_with(key.to_string(), CacheOptions::new(), || async { 1_u64 });

@@ -91,7 +91,7 @@ impl Mirror {
     }
 }
 
-/// Whether `key` equals `prefix` or has further segments.
+/// Whether `key` equals `prefix` or has more segments.
 pub(crate) fn covers(prefix: &str, key: &str) -> bool {
     key.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with(':'))
 }

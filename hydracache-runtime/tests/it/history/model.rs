@@ -56,7 +56,7 @@ struct Intent {
     opened_at: u64,
 }
 
-/// An intent that has ended.
+/// A finished intent.
 #[derive(Debug)]
 pub(crate) struct Closed {
     pub(crate) key: &'static str,
@@ -173,7 +173,7 @@ impl Model {
         self.kept.get_mut(closed.key).expect("the key was just stored").hidden = closed.cleared;
     }
 
-    /// Ends the intent. Returns whether its value must be stored.
+    /// Finishes the intent. Returns whether its value must be stored.
     pub(crate) fn close_intent(&mut self) -> Closed {
         let intent = self.intent.take().expect("an intent is open");
         let verdict = match intent {

@@ -19,7 +19,7 @@ pub(crate) enum Entrance {
     Function,
 }
 
-/// A time to live that ends during a run.
+/// A time to live that expires during a run.
 const SHORT: Duration = Duration::from_millis(1);
 
 /// Every second row expires soon, for the calls that accept stale values.

@@ -1,7 +1,7 @@
 //! The staleness checker: writers publish new versions, and readers must never get an older one.
 //!
 //! The source of each key is a number. A writer increments it, invalidates the cache, and then publishes the
-//! new version as acknowledged. A reader notes the acknowledged version, calls the cache, and must get that
+//! new version as acknowledged. A reader reads the acknowledged version, calls the cache, and must get that
 //! version or a later one. Loaders read the source first and return later, which provokes stale writes. Each
 //! key has only one writer, because the cache cannot order two concurrent writers.
 //!

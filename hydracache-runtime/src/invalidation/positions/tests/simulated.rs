@@ -12,7 +12,7 @@ use super::*;
 enum Fate {
     Arrives,
     ArrivesTwice,
-    /// Arrives after this many further steps.
+    /// Arrives after this many more steps.
     IsLate(usize),
     /// Does not arrive, but the bus can replay it.
     IsMissed,

@@ -1,5 +1,5 @@
-//! The text of a value that implements `Serialize`. It looks like Rust, and can be parsed from left to right,
-//! so values that serde tells apart have different texts.
+//! The string form of a value that implements `Serialize`. It looks like Rust, and can be parsed from left to right,
+//! so values that serde tells apart have different strings.
 //!
 //! The formats of libraries do not serve: JSON writes `None`, `Some(None)` and `NaN` alike, postcard leaves
 //! out names, and neither sorts a map.
@@ -38,7 +38,7 @@ pub(super) fn text_of<T: Serialize + ?Sized>(value: &T) -> Text {
     value.serialize(ToText)
 }
 
-/// The name of a type, a variant or a field. `#[serde(rename)]` allows any text.
+/// The name of a type, a variant or a field. `#[serde(rename)]` allows any string.
 fn name(name: &str) -> String {
     let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
