@@ -7,7 +7,7 @@ use std::{io, thread};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::Notify;
 
-/// The thread. Dropping it ends the thread and all its tasks.
+/// The thread. Dropping it stops the thread and all its tasks.
 #[derive(Debug)]
 pub(crate) struct Background {
     runtime: Handle,

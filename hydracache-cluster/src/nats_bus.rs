@@ -250,7 +250,7 @@ impl Source for Shared {
     }
 }
 
-/// Ends when a reader needs a new consumer. `last` is the number of its last message.
+/// Returns when a reader needs a new consumer. `last` is the number of its last message.
 async fn watch(stream: &Stream, last: &AtomicU64) -> Result<Infallible, String> {
     let mut newest = stream.cached_info().state.last_sequence;
     loop {

@@ -87,7 +87,7 @@ impl Reader {
         }
     }
 
-    /// Notes that the same stream has a new identity.
+    /// Records that the same stream has a new identity.
     #[cfg(feature = "redis")]
     pub(crate) fn renamed(&mut self, from: u128, to: u128) {
         if self.last.stream == Some(from) {
@@ -125,7 +125,7 @@ impl Reader {
     }
 
     async fn send(&self, what: CacheInvalidationReceive) {
-        // An error means that the cache no longer listens. Then this task ends as well.
+        // An error means that the cache no longer listens. Then this task exits too.
         let _ = self.received.send(what).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Ends calls that a server does not answer.
+//! Times out calls that a server does not answer.
 
 use std::fmt::Display;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::timing::{EVICT_AFTER, RENEW};
 use crate::registry::{NodeChange, ProcessId, Registry};
 
-/// When the leader has heard of each process. Every process requests a lease each second.
+/// When the leader last heard from each process. Every process requests a lease each second.
 ///
 /// To evict a node that works does no harm: it joins again, and somebody else owns its keys in the meantime.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ impl FailureDetector {
         self.heard.insert(process, now);
     }
 
-    /// The nodes to evict, because nothing was heard of them for [`EVICT_AFTER`].
+    /// The nodes to evict, because they were silent for [`EVICT_AFTER`].
     pub(super) fn silent(&mut self, registry: &Registry, now: Duration) -> Vec<NodeChange> {
         if now < self.checked_at + RENEW {
             return Vec::new();

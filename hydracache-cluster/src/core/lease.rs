@@ -29,7 +29,7 @@ impl Lease {
         true
     }
 
-    /// Handles the answer to the request that was sent at `sent_at`. Returns the new end of the lease.
+    /// Handles the answer to the request that was sent at `sent_at`. Returns the new expiry of the lease.
     pub(super) fn granted(&mut self, sent_at: Duration, now: Duration) -> Option<Duration> {
         // An answer cannot come before its request.
         if self.released || sent_at > now {
@@ -45,7 +45,7 @@ impl Lease {
         Some(until)
     }
 
-    /// Ends the lease. This process never gets another one.
+    /// Releases the lease. This process never gets another one.
     pub(super) fn release(&mut self) {
         self.released = true;
     }

@@ -130,7 +130,7 @@ impl LeaseTable {
         self.requests.retain(|request| request.process != process);
     }
 
-    /// Removing a member does not end its lease: it may be paused, and not know of its removal.
+    /// Removing a member does not revoke its lease: it may be paused, and not know of its removal.
     pub(super) fn members_changed(&mut self, members: &Members) {
         if planted(PlantedBug::RemovalEndsLeases) {
             self.holders.retain(|_, holder| match holder.peer {

@@ -59,7 +59,7 @@
 //!
 //! **2. A look-up needs a live lease.** A read checks the lease after it has begun and before it looks up its
 //! key, with the time of that moment. To join a running load is a look-up. *Why:* a process that is cut off
-//! or paused does not hear of invalidations, and only the end of its lease stops it.
+//! or paused misses invalidations, and only the expiry of its lease stops it.
 //!
 //! | without | scenario |
 //! |---|---|
@@ -69,8 +69,8 @@
 //! | `LeaseCheckUsesOldTime` | `read_right_after_a_pause` |
 //!
 //! **3. A lease lasts [`LEASE`] from the moment at which its holder sent the request.** The leader counts
-//! [`LEASE_OVER`] from the moment at which the request arrived. *Why:* then the lease ends for its holder
-//! before it ends for the leader, however slow the answer is and however the two clocks drift.
+//! [`LEASE_OVER`] from the moment at which the request arrived. *Why:* then the lease expires for its holder
+//! before it does for the leader, however slow the answer is and however the two clocks drift.
 //!
 //! | without | scenario |
 //! |---|---|

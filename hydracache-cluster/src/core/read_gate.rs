@@ -63,7 +63,7 @@ impl ReadGate {
         Duration::from_nanos(self.lease_until.load(Ordering::Acquire).saturating_sub(nanos(now)))
     }
 
-    /// How long ago the lease has ended. `None` before the first one, and after the process has given its
+    /// How long ago the lease expired. `None` before the first one, and after the process has given its
     /// lease back.
     pub fn ended_since(&self, now: Duration) -> Option<Duration> {
         let end = self.lease_until.load(Ordering::Acquire);
@@ -95,7 +95,7 @@ impl ReadGate {
         self.applied.store(position, Ordering::Release);
     }
 
-    /// Executes [`Command::SetLease`](super::Command::SetLease). Zero ends the lease.
+    /// Executes [`Command::SetLease`](super::Command::SetLease). Zero revokes the lease.
     pub fn set_lease(&self, until: Duration) {
         self.lease_until.store(nanos(until), Ordering::Release);
     }

@@ -11,7 +11,7 @@ pub const LEASE: Duration = Duration::from_secs(3);
 /// By how many percent the speed of a clock may differ from real time.
 pub const MAX_CLOCK_DRIFT_PERCENT: u32 = 5;
 
-/// After this time on the clock of the leader, a lease has ended on the clock of its holder.
+/// After this time on the clock of the leader, a lease has expired on the clock of its holder.
 ///
 /// It is at least [`LEASE`] · (1 + drift) / (1 − drift): the clock of the leader may be too fast, and that of
 /// the holder too slow.
@@ -31,7 +31,7 @@ pub(super) const RESEND: Duration = Duration::from_millis(500);
 /// and a few repetitions together.
 pub const CONFIRM_WITHIN: Duration = Duration::from_secs(8);
 
-/// The leader removes a node from the registry if it has heard nothing of its process for this long.
+/// The leader removes a node from the registry if its process was silent for this long.
 pub const EVICT_AFTER: Duration = Duration::from_secs(15);
 
 /// The time after which a member answers a client, even if nothing has happened.

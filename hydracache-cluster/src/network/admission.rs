@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::directory::Directory;
 use crate::raft::{MemberChange, MemberId, Members};
 
-/// A member that nobody has heard of for this long is removed. It can come back.
+/// A member that is silent for this long is removed. It can come back.
 const GONE_AFTER: Duration = Duration::from_secs(60);
 
 /// A voter that has seemed dead for this long gives its vote to another node, if there is one.
@@ -34,7 +34,7 @@ impl Admission {
         Self { voters, seen: HashMap::new(), leaving: HashMap::new() }
     }
 
-    /// Notes who is there. Call it regularly on every member, because each may lead one day.
+    /// Records the live nodes. Call it regularly on every member, because each may lead one day.
     pub(super) fn observe(&mut self, members: &Members, directory: &Directory, now: Duration) {
         for member in members.voters.iter().chain(&members.learners) {
             self.seen.entry(*member).or_insert((None, now));
@@ -107,7 +107,7 @@ impl Admission {
         (members.voters.len() > wanted).then(|| change(surplus))
     }
 
-    /// The number of voters among so many candidates. Two are worse than one: each of them can stop the
+    /// The number of voters among this many candidates. Two are worse than one: each of them can stop the
     /// cluster.
     fn wanted(&self, candidates: usize) -> usize {
         let wanted = self.voters.min(candidates);

@@ -41,7 +41,7 @@ use crate::storage::{InMemoryLogStore, LogStore};
 /// The length of the shortest token.
 const SHORTEST_TOKEN: usize = 16;
 
-/// Gossip that waits for chitchat. Further gossip is lost.
+/// Gossip that waits for chitchat. Any more is dropped.
 const LETTERS: usize = 256;
 
 /// How long a node waits before it founds a cluster, if its seeds can change. Another one may have seen fewer

@@ -39,7 +39,7 @@ const HAND_OVER: Duration = Duration::from_secs(20);
 ///   See [`core`](crate::core) for how, and for what is not covered.
 /// - **Each key has an owner.** After a miss of a function with `loader`, the owner runs the function once
 ///   for the whole cluster. Other functions are loaded by each node for itself.
-/// - **A node that hears nothing of the cluster loads every value from the source** until it is back. So does
+/// - **An isolated node loads every value from the source** until it is back. So does
 ///   every node while less than half of the voters run.
 ///
 /// ```
@@ -62,7 +62,7 @@ const HAND_OVER: Duration = Duration::from_secs(20);
 /// # Deployment
 ///
 /// - Use at least three nodes, so that one can fail. A cluster of two has one voter, and needs that one.
-/// - Call [`stop`](Self::stop) before the process ends. It gives the vote of the node to another one.
+/// - Call [`stop`](Self::stop) before the process exits. It gives the vote of the node to another one.
 /// - Restart one node after the other, and wait for [`is_ready`](Self::is_ready).
 ///
 /// The page [`operation`](crate::operation) leads from an application to three replicas in Kubernetes.
@@ -245,7 +245,7 @@ impl HydraCluster {
 
 impl Drop for HydraCluster {
     fn drop(&mut self) {
-        // If it is overloaded, the thread ends because all inputs are closed.
+        // If it is overloaded, the thread exits because all inputs are closed.
         let _ = self.inputs.send(Input::Stop);
     }
 }

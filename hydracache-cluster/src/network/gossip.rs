@@ -28,7 +28,7 @@ use crate::transport::gossip::settings;
 /// How long a node may take to accept gossip.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Requests with gossip at a time. Further gossip is lost, which does no harm.
+/// The limit of concurrent gossip requests. Any more are dropped, which does no harm.
 const REQUESTS: usize = 32;
 
 const MEMBER: &str = "member";
@@ -60,7 +60,7 @@ pub(super) struct Participant {
     pub(super) founders: usize,
 }
 
-/// Joins the gossip. The task ends when the sender of `said` is dropped.
+/// Joins the gossip. The task exits when the sender of `said` is dropped.
 pub(super) async fn start(
     participant: Participant,
     client: HttpClient,
@@ -105,7 +105,7 @@ impl Exchange {
                 Ok(()) = self.live.changed() => self.update_directory(),
                 Ok(()) = self.seeds.changed() => {
                     for address in &self.seeds.borrow_and_update().answering {
-                        // Fails only when the gossip has ended.
+                        // Fails only when the gossip has stopped.
                         let _ = self.chitchat.gossip(*address);
                     }
                     self.update_directory();

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 
 use super::links::Batch;
 
-/// Inputs that wait for the thread. Further ones are refused.
+/// Inputs that wait for the thread. Any more are refused.
 const WAITING: usize = 4_096;
 
 /// An event for the thread.
@@ -67,7 +67,7 @@ impl Inputs {
     }
 }
 
-/// The error of a node whose thread has ended.
+/// The error of a node whose thread has exited.
 pub(super) fn stopped() -> CacheError {
     CacheError::Backend("this node of the cluster has stopped; restart the process")
 }

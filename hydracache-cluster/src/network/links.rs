@@ -15,7 +15,7 @@ use super::client::{HttpClient, MESSAGES};
 use super::directory::Directory;
 use crate::core::Peer;
 
-/// Messages that wait for one node. Further ones are dropped.
+/// Messages that wait for one node. Any more are dropped.
 const WAITING: usize = 1_024;
 
 /// A request contains messages up to about this size in bytes.
@@ -72,7 +72,7 @@ impl Links {
         let _ = queue.try_send(message);
     }
 
-    /// Ends the links to all other nodes.
+    /// Closes the links to all other nodes.
     pub(super) fn keep_only(&mut self, is_kept: impl Fn(Peer) -> bool) {
         self.queues.retain(|peer, _| is_kept(*peer));
     }

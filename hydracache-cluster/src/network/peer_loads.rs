@@ -23,14 +23,14 @@ use super::clock;
 use super::directory::Directory;
 use super::shared::Shared;
 
-/// Calls that a node runs for others at a time. Further ones are refused, and run at the node that asks.
+/// The limit of concurrent calls for other nodes. Any more are refused, and run at the node that asks.
 pub(super) const RUNNING: usize = 512;
 
 /// Calls that a node has at others at a time. Each needs a connection, and many systems allow a process only
 /// 1,024 open files.
 pub(super) const ASKED: usize = 256;
 
-/// How long a further call waits for its turn. Then it runs at this node.
+/// How long a call over the limit waits for its turn. Then it runs at this node.
 const TURN: Duration = Duration::from_secs(1);
 
 /// The time that a request may take longer than its load.
@@ -168,7 +168,7 @@ impl Answering {
             let reason = "this node runs no functions for others, because it has no runtime yet";
             return Err((StatusCode::NOT_FOUND, reason.to_owned()));
         };
-        // The node that asks may have heard of the latest invalidation a moment earlier.
+        // The requesting node may have received the latest invalidation a moment earlier.
         let mut status = shared.status.subscribe();
         let _ = timeout(CATCH_UP, status.wait_for(|status| status.position >= question.position)).await;
         // Rule 7 of the protocol. The look-up checks the lease again.

@@ -27,7 +27,7 @@ use crate::storage::LogStore;
 const AT_ONCE: usize = 256;
 
 /// A leader that has been silent for this long is not reported. A learner never campaigns, so raft would name
-/// it for ever.
+/// it forever.
 const LEADER_SILENT: Duration = LEASE;
 
 /// A node is not ready earlier than this after it has joined. Until then, gossip may show a dead voter as
@@ -60,7 +60,7 @@ impl Protocol {
             tracing::error!(%error, "this node of the cluster has stopped: its caches load every value from the source until it is restarted");
             shared.status.send_modify(|status| status.failure = Some(error.to_string()));
         }
-        // Without the thread, nobody hears of invalidations.
+        // Without the thread, nobody receives invalidations.
         shared.gate.set_lease(Duration::ZERO);
         shared.status.send_modify(|status| (status.is_running, status.is_ready) = (false, false));
     }
@@ -154,7 +154,7 @@ struct Running {
     tickets: HashMap<u64, oneshot::Sender<CacheResult<()>>>,
     next_ticket: u64,
     started_at: Duration,
-    /// When it has last heard of a leader.
+    /// When it last heard from a leader.
     led_at: Duration,
     /// See [`NodeStatus::rival`].
     rival: Option<String>,

@@ -21,10 +21,10 @@ const HEADERS: Duration = Duration::from_secs(60);
 /// How long a client may take to open an encrypted connection.
 const HANDSHAKE: Duration = Duration::from_secs(10);
 
-/// Connections at a time. Further ones wait until another one ends.
+/// The limit of open connections. Any more wait until one closes.
 const CONNECTIONS: usize = 2_048;
 
-/// Connections that stay open between requests. Further ones end after their first.
+/// Connections that stay open between requests. Any more close after one request.
 const KEPT: usize = 1_024;
 
 // Whatever calls wait for a slow source, and whatever other nodes keep open, messages of the protocol find a
@@ -51,7 +51,7 @@ pub(super) async fn run(
         };
         let (connection, place) = tokio::select! {
             accepted = accept => accepted,
-            // Nobody sends. It ends with an error when the sender is dropped.
+            // Nobody sends. It fails when the sender is dropped.
             _ = running.changed() => return,
         };
         let is_kept = CONNECTIONS - places.available_permits() <= KEPT;

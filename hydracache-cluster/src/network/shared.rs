@@ -43,7 +43,7 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Whether the caches may answer although the lease has ended. Counts each answer.
+    /// Whether the caches may answer although the lease has expired. Counts each answer.
     fn serves_stale(&self, now: Duration) -> bool {
         let serves = !self.stale.limit.is_zero()
             && self.gate.ended_since(now).is_some_and(|since| since < self.stale.limit);

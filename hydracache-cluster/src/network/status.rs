@@ -11,7 +11,7 @@ use crate::raft::MemberId;
 pub struct NodeStatus {
     /// The id of this node in the raft group. It belongs to the log on its disk. A client has 0.
     pub member: MemberId,
-    /// The leader of the raft group, if this node has heard of it in the last three seconds. Without one, no
+    /// The leader of the raft group, if this node has heard from it in the last three seconds. Without one, no
     /// invalidation becomes final.
     pub leader: Option<MemberId>,
     /// The node id of the leader, if this node has found it.
@@ -36,6 +36,6 @@ pub struct NodeStatus {
     /// Reads that were allowed to use the cache although the node had lost its cluster. See
     /// [`serve_stale`](crate::HydraClusterBuilder::serve_stale).
     pub answers_without_lease: u64,
-    /// Why the node has stopped to follow the log. It must be restarted.
+    /// Why the node stopped following the log. It must be restarted.
     pub failure: Option<String>,
 }

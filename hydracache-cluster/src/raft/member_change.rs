@@ -66,7 +66,7 @@ impl Replica {
     /// Whether a majority of the current voters has applied the latest change of the members.
     ///
     /// Only then may a removed member be switched off, and only then may the next change begin. A voter that
-    /// has not heard of a removal still needs the vote of the removed member.
+    /// has not learned of a removal still needs the vote of the removed member.
     pub(crate) fn members_settled(&self) -> bool {
         let raft = &self.raft.raft;
         let Members { epoch, voters, .. } = &self.applied().members;

@@ -15,7 +15,7 @@ use crate::error::{Error, ErrorKind};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::registry::Registry;
 
-/// A follower that has heard nothing of a leader for this many ticks may ask for votes.
+/// A follower that has not heard from a leader for this many ticks may ask for votes.
 const ELECTION_TICKS: usize = 10;
 
 /// A follower asks for votes before this many ticks have passed.
@@ -113,7 +113,7 @@ impl Replica {
             .map_err(|error| Error::new(ErrorKind::DamagedLog, format!("raft does not start: {error}")))?;
         let Checkpoint { members, registry, .. } = next_checkpoint.clone();
         let mut outputs = vec![Output::Members(members), Output::Registry(registry)];
-        // The previous process may have ended between a write and its sync. The operating system then still
+        // The previous process may have died between a write and its sync. The operating system then still
         // has the write, and this member will confirm its entries.
         if !planted(PlantedBug::OldWritesAreNotSynced) {
             outputs.push(Output::Save(LogWrite { sync: true, ..LogWrite::default() }));

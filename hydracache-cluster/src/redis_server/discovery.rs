@@ -16,7 +16,7 @@ impl RedisServer {
     /// Opens a connection to the server that accepts writes.
     ///
     /// `probe` is a command with a key, so that a cluster shows which server has it. `config` receives what
-    /// it must notify when the connection has ended.
+    /// it must notify when the connection closes.
     pub(crate) async fn open(
         &self,
         probe: &Cmd,

@@ -19,7 +19,7 @@ pub(crate) struct Link {
     node: Node,
     connection: MultiplexedConnection,
     _task: JoinSet<()>,
-    /// Notified when the connection has ended, or leads to the wrong server.
+    /// Notified when the connection closes, or leads to the wrong server.
     pub(crate) lost: Arc<Notify>,
     identity: Mutex<Identity>,
     /// The node to which the cluster moves the slot.

@@ -30,7 +30,7 @@ const SENTINEL_PORT: &str = ":26379";
 
 /// One or more servers of Redis or Valkey, and how to log in there.
 ///
-/// A text with a URL is enough in most programs, because it converts to this type.
+/// A URL string is enough in most programs, because it converts to this type.
 ///
 /// | URL | server |
 /// |---|---|

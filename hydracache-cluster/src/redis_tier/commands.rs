@@ -8,16 +8,16 @@ use redis::{Cmd, Pipeline, Value, cmd};
 
 use crate::redis_server::{accepted, is_refused};
 
-/// Replaces a value if the present one begins with the first argument. Without further arguments it is
-/// deleted. A key that holds something else than text is left alone.
+/// Replaces a value if the present one begins with the first argument. Without more arguments it is
+/// deleted. A key that holds another type is left alone.
 const REPLACE: &str = "\
 local present = redis.pcall('GETRANGE', KEYS[1], 0, #ARGV[1] - 1)
 if present ~= ARGV[1] then return 0 end
 if ARGV[2] then redis.call('SET', KEYS[1], ARGV[2], 'PX', ARGV[3]) else redis.call('DEL', KEYS[1]) end
 return 1";
 
-/// Gives each marker the time to live of its argument again if less than half is left. 0 removes the one that
-/// an earlier release has set. `SET` needs no further right, unlike `PEXPIRE`.
+/// Extends the TTL of each marker to its argument if less than half is left. 0 removes the one that
+/// an earlier release has set. `SET` needs no extra permission, unlike `PEXPIRE`.
 const PROLONG: &str = "\
 for at, name in ipairs(KEYS) do
   local left = redis.call('PTTL', name)
@@ -119,7 +119,7 @@ pub(super) fn mixed(mut markers: Vec<Option<Marker>>, data: u128) -> Vec<Option<
     markers
 }
 
-/// A value with its remaining time to live. `None` also for a key that holds something else than text.
+/// A value with its remaining time to live. `None` also for a key that holds another type.
 pub(super) fn value_of(value: Option<Value>, remaining: Option<Value>) -> Option<(Bytes, Duration)> {
     match (value?, remaining?) {
         (Value::BulkString(value), Value::Int(millis)) => {

@@ -24,7 +24,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
 const MAX_RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// The time to live of prolonged markers, until the cache has named one.
+/// The TTL that markers are extended to, until the cache sets one.
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 
 /// The longest pause between two looks at the time to live of popular markers.
@@ -39,13 +39,13 @@ const MISSED_REPORT: &str = "a marker has changed without a report of the Redis 
 
 #[derive(Debug, Clone)]
 enum State {
-    /// The first attempt to connect has not ended.
+    /// The first attempt to connect is still running.
     Starting,
     Connected(Arc<Session>),
     Failed(Error),
 }
 
-/// The thread of a connection. Dropping it ends the thread.
+/// The thread of a connection. Dropping it stops the thread.
 #[derive(Debug)]
 pub(super) struct Connector {
     state: watch::Receiver<State>,
@@ -180,7 +180,7 @@ impl Keeper {
             within(PROBE_TIMEOUT, session.link.identify()).await?;
             let ttl = *session.marker_ttl.borrow();
             if prolonged_at.elapsed() >= PROLONG_EVERY.min(ttl / 16) {
-                // When a marker ends, all its values end together. A refusal, as by a full server, costs only
+                // When a marker expires, all its values are lost at once. A refusal, as by a full server, costs only
                 // that.
                 let popular = session.tracking.reports().rank();
                 within(
@@ -224,6 +224,6 @@ fn config(tracking: &Arc<Tracking>, lost: &Arc<Notify>) -> AsyncConnectionConfig
         }
         Ok::<_, ()>(())
     };
-    // The cache ends calls that take too long.
+    // The cache cancels calls that take too long.
     AsyncConnectionConfig::new().set_response_timeout(None).set_push_sender(on_push)
 }

@@ -92,7 +92,7 @@ impl RedisTier {
         }
     }
 
-    /// Sets the begin of all names on the server (default `hydracache`), for several deployments on one
+    /// Sets the prefix of all Redis keys (default `hydracache`), for several deployments on one
     /// server. In a cluster, it decides which node has the values: give each large cache its own prefix.
     #[must_use]
     pub fn prefix(self, prefix: impl Into<String>) -> Self {

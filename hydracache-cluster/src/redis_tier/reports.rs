@@ -6,7 +6,7 @@
 //!
 //! - those of markers that this connection is writing, because it is told of its own changes too;
 //! - those of *popular* markers, on which many copies depend. The server also reports a name when its
-//!   tracking table is full, or when the time to live was prolonged.
+//!   tracking table is full, or when the TTL was extended.
 //!
 //! A marker never gets an earlier value again. So if it has the value that was known before a report, it has
 //! not changed.
@@ -79,7 +79,7 @@ pub(super) struct Reports {
     /// Reported markers that the next round checks, with the value that they had.
     suspects: HashMap<String, Marker>,
     held: HashMap<String, Held>,
-    /// Counts events. Callers note their answers later than they arrive, possibly after a report.
+    /// Counts events. Callers record their answers later than they arrive, possibly after a report.
     time: u64,
     /// When a name with this hash was last reported or written.
     outdated_at: [u64; 256],
@@ -103,7 +103,7 @@ impl Reports {
         self.time
     }
 
-    /// Notes the answer to a read that was sent at `sent_at`.
+    /// Records the answer to a read that was sent at `sent_at`.
     pub(super) fn note(&mut self, name: &str, marker: Marker, sent_at: u64) {
         if let Some(known) = self.known.get_mut(name) {
             known.reads += 1;
@@ -126,7 +126,7 @@ impl Reports {
             return Verdict::Keep;
         }
         if let Some(known) = self.known.get_mut(name).filter(|known| known.reads >= self.popular_from) {
-            // So that checks end if the popular markers of all connections do not fit into the table.
+            // So that checks terminate if the popular markers of all connections do not fit into the table.
             known.reads -= 1;
             self.is_any_waiting = true;
             self.suspects.entry(name.to_owned()).or_insert(known.marker);
@@ -170,7 +170,7 @@ impl Reports {
         self.held.keys().cloned().collect()
     }
 
-    /// Ends the round for one marker.
+    /// Finishes the round for one marker.
     pub(super) fn release(&mut self, name: &str, finding: Finding) -> Verdict {
         let Some(held) = self.held.remove(name) else { return Verdict::Changed };
         let is_reported = held.reports > u32::from(finding.is_written);

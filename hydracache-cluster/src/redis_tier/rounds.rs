@@ -6,7 +6,7 @@
 //! 2. It writes, and learns which values it has replaced.
 //! 3. It reads the markers with tracking again, so that the next change is reported.
 //!
-//! The values show a change by somebody else between these steps, and a further report shows one before or
+//! The values show a change by somebody else between these steps, and another report shows one before or
 //! after them.
 
 use std::collections::HashMap;
@@ -30,7 +30,7 @@ const ROUND: usize = 256;
 pub(super) enum Work {
     Create(Duration),
     Change(Duration),
-    /// Compares the markers with the server. Ends when the cache knows of all changes from before the
+    /// Compares the markers with the server. Returns when the cache knows of all changes from before the
     /// request.
     Check,
 }

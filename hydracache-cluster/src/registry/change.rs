@@ -26,7 +26,7 @@ pub enum NodeChange {
     SetLoaders(NodeStart, BTreeSet<String>),
     /// A node has left.
     Leave(NodeStart),
-    /// The leader has not heard of a node for a long time.
+    /// The leader has not heard from a node for a long time.
     Evict(NodeStart),
 }
 

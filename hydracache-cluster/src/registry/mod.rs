@@ -80,7 +80,7 @@ impl Registry {
         self.joins.get(node_id).map(|join| join.process)
     }
 
-    /// The last attempt of a process to join that has ended. 0 if there is none.
+    /// The last finished join attempt of a process. 0 if there is none.
     pub(crate) fn last_attempt(&self, process: ProcessId) -> u32 {
         let attempts = self.ended.iter().filter(|join| join.process == process).map(|join| join.attempt);
         attempts.max().unwrap_or(0)

@@ -17,10 +17,10 @@ use crate::transport::gossip::settings;
 
 pub use ::chitchat::transport;
 
-/// The begin of the names under which candidates are announced.
+/// The prefix of the names under which candidates are announced.
 const CANDIDATE: &str = "candidate:";
 
-/// The begin of the names under which nodes say that they leave.
+/// The prefix of the names under which nodes say that they leave.
 const LEAVING: &str = "leaving:";
 
 /// Finds other nodes with chitchat: each node tells a few others what it knows.

@@ -1,4 +1,4 @@
-//! A log that ends with its process.
+//! A log that is lost with its process.
 
 use super::{LogStore, new_member};
 use crate::error::Error;

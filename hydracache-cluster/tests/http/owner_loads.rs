@@ -56,7 +56,7 @@ async fn encoded(value: String, request: &OwnerLoadRequest) -> CacheResult<Optio
 
 static LOADS: AtomicU32 = AtomicU32::new(0);
 
-/// A function that ends when this number of requests has arrived.
+/// A function that returns when this number of requests has arrived.
 fn users(arrived: &Arrived, requests: u32) -> OwnerLoadRegistry {
     let arrived = Arc::clone(arrived);
     OwnerLoadRegistry::new().register("users.by-id", move |request| {

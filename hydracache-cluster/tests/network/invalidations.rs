@@ -57,7 +57,7 @@ async fn without_its_node_a_cache_loads_every_value() {
     assert!(node.cache.invalidate_tag("orders").await.is_err(), "other nodes do not hear of it");
 }
 
-/// The others wait until the lease of the dead leader has ended, and not longer.
+/// The others wait until the lease of the dead leader has expired, and not longer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_goes_on_without_its_leader() {
     let nodes = three().await;

@@ -18,7 +18,7 @@ async fn a_restarted_node_continues_with_its_log() {
     let position = a.cluster.status().position;
     a.cluster.stop().await.unwrap();
     drop(a);
-    // The file is free when the thread of the node has ended.
+    // The file is free when the thread of the node has exited.
     let again = loop {
         match settings("a", &[]).log_file(file()).start().await {
             Ok(cluster) => break cluster,

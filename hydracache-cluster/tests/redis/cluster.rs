@@ -19,7 +19,7 @@ impl Cluster {
         Self::with(|_, _| Vec::new())
     }
 
-    /// `prepare` gets the number and the folder of a node, and returns further arguments.
+    /// `prepare` gets the number and the folder of a node, and returns extra arguments.
     pub(crate) fn with(prepare: impl Fn(usize, &TempDir) -> Vec<String>) -> Option<Self> {
         let (mut nodes, mut ports) = (Vec::new(), Vec::new());
         for number in 0..3 {

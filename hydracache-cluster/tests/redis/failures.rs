@@ -100,7 +100,7 @@ fn a_full_server_accepts_invalidations() {
 }
 
 /// Returns what a process reads after it has lost its connection, another one has invalidated, and the lease
-/// has ended.
+/// has expired.
 async fn read_after_a_lost_report(server: &Server) -> u32 {
     let (source, clock) = (Arc::default(), ManualClock::new());
     let there = Process::new(server.tier(), &source);

@@ -19,7 +19,7 @@ const ATTEMPTS: usize = 5;
 /// The variable with the prefix of one test. It marks a process that the test has started.
 const PREFIX: &str = "HYDRACACHE_FLEET";
 
-/// Raises a counter on the server, and returns its new value.
+/// Increments a counter on the server, and returns its new value.
 async fn raise(connection: &mut redis::aio::MultiplexedConnection, counter: &str) -> usize {
     redis::cmd("INCR").arg(counter).query_async(connection).await.unwrap()
 }
@@ -58,7 +58,7 @@ async fn process() {
         }
     });
     join_all(callers).await;
-    // Values are stored in the background, so the process that has loaded must not end before the others have
+    // Values are stored in the background, so the process that has loaded must not exit before the others have
     // theirs.
     meet(&mut connection, &format!("{prefix}:done")).await;
 }

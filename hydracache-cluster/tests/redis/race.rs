@@ -2,7 +2,7 @@
 //! keys.
 //!
 //! Each process is a cache with a connection of its own. A writer changes a row, invalidates it, and then
-//! notes the version as acknowledged. A reader first asks the server for a key that does not exist. The
+//! records the version as acknowledged. A reader first asks the server for a key that does not exist. The
 //! answer comes after all changes that the server has reported to this process before. So from then on it
 //! must not return an older version than the one acknowledged before.
 //!
@@ -108,7 +108,7 @@ impl Race {
             let version = row.source.raise();
             match random.range(0, 4) {
                 0 => _ = self.writer.invalidate(key).await.expect("the server accepts it"),
-                // Not awaited: the next read of this process must find it all the same.
+                // Not awaited: the next read of this process must still find it.
                 1 => self.writer.cache.invalidate_tag((self.tags)(key)).fire(),
                 _ => self.writer.cache.invalidate_tag((self.tags)(key)).await.expect("the server accepts it"),
             }

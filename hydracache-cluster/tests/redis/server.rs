@@ -53,7 +53,7 @@ impl Server {
         Self::with(tempfile::tempdir().unwrap(), &[])
     }
 
-    /// As [`start`](Self::start), with further arguments and the folder of the server.
+    /// As [`start`](Self::start), with extra arguments and the folder of the server.
     pub(crate) fn with(folder: TempDir, arguments: &[&str]) -> Option<Self> {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
         let port = free_port();
@@ -158,7 +158,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

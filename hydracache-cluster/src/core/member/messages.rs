@@ -33,13 +33,13 @@ impl Member {
             }
             Message::Followed { .. } => {}
             _ if self.table.is_some() => self.handle_as_leader(from, message),
-            // Only requests of clients are forwarded, so none goes round in circles.
+            // Only client requests are forwarded, so none can loop.
             _ if matches!(from, Peer::Client(_)) => self.send_to_leader(message),
             _ => {}
         }
     }
 
-    /// Requests the lease, changes of the own node and invalidations when they are due.
+    /// Requests the lease, changes of this node and invalidations when they are due.
     pub(super) fn renew(&mut self) {
         let Some(leader) = self.leader() else { return };
         let recipient = (leader, self.term());

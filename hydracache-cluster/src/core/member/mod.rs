@@ -188,7 +188,7 @@ impl Member {
     }
 
     /// The process is about to stop, and no read is running any more. Later reads get no lease, and
-    /// invalidations need not wait until the current one ends.
+    /// invalidations need not wait until the current one expires.
     pub fn release(&mut self, now: Duration) {
         self.event(now, |member| {
             member.lease.release();

@@ -1,4 +1,4 @@
-//! The copies of remote values in the own cache, and their limits.
+//! The copies of remote values in the local cache, and their limits.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, PoisonError};
@@ -23,7 +23,7 @@ impl Default for HotRemoteCachePolicy {
 }
 
 impl HotRemoteCachePolicy {
-    /// Keeps copies without further limits.
+    /// Keeps copies without extra limits.
     pub fn new() -> Self {
         Self::default()
     }
@@ -39,7 +39,7 @@ impl HotRemoteCachePolicy {
         self
     }
 
-    /// Sets the number of copies (default: the capacity of the cache). Further ones replace the oldest.
+    /// Sets the number of copies (default: the capacity of the cache). Any more replace the oldest.
     pub fn max_entries(mut self, entries: usize) -> Self {
         self.max_entries = Some(entries);
         self

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | [`AxumPeerFetchService`]: routes for a program with axum | [`HttpPeerFetch`]: asks one member |
 //! | [`OwnerLoadRegistry`]: functions that it runs for others | [`PeerFetchRouter`]: asks the owner of a key |
-//! | | [`PeerFetchReadThrough`]: looks into the own cache first, and keeps a copy |
+//! | | [`PeerFetchReadThrough`]: looks in the local cache first, and keeps a copy |
 //!
 //! | file | contains |
 //! |---|---|

@@ -56,7 +56,7 @@ impl OwnerLoadDescriptor {
     ///
     /// # Panics
     ///
-    /// If the value cannot be serialized with postcard. Numbers, texts, lists, structures and enumerations
+    /// If the value cannot be serialized with postcard. Numbers, strings, lists, structs and enums
     /// can.
     pub fn arg(mut self, name: impl Into<String>, value: impl Serialize) -> Self {
         let name = name.into();

@@ -1,4 +1,4 @@
-//! Looks for a value in the own cache and at its owner, and keeps a copy.
+//! Looks for a value in the local cache and at its owner, and keeps a copy.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -9,7 +9,7 @@ use super::copies::{Copies, HotRemoteCacheDiagnostics, HotRemoteCachePolicy};
 use super::owner_load::OwnerLoadDescriptor;
 use super::router::{PeerFetchRouter, PeerFetchRouterStatus};
 
-/// Finds values in the own cache or at their owner, and keeps copies of remote ones.
+/// Finds values in the local cache or at their owner, and keeps copies of remote ones.
 ///
 /// ```
 /// use std::time::Duration;
@@ -41,10 +41,10 @@ pub struct PeerFetchReadThrough {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PeerFetchReadPolicy {
-    /// In the own cache, then at the owner.
+    /// In the local cache, then at the owner.
     #[default]
     LocalThenOwner,
-    /// At the owner, then in the own cache.
+    /// At the owner, then in the local cache.
     OwnerThenLocal,
     /// Only at the owner.
     OwnerOnly,
@@ -55,11 +55,11 @@ pub enum PeerFetchReadPolicy {
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the others have the meaning of `PeerFetchRouterStatus`")]
 pub enum PeerFetchReadThroughStatus {
-    /// In the own cache.
+    /// In the local cache.
     LocalHit,
     /// At the owner.
     RemoteHit,
-    /// Neither the own cache nor the owner has a value.
+    /// Neither the local cache nor the owner has a value.
     RemoteMiss,
     NoOwner,
     NoEndpoint,
@@ -105,7 +105,7 @@ impl PeerFetchReadThroughOutcome {
 pub struct PeerFetchReadThroughDiagnostics {
     /// All calls.
     pub attempts: u64,
-    /// Values from the own cache.
+    /// Values from the local cache.
     pub local_hits: u64,
     /// Values from their owners.
     pub remote_hits: u64,
@@ -135,7 +135,7 @@ impl PeerFetchReadThrough {
         self
     }
 
-    /// Sets where values are searched (default: in the own cache, then at the owner).
+    /// Sets where values are searched (default: in the local cache, then at the owner).
     #[must_use]
     pub fn read_policy(mut self, policy: PeerFetchReadPolicy) -> Self {
         self.policy = policy;
@@ -153,7 +153,7 @@ impl PeerFetchReadThrough {
     ///
     /// # Errors
     ///
-    /// Those of the own cache, for example for a key that is too long. A failure of the owner is part of the
+    /// Those of the local cache, for example for a key that is too long. A failure of the owner is part of the
     /// result.
     pub async fn fetch_encoded(
         &self,

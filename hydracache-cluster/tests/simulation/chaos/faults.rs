@@ -78,7 +78,7 @@ impl World {
         }
     }
 
-    /// The leader hands over and then hears nothing of its successor, or somebody else does not.
+    /// The leader hands over and then hears nothing from its successor, or somebody else does not.
     fn depose(&mut self, time: Time) {
         let Some(leader) = self.leader().filter(|leader| !self.nodes[*leader].paused) else { return };
         let voters: Vec<u64> = self.voters();
@@ -122,7 +122,7 @@ impl World {
         }
     }
 
-    /// Ends all faults, and starts every node that can start.
+    /// Heals all faults, and starts every node that can start.
     pub(super) fn end_faults(&mut self) {
         say!(self, "all faults end");
         self.heal();

@@ -3,7 +3,7 @@
 use super::stage::LEADER;
 use crate::world::{MS, SECOND, World};
 
-/// A node that is cut off does not hear of an invalidation.
+/// An isolated node misses an invalidation.
 pub(super) fn read_of_a_node_that_is_cut_off() -> World {
     let mut world = World::calm(3, 0, 0);
     world.fill(2);

@@ -97,7 +97,7 @@ pub(super) fn client_of_a_former_leader() -> World {
     let now = world.clock(LEADER);
     world.member(LEADER).unwrap().transfer_leadership(now, 2);
     world.take_commands(LEADER);
-    // The new leader waits until the leases of its predecessor have ended.
+    // The new leader waits until the leases of its predecessor have expired.
     world.run_for(5 * SECOND);
     assert_eq!(world.leader(), Some(1));
     let granted = |world: &mut World| world.begin_read(3).unwrap().lease;

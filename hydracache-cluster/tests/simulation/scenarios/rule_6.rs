@@ -1,4 +1,4 @@
-//! Rule 6: a new leader waits until the leases of its predecessor have ended.
+//! Rule 6: a new leader waits until the leases of its predecessor have expired.
 
 use super::stage::LEADER;
 use crate::world::{SECOND, World};

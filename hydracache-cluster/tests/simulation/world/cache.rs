@@ -76,7 +76,7 @@ impl Cache {
         self.loads.iter_mut().find(|load| load.id == id)
     }
 
-    /// Ends a load, and stores its value unless it was invalidated.
+    /// Finishes a load, and stores its value unless it was invalidated.
     pub(crate) fn finish(&mut self, id: u64) -> Option<(Load, u64)> {
         let place = self.loads.iter().position(|load| load.id == id)?;
         let LoadState::Loaded(value) = self.loads[place].state else { return None };

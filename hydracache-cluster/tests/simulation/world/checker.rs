@@ -18,7 +18,7 @@ pub(crate) enum Violation {
     StaleRead(String),
     /// Two members disagree about the log, the members or the leader.
     Split(String),
-    /// All faults have ended, but nothing is confirmed.
+    /// All faults are healed, but nothing is confirmed.
     Stuck(String),
     /// A member found that its disk had lost entries.
     LostEntries(String),

@@ -244,7 +244,7 @@ impl World {
         }
     }
 
-    /// The trace as one text.
+    /// The trace as one string.
     pub(crate) fn story(&self) -> String {
         self.trace.as_ref().map_or_else(String::new, |lines| lines.join("\n"))
     }

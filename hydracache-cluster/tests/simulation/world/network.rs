@@ -117,7 +117,7 @@ impl World {
         self.network.holds.push(Box::new(filter));
     }
 
-    /// Holds back no further messages.
+    /// Stops holding back messages.
     pub(crate) fn hold_no_more(&mut self) {
         self.network.holds.clear();
     }
@@ -130,7 +130,7 @@ impl World {
         }
     }
 
-    /// Ends all cuts and losses. Messages that are held back remain.
+    /// Heals all cuts and losses. Messages that are held back remain.
     pub(crate) fn heal(&mut self) {
         self.network.cuts.clear();
         self.network.loses.clear();

@@ -100,7 +100,7 @@ impl World {
         self.after(delay, Event::SetReady(self.at(node)));
     }
 
-    /// Ends the process of a node at once.
+    /// Kills the process of a node at once.
     pub(crate) fn kill(&mut self, node: usize, power_failure: bool) {
         say!(self, "{} {}", self.name(node), if power_failure { "loses power" } else { "is killed" });
         let node = &mut self.nodes[node];
