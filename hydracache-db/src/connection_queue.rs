@@ -2,7 +2,7 @@
 
 use hydracache_runtime::db_support::queue;
 
-/// Waits for a connection in a loader. If all callers of the load give up meanwhile, the load ends.
+/// Waits for a connection in a loader. If all callers of the load give up meanwhile, it is cancelled.
 ///
 /// A load that runs its query continues without callers, because its result is cached. But a load that still
 /// waits for a connection would only delay the loads behind it: after a burst of callers with a short

@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheEntity, KeySegment, Tag};
 /// What a write has changed. It concerns one namespace, and the annotated functions on the same cache.
 #[derive(Debug)]
 pub(crate) struct Written {
-    /// The tags of a row in all its spellings, or the tag of a collection.
+    /// The tags of all case variants of a row, or the tag of a collection.
     pub(crate) tags: Vec<Tag>,
     /// The collection whose lists may contain the row.
     pub(crate) collection: Option<String>,

@@ -14,7 +14,7 @@ use crate::query::{DbQuery, existing};
 
 /// Cached reads with queries of `diesel-async`.
 ///
-/// On a connection, the load ends with the caller, and the caller never waits for the load of another one. On
+/// On a connection, the load is cancelled with the caller, who never waits for another caller's load. On
 /// a pool, the load continues. Inside a transaction, the read bypasses the cache, unless
 /// [`cached_in_transaction`](DbQuery::cached_in_transaction) is set.
 ///

@@ -272,7 +272,7 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
     }
 
     async fn send(&self, what: CacheInvalidationReceive) {
-        // An error means that the cache no longer listens. Then this task ends as well.
+        // An error means that the cache no longer listens. Then this task exits too.
         let _ = self.received.send(what).await;
     }
 }

@@ -97,7 +97,7 @@ impl Dialect {
 
 /// The statements of a file. Each ends with a semicolon at the end of a line.
 fn statements(file: &str) -> Vec<&str> {
-    // A checkout on Windows may have other line ends.
+    // A checkout on Windows may have other line endings.
     let statements = file.split(";\n").flat_map(|part| part.split(";\r\n"));
     statements.map(str::trim).filter(|statement| !statement.is_empty()).collect()
 }

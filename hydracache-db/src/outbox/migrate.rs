@@ -6,7 +6,7 @@ use super::{Dialect, MIGRATION_LOCK, OutboxDatabase};
 use crate::error::{Context, DbError, DbErrorKind, Result};
 
 /// Waits up to an hour for other upgrades in the same MySQL database, and returns 1. The lock lasts as long
-/// as the connection, because each change of a table ends the transaction.
+/// as the connection, because each change of a table commits the transaction.
 const MYSQL_LOCK: &str =
     "select cast(coalesce(get_lock(left(concat('hydracache_outbox.', database()), 64), 3600), 0) as signed)";
 

@@ -17,7 +17,7 @@ const BATCH: usize = 200;
 /// The error of a write with `read committed` on a server with `binlog_format=STATEMENT`.
 const NEEDS_ROW_LOGGING: u16 = 1665;
 
-/// A trim of format 1 deletes rows that have no number yet, and notes an id instead. One number that counts
+/// A trim of format 1 deletes rows that have no number yet, and records an id instead. One number that counts
 /// as trimmed stands for these rows, so each reader invalidates everything once.
 const NOTE_GAP: &str = "update hydracache_outbox_head set trimmed = position + 1, position = position + 1 where one = 1 and trimmed > position";
 
@@ -53,7 +53,7 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
 /// Moves those of the rows that no other reader has moved.
 ///
 /// The lock on the head makes other readers wait until the numbers are committed. So the whole transaction is
-/// one message: the server ends it even if this process is frozen or cut off. It deletes row by row, because
+/// one message: the server completes it even if this process is frozen or cut off. It deletes row by row, because
 /// for a list of ids the server would scan a small table, and wait for each row that a writer has not
 /// committed.
 async fn move_rows(connection: &mut MySqlConnection, isolation: &str, ids: &[i64]) -> Result<()> {
@@ -76,7 +76,7 @@ async fn move_rows(connection: &mut MySqlConnection, isolation: &str, ids: &[i64
     );
     let moved = ::sqlx::raw_sql(AssertSqlSafe(transaction)).execute(&mut *connection).await;
     if moved.is_err() {
-        // If this fails too, the connection has ended, and the transaction with it.
+        // If this fails too, the connection is lost, and the transaction with it.
         let _ = ::sqlx::raw_sql("rollback").execute(connection).await;
     }
     moved.map(drop)

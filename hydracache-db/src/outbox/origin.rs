@@ -20,7 +20,7 @@ pub(super) fn origin(cache_id: u64) -> String {
 /// own rows too.
 static HAS_UNKNOWN_COMMIT: AtomicBool = AtomicBool::new(false);
 
-/// Notes that the outcome of a commit is unknown.
+/// Records that the outcome of a commit is unknown.
 pub(crate) fn note_unknown_commit() {
     HAS_UNKNOWN_COMMIT.store(true, Ordering::Release);
 }

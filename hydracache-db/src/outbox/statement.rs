@@ -23,7 +23,7 @@ impl Statement {
         Self { sql: sql.into(), values: values.into(), is_prepared: true }
     }
 
-    /// A statement with a text of its own.
+    /// A statement with its own SQL.
     pub(super) fn once(sql: String) -> Self {
         Self { sql, values: Vec::new(), is_prepared: false }
     }

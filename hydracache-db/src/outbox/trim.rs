@@ -50,7 +50,7 @@ async fn trim_rows<DB: OutboxDatabase>(
         let trimmed: Vec<_> = rows.iter().filter(|(.., fate)| *fate == DELETE).collect();
         if let (Some((first, ..)), Some((last, ..))) = (trimmed.first(), trimmed.last()) {
             let ids = list(trimmed.iter().map(|(_, id, _)| *id));
-            // The note first, so that followers which have not read the rows notice it. One transaction for
+            // Recorded first, so that followers which have not read the rows notice it. One transaction for
             // both would make others wait for this process, however long it is frozen.
             DB::execute(pool, vec![DB::DIALECT.note_trimmed(*last)]).await?;
             deleted += DB::execute(pool, vec![DB::DIALECT.delete(*first, *last, &ids)]).await?;
@@ -103,7 +103,7 @@ impl Dialect {
         Statement::new(sql, values)
     }
 
-    /// Notes the last position that is deleted.
+    /// Records the last position that is deleted.
     fn note_trimmed(self, last: i64) -> Statement {
         let is_restored =
             if self == Self::Postgres { " or trimmed >= pg_current_xact_id()::text::bigint" } else { "" };

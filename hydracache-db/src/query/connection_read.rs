@@ -35,7 +35,7 @@ impl TransactionState<'_> {
 }
 
 impl<V: CacheValue> CacheRead<V> {
-    /// Returns the cached value, or runs `load` on a connection of the caller. The load ends with the caller.
+    /// Returns the cached value, or runs `load` on the caller's connection. The load is cancelled with the caller.
     ///
     /// Inside a transaction the read bypasses the cache, because it may see rows that are never committed.
     /// With `cached_in_transaction` it returns cached values, but stores a loaded one only if the transaction

@@ -36,7 +36,7 @@ type Databases = HashMap<(u64, String), Option<String>>;
 static DATABASES: LazyLock<Mutex<Databases>> = LazyLock::new(Mutex::default);
 
 impl Statements {
-    /// Notes a statement. Returns a warning if the key was used for another one.
+    /// Records a statement. Returns a warning if the key was used for another one.
     fn note(&mut self, cache: u64, key: &str, sql: &str, at: Place) -> Option<String> {
         if self.first.len() >= REMEMBERED {
             self.first.clear();

@@ -20,7 +20,7 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 /// The database may return a row for an id that differs from the requested one, for example in a
 /// case-insensitive column. Such a row is cached under its own id. With
 /// [`IGNORE_CASE`](CacheEntity::IGNORE_CASE) both are one id, and the result has the row once, under the
-/// requested spelling.
+/// id as requested.
 ///
 /// ```
 /// use hydracache_db::{CacheEntity, DbCache};
@@ -177,7 +177,7 @@ where
 
 /// What each id gets if no row has its key: usually `None`, for a row that does not exist.
 ///
-/// A row with another spelling may be its own or that of another id. Only the database knows. So such an id
+/// A row whose id is a case variant may belong to this id or another. Only the database knows. So such an id
 /// gets the row if it was asked for alone. Otherwise it is left out, and must be asked for again.
 fn without_own_row<I, T: Clone>(
     missing: Vec<IdWithKey<I>>,

@@ -232,12 +232,12 @@ impl<T: CacheValue> PreparedQuery<T> {
         self.0.key(id).to_key_in_utc()
     }
 
-    /// The tags of an id in the cache, in all its spellings. Empty if the policy names no entity.
+    /// The tags of all case variants of an id in the cache. Empty if the policy names no entity.
     pub(super) fn tags(&self, id: &impl KeySegment) -> Vec<Tag> {
         self.0.tags(id)
     }
 
-    /// Whether an id may have other spellings, with other keys.
+    /// Whether an id may have case variants, with other keys.
     pub(super) fn ignores_case(&self, id: &impl KeySegment) -> bool {
         self.0.key(id).has_spellings()
     }

@@ -82,7 +82,7 @@ pub(crate) type Fill = Box<dyn FnOnce(ReadStamp) + Send>;
 #[allow(unreachable_pub, missing_debug_implementations, reason = "only sealed traits of the drivers name it")]
 pub struct Fills {
     pub(crate) cache: hydracache_runtime::HydraCache,
-    /// The begin of the transaction. It means nothing to another cache.
+    /// The start of the transaction. It means nothing to another cache.
     pub(crate) since: ReadStamp,
     pub(crate) list: Vec<Fill>,
 }

@@ -37,7 +37,7 @@ pub(super) fn row_tag(name: &str, id: &[Value]) -> Tag {
     Tag::entity(name, Id(id))
 }
 
-/// The write of one row. SeaORM does not know the collation of its id, so every spelling counts.
+/// The write of one row. SeaORM does not know the collation of its id, so every case variant counts.
 fn written<E: EntityTrait>(id: impl Into<IdOf<E>>) -> Written {
     let id: Vec<Value> = id.into().into_value_tuple().into_iter().collect();
     let table = E::default();

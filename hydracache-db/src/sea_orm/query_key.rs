@@ -28,7 +28,7 @@ pub(super) fn key_of(table: &str, statement: &Statement, shape: Shape, row: &str
     part(statement.sql.as_bytes());
     for value in statement.values.iter().flat_map(|values| &values.0) {
         match value {
-            // Texts and bytes can be long, so they are hashed without a copy.
+            // Strings and bytes can be long, so they are hashed without a copy.
             Value::String(Some(text)) => {
                 part(b"String");
                 part(text.as_bytes());

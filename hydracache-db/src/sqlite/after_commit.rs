@@ -1,4 +1,4 @@
-//! The second invalidation, after a commit has ended, and the one after a change of the schema.
+//! The second invalidation, after a commit completes, and the one after a change of the schema.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub(super) enum Work {
     CatchUp(oneshot::Sender<()>),
 }
 
-/// Invalidates the changes of each commit again as soon as the commit has ended.
+/// Invalidates the changes of each commit again as soon as the commit completes.
 pub(super) async fn invalidate_again(
     mut connection: SqliteConnection,
     tables: Arc<[WatchedTable]>,

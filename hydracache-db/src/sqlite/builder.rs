@@ -46,9 +46,9 @@ impl SqliteFeedBuilder {
 
     /// Starts the feed. Then [`attach`](SqliteFeed::attach) it to the connections that write.
     ///
-    /// The feed opens its own connection to the database in `options`, to find out when commits have ended.
+    /// The feed opens its own connection to the database in `options`, to find out when commits complete.
     /// An in-memory database belongs to one connection, so there the feed's connection has another, empty
-    /// database. That does no harm: nobody else can see an in-memory database before a commit has ended.
+    /// database. That does no harm: nobody else can see an in-memory database before a commit completes.
     ///
     /// # Errors
     ///

@@ -15,7 +15,7 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 /// Invalidates the rows that connections of this process change.
 ///
 /// Cloning is cheap and returns a handle to the same feed. When the last handle is dropped, the feed no
-/// longer invalidates after commits have ended.
+/// longer invalidates after commits complete.
 #[derive(Clone)]
 pub struct SqliteFeed {
     shared: Arc<Shared>,

@@ -9,7 +9,7 @@
 //! # When
 //!
 //! SQLite calls the commit hook just before other connections can see the commit. So the feed invalidates
-//! twice: in the hook, for everything that is cached, and again after the commit has ended, for everything
+//! twice: in the hook, for everything that is cached, and again after the commit completes, for everything
 //! that was loaded in between. The second invalidation comes shortly after the call of the writer has
 //! returned. [`SqliteFeed::caught_up`] waits for it. If that moment matters, write with
 //! [`DbCache::begin`](crate::DbCache::begin) instead.

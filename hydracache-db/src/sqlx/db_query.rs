@@ -19,7 +19,7 @@ use crate::query::{CacheRead, DbMany, DbQuery, TransactionState, existing};
 ///
 /// - On a pool, the load takes a connection only on a miss, and continues when the caller is dropped. If it
 ///   has no connection yet, it continues only as long as other callers wait for it.
-/// - On a connection, the load ends with the caller, and the caller never waits for the load of another one.
+/// - On a connection, the load is cancelled with the caller, who never waits for another caller's load.
 /// - Inside a transaction, the read bypasses the cache, unless
 ///   [`cached_in_transaction`](DbQuery::cached_in_transaction) is set. Start transactions with the methods of
 ///   sqlx: it does not notice one that was started with the SQL text `begin`.

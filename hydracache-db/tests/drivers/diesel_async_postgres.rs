@@ -21,7 +21,7 @@ fn new_database() -> Option<servers::Fresh> {
     servers::fresh_postgres()
 }
 
-/// Ends a connection from another one.
+/// Kills a connection from another one.
 async fn terminate(database: &Database, connection: &mut Conn) {
     let own = diesel::dsl::sql::<diesel::sql_types::Integer>("pg_backend_pid()");
     let process: i32 = diesel::select(own).get_result(connection).await.unwrap();
@@ -98,7 +98,7 @@ async fn reads_report_a_broken_connection() {
         let error = read.diesel_load_all(&mut connection, diesel_suite::users::table).await.unwrap_err();
         match error.kind() {
             DbErrorKind::Connection => break,
-            // The message of the server, before the connection ends.
+            // The message of the server, before the connection closes.
             kind => assert_eq!(kind, DbErrorKind::Query, "{error}"),
         }
     }

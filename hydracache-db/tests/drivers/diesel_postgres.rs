@@ -45,7 +45,7 @@ mod sql {
     }
 }
 
-/// Ends a connection from another one.
+/// Kills a connection from another one.
 fn terminate(database: &Database, connection: &mut Conn) {
     let process: i32 = diesel::select(sql::pg_backend_pid()).get_result(connection).unwrap();
     let ended = diesel::select(sql::pg_terminate_backend(process)).get_result(&mut database.connect());

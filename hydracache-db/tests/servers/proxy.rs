@@ -45,7 +45,7 @@ impl Proxy {
         self.state.lock().unwrap().has_trapped
     }
 
-    /// Ends all connections. New ones go to another server.
+    /// Closes all connections. New ones go to another server.
     pub(crate) fn fail_over(&self, url: &str) {
         let mut state = self.state.lock().unwrap();
         address(url).clone_into(&mut state.target);

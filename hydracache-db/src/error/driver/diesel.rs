@@ -47,7 +47,7 @@ impl DriverError for Error {
     }
 }
 
-/// The kind of the error that ended a load, if it comes from Diesel or from a pool of its connections.
+/// The kind of a load's error, if it comes from Diesel or from a pool of its connections.
 pub(super) fn kind_of_load(load: &LoadError) -> Option<DbErrorKind> {
     if let Some(error) = load.downcast_ref::<Error>() {
         return Some(error.statement_kind());

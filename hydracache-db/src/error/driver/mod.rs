@@ -22,7 +22,7 @@ pub(crate) trait DriverError: std::error::Error + Send + Sync + 'static {
     fn commit_kind(&self) -> DbErrorKind;
 }
 
-/// The kind of the error that ended a load.
+/// The kind of a load's error.
 ///
 /// Loaders are user code and may return the error of any driver, so each known type is tried.
 pub(super) fn kind_of_load(load: &LoadError) -> DbErrorKind {

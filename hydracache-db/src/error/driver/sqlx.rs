@@ -35,11 +35,11 @@ impl DriverError for Error {
     }
 }
 
-/// Whether the server reports that it ends the connection, or that it does not know the outcome of a
+/// Whether the server reports that it closes the connection, or that it does not know the outcome of a
 /// statement.
 ///
 /// Standard SQL and PostgreSQL: 08 connection exception, 40003 statement completion unknown, 57P01 to 57P05
-/// connection ended by the server or an operator. MySQL and MariaDB: 70100 query interrupted or connection
+/// connection closed by the server or an operator. MySQL and MariaDB: 70100 query interrupted or connection
 /// killed, 08S01 shutdown.
 fn ends_connection(error: &dyn DatabaseError) -> bool {
     #[cfg(any(feature = "sqlx-postgres", feature = "sea-orm-postgres"))]

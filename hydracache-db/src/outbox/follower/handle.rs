@@ -33,7 +33,7 @@ pub struct FollowerStatus {
     pub last_error: Option<DbError>,
     /// Whether the last pass succeeded.
     pub connected: bool,
-    /// Why a change feed of PostgreSQL polls instead of waiting for notifications, and the cure. It loses no
+    /// Why a change feed of PostgreSQL polls instead of waiting for notifications, and the fix. It loses no
     /// change by that.
     pub limitation: Option<&'static str>,
     /// The former name of [`unknown`](Self::unknown).
@@ -48,7 +48,7 @@ pub struct FollowerStatus {
 #[derive(Debug, Default)]
 pub(super) struct Shared {
     status: Mutex<FollowerStatus>,
-    /// The number of passes that have ended.
+    /// The number of completed passes.
     passes: watch::Sender<u64>,
 }
 
@@ -126,7 +126,7 @@ impl FollowerHandle {
         })
     }
 
-    /// Stops the follower and waits until its task has ended.
+    /// Stops the follower and waits until its task has exited.
     pub async fn stop(mut self) {
         self.is_stopping = true;
         self.task.abort();

@@ -36,7 +36,7 @@ impl Floor {
         0
     }
 
-    /// Notes the highest id that a search has found.
+    /// Records the highest id that a search has found.
     pub(super) fn found(&mut self, id: i64) {
         self.highest = self.highest.max(id);
     }

@@ -203,7 +203,7 @@ impl Reader {
         self.position.may_lack(state.trimmed).then_some(Skipped::Trimmed)
     }
 
-    /// Ends a pass. The next one begins at its end.
+    /// Finishes a pass. The next one continues there.
     fn finish<DB: OutboxDatabase>(&mut self, pass: &Pass, skipped: Option<Skipped>) -> Found {
         let State { position, epoch, server, is_unsettled, .. } = &pass.until;
         self.position = match &pass.newest {

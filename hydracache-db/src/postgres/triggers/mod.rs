@@ -14,7 +14,7 @@ const ROW_LIMIT: u32 = 1000;
 /// `Display` writes the SQL, for `install_triggers` or for a migration tool. Run it in one transaction; then
 /// several programs can do it at the same time.
 ///
-/// - It fails, and names the cure, if the triggers could not work: without the table `hydracache_outbox` in
+/// - It fails, and names the fix, if the triggers could not work: without the table `hydracache_outbox` in
 ///   [`outbox_schema`](Self::outbox_schema), without the right to insert there, or without a column of the
 ///   entity.
 /// - If the triggers exist, it only replaces their function, and waits for nobody who uses the table.

@@ -23,7 +23,7 @@ pub(crate) trait Adapter: Clone + Send + Sync + 'static {
     /// Whether rows that are read in a transaction are cached after its commit.
     const STORES_AT_COMMIT: bool = true;
 
-    /// Whether a load that waits for a connection ends with its last caller.
+    /// Whether a load that waits for a connection is cancelled with its last caller.
     const LEAVES_THE_QUEUE: bool = true;
 
     /// A connection from the pool. Dropping it returns it.

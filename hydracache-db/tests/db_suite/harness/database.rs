@@ -144,7 +144,7 @@ impl OtherProgram {
         }
     }
 
-    /// Ends another connection, and waits until it is gone.
+    /// Kills another connection, and waits until it is gone.
     pub(crate) async fn cut(&self, connection: i64) {
         let left = match self {
             Self::Sqlite(_) => unreachable!("SQLite has no server"),

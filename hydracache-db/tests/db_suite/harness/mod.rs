@@ -40,7 +40,7 @@ pub(crate) async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     within(what, holding).await;
 }
 
-/// Runs a future that must end.
+/// Runs a future that must complete.
 pub(crate) async fn within<F: Future>(what: &str, future: F) -> F::Output {
     let ended = tokio::time::timeout(Duration::from_secs(60), future).await;
     ended.unwrap_or_else(|_| panic!("timeout: {what}"))

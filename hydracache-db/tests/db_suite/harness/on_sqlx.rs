@@ -39,7 +39,7 @@ macro_rules! users {
 macro_rules! adapter {
     ($database:ident, $kind:ident) => {
         impl OnSqlx<$database> {
-            /// Runs what a transaction writes, and notes what it makes invalid.
+            /// Runs what a transaction writes, and records what it invalidates.
             async fn write(
                 tx: &mut DbTransaction<Transaction<'static, $database>>,
                 write: Write,

@@ -1,6 +1,6 @@
 //! The stale-read race: one writer, many readers, and a checker that knows the acknowledged commits.
 //!
-//! After each acknowledged commit, the writer publishes the new version of the row. A reader notes this
+//! After each acknowledged commit, the writer publishes the new version of the row. A reader reads this
 //! version before a cached read. The result may be newer, but never older. Some transactions write a version
 //! that they never commit. No reader may see it.
 //!

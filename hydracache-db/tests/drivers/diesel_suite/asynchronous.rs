@@ -343,7 +343,7 @@ mod of_deadpool {
             rename(connection).await
         });
         renamed.await.unwrap();
-        // A load that waits for a connection ends with its last caller.
+        // A load that waits for a connection is cancelled with its last caller.
         let asked = tokio::time::timeout(Duration::from_millis(20), of().diesel_load_one(&pool, query()));
         assert!(asked.await.is_err(), "the only connection is in use");
         drop(held);

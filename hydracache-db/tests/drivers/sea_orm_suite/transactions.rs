@@ -226,11 +226,11 @@ pub(crate) async fn a_rejected_commit_invalidates_nothing(place: Place) {
     assert_eq!(place.number(&place.db, sql).await, 0);
 }
 
-/// The SQL statements that end a connection from another one.
+/// The SQL statements that kill a connection from another one.
 pub(crate) struct Killing {
     /// Returns the id of the current connection.
     pub(crate) own: &'static str,
-    /// Ends the connection with this id.
+    /// Kills the connection with this id.
     pub(crate) end: fn(i64) -> String,
     /// Counts the connections with this id.
     pub(crate) left: fn(i64) -> String,

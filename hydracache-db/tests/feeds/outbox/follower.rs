@@ -121,7 +121,7 @@ pub(crate) async fn rows_that_are_trimmed_unread_invalidate_everything<DB: State
     assert_eq!(trim(&pool).await, 1);
     follower.caught_up().await.unwrap();
     follower.caught_up().await.unwrap();
-    // In PostgreSQL, an older transaction of another test can be the reason for a further invalidation.
+    // In PostgreSQL, an older transaction of another test can cause an extra invalidation.
     assert!(is_cached(&reader, "b").await || DB::NAME == "PostgreSQL");
 }
 
@@ -195,7 +195,7 @@ pub(crate) async fn a_follower_does_not_use_the_connections_of_the_program<DB: S
     assert!(!is_cached(&reader, "a").await && is_cached(&reader, "b").await);
 }
 
-/// MySQL has short columns, and PostgreSQL refuses a text with a zero.
+/// MySQL has short columns, and PostgreSQL refuses a string with a NUL.
 pub(crate) async fn no_text_rolls_back_a_transaction<DB: Statements>(pool: Pool<DB>) {
     let (reader, writer) =
         (process(), DbCache::new(HydraCache::local().name("c".repeat(300)).build(), "db").with_outbox());

@@ -11,7 +11,7 @@ async fn database() -> Option<PgPool> {
     Some(PgPool::connect(&servers::postgres().await?).await.unwrap())
 }
 
-/// Checks that both ways to install fail with this cure, and leave the table usable.
+/// Checks that both ways to install fail and name this fix, and leave the table usable.
 async fn assert_refused(pool: &PgPool, cure: &str) {
     let error = postgres::install_triggers::<User>(pool).await.unwrap_err();
     assert!(error.source().unwrap().to_string().contains(cure), "{error:?}");

@@ -104,7 +104,7 @@ impl OwnServer {
 
 impl Drop for OwnServer {
     fn drop(&mut self) {
-        // Unlike `kill`, this lets PostgreSQL end its other processes.
+        // Unlike `kill`, this lets PostgreSQL stop its other processes.
         Command::new("sh").args(["-c", &format!("kill -QUIT {}", self.process.id())]).status().unwrap();
         self.process.wait().unwrap();
     }
