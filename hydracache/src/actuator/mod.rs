@@ -29,7 +29,7 @@
 //! |---|---|
 //! | `GET /` | links, and the caches |
 //! | `GET /ui/` | the live page |
-//! | `GET /health` | checks, and warnings with a cure |
+//! | `GET /health` | checks, and warnings with a fix |
 //! | `GET /functions`, `/functions/{name}` | calls, hits, load times, time saved and lost, why calls missed |
 //! | `GET /caches`, `/caches/{name}`, `/caches/{name}/stats` | all caches; one cache; its counters |
 //! | `GET /caches/{name}/diagnostics` | memory by function, largest entries, running loads, simulated cache sizes |
@@ -46,8 +46,8 @@
 //! |---|---|
 //! | `POST /caches/{name}/invalidate` | invalidates by one of `key`, `tag`, `namespace` and `prefix` |
 //! | `POST /caches/{name}/flush` | invalidates everything |
-//! | `POST /functions/{name}/refresh` | ends the time to live of all entries of a function |
-//! | `POST /functions/{name}/bypass?for_s=600` | runs a function without its cache; `on=false` ends that |
+//! | `POST /functions/{name}/refresh` | expires all entries of a function |
+//! | `POST /functions/{name}/bypass?for_s=600` | runs a function without its cache; `on=false` turns that off |
 //!
 //! Parameters are in the query or in a JSON object. `dry_run=true` only counts the entries. Requests need the
 //! header `x-hydracache`, which other web sites cannot send. Each write is logged with the name of its
@@ -59,7 +59,7 @@
 //!
 //! - **Protect it.** Keys can contain personal data, and anybody who reaches the routes can read them. Put
 //!   them behind the authentication of your application, or serve them on a port of their own with [`serve`].
-//! - **Limits.** At most 64 reports are created at a time, and 64 event streams are open. Further requests
+//! - **Limits.** At most 64 reports are created at a time, and 64 event streams are open. Additional requests
 //!   get the status 503.
 //! - **Cost.** A hit costs the same with and without an actuator. Counters are summed when somebody reads
 //!   them. The cache is only searched when somebody asks for its content, and at most 2 % of the time.

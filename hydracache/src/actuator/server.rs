@@ -13,10 +13,10 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-/// A connection must send the headers of its first request within this time, and of each further one.
+/// A connection must send the headers of each request within this time.
 const HEADERS: Duration = Duration::from_secs(10);
 
-/// Connections at a time. Further ones wait until another one ends.
+/// The limit of open connections. Any more wait until one closes.
 const CONNECTIONS: usize = 4_096;
 
 /// How long running requests may go on after `until` has completed.

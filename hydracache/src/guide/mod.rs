@@ -10,7 +10,7 @@
 //! 8. [In production](production)
 //! 9. [actix-web with Diesel](actix_diesel)
 
-// Pages with `not(doctest)` need further crates or features. The package of the examples runs them.
+// Pages with `not(doctest)` need extra crates or features. The package of the examples runs them.
 
 /// [cached]: macro@crate::cached
 ///

@@ -33,7 +33,7 @@ const MOST_VALUES: u64 = 1_000;
 /// ```
 pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> Export {
     let insight = Insight::start(&registry.into());
-    // The meter keeps the callbacks. They must not keep the caches alive after the export has ended.
+    // The meter keeps the callbacks. They must not keep the caches alive after the export stops.
     let (events, sizes) = (Arc::downgrade(&insight), Arc::downgrade(&insight));
     let _ = meter
         .u64_observable_counter("cache.event.count")

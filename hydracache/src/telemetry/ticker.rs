@@ -9,13 +9,13 @@ use std::time::Duration;
 /// How often the numbers are passed on.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// A running export. Keep it as long as the numbers are needed: dropping it ends the export.
+/// A running export. Keep it as long as the numbers are needed: dropping it stops the export.
 ///
 /// A thread passes the numbers on every 5 seconds.
 #[must_use = "the export ends when this is dropped"]
 pub struct Export {
     step: Arc<Mutex<Box<dyn FnMut() + Send>>>,
-    /// Dropped to end the thread.
+    /// Dropped to stop the thread.
     _running: SyncSender<()>,
 }
 
@@ -36,7 +36,7 @@ impl Export {
         Self { step, _running: running }
     }
 
-    /// Passes the present numbers on, for example before the process ends.
+    /// Passes the present numbers on, for example before the process exits.
     pub fn flush(&self) {
         run(&self.step);
     }

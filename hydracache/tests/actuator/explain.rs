@@ -88,7 +88,7 @@ async fn an_entry_knows_nearly_all_its_hits() {
                     price(&shop, 7).await.unwrap();
                 }
                 let told = explained(&client, "price:7").await["entry"]["hits"].as_u64().unwrap() - before;
-                // The front of a thread reports its hits in groups: first of 32, later of a sixty-fourth of
+                // Thread-local hits are reported in batches: first of 32, later of a sixty-fourth of
                 // all.
                 assert!((calls - calls / 8 - 32..=calls + calls / 8).contains(&told), "{told} of {calls}");
             }

@@ -26,7 +26,7 @@ async fn start() -> Server {
     Server { address, stop, running: tokio::spawn(serve(listener, routes, until)) }
 }
 
-/// Sends a text and returns all that the server answers until it closes the connection.
+/// Sends a string and returns all that the server answers until it closes the connection.
 async fn send(address: SocketAddr, text: &str) -> String {
     let mut connection = TcpStream::connect(address).await.unwrap();
     connection.write_all(text.as_bytes()).await.unwrap();

@@ -1,4 +1,4 @@
-//! The warnings about functions, and that their cures are right.
+//! The warnings about functions, and that their fixes are right.
 
 use std::time::Duration;
 

@@ -80,7 +80,7 @@ async fn a_refresh_loads_each_entry_again() {
 async fn a_bypass_ends_by_itself() {
     with_prices(async |shelf, client, shop| {
         let is_bypassed = async || client.get("/functions/shop.price").await["bypassed"] == true;
-        // The thread has the entry in its front.
+        // The entry is in the thread-local cache.
         for _ in 0..100 {
             price(shop, 1).await.unwrap();
         }

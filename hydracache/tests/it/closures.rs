@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hydracache::{Runtime, Source, cached, cached_impl};
 
-/// Asserts that each tag, and only a tag, ends the entry. `call` returns whether it was a hit.
+/// Asserts that each tag, and only a tag, invalidates the entry. `call` returns whether it was a hit.
 async fn assert_tags(tags: &[&str], call: impl AsyncFn() -> bool) {
     call().await;
     for tag in tags {

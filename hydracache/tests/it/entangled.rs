@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 
 use crate::support::{isolated, isolated_sync};
 
-/// Runs `work` on its own thread and fails if it does not end.
+/// Runs `work` on its own thread and fails if it hangs.
 fn assert_ends<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> R {
     let (done, end) = mpsc::channel();
     std::thread::spawn(move || done.send(work()).unwrap());

@@ -23,7 +23,7 @@ fn first_place<T: KeySegment>(value: T, place: usize) -> usize {
     place
 }
 
-/// Asks often, so that the fronts answer too.
+/// Asks often, so that thread-local caches answer too.
 fn assert_own_entries<T: KeySegment>(values: &[T]) {
     isolated_sync(|| {
         for (place, value) in values.iter().enumerate().cycle().take(20 * values.len()) {

@@ -239,7 +239,7 @@ async fn a_load_by_name_of_a_function_with_borrowed_arguments_ends_with_its_call
     let mut call = Box::pin(registry.load::<String>("loaders.find", 9_u64));
     assert!(poll!(call.as_mut()).is_pending());
     drop(call);
-    // The function takes a reference, so its load ends with the caller.
+    // The function takes a reference, so its load is cancelled with the caller.
     let mut again = Box::pin(registry.load::<String>("loaders.find", 9_u64));
     assert!(poll!(again.as_mut()).is_pending());
     desk.open(1);

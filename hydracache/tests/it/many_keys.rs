@@ -1,4 +1,4 @@
-//! Many keys at once: `warm` and `load_each`, a call for each key, so many at a time.
+//! Many keys at once: `warm` and `load_each`, a call for each key, with bounded concurrency.
 
 use futures_util::poll;
 use hydracache::{cached, load_each, load_each_infallible, warm};

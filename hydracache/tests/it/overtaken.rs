@@ -1,4 +1,4 @@
-//! Loads whose value is outdated when they end: because of a refresh, an invalidation of a late tag, or a
+//! Loads whose value is outdated when they finish: because of a refresh, an invalidation of a late tag, or a
 //! panic.
 
 use std::sync::Arc;

@@ -72,7 +72,7 @@ fn by_tag_of_result(source: &AtomicU64, read: Read) -> (u64, u64) {
 #[track_caller]
 fn reads_back(write: impl Fn(&AtomicU64, Read) -> u64, read: Read) {
     let source = AtomicU64::new(0);
-    // Several reads, so that the front of the thread has the entry.
+    // Several reads, so that the thread-local cache has the entry.
     let calls = || ([(); 4].map(|()| read(&source)), write(&source, read), read(&source));
     assert_eq!(Runtime::isolated().sync_scope(calls), ([0; 4], 1, 1));
 }

@@ -89,7 +89,7 @@ function headline({ state, reason, entry, now, tags, last_lookup: last }) {
   return ['Not in memory: ', cause, ` ${ago(entry.removed_at, now)}.`];
 }
 
-/** What is known about the key, as moments: past ones, and when a stored value will end. */
+/** What is known about the key, as moments: past ones, and when a stored value will expire. */
 function steps({ entry, tags, last_lookup: last, now, ttl_ms: ttl, removed_by: by }) {
   const list = [];
   if (entry) {

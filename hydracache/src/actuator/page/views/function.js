@@ -133,7 +133,7 @@ function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
   );
 }
 
-/** Where invalidations end most entries, the TTL is not what to change. */
+/** Where invalidations remove most entries, the TTL is not what to change. */
 const tagAnswer = (same) =>
   same > 0.5
     ? 'It hardly matters: entries are invalidated long before it ends, and most had not changed. A narrower tag would keep them.'
