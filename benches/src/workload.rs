@@ -59,7 +59,7 @@ pub(crate) const RECORD_BYTES: usize = 64;
 /// The capacity of caches for measurements of misses. The caches are full, so each miss evicts an entry.
 pub(crate) const MISS_CAPACITY: usize = 10_000;
 
-/// A text key on the stack.
+/// A string key on the stack.
 pub(crate) type Key = ArrayString<48>;
 
 /// Writes the same key as `#[cached(name = "users.get", key = "user:{id}")]`.

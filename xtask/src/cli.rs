@@ -84,7 +84,7 @@ pub(crate) enum Task {
     /// Starts the servers of the tests and keeps them running
     ///
     /// Starts the same servers as `test`, prints one `export` line for each, and runs until it is interrupted
-    /// or its standard input ends. Then the servers stop and their data is deleted.
+    /// or its standard input closes. Then the servers stop and their data is deleted.
     ///
     /// In the background it needs a standard input that stays open: `sleep infinity | cargo xtask servers &`.
     Servers,
@@ -123,7 +123,7 @@ pub(crate) enum Task {
     /// Checks that modules import only from the layers below them
     ///
     /// Reads the source files of every published crate. A module may import from the layers below its own.
-    /// Modules of one folder must not import each other in a circle. The layers are listed in
+    /// Modules of one folder must not import each other in a cycle. The layers are listed in
     /// xtask/src/layers/order.rs.
     CheckLayers,
     /// Checks the licence and the source of every dependency

@@ -1,4 +1,4 @@
-//! `cargo xtask check-layers`: modules import only from the layers below them, and never in a circle.
+//! `cargo xtask check-layers`: modules import only from the layers below them, and never in a cycle.
 
 mod circles;
 mod imports;

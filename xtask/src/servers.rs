@@ -1,6 +1,6 @@
 //! Starts the servers that tests need, databases and a browser, and stops them afterwards.
 //!
-//! Each server has a keeper: a process that stops the server when this program ends, even if it is killed.
+//! Each server has a keeper: a process that stops the server when this program exits, even if it is killed.
 
 mod chromedriver;
 mod conda;
@@ -171,7 +171,7 @@ impl Servers {
     }
 }
 
-/// `cargo xtask servers`: starts the servers, prints their URLs, and waits until the standard input ends.
+/// `cargo xtask servers`: starts the servers, prints their URLs, and waits until the standard input closes.
 /// Does not wait if no server had to be started.
 pub(crate) fn run() -> anyhow::Result<()> {
     let servers = Servers::start()?;

@@ -1,6 +1,6 @@
 //! `cached`: its attributes in every form that stores values in memory.
 //!
-//! The fastest form uses the argument itself as the key. The others use the same text key as all contestants,
+//! The fastest form uses the argument itself as the key. The others use the same string key as all contestants,
 //! for a fair comparison.
 
 use cached::macros::{cached, concurrent_cached};

@@ -1,6 +1,6 @@
 //! mini-moka: its concurrent cache.
 //!
-//! It finds text keys only by `&String`, so each key is allocated. It cannot coalesce loads, so a miss is
+//! It finds string keys only by `&String`, so each key is allocated. It cannot coalesce loads, so a miss is
 //! `get` and `insert`.
 
 use mini_moka::sync::{Cache, ConcurrentCacheExt as _};

@@ -75,7 +75,7 @@ async fn start() -> [Node; 3] {
     while !nodes.iter().all(Node::is_ready) {
         sleep(Duration::from_millis(10)).await;
     }
-    // The first one after an election waits until all earlier leases have ended.
+    // The first one after an election waits until all earlier leases have expired.
     nodes[1].cache.invalidate_tag("warm").await.expect("the cluster has a leader");
     nodes
 }

@@ -103,7 +103,7 @@ pub(super) fn run_on_two_threads(contestant: &Contestant, hits: u64) {
         contestant.run(hits);
         mark();
         drop(turn);
-        // A thread that ended would leave its memory to the other.
+        // A thread that exited would leave its memory to the other.
         both.wait();
     };
     std::thread::scope(|scope| {

@@ -34,7 +34,7 @@ async fn many(ids: &[u64]) -> Result<HashMap<u64, Record>, Failure> {
     Ok(ids.iter().map(|id| (*id, Record::of(*id))).collect())
 }
 
-/// A server for this row. Dropping it ends the process.
+/// A server for this row. Dropping it kills the process.
 struct Server {
     process: Child,
     url: String,
@@ -59,7 +59,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

@@ -118,7 +118,7 @@ fn watch_the_cluster() -> Outcome {
         loads += own;
     }
 
-    // The first one after an election waits until all leases from before it have ended.
+    // The first one after an election waits until all earlier leases have expired.
     b.ask(&["rename", "EDDB", "Berlin"])?;
     let begin = Instant::now();
     b.ask(&["rename", "EGLL", "Heathrow"])?;
@@ -153,7 +153,7 @@ fn expect(expected: &str, found: &str) -> Outcome {
     }
 }
 
-/// Another process of this program. It ends when its input is closed.
+/// Another process of this program. It exits when its input is closed.
 struct Node {
     name: &'static str,
     process: Child,

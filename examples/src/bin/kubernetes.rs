@@ -103,7 +103,7 @@ fn variable(name: &str) -> Result<String> {
     Ok(env::var(name).map_err(|_| format!("{name} is not set; see the manifests in examples/kubernetes"))?)
 }
 
-/// Ends when the process is told to stop.
+/// Returns when the process is told to stop.
 fn termination() -> Result<impl Future<Output = ()>> {
     #[cfg(unix)]
     let mut signal = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;

@@ -46,7 +46,7 @@ async fn page(prices: &Prices) -> String {
     format!("{drinks} | {bakery}")
 }
 
-/// May lag for an hour: with `independent`, a new price does not end it.
+/// May lag for an hour: with `independent`, a new price does not invalidate it.
 #[cached(name = "shop.flyer", skip(prices), independent, ttl = "1h")]
 async fn flyer(prices: &Prices) -> String {
     format!("Tea for about {}", price(prices, "tea").await)

@@ -88,7 +88,7 @@ async fn second(url: &str, folder: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// The second process. It ends when its input is closed.
+/// The second process. It exits when its input is closed.
 struct Second {
     process: Child,
     questions: Option<ChildStdin>,
@@ -157,7 +157,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

@@ -70,7 +70,7 @@ impl Station {
 ///   the background.
 /// - `stale_on_error`: for 6 hours after expiry, a call returns the old value if the load fails.
 /// - `retry_after`: after a failed load, the next attempt waits 1 minute.
-/// - `load_timeout`: a load that takes longer than 5 seconds ends in an error.
+/// - `load_timeout`: a load that takes longer than 5 seconds fails.
 #[cached(
     name = "weather.observation",
     key = "{icao}",

@@ -84,7 +84,7 @@ impl Cluster {
         for node in &mut cluster.nodes {
             node.start()?;
         }
-        // Until the leases from before the first election have ended.
+        // Until the leases from before the first election have expired.
         sleep(Duration::from_secs(6));
         Ok(cluster)
     }
@@ -121,7 +121,7 @@ impl Cluster {
         sleep(PAUSE);
     }
 
-    /// Ends all processes and reads their logs.
+    /// Stops all processes and reads their logs.
     pub(crate) fn stop(mut self) -> Result<Report, Failed> {
         for node in &mut self.nodes {
             node.kill()?;
@@ -134,7 +134,7 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for node in &mut self.nodes {
-            // After a failure, nobody else ends the processes.
+            // After a failure, nobody else stops the processes.
             let _ = node.kill();
         }
     }

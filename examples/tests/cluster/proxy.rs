@@ -48,7 +48,7 @@ impl Proxy {
         let mut state = self.state.lock().unwrap();
         state.target = target;
         for connection in state.open.drain(..) {
-            // It may have ended before.
+            // It may already be closed.
             let _ = connection.shutdown(Shutdown::Both);
         }
     }

@@ -1,7 +1,7 @@
 //! The lives of a cluster in Kubernetes, played with processes of the example `kubernetes` under load.
 //!
 //! `pods.rs` runs them as the manifests say. Each test is the order of events of a controller. `TERM` is a
-//! regular end, `KILL` a crash or an application that never calls `stop`.
+//! graceful stop, `KILL` a crash or an application that never calls `stop`.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
@@ -26,7 +26,7 @@ fn assert_unharmed(pods: &mut Pods) {
 #[test]
 fn a_deployment_rolls() {
     let mut pods = started("deployment", 3);
-    // The old pods 0 to 2 end after their successors have started, and 3 to 5 crash before.
+    // The old pods 0 to 2 stop after their successors have started, and 3 to 5 crash before.
     for old in 0..3 {
         pods.create([old + 3]);
         pods.until_ready();

@@ -129,7 +129,7 @@ impl Pods {
         numbers.into_iter().for_each(|number| fs::remove_dir_all(self.volume(&name(number))).unwrap());
     }
 
-    /// Takes pods out of the service, and sends them a signal. Does not wait for their end.
+    /// Takes pods out of the service, and sends them a signal. Does not wait for them to exit.
     pub(crate) fn delete(&mut self, numbers: impl IntoIterator<Item = u32>, signal: &str) {
         for name in numbers.into_iter().map(name) {
             let pod = self.running.iter_mut().find(|pod| pod.name == name).unwrap();

@@ -25,12 +25,12 @@ pub(crate) struct Browser {
     _service: Service,
 }
 
-/// The running example. Dropping it ends the process.
+/// The running example. Dropping it kills the process.
 struct Service(Child);
 
 impl Drop for Service {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

@@ -1,4 +1,4 @@
-// What a person could not read on the page, as a list of texts. The page must not scroll sideways, and text needs the contrast that
+// What a person could not read on the page, as a list of strings. The page must not scroll sideways, and text needs the contrast that
 // WCAG 2.2 demands (AA).
 
 const painter = document.createElement('canvas').getContext('2d', { willReadFrequently: true });

@@ -99,7 +99,7 @@ fn has_default(part: &Value) -> bool {
     part["function"]["has_body"] == true || !part["assoc_const"]["value"].is_null()
 }
 
-/// Removes the name of the own crate, and the modules of other crates: these are private, and may change.
+/// Removes the crate's own name, and the modules of other crates: these are private, and may change.
 fn with_short_paths(line: &str, own: &str) -> String {
     let is_in_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
     let shortened = line.split_inclusive(|c| !is_in_path(c)).map(|path| match path.split_once("::") {

@@ -1,14 +1,14 @@
-//! Finds circles among modules, and the imports that are the easiest to cut.
+//! Finds cycles among modules, and the imports that are the easiest to cut.
 
 use std::collections::{BTreeMap, VecDeque};
 
 /// For each module the modules it imports from, with the number of imports.
 pub(super) type Graph<'a> = BTreeMap<&'a str, BTreeMap<&'a str, usize>>;
 
-/// Circles whose first steps, once cut, leave no circle. The first step of each is the one with the fewest
+/// Cycles whose first steps, once cut, leave no cycle. The first step of each is the one with the fewest
 /// imports.
 ///
-/// A knot of modules has more circles than anybody wants to read; these are the shortest ones.
+/// Tangled modules have too many cycles to list; these are the shortest ones.
 pub(super) fn find(mut graph: Graph<'_>) -> Vec<Vec<&str>> {
     let mut found = Vec::new();
     while let Some(mut circle) = shortest(&graph) {

@@ -1,7 +1,7 @@
 //! The layers of each published crate. Edit this list when a top-level module is added, renamed or moved.
 //!
 //! The top layer comes first. A module may import from the layers below its own. Modules of one layer may
-//! import from each other, but not in a circle. `cargo xtask check-layers` compares the list with the source
+//! import from each other, but not in a cycle. `cargo xtask check-layers` compares the list with the source
 //! code.
 
 /// The layers of one crate.
@@ -95,19 +95,19 @@ pub(super) const CRATES: &[Layers] = &[
             &["bus_support", "codegen", "db_support", "insight"],
             // The registry of annotated functions, and the `Runtime` that selects their caches.
             &["functions"],
-            // The API used by hand: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
+            // The manual API: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
             &["cache"],
             // One call, from the look-up to the stored value.
             &["load"],
             // One cache: what needs several of the parts below, such as commits and invalidations.
             &["engine"],
-            // Running loads; the store with the fronts of threads; records for the reports.
+            // Running loads; the store with thread-local caches; records for the reports.
             &["flights", "memory", "observe"],
             // Comparing values with their source; the numbers of invalidations.
             &["audit", "validity"],
             // Eviction policies, behind the trait `Store`.
             &["store"],
-            // One entry: value, byte form, options, load policy.
+            // One entry: value, encoded bytes, options, load policy.
             &["entry"],
             // What a loader has read.
             &["nested"],

@@ -26,7 +26,7 @@ impl Crate {
             && let Some((name, rest)) = rest.split_first()
             && let Some(source) = self.re_export(module, name)
         {
-            // The source is at least one module deeper, so the recursion ends.
+            // The source is at least one module deeper, so the recursion terminates.
             return self.dependency(from, &[&source, rest].concat());
         }
         module.to_vec()

@@ -98,7 +98,7 @@ fn upward(layers: &Layers, edges: &[Edge<'_>]) -> Vec<Violation> {
     imports.into_iter().map(violation).collect()
 }
 
-/// Circles in each folder. At the top level, a circle over several layers is an upward import already.
+/// Cycles in each folder. At the top level, a cycle over several layers is an upward import already.
 fn circular(layers: &Layers, edges: &[Edge<'_>]) -> Vec<Violation> {
     let mut folders: BTreeMap<&[String], Graph<'_>> = BTreeMap::new();
     for edge in edges {

@@ -45,7 +45,7 @@ impl ChromeDriver {
         Ok((driver, format!("http://127.0.0.1:{port}")))
     }
 
-    /// Asks the driver to close its browsers and to end. Killing it would leave them running.
+    /// Asks the driver to close its browsers and exit. Killing it would leave them running.
     fn shut_down(&self) -> std::io::Result<()> {
         let mut connection = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port))?;
         connection.set_read_timeout(Some(Duration::from_secs(10)))?;
@@ -59,7 +59,7 @@ impl Drop for ChromeDriver {
         if let Err(error) = self.shut_down() {
             eprintln!("warning: a browser may still run, because chromedriver does not answer: {error}");
         }
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

@@ -89,7 +89,7 @@ fn base(own: PathBuf, user: Option<&str>) -> PathBuf {
     if user.is_none() && fits { own } else { PathBuf::from(COMMON) }
 }
 
-/// The last lines of a text.
+/// The last lines of a string.
 fn tail(text: &str) -> String {
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(TAIL)..].join("\n")

@@ -1,4 +1,4 @@
-//! A process that runs one server and stops it when this program ends.
+//! A process that runs one server and stops it when this program exits.
 //!
 //! The keeper is this program with another task. Its standard input is a pipe, and only we have the other
 //! end. The system closes that end when we exit for any reason, even when we are killed.
@@ -56,7 +56,7 @@ impl Drop for Keeper {
     }
 }
 
-/// The keeper's side: starts the server, prints its URL, and stops it when the standard input ends.
+/// The keeper's side: starts the server, prints its URL, and stops it when the standard input closes.
 pub(super) fn keep<S>(start: impl FnOnce() -> anyhow::Result<(S, String)>) -> anyhow::Result<()> {
     let (_server, url) = match start() {
         Ok(started) => started,

@@ -20,7 +20,7 @@ pub(super) struct Plain {
     arguments: &'static [&'static str],
     /// Sent after connecting.
     request: &'static [u8],
-    /// The begin of what a ready server then sends.
+    /// The first bytes that a ready server then sends.
     answer: &'static [u8],
     /// The scheme of its URL.
     scheme: &'static str,

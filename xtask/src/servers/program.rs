@@ -53,7 +53,7 @@ impl Process {
         Self(child)
     }
 
-    /// The exit status, if the process has ended.
+    /// The exit status, if the process has exited.
     pub(super) fn ended(&mut self) -> std::io::Result<Option<ExitStatus>> {
         self.0.try_wait()
     }
@@ -61,7 +61,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

@@ -36,7 +36,7 @@ impl Node {
     }
 
     pub(super) fn ask(&mut self, question: &str) -> anyhow::Result<String> {
-        // If the process has ended, the missing answer says so.
+        // If the process has exited, the missing answer says so.
         let _ = writeln!(self.process.stdin.as_ref().expect("the standard input is a pipe"), "{question}");
         let answer = self.answers.recv_timeout(ANSWER_WITHIN);
         answer.with_context(|| format!("the process `{}` does not answer `{question}`", self.name))
@@ -45,7 +45,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // Both fail only if the process has already ended.
+        // Both fail only if the process has already exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

@@ -11,12 +11,12 @@ use sqlx::SqlitePool;
 use crate::repository::{Airports, RENAME};
 use crate::traffic::each;
 
-/// As [`Airports::rename`], but the cache hears nothing of it.
+/// As [`Airports::rename`], but without an invalidation.
 async fn rename(pool: &SqlitePool, icao: &str, name: &str) -> Result<(), sqlx::Error> {
     sqlx::query(RENAME).bind(icao).bind(name).bind(name.to_lowercase()).execute(pool).await.map(drop)
 }
 
-/// Reads an airport until the process ends, and renames it now and then.
+/// Reads an airport until the process exits, and renames it now and then.
 pub(crate) async fn run(pool: SqlitePool) {
     let airports = Airports::new(pool.clone());
     each(Duration::from_millis(50), async |at| {

@@ -146,7 +146,7 @@ impl Airports {
 
     /// Ranks a country by its number of airports: 1 is the country with the most.
     ///
-    /// The time to live is far too short, on purpose: the page of the actuator reports it, with the cure.
+    /// The time to live is far too short, on purpose: the actuator page reports it and suggests a fix.
     #[cached(receiver = skip, key = "rank:{country}", ttl = "1s")]
     pub(crate) async fn rank(&self, country: &str) -> Result<u32, sqlx::Error> {
         self.count();

@@ -19,7 +19,7 @@ const COUNTRIES: [&str; 24] = [
     "ES", "KE", "PH", "CL", "BO", "IN", "PL",
 ];
 
-/// Calls each method at its own rate until the process ends. `calls` are the requests of the trace.
+/// Calls each method at its own rate until the process exits. `calls` are the requests of the trace.
 pub(crate) async fn run(airports: Airports, calls: Calls) {
     let calls = Arc::new(calls);
     let call = |at: usize| calls.get(at % calls.len()).expect("the index is within the trace");

@@ -8,7 +8,7 @@ macro_rules! files {
     ($($name:literal,)*) => { &[$(($name, include_str!(concat!("scenarios/", $name))),)*] };
 }
 
-/// Names and texts. Those with a number are the course.
+/// Names and contents. Those with a number are the course.
 pub(crate) const FILES: &[(&str, &str)] = files![
     "01-stampede.yaml",
     "02-slow-load.yaml",

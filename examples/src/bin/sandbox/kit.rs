@@ -102,7 +102,7 @@ impl Source {
     }
 }
 
-/// Runs a read, and tells from the counters that it raises where its answer came from.
+/// Runs a read, and infers the source of its answer from the counters.
 ///
 /// All callers must share one thread. If the read has to wait, `waits` learns whether it runs the loader.
 pub(crate) async fn traced<T>(

@@ -73,7 +73,7 @@ async fn command(settings: Settings, servers: &Arc<Servers>) -> Result<ExitCode>
     Ok(ExitCode::SUCCESS)
 }
 
-/// Catches the signals that would end the program before it has stopped its servers.
+/// Catches the signals that would kill the program before it has stopped its servers.
 #[cfg(unix)]
 fn interruption() -> Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};

@@ -84,7 +84,7 @@ impl Redis {
 
 impl Drop for Redis {
     fn drop(&mut self) {
-        // It fails only if the process has already ended.
+        // It fails only if the process has already exited.
         let _ = self.process.kill().and_then(|()| self.process.wait());
     }
 }

@@ -1,4 +1,4 @@
-//! Programs that end right after a load or a write.
+//! Programs that exit right after a load or a write.
 
 use std::process::Command;
 

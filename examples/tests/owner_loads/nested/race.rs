@@ -49,7 +49,7 @@ impl Race {
                 self.counter("stale").raise();
             }
             reads.raise();
-            // A further write would end the old page, and so hide a lost invalidation.
+            // Another write would invalidate the old page, and so hide a lost invalidation.
             let nobody_waits = || self.counter("waits ended").get() == self.counter("waits").get();
             if random.chance(WRITES_IN_1000_READS) && nobody_waits() {
                 self.write(row, random.chance(500)).await;

@@ -33,7 +33,7 @@ fn sandbox(arguments: &[&str]) -> Command {
     command
 }
 
-/// Runs a command that must end with this code, and returns all that it has printed.
+/// Runs a command that must exit with this code, and returns all that it has printed.
 #[track_caller]
 fn output(command: &mut Command, code: i32) -> String {
     let output = command.output().unwrap();

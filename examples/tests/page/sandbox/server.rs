@@ -56,7 +56,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Unlike `Child::kill`, this lets it stop its own servers. It fails only if it has already ended.
+        // Unlike `Child::kill`, this lets it stop its own servers. It fails only if it has already exited.
         let _ = Command::new("kill").arg(self.process.id().to_string()).status();
         let _ = self.process.wait();
     }

@@ -1,4 +1,4 @@
-//! What a scenario must obey beyond its syntax. The limits make every run end.
+//! What a scenario must obey beyond its syntax. The limits make every run terminate.
 
 use std::collections::BTreeSet;
 

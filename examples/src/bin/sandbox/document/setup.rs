@@ -29,7 +29,7 @@ pub(crate) struct Setup {
     pub(crate) load_time: Span,
     /// The number of entries in each cache.
     pub(crate) capacity: u64,
-    /// The nodes whose listeners hear of hits, misses and loads.
+    /// The nodes whose listeners receive hits, misses and loads.
     pub(crate) access_events: Vec<String>,
     pub(crate) options: Options,
 }

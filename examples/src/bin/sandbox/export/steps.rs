@@ -1,4 +1,4 @@
-//! The Rust code of one step. Texts of the scenario appear only as string literals.
+//! The Rust code of one step. Scenario strings appear only as string literals.
 
 use super::{Lines, NeedsSandbox, block, counter, rows, time, without};
 use crate::document::{Action, Call, Setup, Step, Via, word};

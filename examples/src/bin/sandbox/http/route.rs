@@ -29,7 +29,7 @@ pub(super) struct Route {
     /// With their defaults, which also give their types. They come from the path, the query or a JSON object.
     #[serde(default)]
     pub(super) parameters: Map<String, Value>,
-    /// In its texts, `$name` stands for a parameter, and `${name}` for its text within a longer one.
+    /// In its strings, `$name` stands for a parameter, and `${name}` for its text within a longer one.
     #[serde(default)]
     scenario: Map<String, Value>,
     /// Fields to add to the report, as JSON pointers into it.

@@ -12,7 +12,7 @@ use crate::kit::lock;
 pub(super) struct Listener {
     heard: Arc<Mutex<Vec<CacheEventKind>>>,
     events: Option<CacheEvents>,
-    /// Dropping it ends the callback.
+    /// Dropping it unregisters the callback.
     callback: Option<Box<dyn Send>>,
 }
 

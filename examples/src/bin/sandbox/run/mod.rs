@@ -42,7 +42,7 @@ pub(crate) async fn alone(scenario: Scenario, profile: &Setup, servers: &Arc<Ser
     report.await.context("the scenario has crashed")?
 }
 
-/// Builds a world on this thread, and ends it after `work`.
+/// Builds a world on this thread, and shuts it down after `work`.
 fn inside<T>(plan: Plan, work: impl AsyncFnOnce(Arc<World>) -> Result<T>) -> Result<T> {
     let runtime = Builder::new_current_thread().enable_all().start_paused(!plan.is_real_time).build()?;
     LocalSet::new().block_on(&runtime, async {

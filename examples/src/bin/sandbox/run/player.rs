@@ -1,4 +1,4 @@
-//! Plays the steps of a scenario in their order, and sees to it that each one ends.
+//! Plays the steps of a scenario in order, and ensures that each one terminates.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use crate::world::{Event, Lane, Node, PAUSE, Transaction, World};
 /// How long a step may take on the manual clock.
 const VIRTUAL_PATIENCE: Duration = Duration::from_secs(10 * 60);
 
-/// How long a step in real time waits for a hung load that nothing would end.
+/// How long a step in real time waits for a hung load that nothing would cancel.
 const HOPELESS: Duration = Duration::from_millis(500);
 
 /// `eventually` gives up after this time and this many tries: on a busy machine, time alone says little.

@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 /// What an ordinary read needs.
 const USUAL_POLLS: u32 = 4;
 
-/// Further polls, of all reads of a run.
+/// Extra polls, across all reads of a run.
 const MAX_WAKEUPS: u32 = 5_000;
 
 #[derive(Default)]

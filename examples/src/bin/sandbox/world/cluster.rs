@@ -113,7 +113,7 @@ impl Cluster {
         }
     }
 
-    /// Without a majority the cluster decides nothing, so waiting for it would never end.
+    /// Without a majority the cluster decides nothing, so waiting would hang.
     fn has_majority(&self) -> bool {
         2 * self.proxies.keys().filter(|name| self.is_reachable(name)).count() > self.proxies.len()
     }

@@ -47,7 +47,7 @@ impl Table {
         let pool = match plan.setup.database {
             Database::Memory => return Ok(None),
             Database::SqliteMemory => {
-                // The rows end with their connection.
+                // The rows are dropped with their connection.
                 let pool = SqlitePoolOptions::new().max_connections(1).idle_timeout(None).max_lifetime(None);
                 Either::Sqlite(pool.connect("sqlite::memory:").await?)
             }

@@ -64,7 +64,7 @@ struct Trip {
     world: Arc<World>,
     node: String,
     load: Load,
-    /// The event of its start, until it has ended.
+    /// The event of its start, until it finishes.
     since: Option<usize>,
 }
 

@@ -47,7 +47,7 @@ pub(crate) struct Plan {
     /// Without it, a file of SQLite is temporary.
     pub(crate) sqlite_path: Option<PathBuf>,
     pub(crate) servers: Arc<Servers>,
-    /// The runtime of the program, which goes on while that of the world is blocked or has ended.
+    /// The runtime of the program, which keeps running while that of the world is blocked or stopped.
     pub(crate) outside: Handle,
 }
 
@@ -70,7 +70,7 @@ pub(crate) struct World {
     clock: RuntimeClock,
     network: Network,
     nodes: Mutex<BTreeMap<String, Arc<Node>>>,
-    /// What the running nodes do not count, such as the counters of nodes that have ended.
+    /// What the running nodes do not count, such as the counters of stopped nodes.
     corrections: Mutex<Counters>,
     folder: TempDir,
 }
@@ -121,7 +121,7 @@ impl World {
         Ok(())
     }
 
-    /// Removes its rows and files. The program may end before the world is dropped.
+    /// Removes its rows and files. The program may exit before the world is dropped.
     pub(crate) async fn clean_up(&self) -> Result<()> {
         let deleted = self.delete_rows().await;
         // Some systems refuse while the files are open. Dropping the folder tries again.
@@ -193,7 +193,7 @@ impl World {
         }
     }
 
-    /// Ends a node. One that is killed tells nobody.
+    /// Stops a node. A killed node does not notify its peers.
     pub(crate) async fn end_node(&self, name: &str, is_killed: bool) -> Result<()> {
         self.correct(counters(&self.node(name)?.cache.stats()));
         lock(&self.nodes).remove(name);

@@ -40,7 +40,7 @@ pub(crate) struct Peers {
 struct Peer {
     generation: ClusterGeneration,
     reads: PeerFetchReadThrough,
-    /// Dropping it ends the HTTP server.
+    /// Dropping it stops the HTTP server.
     _serving: oneshot::Sender<()>,
 }
 
@@ -88,7 +88,7 @@ impl Peers {
         Ok(cache)
     }
 
-    /// Nodes join one at a time: the log raises a generation that another node has taken meanwhile.
+    /// Nodes join one at a time: the log bumps a generation that another node has taken meanwhile.
     async fn until_admitted(&self, name: &str, generation: ClusterGeneration) -> Result<()> {
         while self.log.membership().nodes().get(name).map(ClusterNode::generation) != Some(generation) {
             tokio::time::sleep(PAUSE).await;

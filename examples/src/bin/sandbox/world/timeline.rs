@@ -40,7 +40,7 @@ pub(crate) struct Event {
     pub(crate) key: Option<String>,
     pub(crate) tag: Option<String>,
     pub(crate) source: Option<String>,
-    /// The source did not have this answer, neither when the read began nor when it ended.
+    /// The source did not have this answer, neither when the read began nor when it returned.
     pub(crate) outdated: bool,
     pub(crate) holdings: Vec<Holding>,
     /// Equal events of one crowd become one.
