@@ -1,7 +1,7 @@
 //! The layers of each published crate. Edit this list when a top-level module is added, renamed or moved.
 //!
 //! The top layer comes first. A module may import from the layers below its own. Modules of one layer may
-//! import from each other, but not in a circle. `cargo xtask check-layers` compares the list with the source
+//! import from each other, but not in a cycle. `cargo xtask check-layers` compares the list with the source
 //! code.
 
 /// The layers of one crate.
@@ -95,13 +95,13 @@ pub(super) const CRATES: &[Layers] = &[
             &["codegen", "insight", "support"],
             // The registry of annotated functions, and the `Runtime` that selects their caches.
             &["functions"],
-            // The API used by hand: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
+            // The manual API: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
             &["cache"],
             // One call, from the look-up to the stored value.
             &["load"],
             // One cache: what needs several of the parts below, such as commits and invalidations.
             &["engine"],
-            // The store with the fronts of threads; records for the reports.
+            // The store with thread-local caches; records for the reports.
             &["memory", "observe"],
             // Comparing values with their source.
             &["audit"],
