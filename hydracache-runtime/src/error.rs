@@ -42,7 +42,7 @@ pub enum ErrorKind {
     NoLoader,
     /// The load took longer than its `load_timeout`.
     LoadTimeout,
-    /// A loader requested, directly or through other loaders, the key that it is loading.
+    /// A loader requested, directly or through other loaders, the key that it is loading, for the third time.
     LoadCycle,
     /// A fill token belongs to another cache.
     ForeignToken,

@@ -25,6 +25,8 @@ pub(crate) struct QueryOptions {
     /// Boxed, because queries are moved often and few have it.
     pub(crate) refresh: Option<Box<RefreshOptions>>,
     value_tags: Option<ValueTags>,
+    /// The row is not found by its id. So no tag of the query says which insert ends its absence.
+    pub(crate) is_found_by_column: bool,
 }
 
 impl QueryOptions {
@@ -49,7 +51,7 @@ impl QueryOptions {
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
     pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook<Option<T>> {
         let (value_tags, db) = (self.value_tags, db.clone());
-        let hook = if value_tags.is_some() { ValueHook::Tagging } else { ValueHook::Closure };
+        let hook = if self.is_found_by_column { ValueHook::Tagging } else { ValueHook::Closure };
         hook(Arc::new(move |row: &Option<T>, overrides: &mut EntryOverrides| {
             overrides.none(row.is_none());
             let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));

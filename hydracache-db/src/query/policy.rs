@@ -81,7 +81,8 @@ impl QueryCachePolicy {
     }
 
     /// Adds the tags that a loaded value of type `E` declares itself. So a row with another key than its id,
-    /// for example its name, is still invalidated with the entity.
+    /// for example its name, is still invalidated with the entity. A missing row has no tags, so any tag
+    /// invalidates it, and it stays out of a second tier.
     ///
     /// ```
     /// use hydracache_db::{CacheEntity, QueryCachePolicy};
@@ -105,6 +106,7 @@ impl QueryCachePolicy {
     /// ```
     pub fn tagged_by<E: CacheEntity + 'static>(mut self) -> Self {
         self.query_options.tagged_by::<E>();
+        self.query_options.is_found_by_column = true;
         self
     }
 

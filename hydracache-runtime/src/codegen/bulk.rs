@@ -5,8 +5,6 @@ use std::future::{Future, ready};
 use std::hash::{BuildHasher, Hash};
 use std::marker::PhantomData;
 
-use futures_util::FutureExt as _;
-
 use super::function::Values;
 use super::load::surfaced;
 use super::locate::{Missed, bypass_key, no_cache, ops_of};
@@ -314,8 +312,7 @@ where
             Err(bypass) => uncached.push((key.clone(), bypass)),
         }
     }
-    let mut load =
-        |keys| loader(keys).map(|output| R::split(output).map(|all| form.split(all).into_iter().collect()));
+    let mut load = |keys| values_of::<R, K, V>(form, loader(keys));
     let store_extra = |key: K, value, read_stamp| entry(&key, false).fill(value, read_stamp);
     let keep = |batch: Batch<K, V, R::Error>, loading| batch.run(loading, store_extra);
     let loading = bulk::load_many(pending, |_: &StoreKey, keys| load(keys), keep);
@@ -327,4 +324,12 @@ where
     }
     let pairs = params.into_iter().filter_map(|key| found.remove(&key).map(|value| (key, value)));
     Ok(form.gather(pairs.collect()))
+}
+
+/// No closure names the error here: the compiler could not prove such a future `Send` for `Box<dyn Error>`.
+async fn values_of<R: Returned, K: BulkArgument, V>(
+    form: &impl Form<K, V, All = R::Value>,
+    loading: impl Future<Output = R::Output>,
+) -> Result<bulk::Values<K, V>, R::Error> {
+    Ok(form.split(R::split(loading.await)?).into_iter().collect())
 }

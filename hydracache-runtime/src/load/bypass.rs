@@ -19,7 +19,7 @@ pub struct Bypass {
     /// `None`: any key of the namespace.
     key: Option<String>,
     spec: EntrySpec,
-    has_tags_of_value: bool,
+    lacks_tags: bool,
     has_value: bool,
 }
 
@@ -42,7 +42,7 @@ impl Bypass {
             None => engine.note_any_key(read_stamp.stamp, spec.cells.namespace_name()),
         }
         let key = key.map(str::to_owned);
-        Some(Box::new(Self { engine, read_stamp, key, spec, has_tags_of_value: false, has_value: false }))
+        Some(Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false }))
     }
 
     pub(crate) fn add_tags(&mut self, tags: &[Tag]) {
@@ -54,13 +54,14 @@ impl Bypass {
     pub(crate) fn add_options(&mut self, options: &CacheOptions, has_tags_of_value: bool) {
         self.add_tags(&options.tags);
         self.spec.settings = self.engine.settings(options, 0).unwrap_or_default();
-        self.has_tags_of_value = has_tags_of_value;
+        self.lacks_tags = has_tags_of_value;
     }
 
     /// The read has returned a value.
     pub fn finish<V>(mut self: Box<Self>, hook: Option<&ValueHook<V>>, value: &V) {
-        let _ = hook.map(|hook| hook.call(value).apply(&self.engine, &mut self.spec));
-        self.has_value = true;
+        let overrides = hook.map(|hook| hook.call(value)).unwrap_or_default();
+        (self.has_value, self.lacks_tags) = (true, overrides.lacks_tags);
+        let _ = overrides.apply(&self.engine, &mut self.spec);
     }
 }
 
@@ -73,9 +74,8 @@ impl Drop for Bypass {
             spec.settings = without_value;
         }
         let key = self.key.clone().unwrap_or_else(|| spec.cells.namespace_name().to_owned());
-        let lacks_tags = self.has_tags_of_value && !self.has_value;
         let (Ok(record) | Err(record)) =
-            entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, lacks_tags);
+            entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, self.lacks_tags);
         self.engine.note_entry(&key, &record);
         if is_outdated_by_own_write(&key, &record)
             || (self.key.is_none() && frame::with_writes(|_| ()).is_some())

@@ -93,7 +93,7 @@ impl<T, E> Request<T, E> {
         Self { value_hook: self.value_hook.take(), ..*self }
     }
 
-    /// Whether a value may bring tags that are not known before the load.
+    /// Whether an outcome without a value lacks tags that a value would have.
     pub(super) fn has_tags_of_value(&self) -> bool {
         self.function.is_some_and(Function::has_tags_of_value)
             || self.value_hook.as_ref().is_some_and(ValueHook::adds_tags)

@@ -19,8 +19,8 @@ pub enum ValueHook<T> {
     Function(fn(&T, &mut EntryOverrides)),
     /// A closure, for settings that are only known at run time.
     Closure(Arc<HookClosure<T>>),
-    /// A closure that adds tags. An outcome without a value then depends on every tag. For an attribute, its
-    /// call site says that.
+    /// The same for a row whose tags are known only from its value. An error or a `None` then depends on
+    /// every tag.
     Tagging(Arc<HookClosure<T>>),
 }
 
@@ -35,7 +35,7 @@ impl<T> ValueHook<T> {
             Self::Function(hook) => hook(value, &mut overrides),
             Self::Closure(hook) | Self::Tagging(hook) => hook(value, &mut overrides),
         }
-        overrides
+        EntryOverrides { lacks_tags: overrides.is_none && self.adds_tags(), ..overrides }
     }
 
     /// The options of an entry whose value is already known. `None` if the value must not be stored.
@@ -74,6 +74,7 @@ pub struct EntryOverrides {
     tier_only: Option<bool>,
     is_none: bool,
     skipped: bool,
+    pub(super) lacks_tags: bool,
 }
 
 impl EntryOverrides {
@@ -125,7 +126,8 @@ impl EntryOverrides {
             }
             _ => {}
         }
-        !self.skipped
+        // An entry that no loader has made cannot depend on every tag.
+        !self.skipped && !self.lacks_tags
     }
 
     /// Applies the overrides to the entry of a load. Returns `false` if the value must not be stored.

@@ -65,17 +65,21 @@ pub(in crate::load) fn entry_without_value(
     lacks_tags: bool,
 ) -> Result<Arc<Entry>, Arc<Entry>> {
     if lacks_tags {
-        spec.dependencies = Some(engine.with_any_tag(spec.dependencies.as_deref(), read_stamp.stamp));
+        depend_on_every_tag(engine, &mut spec, read_stamp);
     }
-    if lacks_tags || spec.markers.is_none() {
-        // The second tier does not report these changes, so the record is used for one lease at most.
-        spec.markers = Some(SeenMarkers::default());
-        if let CopyUse::Leased(_) = spec.copy_use {
-            spec.copy_use = CopyUse::Once;
-        }
-    }
+    spec.markers.get_or_insert_default();
     let content = of_error(error.unwrap_or_else(|| Arc::new(())));
     engine.entry(key, content, read_stamp, spec).map_err(|(entry, _)| entry)
+}
+
+#[cold]
+fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec, read_stamp: ReadStamp) {
+    spec.dependencies = Some(engine.with_any_tag(spec.dependencies.as_deref(), read_stamp.stamp));
+    // The second tier does not report these changes, so the record is used for one lease at most.
+    spec.markers = Some(SeenMarkers::default());
+    if let CopyUse::Leased(_) = spec.copy_use {
+        spec.copy_use = CopyUse::Once;
+    }
 }
 
 impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
@@ -85,11 +89,14 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let (engine, now) = (&claim.engine, claim.engine.now());
         let mut spec =
             EntrySpec { cells: claim.cells.clone(), settings: claim.settings, ..EntrySpec::default() };
-        let hook = self.request.value_hook.as_ref();
-        let wanted =
-            hook.map_or(Ok(true), |hook| self.user_code(|| hook.call(&value)).apply(engine, &mut spec));
+        let overrides = self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(&value)));
+        let lacks_tags = overrides.as_ref().is_some_and(|overrides| overrides.lacks_tags);
+        let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(engine, &mut spec));
         let source = self.limit(&mut spec, found, now);
         spec.dependencies = claim.dependencies();
+        if lacks_tags {
+            depend_on_every_tag(engine, &mut spec, claim.read_stamp);
+        }
         let tier_only = spec.settings.tier_only;
         // The weight does not see spare capacity, and a clone has none.
         let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();

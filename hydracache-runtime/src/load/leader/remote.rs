@@ -41,7 +41,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// Whether a value that another process has loaded is not good enough. `may_depend`: it may be made of
     /// other values.
     fn needs_source(&self, may_depend: bool) -> bool {
-        let may_add_tags = self.request.has_tags_of_value();
+        let may_add_tags = self.request.value_hook.is_some();
         self.reloads || admit::distrusts_remote(&self.claim, &self.writes, may_add_tags, may_depend)
     }
 
@@ -76,7 +76,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 key: claim.key.as_str(),
                 fingerprint,
                 tags: &tags,
-                may_add_tags: self.request.has_tags_of_value(),
+                may_add_tags: self.request.value_hook.is_some(),
                 reloads: self.needs_source(false),
                 waits: alone && self.may_wait(),
             };
@@ -103,7 +103,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// The entry of the last load, if it could not be used yet because the tier had to confirm the tags of
     /// its value. A new load would begin that wait again, so a busy key would never be cached.
     async fn wait_for_lease(&mut self, tier: &SecondTier) -> Option<Arc<Entry>> {
-        if !self.request.has_tags_of_value() || self.needs_source(true) || !self.may_wait() {
+        if self.request.value_hook.is_none() || self.needs_source(true) || !self.may_wait() {
             return None;
         }
         let (engine, key) = (&self.claim.engine, self.claim.key.as_ref());
