@@ -1,0 +1,23 @@
+//! Every way into a cached call keeps every promise. Public API only; no server.
+//!
+//! `table.rs` runs each rule of `rules.rs` for each entrance, outcome and place. A new promise is one
+//! function in `rules.rs` and one line in `table.rs`. A new way to call the cache is one item of `ENTRANCES`,
+//! which the random histories use too.
+//!
+//! `PROMISES_CELL="read_back/bulk"` runs only the cells whose name contains this text.
+#![allow(clippy::unwrap_used, reason = "a test may unwrap")]
+
+mod cycles;
+mod entrances;
+mod histories;
+mod lifetimes;
+mod places;
+mod recursion;
+mod rules;
+// Does not compile while the future of a bulk function with a boxed error is not `Send`.
+// mod send;
+mod support;
+mod table;
+mod waiting;
+mod world;
+mod writes;

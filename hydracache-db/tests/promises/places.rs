@@ -1,0 +1,193 @@
+//! Where a value is loaded and kept: the nodes of a test, and what connects them.
+
+use std::collections::HashMap;
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use hydracache::bus::CacheInvalidationBus;
+use hydracache::cluster::{
+    ClusterCandidate, ClusterControlPlane, ClusterGeneration, ClusterLoads, ClusterMembership, ClusterNode,
+    InMemoryCluster, PeerCall, PeerFunctions, PeerValue,
+};
+use hydracache::tier::{NearCopies, Tier, TierRead};
+use hydracache::{CacheResult, HydraCache, LocalBuilder, Runtime};
+use hydracache_runtime::testing::{InMemoryTier, ManualClock};
+
+use crate::entrances::{Source, runtime_of};
+use crate::support::{HUNG, block_on, until};
+
+/// Runs the buses and the loads whose callers have left.
+pub(crate) static TOKIO: LazyLock<tokio::runtime::Runtime> = LazyLock::new(|| {
+    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
+});
+
+/// A thread with a quarter of the usual stack, so that a recursion need not be very deep to fill it.
+pub(crate) fn small_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
+    thread::Builder::new().stack_size(512 << 10).spawn(work).unwrap()
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) enum Place {
+    Memory,
+    Tier,
+    Owner,
+}
+
+pub(crate) struct Nodes {
+    pub(crate) near: Runtime,
+    /// Shares a tier with `near`, or owns all keys. In memory it is `near` itself.
+    pub(crate) far: Runtime,
+    place: Place,
+    clock: ManualClock,
+    lifetimes: Lifetimes,
+}
+
+impl Nodes {
+    pub(crate) fn new(place: Place, near: LocalBuilder, far: LocalBuilder, source: &Arc<dyn Source>) -> Self {
+        let (clock, lifetimes, tier) = (ManualClock::new(), Lifetimes::default(), InMemoryTier::new());
+        let (cluster, owner) = (Arc::new(InMemoryCluster::new("promises")), Arc::default());
+        let node = |id: &'static str, settings: LocalBuilder| {
+            let local = settings.clock(clock.clone());
+            let cache = match place {
+                Place::Memory => local.build(),
+                Place::Tier => local.tier(TimedTier(tier.clone(), lifetimes.clone())).build(),
+                Place::Owner => {
+                    let member = Member { id, cluster: cluster.clone(), owner: Arc::clone(&owner) };
+                    let builder =
+                        HydraCache::member().local(local).node_id(id).control_plane(Arc::new(member));
+                    TOKIO.block_on(builder.start()).unwrap()
+                }
+            };
+            let runtime = runtime_of(cache, source.clone()).build().unwrap();
+            runtime.serve_peers();
+            runtime
+        };
+        let near = node("near", near);
+        let far = if place == Place::Memory { near.clone() } else { node("far", far) };
+        Self { near, far, place, clock, lifetimes }
+    }
+
+    /// Waits until each node has what the other one has sent.
+    pub(crate) fn deliver(&self) {
+        let [near, far] = [&self.near, &self.far].map(Runtime::default_cache);
+        for (from, to) in [(near, far), (far, near)] {
+            block_on(from.drain(HUNG)).unwrap();
+            if self.place == Place::Owner {
+                let sent = from.stats().distributed_invalidations_published;
+                until("the bus has delivered", || to.stats().distributed_invalidations_applied >= sent);
+            }
+        }
+    }
+
+    pub(crate) fn advance(&self, time: Duration) {
+        self.deliver();
+        self.lifetimes.lock().unwrap().values_mut().for_each(|left| *left = left.saturating_sub(time));
+        self.clock.advance(time);
+    }
+}
+
+/// The time that each value in the tier has left.
+type Lifetimes = Arc<Mutex<HashMap<String, Duration>>>;
+
+/// An `InMemoryTier` whose values expire by the clock of the test instead of the real one.
+#[derive(Debug)]
+struct TimedTier(InMemoryTier, Lifetimes);
+
+#[async_trait]
+impl Tier for TimedTier {
+    fn start(&self, near: NearCopies) -> CacheResult<()> {
+        self.0.start(near)
+    }
+
+    async fn read(&self, name: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
+        let mut read = self.0.read(name, markers).await?;
+        if let Some((name, (bytes, _))) = name.zip(read.value.take()) {
+            let left = self.1.lock().unwrap()[name];
+            if left.is_zero() {
+                self.0.replace(name, &bytes, None).await?;
+            } else {
+                read.value = Some((bytes, left));
+            }
+        }
+        Ok(read)
+    }
+
+    async fn create(&self, markers: &[String], ttl: Duration) -> CacheResult<TierRead> {
+        self.0.create(markers, ttl).await
+    }
+
+    async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        self.0.change(markers, ttl).await
+    }
+
+    async fn replace(&self, name: &str, old: &[u8], new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
+        let (mut lifetimes, ttl) = (self.1.lock().unwrap(), new.as_ref().map(|(_, ttl)| *ttl));
+        let replaced = block_on(self.0.replace(name, old, new))?;
+        lifetimes.extend(ttl.filter(|_| replaced).map(|ttl| (name.to_owned(), ttl)));
+        Ok(replaced)
+    }
+}
+
+/// A node of an `InMemoryCluster`, which by itself has no loads at the owner.
+#[derive(Clone)]
+struct Member {
+    id: &'static str,
+    cluster: Arc<InMemoryCluster>,
+    owner: Arc<OnceLock<Arc<dyn PeerFunctions>>>,
+}
+
+impl std::fmt::Debug for Member {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(self.id)
+    }
+}
+
+#[async_trait]
+impl ClusterControlPlane for Member {
+    async fn join(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
+        self.cluster.join(candidate).await
+    }
+
+    async fn leave(&self, id: &str, generation: ClusterGeneration) -> CacheResult<Option<ClusterNode>> {
+        Ok(InMemoryCluster::leave(&self.cluster, id, generation))
+    }
+
+    fn membership(&self) -> &ClusterMembership {
+        self.cluster.membership()
+    }
+
+    fn invalidation_bus(&self) -> Arc<dyn CacheInvalidationBus> {
+        self.cluster.invalidation_bus()
+    }
+
+    fn loads(&self) -> Option<Arc<dyn ClusterLoads>> {
+        Some(Arc::new(self.clone()))
+    }
+
+    fn serve(&self, functions: Arc<dyn PeerFunctions>) {
+        if self.id == "far" {
+            self.owner.get_or_init(|| functions);
+        }
+    }
+}
+
+#[async_trait]
+impl ClusterLoads for Member {
+    fn owner(&self, _: &str, _: &str) -> Option<String> {
+        (self.id != "far").then(|| "far".to_owned())
+    }
+
+    /// On another thread, so that the owner inherits nothing from the caller, as over a network.
+    async fn load(&self, call: PeerCall) -> CacheResult<PeerValue> {
+        let (owner, (answer, answered)) =
+            (self.owner.get().unwrap().clone(), tokio::sync::oneshot::channel());
+        small_thread(move || {
+            let _tokio = TOKIO.enter();
+            _ = answer.send(block_on(owner.call(call.function, call.version, &call.arguments)));
+        });
+        answered.await.unwrap()
+    }
+}

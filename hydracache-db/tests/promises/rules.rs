@@ -1,0 +1,248 @@
+//! The promises. Each function checks one of them in one cell of the table.
+
+use std::collections::HashMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use hydracache::audit::Audit;
+use hydracache::{CacheOptions, HydraCache, cached, invalidates};
+
+use crate::entrances::{ENTRANCES, Seen, TTL};
+use crate::places::Place;
+use crate::support::{cache, poll_once, until};
+use crate::world::{Cell, Outcome, World, start};
+
+/// For a cell whose entrance lacks what the rule needs.
+const MISSING: &str = "missing cell: complete the entrance, or add a reason to `IMPOSSIBLE`";
+/// The default of `near_lease`.
+const LEASE: Duration = Duration::from_secs(1);
+/// Levels that overflow a small thread, unless they get further stacks. A drop needs less for each level.
+const DEPTH_OF_RUN: u64 = 200;
+const DEPTH_OF_DROP: u64 = 1_000;
+
+async fn inner(entrance: usize, by_value: bool) -> Seen {
+    let entrance = &ENTRANCES[entrance];
+    (if by_value { entrance.read_tagged_by_value.expect(MISSING) } else { entrance.read })(0).await
+}
+
+#[cached]
+async fn outer(entrance: usize, by_value: bool) -> Seen {
+    inner(entrance, by_value).await
+}
+
+/// In a cluster its dependencies must travel with its value.
+#[cached(name = "owned_outer", loader)]
+async fn owned_outer(entrance: usize, by_value: bool) -> Seen {
+    inner(entrance, by_value).await
+}
+
+#[cached(independent)]
+async fn independent_outer(entrance: usize, by_value: bool) -> Seen {
+    inner(entrance, by_value).await
+}
+
+#[cached(independent, bulk = entrances)]
+async fn independent_bulk_outer(entrances: &[usize], by_value: bool) -> HashMap<usize, Seen> {
+    HashMap::from([(entrances[0], inner(entrances[0], by_value).await)])
+}
+
+/// A write of the row. `Err` is a rollback, which invalidates nothing.
+#[invalidates(tags = ["row:0", "group:0"], at = "after_ok")]
+async fn write(body: impl Future<Output = Result<(), ()>>) -> Result<(), ()> {
+    body.await
+}
+
+type Call = fn(usize, bool) -> BoxFuture<'static, Seen>;
+const INNER: (&str, Call) = ("inner", |entrance, by_value| inner(entrance, by_value).boxed());
+const OUTER: (&str, Call) = ("outer", |entrance, by_value| outer(entrance, by_value).boxed());
+const OWNED: (&str, Call) = ("owned outer", |entrance, by_value| owned_outer(entrance, by_value).boxed());
+
+/// Calls the entrance, and each function that depends on it.
+async fn expect(cell: Cell, by_value: bool, expected: Seen, when: &str) {
+    for (name, call) in [OUTER, OWNED, INNER] {
+        assert_eq!(call(cell.entrance, by_value).await, expected, "{name} {when}, by_value: {by_value}");
+    }
+    if !by_value {
+        assert_eq!((cell.entrance().read)(1).await, expected, "the entrance as the outer call {when}");
+    }
+}
+
+/// The kinds of tags that the entrance has, as values of `by_value`.
+fn taggings(cell: Cell) -> impl Iterator<Item = bool> {
+    [false].into_iter().chain(cell.entrance().read_tagged_by_value.map(|_| true))
+}
+
+/// Both nodes have the outer entries. Proves that the outcome and the place are those of the cell.
+fn filled(cell: Cell, by_value: bool) -> World {
+    let world = World::new(cell);
+    let queries = || world.row.queries.load(SeqCst);
+    assert_eq!(world.far(inner(cell.entrance, by_value)), world.old);
+    let bypassed = world.nodes.far.default_cache().stats().bypassed;
+    assert_eq!(bypassed > 0, cell.outcome == Outcome::Bypass, "{MISSING}");
+    world.near(expect(cell, by_value, world.old, "at first"));
+    if cell.outcome == Outcome::Value && (cell.place != Place::Owner || cell.entrance().has_owner) {
+        assert_eq!(queries(), 1, "the nodes share the value");
+    }
+    world.far(expect(cell, by_value, world.old, "at first"));
+    let before = queries();
+    world.near(outer(cell.entrance, by_value));
+    assert_eq!(queries(), before, "the outer entry is cached");
+    world
+}
+
+fn reaches_outer(cell: Cell, by_value: bool, invalidation: impl Future<Output = ()>) {
+    let world = filled(cell, by_value);
+    let new = world.row.set(Outcome::Value, 2);
+    world.near(invalidation);
+    world.near(expect(cell, by_value, new, "on the node that wrote"));
+    // The tier has not seen a bypassed call, so it cannot report its invalidation.
+    if cell.outcome == Outcome::Bypass {
+        world.nodes.advance(2 * LEASE);
+    }
+    world.far(expect(cell, by_value, new, "on the other node"));
+}
+
+async fn invalidate_key(cell: Cell) {
+    (cell.entrance().invalidate)(0).await.unwrap();
+}
+
+async fn invalidate_tags() {
+    write(async { Ok(()) }).await.unwrap();
+}
+
+pub(crate) fn key_reaches_outer(cell: Cell) {
+    reaches_outer(cell, false, invalidate_key(cell));
+}
+
+pub(crate) fn argument_tag_reaches_outer(cell: Cell) {
+    reaches_outer(cell, false, invalidate_tags());
+}
+
+pub(crate) fn value_tag_reaches_outer(cell: Cell) {
+    reaches_outer(cell, true, invalidate_tags());
+}
+
+pub(crate) fn lifetime_is_passed_on(cell: Cell) {
+    let world = filled(cell, false);
+    let new = world.row.set(Outcome::Value, 2);
+    world.nodes.advance(TTL.saturating_sub(LEASE));
+    if cell.place == Place::Memory {
+        assert_eq!(world.near(outer(cell.entrance, false)), world.old, "the outer entry lives as long");
+    }
+    world.nodes.advance(2 * LEASE);
+    world.near(expect(cell, false, new, "after the ttl"));
+    world.far(expect(cell, false, new, "after the ttl, on the other node"));
+}
+
+/// A call that begins after an invalidation gets nothing from a load that began before it.
+pub(crate) fn late_call_gets_nothing_older(cell: Cell) {
+    let ways = taggings(cell).map(|by_value| (by_value, false)).chain([(false, true)]);
+    for ((by_value, by_key), (name, call)) in ways.flat_map(|way| [(way, INNER), (way, OWNED)]) {
+        let world = World::new(cell);
+        let nodes = [&world.nodes.near, &world.nodes.far];
+        let joins = || nodes.map(|node| node.default_cache().stats().joins);
+        let slow = world.start_slow(nodes[0], call(cell.entrance, by_value));
+        let new = world.row.set(Outcome::Value, 2);
+        world.near(if by_key { invalidate_key(cell).boxed() } else { invalidate_tags().boxed() });
+        let (before, late) = (joins(), start(nodes[0], call(cell.entrance, by_value)));
+        until("the late call has ended or waits", || late.is_finished() || joins() != before);
+        world.row.release.notify_one();
+        assert_eq!(late.join().unwrap(), new, "late {name}, by_value: {by_value}, by_key: {by_key}");
+        slow.join().unwrap();
+        world.near(expect(cell, by_value, new, "after the slow load"));
+    }
+}
+
+pub(crate) fn read_back(cell: Cell) {
+    for by_value in taggings(cell) {
+        let world = filled(cell, by_value);
+        for (outcome, version) in [(Outcome::Value, 2), (cell.outcome, 3)] {
+            let written = world.near(write(async {
+                expect(cell, by_value, world.row.set(outcome, version), "inside the write").await;
+                Ok(())
+            }));
+            written.unwrap();
+            world.near(expect(cell, by_value, outcome.seen(version), "after the write"));
+        }
+    }
+}
+
+pub(crate) fn nothing_survives_a_rollback(cell: Cell) {
+    for by_value in taggings(cell) {
+        let world = World::new(cell);
+        let expect_all = async |expected, when| {
+            let independent = independent_outer(cell.entrance, by_value).await;
+            assert_eq!(independent, expected, "independent outer {when}, by_value: {by_value}");
+            let bulk = independent_bulk_outer(&[cell.entrance], by_value).await[&cell.entrance];
+            assert_eq!(bulk, expected, "independent bulk outer {when}, by_value: {by_value}");
+            expect(cell, by_value, expected, when).await;
+        };
+        let written = world.near(write(async {
+            expect_all(world.old, "inside the write").await;
+            Err(())
+        }));
+        written.unwrap_err();
+        let committed = world.row.set(Outcome::Value, 0);
+        world.near(expect_all(committed, "after the rollback"));
+        world.far(expect_all(committed, "after the rollback, on the other node"));
+    }
+}
+
+/// It all happens on the node that has the value, because `refresh` tells no other process.
+pub(crate) fn refresh_fences_a_slower_load(cell: Cell) {
+    let (refresh, is_cached) = cell.entrance().refresh.zip(cell.entrance().is_cached).expect(MISSING);
+    let small = || HydraCache::local().max_capacity(32);
+    let world = World::with(cell, small(), small());
+    let slow = world.start_slow(&world.nodes.far, outer(cell.entrance, false).boxed());
+    let new = world.row.set(Outcome::Value, 2);
+    assert_eq!(world.far(async { refresh(0).await }), new);
+    // The new entry must not be all that keeps the old outcome out.
+    world.far(async {
+        for other in (0..).map(|number| format!("other:{number}")).take_while(|_| is_cached(0)) {
+            cache().put(&other, 0_u8, CacheOptions::new()).await.unwrap();
+            cache().get::<u8>(&other).await.unwrap();
+        }
+    });
+    world.row.release.notify_one();
+    slow.join().unwrap();
+    world.far(expect(cell, false, new, "after the slow load"));
+    world.near(expect(cell, false, new, "after the slow load, on the other node"));
+}
+
+pub(crate) fn load_has_a_span(cell: Cell) {
+    _ = tracing::subscriber::set_global_default(tracing_subscriber::registry());
+    let world = World::new(cell);
+    assert_eq!(world.near(inner(cell.entrance, false)), world.old);
+    assert_eq!(*world.row.span.lock().unwrap(), Some("cache.load"));
+}
+
+pub(crate) fn deep_recursion_runs(cell: Cell) {
+    let world = World::new(cell);
+    // An owner sends no errors, so another node would ask it again at each level.
+    let node = if cell.outcome == Outcome::Error { &world.nodes.far } else { &world.nodes.near };
+    assert_eq!(world.on(node, async { (cell.entrance().read)(DEPTH_OF_RUN).await }), world.old);
+}
+
+/// Outside of tokio, where no load outlives its caller.
+pub(crate) fn deep_recursion_is_dropped(cell: Cell) {
+    let world = World::new(cell);
+    world.row.holds.store(true, SeqCst);
+    let mut call = Box::pin(world.nodes.far.scope(async { (cell.entrance().read)(DEPTH_OF_DROP).await }));
+    until("the last level waits", || poll_once(&mut call).is_pending() && !world.row.holds.load(SeqCst));
+    drop(call);
+    assert_eq!(world.far(inner(cell.entrance, false)), world.old, "the deepest key is free again");
+}
+
+pub(crate) fn audit_checks_what_was_found(cell: Cell) {
+    let audit = Audit::test().grace(Duration::ZERO);
+    let world = World::with(cell, HydraCache::local().audit(audit), HydraCache::local());
+    assert_eq!(world.far(inner(cell.entrance, false)), world.old);
+    world.row.set(Outcome::Value, 2);
+    let read = catch_unwind(AssertUnwindSafe(|| world.near(inner(cell.entrance, false))));
+    assert!(read.is_err(), "the audit lets {read:?} pass");
+    let report = world.nodes.near.default_cache().audit_report().unwrap();
+    assert_eq!((report.checked, report.outdated), (1, 1), "checked and outdated");
+}

@@ -1,0 +1,129 @@
+//! The table of rule × entrance × outcome × place. Each cell runs, unless [`IMPOSSIBLE`] says why it cannot.
+
+use std::env;
+use std::process::Command;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+
+use crate::entrances::ENTRANCES;
+use crate::places::{Place, small_thread};
+use crate::support::HUNG;
+use crate::world::{Cell, Outcome};
+
+macro_rules! rules {
+    ($($rule:ident),* $(,)?) => {
+        const RULES: &[&str] = &[$(stringify!($rule)),*];
+        $(
+            #[test]
+            fn $rule() {
+                check(stringify!($rule), crate::rules::$rule);
+            }
+        )*
+    };
+}
+
+rules![
+    key_reaches_outer,
+    argument_tag_reaches_outer,
+    value_tag_reaches_outer,
+    lifetime_is_passed_on,
+    late_call_gets_nothing_older,
+    read_back,
+    nothing_survives_a_rollback,
+    refresh_fences_a_slower_load,
+    load_has_a_span,
+    deep_recursion_runs,
+    deep_recursion_is_dropped,
+    audit_checks_what_was_found,
+];
+
+/// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.
+const IMPOSSIBLE: &[(&str, &str)] = &[
+    ("*/bulk/Bypass/*", "a bulk function takes no `when`"),
+    ("*/manual/Bypass/*", "a call by hand has no condition, and fails where an attribute would bypass"),
+    ("*/database/Bypass/*", "a query bypasses the cache only in the transaction of a driver"),
+    ("value_tag_reaches_outer/manual/*/*", "`CacheOptions` takes no closure of the value"),
+    ("refresh_fences_a_slower_load/manual|database/*/*", "only a handle has `refresh`"),
+    ("load_has_a_span/*/Bypass/*", "a bypassed call is not a load"),
+    ("deep_recursion_is_dropped/blocking/*/*", "a blocking call cannot be dropped"),
+    ("audit_checks_what_was_found/*/Error|Bypass/*", "nothing is stored that could be checked"),
+    ("audit_checks_what_was_found/bulk/Absence/*", "a key that the loader leaves out is not stored"),
+    ("audit_checks_what_was_found/bulk|manual|database/*/Owner", "each node loads these for itself"),
+];
+
+fn cells(rule: &str) -> Vec<(String, Cell)> {
+    let mut cells = Vec::new();
+    for (entrance, name) in ENTRANCES.iter().map(|entrance| entrance.name).enumerate() {
+        for outcome in [Outcome::Value, Outcome::Error, Outcome::Absence, Outcome::Bypass] {
+            for place in [Place::Memory, Place::Tier, Place::Owner] {
+                cells.push((
+                    format!("{rule}/{name}/{outcome:?}/{place:?}"),
+                    Cell { entrance, outcome, place },
+                ));
+            }
+        }
+    }
+    cells
+}
+
+fn matches(pattern: &str, cell: &str) -> bool {
+    let mut parts = pattern.split('/').zip(cell.split('/'));
+    parts.all(|(names, part)| names.split('|').any(|name| name == "*" || name == part))
+}
+
+fn is_possible(cell: &str) -> bool {
+    !IMPOSSIBLE.iter().any(|(pattern, _)| matches(pattern, cell))
+}
+
+/// Runs all cells of a rule, and names each one that fails.
+fn check(rule: &str, run: fn(Cell)) {
+    let only = env::var("PROMISES_CELL").unwrap_or_default();
+    let mut failures = Vec::new();
+    for (name, cell) in cells(rule).into_iter().filter(|(name, _)| is_possible(name) && name.contains(&only))
+    {
+        // A stack overflow ends the process, and with it the report of all other tests.
+        let may_abort = rule.starts_with("deep_") && name != only;
+        let result = if may_abort { in_process(rule, &name) } else { in_thread(run, cell) };
+        failures.extend(result.err().map(|why| format!("{name}: {}", why.replace('\n', " "))));
+    }
+    assert!(failures.is_empty(), "{} cells fail:\n{}", failures.len(), failures.join("\n"));
+}
+
+fn in_thread(run: fn(Cell), cell: Cell) -> Result<(), String> {
+    let (running, ended) = channel::<()>();
+    let thread = small_thread(move || {
+        let _running = running;
+        run(cell);
+    });
+    if ended.recv_timeout(HUNG) == Err(RecvTimeoutError::Timeout) {
+        return Err("hangs".to_owned());
+    }
+    thread.join().map_err(|panic| panic.downcast().map_or_else(|_| "panics".to_owned(), |text| *text))
+}
+
+fn in_process(rule: &str, cell: &str) -> Result<(), String> {
+    let mut program = Command::new(env::current_exe().unwrap());
+    program.args(["--exact", &format!("table::{rule}")]).env("PROMISES_CELL", cell);
+    let output = program.output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    if text.contains("1 passed") {
+        return Ok(());
+    }
+    let why = text.lines().find_map(|line| line.strip_prefix(cell)?.strip_prefix(": "));
+    Err(why.map_or_else(|| output.status.to_string(), str::to_owned))
+}
+
+#[test]
+fn each_reason_excuses_a_cell_and_each_rule_runs_in_each_place() {
+    let names: Vec<String> = RULES.iter().flat_map(|rule| cells(rule)).map(|(name, _)| name).collect();
+    for (pattern, reason) in IMPOSSIBLE {
+        assert!(names.iter().any(|name| matches(pattern, name)), "no cell is left for \"{reason}\"");
+    }
+    for pattern in
+        RULES.iter().flat_map(|rule| ["Memory", "Tier", "Owner"].map(|at| format!("{rule}/*/*/{at}")))
+    {
+        assert!(
+            names.iter().any(|name| matches(&pattern, name) && is_possible(name)),
+            "{pattern} never runs"
+        );
+    }
+}
