@@ -19,7 +19,7 @@ use crate::load::value_hook::ValueHook;
 use crate::sync::Arc;
 use crate::tag::Tag;
 
-/// A key of a bulk call. It owns its text, because it is sent along with the load.
+/// A key of a bulk call. It owns its string, because it is sent along with the load.
 ///
 /// Implemented for every type with the required traits, such as `String`, `&'static str` and
 /// [`CacheKey`](crate::CacheKey).

@@ -25,7 +25,7 @@ const AT_ONCE: usize = 16;
 pub struct Warmed<E> {
     /// How many keys have a value now, those included that had one before.
     pub ready: usize,
-    /// What the other loads ended with.
+    /// The errors of the other loads.
     pub failed: Vec<E>,
 }
 
@@ -62,7 +62,7 @@ where
 /// Calls a function for each key, at most 16 calls at a time, and returns the values in the order of the
 /// keys, or the first error.
 ///
-/// The calls run in the task that awaits this. After an error no further call begins, and those under way are
+/// The calls run in the task that awaits this. After an error no new call starts, and those under way are
 /// dropped; what was loaded stays cached. A blocking function needs no help for it:
 /// `ids.map(get_user).collect::<Result<Vec<_>, _>>()`. For a function that returns no `Result` there is
 /// [`load_each_infallible`].

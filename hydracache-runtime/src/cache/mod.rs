@@ -37,7 +37,7 @@ use crate::memory::ThisThread;
 use crate::sync::Arc;
 use crate::tier::TierStatus;
 
-/// A cache with text keys and values of any type.
+/// A cache with string keys and values of any type.
 ///
 /// Clones are cheap and share the same cache. All methods take `&self` and can be called from any thread or
 /// task, inside or outside a tokio runtime.
@@ -279,8 +279,7 @@ impl HydraCache {
         self.remove(key)
     }
 
-    /// Ends the time to live of a key now. Returns `true` if the key held a value that a read would have
-    /// returned.
+    /// Expires a key now. Returns `true` if the key held a value that a read would have returned.
     ///
     /// Reads find nothing, and the next load runs. Unlike after [`remove`](Self::remove), calls with a stale
     /// window (see [`RefreshOptions`](crate::RefreshOptions)) may still return the value.
@@ -294,7 +293,7 @@ impl HydraCache {
     /// Running loads with this tag will not be stored. The memory of the entries is freed later in the
     /// background.
     ///
-    /// If a part of the tag is a text that may contain `:` or `%`, create the tag with
+    /// If a part of the tag is a string that may contain `:` or `%`, create the tag with
     /// [`Tag::entity`](crate::Tag::entity). An attribute with `tags = ["user:{name}"]` escapes these
     /// characters in the name, and `format!` does not.
     ///

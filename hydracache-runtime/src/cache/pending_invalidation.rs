@@ -26,7 +26,7 @@ impl PendingInvalidation {
         Self(Ok(caches.map(|cache| (Arc::clone(&cache.engine), what.clone())).collect()))
     }
 
-    /// Adds further invalidations in each of its caches.
+    /// Adds invalidations in each of its caches.
     pub(crate) fn and<I: IntoIterator<Item = CacheInvalidation>>(
         mut self,
         more: impl Fn(&Engine) -> I,
@@ -40,7 +40,7 @@ impl PendingInvalidation {
         self
     }
 
-    /// Notes that the write may still happen. Call it before [`apply`](Self::apply).
+    /// Marks the write as unconfirmed. Call it before [`apply`](Self::apply).
     pub(crate) fn doubt(&self, doubt: Doubt) {
         for (engine, what) in self.0.iter().flatten() {
             engine.doubt(what, doubt);

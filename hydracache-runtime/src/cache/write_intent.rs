@@ -68,7 +68,7 @@ impl WriteIntent {
         ops.close_intent(&intent, entry)
     }
 
-    /// Ends the intent without a write. The cached value stays.
+    /// Closes the intent without a write. The cached value stays.
     pub fn cancel(mut self) {
         if let Some(intent) = self.intent.take() {
             self.cache.engine.cancel_intent(&intent);

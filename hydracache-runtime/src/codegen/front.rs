@@ -1,4 +1,4 @@
-//! Annotated functions and the front of the thread (`memory/front`): a hit without a text key.
+//! Annotated functions and the thread-local cache (`memory/front`): a hit without a string key.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
@@ -18,13 +18,13 @@ use crate::key::{CompactKey, KeyBuf, KeyHead, KeyParts, KeyRef};
 use crate::load::Looked;
 use crate::memory::{Front, Quota, ThisThread};
 
-/// The front of the current thread, for one look-up. A hit borrows its value from it.
+/// The thread-local cache, for one look-up. A hit borrows its value from it.
 #[inline(always)]
 pub fn this_thread() -> ThisThread {
     ThisThread::take()
 }
 
-/// A hit in the front. Its value is not copied yet.
+/// A thread-local hit. Its value is not copied yet.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
 pub struct FrontHit<'t, F: CachedFn> {
     value: &'t ValueOf<F>,
@@ -51,7 +51,7 @@ fn origin(site: &'static CallSite, entry: &Entry) -> Origin {
 }
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// Looks for the value of a call in the front of this thread. If it is not there, the call must ask the
+    /// Looks for the value of a call in the thread-local cache. If it is not there, the call must ask the
     /// store, which also counts it.
     ///
     /// `write_key` is a closure that nothing else calls, so the compiler always inlines it.
@@ -157,8 +157,8 @@ fn find<'t, const WINDOWS: bool>(
     Some(found.entry)
 }
 
-/// Offers the entry of a hit to the front. Hits there do not ask whether the function is bypassed, nor
-/// whether an entry without a namespace was cleared.
+/// Offers the entry of a hit to the thread-local cache. Hits there do not ask whether the function is
+/// bypassed, nor whether an entry without a namespace was cleared.
 #[inline]
 pub(super) fn offer<V: 'static>(
     located: &Located<'_>,

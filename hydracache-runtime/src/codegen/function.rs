@@ -80,7 +80,7 @@ impl<R: Returned> Description<R> {
         Self { values: Values { site, format, value_hook: None, compare: None }, sharing }
     }
 
-    /// Sets how the audit compares values, instead of their byte form.
+    /// Sets how the audit compares values, instead of by their encoded bytes.
     #[inline]
     #[must_use]
     pub fn compared(mut self, compare: Option<Compare<R::Value>>) -> Self {
@@ -133,7 +133,7 @@ pub trait Storage {
     const FORMAT: ValueFormat<Self::Value>;
 }
 
-/// Values with a byte form.
+/// Values that can be encoded.
 #[derive(Debug)]
 pub struct Encodable<V>(PhantomData<fn() -> V>);
 

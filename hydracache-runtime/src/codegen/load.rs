@@ -203,7 +203,7 @@ impl<F: CachedFn, R> Load<F, R> {
         self
     }
 
-    /// Loads in the task of the caller. The load ends with its caller.
+    /// Loads in the task of the caller. The load is cancelled with it.
     pub fn run<L: FnOnce() -> Fut, Fut>(
         self,
         options: CacheOptions,
@@ -268,8 +268,8 @@ fn mode(request: Option<Request>) -> LoadMode {
     if request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared }
 }
 
-/// A load that ends with its caller. If all callers are less patient than the source, the cache is never
-/// filled. So the first such end is logged.
+/// A load that is cancelled with its caller. If all callers time out before the source answers, the cache is
+/// never filled. So the first cancellation is logged.
 struct WithCaller<Run> {
     load: Pin<Box<Run>>,
     site: &'static CallSite,

@@ -63,7 +63,7 @@ pub(super) struct Located<'a> {
     pub(super) state: &'a FunctionState,
     counters: &'a Arc<Counters>,
     site: &'static CallSite,
-    /// The function in the front of the thread.
+    /// The function in the thread-local cache.
     pub(super) space: KeySpace,
 }
 

@@ -70,7 +70,7 @@ impl<F: CachedFn> Answer<F> for LookupInWindows<F> {
 }
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// Looks up the value of a call in the front of the thread and in the store. `write_key` writes its key
+    /// Looks up the value of a call in the thread-local cache and in the store. `write_key` writes its key
     /// from `of_key`, for each of them.
     #[inline]
     pub fn look<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf) + Copy, of_key: K) -> Lookup<F> {
@@ -111,7 +111,7 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find(write_key, of_key)
     }
 
-    /// Not inlined, so that a hit in the front stays short.
+    /// Not inlined, so that a thread-local hit stays short.
     #[inline(never)]
     fn find<K, A: Answer<F>>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> A {
         let site = self.function.describe().values.site;

@@ -67,7 +67,7 @@ impl TransactionState {
 #[derive(Debug, Clone, Default)]
 pub struct TransactionWatch {
     invalidations: CommitList,
-    /// Counts the begins and the ends, so it is odd inside a transaction.
+    /// Incremented when a transaction starts or finishes, so odd inside one.
     phase: Arc<AtomicU64>,
 }
 
@@ -77,7 +77,7 @@ impl TransactionWatch {
         &self.invalidations
     }
 
-    /// Notes that the outermost transaction begins or has ended.
+    /// Records that the outermost transaction starts or has finished.
     pub fn set_open(&self, open: bool) {
         if is_open(self.phase()) != open {
             self.phase.fetch_add(1, Ordering::Relaxed);

@@ -162,7 +162,7 @@ pub struct Writing<V> {
     of: CacheResult<(Arc<Engine>, Option<Intent>)>,
     values: Values<V>,
     options: CacheOptions,
-    /// Invalidates instead of storing. Other spellings of the key may or may not be the same row, and a value
+    /// Invalidates instead of storing. Case variants of the key may or may not be the same row, and a value
     /// that was written in a transaction may never be committed.
     instead: Option<Guard>,
     /// The connections that would report a transaction which the write begins.

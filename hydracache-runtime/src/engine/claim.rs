@@ -28,8 +28,8 @@ pub(crate) struct Missing {
     /// Those of the function that loads. `None` for a load without one.
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
-    /// The version of the key before a look-up that found nothing. While it lasts, the store is not asked
-    /// again.
+    /// The version of the key before a look-up that found nothing. While it is current, the store is not
+    /// asked again.
     pub(crate) absent_since: Option<Noted>,
 }
 

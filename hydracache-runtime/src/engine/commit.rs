@@ -1,4 +1,4 @@
-//! The end of a claim: its entry is stored if that is still allowed, and its waiters are woken.
+//! Completing a claim: its entry is stored if that is still allowed, and its waiters are woken.
 
 use super::Change;
 use super::claim::Claim;
@@ -9,7 +9,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::store::Displaced;
 use crate::sync::Arc;
 
-/// A claim that ends. Call [`store`](Self::store), then [`notify`](Self::notify).
+/// Completes a claim. Call [`store`](Self::store), then [`notify`](Self::notify).
 pub(crate) struct Ending<'a> {
     claim: &'a Arc<Claim>,
     /// `None` after the waiters were woken.

@@ -8,8 +8,8 @@
 //! **Does the data have a cycle?** Then these additional loads come back to the same keys in their own chain
 //! of parents, see [`cycle`].
 //!
-//! Limit: a load that waits for itself through a task it has spawned is not detected. The wait timeout ends
-//! that wait.
+//! Limit: a load that waits for itself through a task it has spawned is not detected. It waits until the wait
+//! timeout.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Weak;

@@ -7,9 +7,9 @@ use crate::sync::{Arc, Ordering};
 pub(crate) struct DetachedPlace(Arc<Engine>);
 
 impl Engine {
-    /// `None` if all places are taken.
+    /// `None` if no permit is left.
     pub(crate) fn detached_place(self: &Arc<Self>) -> Option<DetachedPlace> {
-        // The place is taken first, so that two callers cannot take the last one.
+        // Increment first, so that two callers cannot both get the last permit.
         let before = self.flights.detached.0.fetch_add(1, Ordering::Relaxed);
         let place = DetachedPlace(Arc::clone(self));
         (before < self.config.max_detached_loads).then_some(place)

@@ -1,4 +1,4 @@
-//! Writes that may still happen after their invalidation.
+//! Unconfirmed writes: they may still happen after their invalidation.
 //!
 //! A caller that gives up does not stop its statement: the database commits it later. A read in between would
 //! cache the old row. So the invalidation is repeated after a time limit, here and in all other processes.
@@ -18,8 +18,8 @@ use crate::time::clock::Tick;
 pub(crate) enum Doubt {
     /// It was running when its caller gave up. Until the limit, reads load from the source and store nothing.
     Abandoned,
-    /// It ended with an error or a panic, which may have been a timeout. Most are not, so reads are cached as
-    /// usual.
+    /// It failed or panicked, possibly on a timeout. Most failures are not timeouts, so reads are still
+    /// cached.
     Failed,
 }
 
@@ -30,13 +30,13 @@ impl Doubt {
     }
 }
 
-/// The doubts of one cache.
+/// The unconfirmed writes of one cache.
 #[derive(Debug, Default)]
 pub(super) struct Doubts {
     /// Spares loads the lock.
     has_abandoned: std::sync::atomic::AtomicBool,
     state: PlainMutex<State>,
-    /// Held while doubts are ended, so that none ends before another thread has repeated its invalidation.
+    /// Held while writes expire, so that none is removed before another thread has repeated its invalidation.
     ending: PlainMutex<()>,
 }
 
@@ -46,13 +46,13 @@ struct State {
     repeats: HashMap<CacheInvalidation, (Tick, Tick)>,
     /// Until when nothing with a tag is stored.
     tags: HashMap<String, Tick>,
-    /// The same for keys and their first segments, without versions. The empty text stands for all keys.
+    /// The same for keys and key prefixes, without versions. The empty string stands for all keys.
     prefixes: HashMap<String, Tick>,
 }
 
 impl Engine {
-    /// Notes that a write may still happen. Call it before the invalidation, which catches the loads that
-    /// have not seen the doubt.
+    /// Registers an unconfirmed write. Call it before the invalidation, which catches the loads that missed
+    /// it.
     pub(crate) fn doubt(&self, what: &CacheInvalidation, doubt: Doubt) {
         if self.config.abandoned_write_timeout == 0 {
             return;
@@ -96,7 +96,7 @@ impl Engine {
         self.doubts.has_abandoned.load(Ordering::Acquire) && !self.doubts.state.lock().tags.is_empty()
     }
 
-    /// Repeats the invalidations of all doubts, which go on.
+    /// Repeats the invalidations of all unconfirmed writes, and keeps them.
     pub(super) fn repeat_doubts_early(&self) {
         let all = self.doubts.state.lock().repeats.keys().cloned().collect();
         self.repeat(all);
@@ -110,9 +110,9 @@ impl Engine {
         }
     }
 
-    /// Repeats the invalidations whose time limit has passed, and ends their doubts.
+    /// Repeats the invalidations whose time limit has passed, and forgets their writes.
     pub(super) fn end_doubts(&self) {
-        // Models have no doubts that end, and cannot schedule a thread that waits for this lock.
+        // In models no write expires, and they cannot schedule a thread that waits for this lock.
         let _ending = (!cfg!(hydracache_shuttle)).then(|| self.doubts.ending.lock());
         if self.doubts.state.lock().repeats.is_empty() {
             return;

@@ -136,12 +136,12 @@ impl Frame {
         work()
     }
 
-    /// Makes this the frame of the current thread, until the thread ends.
+    /// Makes this the frame of the current thread, until the thread exits.
     pub(crate) fn enter_thread(mut self) {
         std::mem::forget(Entered::new(&mut self));
     }
 
-    /// While a thread ends, destructors of values may still call cached functions. They have no frame.
+    /// While a thread exits, destructors of values may still call cached functions. They have no frame.
     fn swap_with_current(&mut self) {
         let _ = CURRENT.try_with(|current| std::mem::swap(&mut *current.borrow_mut(), self));
     }

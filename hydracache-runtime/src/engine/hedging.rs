@@ -2,10 +2,10 @@
 //! same key.
 //!
 //! A load can hang, for example on a dead connection. Without hedging, all callers of the key would wait for
-//! it until their wait timeout expires. The value of the load that ends first is stored.
+//! it until their wait timeout expires. The first value to arrive is stored.
 //!
 //! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the
-//! exception: the newest one is ended to make room. So each new caller gets a load of its own, while the
+//! exception: the newest one is cancelled to make room. So each new caller gets a load of its own, while the
 //! oldest ones continue, and a source that is slow but works still fills the cache.
 
 use super::Engine;
@@ -29,7 +29,7 @@ const LEAST: u64 = 1_000_000_000;
 /// A load whose caller was cancelled is given at least 20 milliseconds.
 const LEAST_IF_CALLER_LEFT: u64 = 20_000_000;
 
-/// How long a call waits for another load of its key. In nanoseconds since the start of that load.
+/// The hedge delay: how long a call waits for another load of its key, in nanoseconds since its start.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Patience {
     usual: u64,
@@ -41,9 +41,9 @@ impl Patience {
     /// `usual` is the usual time of a load, if it is known. Nobody waits for a load that is older than
     /// `wait_timeout`.
     ///
-    /// If the caller of a load was cancelled, it has probably given up. The next caller may be as impatient,
+    /// If the caller of a load was cancelled, it has probably given up. The next caller may time out as soon,
     /// so it waits only if the load is still within its usual time. Until that is known, it waits for a
-    /// second: otherwise impatient clients would multiply the loads of a cold start.
+    /// second: otherwise short timeouts would multiply the loads of a cold start.
     pub(crate) fn new(usual: Option<u64>, wait_timeout: u64) -> Self {
         let long = usual.map_or(u64::MAX, |usual| usual.saturating_mul(MUCH_LONGER).max(LEAST));
         let short = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
@@ -69,7 +69,7 @@ impl Claim {
         self.dismissal.get()
     }
 
-    /// Ends the load if it has no caller. Do not call it under a lock, because it wakes a task.
+    /// Cancels the load if it has no caller. Do not call it under a lock, because it wakes a task.
     pub(super) fn dismiss(&self) {
         if let Some(dismissal) = self.dismissal() {
             dismissal.dismiss();

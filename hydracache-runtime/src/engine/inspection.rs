@@ -67,7 +67,7 @@ impl Engine {
     }
 
     /// The size of an entry in bytes. In a cache bounded by entries it is estimated by serializing the value,
-    /// which runs user code. A `memory_only` value without a byte form counts as empty.
+    /// which runs user code. A `memory_only` value that cannot be encoded counts as empty.
     pub(crate) fn size_of(&self, key: &str, entry: &Entry) -> u64 {
         if self.config.in_bytes {
             return u64::from(entry.weight());

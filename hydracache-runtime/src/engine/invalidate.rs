@@ -92,8 +92,8 @@ impl Engine {
         }
     }
 
-    /// Ends the freshness of a key but keeps its entry for calls with a stale window. Returns the entry if it
-    /// was valid and fresh.
+    /// Expires a key but keeps its entry for calls with a stale window. Returns the entry if it was valid and
+    /// fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let _writing = self.writing(Written::Key(key.as_str()));
         self.tally.direct.raise(Count::KeyInvalidation);
@@ -114,7 +114,7 @@ impl Engine {
                 shard.note_write(key, self.validity.next_seq());
             }
             let there = self.memory.store().peek(key);
-            // For the fronts, which may have an entry that was evicted.
+            // A thread-local cache may still hold an evicted entry.
             let _changing = self.memory.changing(key);
             let usable = there.as_ref().is_some_and(|entry| self.is_usable(entry, || now));
             if let Some(entry) = &there {
@@ -170,7 +170,7 @@ impl Engine {
     /// stored under raw keys carry no namespace.
     ///
     /// The flight table is updated before the store is searched. So a load that was stored before that is
-    /// found in the store, and a load that ends later is not stored.
+    /// found in the store, and a load that returns later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
         let _writing = self.writing(Written::Prefix(prefix));
@@ -200,7 +200,7 @@ impl Engine {
                 }
             }
         });
-        // Fronts may have entries that were evicted, which the search did not find.
+        // Thread-local caches may hold evicted entries, which the search did not find.
         self.memory.void_fronts();
         self.publish_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.

@@ -40,7 +40,7 @@ impl Engine {
         superseded
     }
 
-    /// Notes evictions, wakes subscribers, and drops the displaced entries.
+    /// Records evictions, wakes subscribers, and drops the displaced entries.
     pub(super) fn release(&self, mut displaced: Displaced) {
         self.note_evictions(&mut displaced);
     }

@@ -1,8 +1,8 @@
 //! Look-ups: which entries a read may return.
 //!
-//! *Valid* means not invalidated. *Fresh* means that neither the time to live nor the time to idle has ended.
-//! A normal read returns entries that are both. Calls with a stale window also return valid entries that are
-//! no longer fresh.
+//! *Valid* means not invalidated. *Fresh* means that neither the time to live nor the time to idle has
+//! expired. A normal read returns entries that are both. Calls with a stale window also return valid entries
+//! that are no longer fresh.
 
 use super::Engine;
 use crate::entry::Entry;

@@ -5,7 +5,7 @@
 //!
 //! | part | knows |
 //! |---|---|
-//! | [`Memory`] | the entries: a store, and the fronts of threads before it |
+//! | [`Memory`] | the entries: a store, and the thread-local caches |
 //! | [`Validity`] | which tags and namespaces were invalidated, and when the cache was flushed |
 //! | [`Flights`] | which keys are being loaded, and which of them were written since |
 //!
@@ -15,7 +15,7 @@
 //! | `claim.rs`, `single_flight.rs` | one load for all concurrent callers of a key |
 //! | `commit.rs` | whether the value of a load is stored |
 //! | `detached_place.rs` | the limit for loads without a caller |
-//! | `queue.rs` | loads that queue for a connection end without callers |
+//! | `queue.rs` | cancels queued loads that have no caller left |
 //! | `hedging.rs` | hedging: a second load if the first takes much longer than usual |
 //! | `key_lock.rs` | the lock under which entries are written |
 //! | `new_entry.rs` | from options and a value to an entry |
@@ -25,7 +25,7 @@
 //! | `write_targets.rs` | writes that have not invalidated all their targets yet |
 //! | `doubt.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
-//! | `unsent.rs` | waits until everything is sent, also when the process ends |
+//! | `unsent.rs` | waits until everything is sent, also when the process exits |
 //! | `second_tier/` | values that several processes share |
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs` | cached calls inside loaders |
@@ -258,7 +258,7 @@ impl Engine {
         self.config.lease.as_ref().is_none_or(|lease| lease.is_valid())
     }
 
-    /// Notes the arrival of a call that found no value.
+    /// Captures the arrival of a call that found no value.
     ///
     /// Without a lease, the cache may have missed invalidations. So their number proves nothing about the
     /// loads of others, and the call must load by itself. The number is read after the lease was checked,
@@ -351,8 +351,8 @@ impl Engine {
 
     /// The read stamp of a source that is about to be read.
     ///
-    /// Take it after the cells of the entry and before reading the source. Then every later invalidation of
-    /// the tags has a higher number than the stamp, and is found in the cells.
+    /// Take it after the entry's tag versions and before reading the source. Then every later invalidation of
+    /// the tags has a higher number than the stamp, and shows in those versions.
     #[inline]
     pub(crate) fn read_stamp(&self) -> ReadStamp {
         ReadStamp { stamp: self.validity.seq(), reading: next_id(), at: self.now() }

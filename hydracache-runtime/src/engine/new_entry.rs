@@ -1,4 +1,4 @@
-//! New entries: validates options, takes the cells of the tags, and computes expiry and weight.
+//! New entries: validates options, takes the tag versions, and computes expiry and weight.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::time::clock::Tick;
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
 const ENTRY_OVERHEAD: usize = 240;
 
-/// Estimated memory of a tag besides its text: about 110 bytes if one entry has it, and 8 if many do.
+/// Estimated memory of a tag besides its name: about 110 bytes if one entry has it, and 8 if many do.
 const TAG_OVERHEAD: usize = 64;
 
 /// Default weight of an outcome without a value, such as a cached error, in bytes.
@@ -28,7 +28,7 @@ const MAX_TTL: Duration = Duration::from_nanos(u64::MAX / 2);
 /// The highest jitter, in percent of the time to live.
 const MAX_JITTER: u8 = 50;
 
-/// A validated description of an entry: its cells and settings.
+/// A validated description of an entry: its tag versions and settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct EntrySpec {
     pub(crate) cells: Cells,
@@ -81,7 +81,7 @@ pub(crate) enum Inherits {
 }
 
 impl Engine {
-    /// Validates options and takes the cells of their tags. Take the read stamp after this call.
+    /// Validates options and takes their tag versions. Take the read stamp after this call.
     pub(crate) fn spec(
         &self,
         options: &CacheOptions,

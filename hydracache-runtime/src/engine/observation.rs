@@ -24,7 +24,7 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 /// The estimate for a cache with a custom store, whose capacity is unknown.
 const TYPICAL_CAPACITY: u64 = 10_000;
 
-/// The longest error text that is recorded, in characters.
+/// The longest error message that is recorded, in characters.
 const MAX_ERROR_CHARS: usize = 300;
 
 impl Engine {
@@ -106,7 +106,7 @@ impl Engine {
         self.emit(kind, CacheEventOrigin::Local, key.as_str(), entry);
     }
 
-    /// Records accesses to all keys whose hash has an upper half below `threshold`. 0 ends this.
+    /// Records accesses to all keys whose hash has an upper half below `threshold`. 0 turns this off.
     pub(crate) fn sample_below(&self, threshold: u32) {
         self.events.sample_below(threshold);
         if threshold > 0 {
@@ -145,7 +145,7 @@ impl Engine {
         recorder.misses.push(|| Missed { key: key.to_owned(), at: now, reason, broken });
     }
 
-    /// What has ended the last value of a key that was ended, if its loader had read it.
+    /// The dependency that invalidated the last value of a key, if there is one.
     pub(crate) fn broken_dependency(&self, key: KeyRef<'_>) -> Option<Name> {
         match self.memory.store().peek(key).filter(|entry| !self.validity.is_valid(entry)) {
             Some(entry) => self.broken_of(&entry),

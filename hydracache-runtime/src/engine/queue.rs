@@ -1,4 +1,4 @@
-//! Loads that still queue for a connection. They end when no caller waits for them any more.
+//! Loads that still queue for a connection. They are cancelled when their last caller leaves.
 //!
 //! A load that has begun its work continues without a caller, because its value will be cached. A load
 //! without a connection has done nothing yet. If it continued, the queue of a busy pool would consist of
@@ -10,7 +10,7 @@ use super::claim::Claim;
 use super::frame::parent;
 use crate::sync::{Arc, Ordering};
 
-/// A caller that waits for a claim. Dropping it ends the waiting.
+/// A caller that waits for a claim. Dropping it unregisters it.
 pub(crate) struct Waiter(Arc<Claim>);
 
 impl Waiter {

@@ -69,12 +69,12 @@ pub(crate) enum FlightStart {
     Found(Arc<Entry>),
     /// The key is being loaded. The caller waits.
     Joined(Arc<Claim>),
-    /// The caller is the leader of its own claim. It must end it with an [`Ending`].
+    /// The caller is the leader of its own claim. It must complete it with an [`Ending`].
     Leads,
 }
 
-/// Ends a claim that has begun, if its call panics before it becomes the leader: the destructor of a
-/// displaced value may.
+/// Releases a started claim if its call panics before it becomes the leader, as when it drops a displaced
+/// value.
 struct WithoutLeader<'a>(&'a Arc<Claim>);
 
 impl Drop for WithoutLeader<'_> {
@@ -102,7 +102,7 @@ impl Engine {
 
     /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
     ///
-    /// The cells of `own` must be taken before this call, because it takes the read stamp. See
+    /// The tag versions of `own` must be taken before this call, because it takes the read stamp. See
     /// [`read_stamp`](Self::read_stamp).
     ///
     /// # Panics
@@ -115,7 +115,7 @@ impl Engine {
             if request.joins
                 && let Some(claim) = self.joinable(shard, own, request, now)
             {
-                // Under the lock, so that the leader finds the flight when its claim has ended.
+                // Under the lock, so that the leader finds the flight when it completes its claim.
                 claim.flight();
                 return FlightStart::Joined(claim);
             }
@@ -170,7 +170,7 @@ impl Engine {
         joinable.then(|| Arc::clone(claim))
     }
 
-    /// The value that another load has stored, for a caller that waits for a claim with rivals.
+    /// The value that a concurrent load has stored, for a caller that waits for another one.
     pub(crate) fn stored_by_rival(&self, own: &Claim, request: &FlightRequest) -> Option<Arc<Entry>> {
         let now = self.now();
         self.locked(own.key.as_ref(), |_, displaced| self.just_stored(own, request, now, displaced))

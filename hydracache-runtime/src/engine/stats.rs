@@ -20,7 +20,7 @@ pub(super) struct Tally {
 }
 
 impl Engine {
-    /// Raises a counter of the cache and, if `function` is set, of an annotated function.
+    /// Increments a counter of the cache and, if `function` is set, of an annotated function.
     ///
     /// Call it before the event is published: a subscriber that receives an event must find it counted.
     #[inline]

@@ -78,7 +78,7 @@ impl State {
 }
 
 impl Engine {
-    /// Removes all dead entries and unused tag cells. Returns the number of removed entries. O(entries +
+    /// Removes all dead entries and unused tag versions. Returns the number of removed entries. O(entries +
     /// tags).
     pub(crate) fn sweep(&self) -> u64 {
         self.end_doubts();

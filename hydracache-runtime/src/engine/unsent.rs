@@ -73,7 +73,7 @@ impl Engine {
 }
 
 impl Unsent {
-    /// Counts `task` as unsent from now on, until it ends or is dropped.
+    /// Counts `task` as unsent from now on, until it returns or is dropped.
     pub(crate) fn count<F: Future>(self: &Arc<Self>, task: F) -> impl Future<Output = F::Output> + use<F> {
         let mut tasks = self.tasks.lock();
         let sending = Sending(Arc::clone(self), tasks.next);
@@ -128,7 +128,7 @@ pub(crate) async fn drain_process(timeout: Duration) -> CacheResult<()> {
 }
 
 async fn drain(all: &[Arc<Unsent>], timeout: Duration) -> CacheResult<()> {
-    // The process may end before they are due.
+    // The process may exit before they are due.
     all.iter().filter_map(|unsent| unsent.engine.upgrade()).for_each(|engine| engine.repeat_doubts_early());
     if first_of(join_all(all.iter().map(|unsent| unsent.sent())), system_sleep(timeout)).await.is_some() {
         return Ok(());

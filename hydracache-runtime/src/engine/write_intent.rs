@@ -11,7 +11,7 @@ use crate::key::StoreKey;
 use crate::nested::Written;
 use crate::sync::Arc;
 
-/// An open write intent. End it with [`Engine::close_intent`], [`Engine::cancel_intent`] or
+/// An open write intent. Finish it with [`Engine::close_intent`], [`Engine::cancel_intent`] or
 /// [`Engine::give_up`].
 #[derive(Debug)]
 pub(crate) struct Intent {

@@ -24,7 +24,7 @@ use crate::tag::{Cells, forms, in_db};
 /// What a write is going to invalidate, in whichever cache.
 #[derive(Debug)]
 pub(crate) enum Target {
-    /// A key or its first segments, without the version.
+    /// A key or key prefix, without the version.
     Keys(String),
     Tag(String),
     /// The start of a tag whose rest depends on the result.
@@ -51,7 +51,8 @@ impl Target {
             (Self::Tag(tag), Kind::Tag) => tag == text,
             (Self::Tag(tag), Kind::TagFamily) => family(tag) == text,
             (Self::Tags(start), Kind::Tag) => {
-                // A `DbCache` puts its namespace before a tag, and the tag of a row also ends its lists.
+                // A `DbCache` puts its namespace before a tag, and the tag of a row also invalidates its
+                // lists.
                 forms::may_start_with(text, start)
                     || in_db(text)
                         .is_some_and(|tag| forms::may_start_with(tag, start) || tag.starts_with("%list:"))

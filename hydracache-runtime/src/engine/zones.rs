@@ -8,14 +8,14 @@ use crate::key::zones::{TAG, may_have_time, without_zones};
 use crate::sync::PlainMutex;
 use crate::tag::Cells;
 
-/// Raising a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
+/// Bumping a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
 #[derive(Debug, Default)]
 pub(super) struct Zones(PlainMutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
     are_in_use: bool,
-    /// The number of the last write that has raised no tag. A fill may have read its source before.
+    /// The number of the last write that bumped no tag. A fill may have read its source before.
     last_spared: u64,
 }
 

@@ -198,7 +198,7 @@ impl CacheOptions {
     }
 
     /// Lets the entry expire with the first cached value that its loader has read, if that is before its own
-    /// time to live ends. Otherwise the two add up. An entry that states no time to live does this by default.
+    /// expiry. Otherwise the two add up. An entry that states no time to live does this by default.
     ///
     /// ```
     /// # use {hydracache_runtime::CacheOptions, std::time::Duration};
@@ -313,8 +313,8 @@ impl RefreshOptions {
         }
     }
 
-    /// Refresh-ahead: a read this long before the time to live ends starts a load in the background. So a
-    /// value that is in use does not expire. Must be shorter than the time to live.
+    /// Refresh-ahead: a read this long before expiry starts a load in the background. So a value that is in
+    /// use does not expire. Must be shorter than the time to live.
     ///
     /// Without a tokio runtime there is no refresh-ahead.
     pub const fn refresh_ahead(mut self, window: Duration) -> Self {
@@ -341,8 +341,8 @@ impl RefreshOptions {
         self
     }
 
-    /// Stale-while-revalidate: for this long after the time to live has ended, reads return the old value and
-    /// a load runs in the background.
+    /// Stale-while-revalidate: for this long after expiry, reads return the old value and a load runs in the
+    /// background.
     ///
     /// Without a tokio runtime the call runs the loader itself, and returns the old value if that fails.
     pub const fn stale_while_revalidate(mut self, window: Duration) -> Self {
@@ -350,8 +350,7 @@ impl RefreshOptions {
         self
     }
 
-    /// Stale-on-error: if a load fails up to this long after the time to live has ended, the call returns the
-    /// old value.
+    /// Stale-on-error: if a load fails up to this long after expiry, the call returns the old value.
     pub const fn stale_on_loader_error(mut self, window: Duration) -> Self {
         self.stale_on_loader_error = Some(window);
         self
@@ -388,7 +387,7 @@ impl RefreshOptions {
         self
     }
 
-    /// Ends a load that takes longer than this. The caller and all waiters get an error of kind
+    /// Cancels a load that takes longer than this. The caller and all waiters get an error of kind
     /// [`LoadTimeout`](crate::ErrorKind::LoadTimeout), or a stale value if they may use one. Default: no
     /// limit.
     pub const fn load_timeout(mut self, limit: Duration) -> Self {
@@ -399,13 +398,13 @@ impl RefreshOptions {
     /// Waits at most this long in all for the loads of other callers, and then runs the loader itself. Default: the load
     /// timeout, or 30 seconds if there is none.
     ///
-    /// If the other load has a timeout that ends first, the call waits 0.1 seconds longer, to receive its
+    /// If the other load has a timeout that expires first, the call waits 0.1 seconds longer, to receive its
     /// result.
     ///
     /// The call waits less long for a load that takes much longer than loads of the same function usually
     /// take: 8 times as long, and at least one second. If the caller of that load was cancelled, twice the
-    /// usual time is enough, and at least 20 milliseconds; one second until a load has ended. A load that is
-    /// older than this limit is not joined at all. For these reasons, at most 4 loads of one key run at a
+    /// usual time is enough, and at least 20 milliseconds; one second until a load has returned. A load that
+    /// is older than this limit is not joined at all. For these reasons, at most 4 loads of one key run at a
     /// time.
     pub const fn wait_timeout(mut self, limit: Duration) -> Self {
         self.wait_timeout = Some(limit);

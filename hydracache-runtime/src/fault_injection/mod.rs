@@ -12,7 +12,7 @@ crate::__planted_bugs! {
     NoFence,
     /// A read does not check whether the tags of an entry were invalidated.
     NoStampCheck,
-    /// The cell of a tag that returns to use has forgotten the earlier invalidations of that tag.
+    /// The version of a tag that is used again has forgotten the tag's earlier invalidations.
     NoFloor,
     /// A caller that joins a load checks its tags only up to the time it joined.
     JoinerChecksArrival,
@@ -22,28 +22,28 @@ crate::__planted_bugs! {
     ExpireDoesNotBump,
     /// Replaced values are dropped while the lock of their key is held.
     DropUnderLock,
-    /// An invalidation is counted before the tag cell is updated. A reader in between keeps a stale entry as
-    /// verified.
+    /// An invalidation is counted before the tag version is bumped. A reader in between keeps a stale entry
+    /// as verified.
     MarkedBeforeCell,
     /// A bulk call accepts from an older load that a row does not exist.
     OutdatedAbsence,
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
     SilentRival,
-    /// A write raises the version of its key only before it changes the store.
+    /// A write bumps the version of its key only before it changes the store.
     VersionRaisedOnlyBefore,
-    /// A write raises the version of its key only after it has changed the store.
+    /// A write bumps the version of its key only after it has changed the store.
     VersionRaisedOnlyAfter,
-    /// The fronts of threads may keep any number of entries.
+    /// Thread-local caches may keep any number of entries.
     FrontsWithoutLimit,
-    /// A hit in the front of a thread checks neither the time to live nor the refresh windows.
+    /// A thread-local hit checks neither the time to live nor the refresh windows.
     FrontIgnoresTime,
-    /// Functions of all runtimes share their entries in the front of a thread.
+    /// Functions of all runtimes share their entries in the thread-local cache.
     FrontIgnoresRuntime,
     /// A read looks for its value before it checks the lease of the cluster.
     LookupBeforeLease,
     /// A call without a lease joins the loads of others.
     JoinWithoutLease,
-    /// A call notes the number of invalidations before it checks the lease of the cluster.
+    /// A call reads the number of invalidations before it checks the lease of the cluster.
     ArrivalBeforeLease,
     /// Copies of values in a second tier are used although their lease has ended.
     EndlessLease,
@@ -55,29 +55,29 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
-    /// A call asks whether its hit must be seen by others before it notes the version of its key. It may then
-    /// put the entry into the front of its thread although a subscriber wants to know each hit.
+    /// A call checks whether hits are watched before it reads the key version. It may then put the entry into
+    /// the thread-local cache although a subscriber wants every hit.
     WatchedBeforeNoted,
     /// A call claims its key although a value was stored since its look-up.
     ClaimAfterWrite,
-    /// A load asks whether it has a flight before it ends its claim. A caller that joins in between is never
-    /// woken.
+    /// A load asks whether it has a flight before it releases its claim. A caller that joins in between is
+    /// never woken.
     FlightBeforeEnd,
-    /// A hit of a typed view in the front of a thread does not ask whether the view was cleared.
+    /// A thread-local hit of a typed view does not check whether the view was cleared.
     FrontIgnoresView,
     /// An invalidation takes its number while the entries with its tag are still valid.
     NumberBeforeCell,
-    /// A write raises the cells of nested calls before it changes the cache.
+    /// A write bumps the versions of nested calls before it changes the cache.
     RecordedBeforeChange,
     /// A call inside a loader takes its stamp after it has looked.
     StampAfterLook,
     /// Entries that depend on another cache are not checked again after a change there.
     OtherCachesNotTold,
-    /// A call inside a loader may be answered by the front of its thread, which notes nothing.
+    /// A call inside a loader may be answered by the thread-local cache, which tracks nothing.
     LoaderSeesFront,
     /// A waiter takes the value of an older load whose dependency is broken.
     WaiterIgnoresDependencies,
-    /// A family replaces dependencies that are already broken.
+    /// A prefix replaces dependencies that are already broken.
     FamilyForgetsChanges,
     /// An entry is used without the leases of the other caches that it has read.
     OutlastsInnerLease,

@@ -82,7 +82,7 @@ impl<T: MemoryValue, E: 'static> Call<T, E> {
         F: Future + Send + 'static,
     {
         let Ok(runtime) = Handle::try_current() else { return };
-        // The refresh is no part of a loader or a write around the caller.
+        // The refresh is not part of a loader or a write around the caller.
         Frame::EMPTY.in_scope(TaskScope::current()).enter(|| {
             let Some(mut leader) = self.refresh_leader(entry) else { return };
             // The caller already has its value, so a panic of the loader fails only the refresh.
@@ -186,11 +186,11 @@ impl<F: Future + Send + 'static> Drop for Adoptable<F> {
     }
 }
 
-/// Marks a load as one without a caller. `None` if it must end instead: it still queues and nobody waits for
-/// it, or the cache has too many such loads.
+/// Marks a load as one without a caller. `None` if it must be cancelled instead: it still queues and has no
+/// waiter, or the cache has too many such loads.
 fn detach(claims: &[Arc<Claim>]) -> Option<DetachedPlace> {
     let first = &claims[0];
-    // If it has a dismissal, its caller has left earlier, with a stale value. Then the load is a refresh.
+    // If it is already detached, its caller has returned a stale value, and the load is a refresh.
     if first.dismissal().is_none() && queues_for_nobody(claims) {
         first.count(Count::AdoptedEnded);
         return None;

@@ -1,4 +1,4 @@
-//! A call inside a loader that runs without the cache. The loader gets its record all the same.
+//! A call inside a loader that runs without the cache. The loader still gets its record.
 
 use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;

@@ -25,7 +25,7 @@ pub struct Sharing<E> {
     pub(crate) share: fn(&E) -> Option<SharedError>,
     pub(crate) unshare: fn(&SharedError) -> Option<E>,
     pub(crate) carry: Option<fn(LoadError) -> E>,
-    /// The text of an error, for operators. `None` if `E` cannot be printed.
+    /// The error message, for operators. `None` if `E` cannot be printed.
     pub(crate) print: Option<fn(&E) -> String>,
     /// Which errors allow a stale value. `None`: all.
     pub(crate) stale_if: Option<fn(&E) -> bool>,
@@ -97,7 +97,7 @@ fn print<E: Display>(error: &E) -> String {
 
 /// Selected if `E` can be printed.
 pub trait PrintError<E> {
-    /// The same, with the text of errors.
+    /// The same, with error messages.
     fn printed(self) -> Sharing<E>;
 }
 

@@ -20,7 +20,7 @@ pub(crate) struct KeyOps<'a> {
     pub(crate) version: u32,
 }
 
-/// The namespace of new entries. Its cell is looked up when it is needed.
+/// The namespace of new entries. Its version is looked up on demand.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Namespace<'a> {
     None,
@@ -119,7 +119,7 @@ impl<'a> KeyOps<'a> {
         entry
     }
 
-    /// Notes a read for the loader around it.
+    /// Tracks a read for the enclosing loader.
     pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
         self.engine.note_key(stamp, key.as_str(), Some(entry));
         // For the reason given at `is_cleared`.

@@ -72,7 +72,7 @@ pub(crate) struct Loading<F> {
 }
 
 impl<F: Future> Loading<F> {
-    /// A poll that the next one follows at once. That one is left out: a loader that yields would never let
+    /// Polls once, and skips the poll that follows at once. Otherwise a loader that yields would not let
     /// other tasks run.
     #[inline]
     pub(super) fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<F::Output> {

@@ -31,10 +31,10 @@ impl Looked {
         self.found.is_none().then_some(self.noted)
     }
 
-    /// The entry of a hit, if the call should offer it to the front of its thread.
+    /// The entry of a hit, if the call should offer it to the thread-local cache.
     ///
-    /// Hits there do not ask whether somebody watches them. So nothing is offered while that is the case, and
-    /// the fronts are voided when it begins.
+    /// Hits there are not reported. So nothing is offered while hits are watched, and the thread-local caches
+    /// are cleared when watching starts.
     #[inline]
     pub(crate) fn for_front<T>(
         &self,

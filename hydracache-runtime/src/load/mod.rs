@@ -1,8 +1,9 @@
 //! A call from top to bottom: [`look_up`], [`decide`], claim, load, [`commit`].
 //!
-//! A call first asks the cache of its thread (`memory/front`), where most hits end. Annotated functions then
-//! come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a miss
-//! they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] takes it from there.
+//! A call first asks the thread-local cache (`memory/front`), which serves most hits. Annotated functions
+//! then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a
+//! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] takes it from
+//! there.
 //!
 //! | question | read |
 //! |---|---|
@@ -134,7 +135,7 @@ enum Begun<T, E, L, F> {
 /// Steps 3 to 5 in an async task. `keep` wraps [`Leader::run`] for a load that has to wait, and so decides
 /// what happens to it if the caller gives up.
 ///
-/// This is the short way: nobody else wants the key, and the loader returns in its first poll. All other
+/// This is the fast path: nobody else wants the key, and the loader returns in its first poll. All other
 /// calls go on in [`wait_and_load`], which is boxed so that the future of the caller stays small.
 #[inline]
 pub(crate) fn run<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Output = Answer<T, E>>>(

@@ -1,4 +1,4 @@
-//! Tasks of tokio that stay a part of their caller.
+//! Tokio tasks that inherit their caller's context.
 
 use tokio::task::JoinHandle;
 
@@ -10,7 +10,7 @@ use crate::engine::{InScope, TaskScope, tracked, tracked_sync};
 /// - Inside an annotated write, they read the new values back.
 /// - They use the caches of the caller's [`Runtime::scope`](crate::Runtime::scope).
 ///
-/// The first two hold until the loader or the write has ended. Dropping the handle does not cancel the task.
+/// The first two hold until the loader or the write returns. Dropping the handle does not cancel the task.
 ///
 /// # Panics
 ///

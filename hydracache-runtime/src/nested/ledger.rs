@@ -1,4 +1,4 @@
-//! [`Ledger`]: the cells of a cache that only nested calls need.
+//! [`Ledger`]: the key version table: versions that only nested calls need.
 
 use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -11,7 +11,7 @@ use crate::sync::{Arc, Ordering, PlainMutex};
 use crate::tag::{TagCell, TagTable};
 use crate::time::clock::{Clock, Tick};
 
-/// What a cell stands for. Nodes send the position of a variant, so add new ones at the end.
+/// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Kind {
     Flush,
@@ -58,12 +58,12 @@ pub(crate) trait Dependent: Send + Sync {
     fn check_again(&self);
 }
 
-/// The first segment of a key or tag. All that have only one segment are one family.
+/// The first segment of a key or tag. All that have only one segment share the empty prefix.
 pub(crate) fn family(text: &str) -> &str {
     text.split_once(':').map_or("", |(first, _)| first)
 }
 
-/// The names of the flush and of [`Kind::Anything`] among the families, which contain no `:`.
+/// The names of the flush and of [`Kind::Anything`] among the prefixes, which contain no `:`.
 const FLUSH: &str = ":flush";
 const ANYTHING: &str = ":anything";
 
@@ -111,7 +111,7 @@ impl Ledger {
         Tick::of(&*self.clock)
     }
 
-    /// The cell of a name. Tags and namespaces have theirs elsewhere, so they get that of all changes.
+    /// The version of a name. Those of tags and namespaces are not here, so they get that of all changes.
     pub(crate) fn cell(&self, kind: Kind, text: &str) -> Arc<TagCell> {
         match kind {
             Kind::Flush => Arc::clone(&self.flush),
@@ -123,9 +123,9 @@ impl Ledger {
         }
     }
 
-    /// Raises the cells of a change that has happened. Returns whether something may depend on it.
+    /// Bumps the versions after a change. Returns whether something may depend on it.
     ///
-    /// Each cell gets a new `number`, the most exact one first. So a reader that replaces a cell by a wider
+    /// Each version gets a new `number`, the narrowest first. So a reader that replaces a version by a wider
     /// one sees the change in one of the two.
     pub(crate) fn record(&self, written: Written<'_>, number: impl Fn() -> u64 + Copy) -> bool {
         let mut matters = true;
@@ -182,7 +182,7 @@ impl Ledger {
         count == SELF_INVALIDATIONS
     }
 
-    /// Releases the cells of keys, because the cache is gone.
+    /// Releases the key versions, because the cache is gone.
     pub(crate) fn close(&self) {
         self.is_closed.store(true, Ordering::Release);
         self.keys.clear();
@@ -192,7 +192,7 @@ impl Ledger {
         self.is_closed.load(Ordering::Acquire)
     }
 
-    /// Removes the cells on which nothing depends.
+    /// Removes the versions on which nothing depends.
     pub(crate) fn prune(&self) {
         [&self.keys, &self.rewritten_keys, &self.key_families, &self.tag_families]
             .into_iter()

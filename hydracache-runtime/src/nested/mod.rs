@@ -1,19 +1,19 @@
 //! Nested calls: an entry depends on what its loader has read. `engine/nested` connects this to a cache.
 //!
-//! A *dependency* is a cell with a stamp. It holds until the cell is raised above that stamp. Tags and
-//! namespaces have cells anyway. A [`Ledger`] has those of keys, from the moment in which a loader first
-//! reads the cache. Each dependency has its own stamp, so they work between caches.
+//! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. Tags and
+//! namespaces always have versions. A [`Ledger`] holds those of keys, once a loader has read the cache. Each
+//! dependency has its own stamp, so they work between caches.
 //!
-//! 1. **A writer changes the cache, then takes a number and raises the cell.** Nothing leads from a cell to
-//!    the entries that depend on it, so this takes constant time.
-//! 2. **A call inside a loader takes its stamp, then looks.** It notes its key, and the cells and
+//! 1. **A writer changes the cache, then takes a number and bumps the version.** A version does not point to
+//!    its dependents, so this takes constant time.
+//! 2. **A call inside a loader takes its stamp, then looks.** It tracks its key, and the versions and
 //!    dependencies of the entry. So the set is flat, and keeps no inner value alive.
 //! 3. **An entry is valid while all its dependencies hold.** Hits remember the answer until the next
 //!    invalidation in one of these caches.
-//! 4. **A loader sees no front.** So hits in a front need not ask whether they are inside a loader.
+//! 4. **A loader skips the thread-local cache.** So hits there need not check whether they are in a loader.
 //! 5. **Every outcome has a record**, also an error, an absence and a bypassed call. A waiter takes none
 //!    with a broken dependency, unless that load began after its arrival.
-//! 6. **An entry has few dependencies.** Too many are replaced by their *family*: all keys, or all tags, with
+//! 6. **An entry has few dependencies.** Too many are replaced by their *prefix*: all keys, or all tags, with
 //!    the same first segment.
 //! 7. **An entry is used only under the leases of what it has read**, those of a second tier or of a cluster.
 //! 8. **A value takes the names of its dependencies along** to the second tier and to other nodes, or stays

@@ -14,7 +14,7 @@ use crate::key::StoreKey;
 use crate::sync::{Arc, PlainMutex};
 
 /// A load is a part of a recursion if this many loads of its function are around it. Fewer may be a
-/// coincidence: keys that are written by hand count as one function if their first segment is the same.
+/// coincidence: keys of the manual API count as one function if they have the same first segment.
 const DEEP: u8 = 3;
 
 /// The functions whose loaders are around a load. Its own function is the last one.
@@ -22,7 +22,7 @@ pub(crate) struct Recursions<V>(SmallVec<[Level<V>; 2]>);
 
 #[derive(Clone)]
 struct Level<V> {
-    /// The id of the cache, and the family of the keys.
+    /// The id of the cache, and the key prefix.
     function: (u64, SmolStr),
     around: u8,
     kept: Arc<PlainMutex<Option<Kept<V>>>>,
@@ -45,7 +45,7 @@ impl<V: Clone> Recursions<V> {
             Some(level) => Level { around: level.around.saturating_add(1), ..level },
             None => Level { function, around: 0, kept: Arc::default() },
         };
-        // If each level has a family of its own, the list would grow with the depth.
+        // If each level has its own prefix, the list would grow with the depth.
         levels.truncate(16);
         levels.push(own);
         Self(levels)

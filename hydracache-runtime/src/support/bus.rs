@@ -34,7 +34,7 @@ impl CacheInvalidationReceiver for TaskReceiver {
     }
 }
 
-/// The bytes as text, for transports that carry only text.
+/// The bytes as a string, for transports that carry only text.
 pub fn to_hex(bytes: &[u8]) -> String {
     let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()

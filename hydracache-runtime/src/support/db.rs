@@ -69,7 +69,7 @@ pub fn begin<V: MemoryValue>(
     view::start(view, key, request)
 }
 
-/// Notes that a cache has a namespace of query results. Returns the begin of its tags.
+/// Registers a namespace of query results in a cache. Returns the prefix of its tags.
 pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
     cache.engine.db_namespaces.lock().insert(namespace.to_owned());
     crate::functions::db_tags::prefix(namespace)
@@ -164,8 +164,8 @@ pub fn request(cache: &HydraCache, what: CacheInvalidation) -> WriteReceipt {
     cache.engine.request(what, Initiator::here())
 }
 
-/// Publishes an invalidation in a further way, and makes its receipt wait for that. `publish` runs in the
-/// tokio runtime of the caller, whether or not the receipt is awaited.
+/// Publishes an invalidation on an additional channel, and makes its receipt wait for that. `publish` runs in
+/// the tokio runtime of the caller, whether or not the receipt is awaited.
 pub fn publish_too<T>(
     cache: &HydraCache,
     applied: WriteReceipt<T>,
@@ -182,8 +182,8 @@ where
     Adoptable::new(&cache.engine, work, Vec::new())
 }
 
-/// Runs a part of a loader in which it queues for a connection. A load that queues ends when no caller waits
-/// for it any more. Later parts of the loader continue without callers.
+/// Runs a part of a loader in which it queues for a connection. A queued load is cancelled when its last
+/// caller leaves. Later parts of the loader continue without callers.
 ///
 /// `is_queued` is asked each time the part has to wait. Pass `|| true` if the part does nothing else than
 /// queue.

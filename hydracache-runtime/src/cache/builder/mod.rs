@@ -223,8 +223,8 @@ impl LocalBuilder {
 
     /// Sets how many loads may continue in the background after their callers were cancelled (default 256).
     ///
-    /// Such a load still stores its value, and callers that wait for it get it. Above the limit, a load ends
-    /// together with its caller. With 0, all do. A bulk load counts as one. `detached_loads` of
+    /// Such a load still stores its value, and callers that wait for it get it. Above the limit, a load is
+    /// cancelled with its caller. With 0, all are. A bulk load counts as one. `detached_loads` of
     /// [`diagnostics`](crate::HydraCache::diagnostics) shows how many are running.
     pub fn max_detached_loads(mut self, loads: u64) -> Self {
         self.max_detached_loads = loads;

@@ -1,5 +1,4 @@
-//! Calls by hand and the front of the thread (`memory/front`): a hit without a hash of the text, and without
-//! a lock.
+//! The manual API and the thread-local cache (`memory/front`): a hit without the store's hash or a lock.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
@@ -14,7 +13,7 @@ use crate::load::Looked;
 use crate::memory::{FoundInFront, Front, Quota, ThisThread};
 
 impl KeyOps<'_> {
-    /// The fresh value of a key in the front of this thread. Counts a hit, but no miss.
+    /// The fresh value of a key in the thread-local cache. Counts a hit, but no miss.
     #[inline(always)]
     pub(crate) fn in_front<'t, T: 'static>(
         &self,
@@ -65,7 +64,7 @@ impl KeyOps<'_> {
         self.find(front, quota, key.parts())
     }
 
-    /// Offers the entry of a hit in the store to the front.
+    /// Offers the entry of a hit in the store to the thread-local cache.
     #[inline]
     pub(super) fn offer<T>(&self, key: KeyRef<'_>, looked: &Looked, format: &ValueFormat<T>) {
         let memory = &self.engine.memory;

@@ -1,4 +1,4 @@
-//! From the text of a caller to the key that is stored.
+//! Converts a caller's string to the stored key.
 
 use super::{KeyOps, Namespace};
 use crate::error::CacheResult;

@@ -64,7 +64,7 @@ impl KeyOps<'_> {
         self.get_in_store(text, format, take)
     }
 
-    /// As [`get`](Self::get), without asking the front.
+    /// As [`get`](Self::get), without the thread-local cache.
     pub(crate) fn get_in_store<T: Send + Sync + 'static, R>(
         &self,
         text: &str,

@@ -34,7 +34,7 @@ pub(crate) fn found<T: Clone + Send + Sync + 'static, V: CacheView<T>>(view: &V,
     view.with_key(key, |ops, text| ops.found(text, &view.format(), &LoadPolicy::NONE, |_| true))
 }
 
-/// As [`found`], in the front of this thread only.
+/// As [`found`], in the thread-local cache only.
 #[allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 #[inline(always)]
 pub(crate) fn in_front<'t, T: 'static, V: CacheView<T>>(

@@ -23,12 +23,12 @@ impl KeyOps<'_> {
         self.end(text, |key| self.engine.remove(key, by), CacheInvalidation::Key)
     }
 
-    /// Ends the time to live of a key. Returns `true` if a read would have returned its value.
+    /// Expires a key. Returns `true` if a read would have returned its value.
     pub(crate) fn expire(&self, text: &str, by: Initiator<'_>) -> WriteReceipt<bool> {
         self.end(text, |key| self.engine.expire(key, by), CacheInvalidation::Expire)
     }
 
-    /// Ends the entry of a key, and tells the other caches.
+    /// Removes or expires a key, and tells the other caches.
     fn end(
         &self,
         text: &str,
@@ -116,8 +116,8 @@ impl KeyOps<'_> {
         let text = key.as_str();
         self.engine.remove_other_zones(text, Initiator::Caller);
         let entry = self.spec(text, options).and_then(|spec| {
-            // The read stamp is taken after the cells (in `spec`) and before the value is encoded. So any
-            // later invalidation applies to this value.
+            // The read stamp is taken after the tag versions (in `spec`) and before the value is encoded. So
+            // any later invalidation applies to this value.
             self.entry(text, new, self.engine.read_stamp(), spec)
         });
         match entry {
@@ -250,8 +250,8 @@ impl KeyOps<'_> {
         options: &CacheOptions,
         new: Unfinished,
     ) -> CacheResult<bool> {
-        // Here the cells are taken after the read stamp. That is safe: an invalidation in between is recorded
-        // in the cell, or in the memory of the tag table from which a new cell starts.
+        // Here the tag versions are taken after the read stamp. That is safe: an invalidation in between is
+        // recorded in the version, or in the tag table's history, from which a new version starts.
         let spec = self.spec(key.as_str(), options);
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
             Ok(entry) => Ok(!is_outdated_by_own_write(key.as_str(), &entry) && self.engine.fill(key, entry)),

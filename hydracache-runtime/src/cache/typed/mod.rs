@@ -52,7 +52,7 @@ pub struct TypedCache<T> {
 struct ViewNamespace {
     /// As it was passed, not escaped.
     name: Box<str>,
-    /// The cell of the escaped name.
+    /// The version of the escaped name.
     cell: Arc<TagCell>,
     /// The start of all keys: the escaped name and a colon.
     prefix: Box<str>,

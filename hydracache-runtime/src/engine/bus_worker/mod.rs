@@ -3,7 +3,7 @@
 //!
 //! The thread has its own small tokio runtime for transports that need one. So a cache with a bus can be
 //! built anywhere. The thread holds the cache weakly. After the cache was dropped, it sends the remaining
-//! messages and values, and ends. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
+//! messages and values, and exits. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
 //!
 //! Known limits:
 //!
@@ -48,7 +48,7 @@ const MAX_TIER_RETRY_DELAY: Duration = Duration::from_millis(250);
 /// How long the thread of a dropped cache waits for the bus to accept a message.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The cache's side of the connection. Dropping it ends the thread.
+/// The cache's side of the connection. Dropping it stops the thread.
 #[derive(Debug)]
 pub(super) struct Link {
     queue: Arc<PublishQueue>,

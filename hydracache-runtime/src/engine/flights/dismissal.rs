@@ -6,7 +6,7 @@ use event_listener::EventListener;
 
 use crate::sync::{Arc, AtomicBool, Event, Ordering};
 
-/// Ends a load without a caller. All claims of a bulk load share one.
+/// Cancels a load without a caller. All claims of a bulk load share one.
 pub(crate) struct Dismissal {
     /// The load had a caller, which was cancelled. A background refresh never had one.
     pub(crate) caller_left: bool,
@@ -25,13 +25,13 @@ impl Dismissal {
         Arc::new(Self { caller_left, dismissed: AtomicBool::new(false), event: Event::new() })
     }
 
-    /// Ends the load. Do not call it under a lock, because it wakes a task.
+    /// Cancels the load. Do not call it under a lock, because it wakes a task.
     pub(crate) fn dismiss(&self) {
         self.dismissed.store(true, Ordering::Release);
         self.wake();
     }
 
-    /// Makes the load check whether it must end. Do not call it under a lock, because it wakes a task.
+    /// Makes the load check whether it must stop. Do not call it under a lock, because it wakes a task.
     pub(crate) fn wake(&self) {
         self.event.notify(usize::MAX);
     }
@@ -40,7 +40,7 @@ impl Dismissal {
         self.dismissed.load(Ordering::Acquire)
     }
 
-    /// Wakes when the load is dismissed or no longer has waiters. Check both after this call.
+    /// Wakes when the load is cancelled or no longer has waiters. Check both after this call.
     pub(crate) fn listen(&self) -> EventListener {
         self.event.listen()
     }

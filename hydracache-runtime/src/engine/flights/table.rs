@@ -1,7 +1,7 @@
 //! The flight table: which keys are being loaded, and since when loads must not be stored any more.
 //!
 //! A write to a key (put, remove, expire) must win over a load that read the source earlier. So every key
-//! that is being loaded has a [`Slot`] with an epoch. A write raises the epoch, and a load is stored only if
+//! that is being loaded has a [`Slot`] with an epoch. A write bumps the epoch, and a load is stored only if
 //! the epoch is still the one in which it began.
 
 use hashbrown::HashTable;
@@ -32,7 +32,7 @@ pub(crate) struct Shard<C> {
 #[derive(Debug)]
 pub(crate) struct Slot<C> {
     key: StoreKey,
-    /// Raised by every write to the key.
+    /// Bumped by every write to the key.
     pub(crate) epoch: u64,
     /// Loads and write intents.
     users: u32,

@@ -38,7 +38,7 @@ impl Dependent for Engine {
 }
 
 impl Drop for Engine {
-    /// Entries of other caches may keep the ledger.
+    /// Entries of other caches may keep the key version table alive.
     fn drop(&mut self) {
         if let Some(ledger) = self.ledger.get().filter(|_| !std::thread::panicking() && !self.has_bus()) {
             ledger.close();

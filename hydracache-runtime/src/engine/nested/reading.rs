@@ -1,4 +1,4 @@
-//! Rule 2: what a call inside a loader notes. Outside a loader, all of this does nothing.
+//! Rule 2: what a call inside a loader tracks. Outside a loader, all of this does nothing.
 
 use std::sync::atomic::{Ordering, fence};
 
@@ -17,7 +17,7 @@ pub(super) fn note(work: impl FnOnce(&mut Dependencies)) {
     with_reads(|reads| reads.note(work));
 }
 
-/// Notes that the call returns a stale value.
+/// Tracks that the call returns a stale value.
 pub(crate) fn note_stale(entry: &Entry) {
     note(|all| all.add_stale(entry.is_expired_by_hand()));
 }
@@ -28,13 +28,13 @@ impl Engine {
     pub(crate) fn begin_read(&self) -> Option<u64> {
         is_tracked().then(|| {
             self.ledger();
-            // Either a writer finds the ledger, or this read finds its change.
+            // Either a writer sees the key version table, or this read sees its change.
             fence(Ordering::SeqCst);
             self.validity.seq()
         })
     }
 
-    /// Notes a key, and the entry that it had.
+    /// Tracks a key and the entry that it had.
     pub(crate) fn note_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
         let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
         let ledger = self.ledger();
@@ -64,7 +64,7 @@ impl Engine {
         }
     }
 
-    /// Notes all keys of a function, for a call whose key is not known.
+    /// Tracks all keys of a function, for a call whose key is not known.
     pub(crate) fn note_any_key(&self, stamp: u64, namespace: &str) {
         let (ledger, name) = (self.ledger(), without_version(namespace));
         note(|all| {
@@ -73,7 +73,7 @@ impl Engine {
         });
     }
 
-    /// Notes the entry of a key that was noted before.
+    /// Tracks the entry of an already tracked key.
     #[inline]
     pub(crate) fn note_entry(&self, key: &str, entry: &Entry) {
         note(|all| {
@@ -82,7 +82,7 @@ impl Engine {
         });
     }
 
-    /// Notes an entry that the loader stores itself, if it has found the key absent.
+    /// Tracks an entry that the loader stores itself, if it has found the key absent.
     pub(in crate::engine) fn note_own_entry(&self, key: &str, entry: &Entry) {
         if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get())
             && reads.fills_absent(ledger, &without_version(key))
@@ -105,7 +105,7 @@ impl Engine {
         reads.seal()
     }
 
-    /// Notes the tags and the namespace of a key that was noted before.
+    /// Tracks the tags and the namespace of an already tracked key.
     pub(crate) fn note_cells(&self, stamp: u64, key: &str, cells: &Cells) {
         note(|all| {
             all.of_cache(self.ledger()).add_cells(cells, stamp);
@@ -113,7 +113,7 @@ impl Engine {
         });
     }
 
-    /// Notes a read that did not ask the second tier, which therefore will not report its changes.
+    /// Tracks a read that skipped the second tier, which therefore will not report its changes.
     pub(crate) fn note_unreported(&self) {
         note(|all| {
             if let Some(near) = self.near(self.now(), &CopyUse::Once, Some(SeenMarkers::default())) {

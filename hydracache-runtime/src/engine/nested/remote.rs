@@ -1,7 +1,7 @@
 //! Rule 8: dependencies by name, for values from the second tier and from the owner of a key.
 //!
-//! The cells remember changes while nothing depends on them. So a name that is learned late counts from the
-//! read stamp of its load, as a tag does that depends on the value.
+//! Versions remember changes while nothing depends on them. So a name that is learned late counts from the
+//! read stamp of its load, like a tag that is computed from the value.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -27,7 +27,7 @@ struct Sent {
 }
 
 impl Engine {
-    /// Describes the one call that was noted in `reads`, for another node.
+    /// Describes the one call tracked in `reads`, for another node.
     pub(crate) fn dependencies_for_peer(&self, reads: &Reads) -> Bytes {
         let all = reads.seal();
         let left = Some(all.end(true)).filter(|end| *end != Tick::NEVER).map(|end| end.since(self.now()));
@@ -69,7 +69,7 @@ impl Engine {
 }
 
 impl Claim {
-    /// Notes what the loader in another process has read. `cells` are those of the entry.
+    /// Tracks what the loader in another process has read. `cells` are those of the entry.
     pub(crate) fn add_names(&self, names: &[Name], cells: &Cells) {
         if !self.settings.independent && !planted(PlantedBug::CopyWithoutDependencies) {
             for name in of_others(names, self.key.as_str(), cells) {

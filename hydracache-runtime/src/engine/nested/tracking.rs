@@ -65,7 +65,7 @@ pub fn tracked_sync<R>(calls: impl FnOnce() -> R) -> impl FnOnce() -> R {
     move || Frame::current().with_caller(&caller).enter(calls)
 }
 
-/// Awaits `calls`, and notes what they read in `reads`, or nowhere.
+/// Awaits `calls`, and tracks what they read in `reads`, or nowhere.
 pub(crate) async fn noted_in<F: Future>(reads: Option<Arc<Reads>>, calls: F) -> F::Output {
     let mut calls = pin!(calls);
     poll_fn(|context| Frame::current().tracking_in(reads.as_ref()).enter(|| calls.as_mut().poll(context)))

@@ -65,7 +65,7 @@ impl Answer {
         self.claim.engine.auditor().expect("only a cache with an audit checks answers")
     }
 
-    /// Counts the answer. `is_repeatable`: whether a further run has given the same value, if there was one.
+    /// Counts the answer. `is_repeatable`: whether an additional run, if there was one, gave the same value.
     ///
     /// # Panics
     ///

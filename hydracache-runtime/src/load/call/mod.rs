@@ -51,7 +51,7 @@ pub(crate) struct Call<T, E> {
     counted: bool,
 }
 
-/// How the wait for a key has ended.
+/// The result of waiting for a key.
 pub(in crate::load) enum Step<T, E> {
     Done(Answer<T, E>),
     /// The bulk load of another caller has found no value for the key.

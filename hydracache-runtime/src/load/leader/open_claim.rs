@@ -39,7 +39,7 @@ impl OpenClaim {
         self.emit(CacheEventKind::LoadStarted, None);
     }
 
-    /// Leaves the end of the claim to the caller.
+    /// The caller must then complete the claim.
     #[inline]
     pub(in crate::load) fn close(&mut self) -> StoredBy {
         self.is_finished = true;
@@ -86,8 +86,8 @@ impl OpenClaim {
         self.engine.record_failure(self.counters.as_ref(), &self.key, error);
     }
 
-    /// Starts the back-off after a failed load, if its callers may get a stale value instead. Until it ends,
-    /// they do not load the key.
+    /// Starts the back-off after a failed load, if its callers may get a stale value instead. Until it
+    /// expires, they do not load the key.
     pub(in crate::load) fn back_off(&self) {
         if self.refreshes.is_none() && self.policy.keep() == 0 {
             return;
