@@ -15,7 +15,7 @@ mod places;
 mod recursion;
 mod rules;
 // Does not compile while the future of a bulk function with a boxed error is not `Send`.
-// mod send;
+mod send;
 mod support;
 mod table;
 mod waiting;
