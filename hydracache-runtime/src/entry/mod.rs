@@ -377,7 +377,7 @@ impl Entry {
         if rare.idle != 0 && now >= rare.idle_from() {
             return false;
         }
-        let inner = self.dependencies().map_or(&[][..], |all| all.copies());
+        let inner = self.dependencies().into_iter().flat_map(|all| all.copies());
         let end = rare.near.iter().chain(inner).map(|near| near.end()).min().unwrap_or(Tick::NEVER);
         if let Some(all) = self.dependencies().filter(|all| all.has_other_leases()) {
             return now < end && all.hold_under_leases();

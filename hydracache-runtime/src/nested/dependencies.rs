@@ -75,9 +75,7 @@ impl Dependencies {
     /// Adds the dependencies of a value that was read.
     pub(crate) fn add_all(&mut self, inner: &Self) {
         for theirs in &inner.caches {
-            let own = self.of_cache(&theirs.ledger);
-            theirs.cells.iter().for_each(|one| own.add(one.kind, &one.cell, one.stamp));
-            theirs.copies.iter().for_each(|near| own.add_copy(near));
+            self.of_cache(&theirs.ledger).add_all(theirs);
         }
         self.stale_end = self.stale_end.min(self.at_home(&inner.home().ledger, inner.stale_end));
         self.is_incomplete |= inner.is_incomplete;
@@ -133,7 +131,7 @@ impl Dependencies {
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {
-        self.caches.iter().flat_map(|cache| &cache.cells)
+        self.caches.iter().flat_map(OfCache::all)
     }
 
     /// Whether nothing was invalidated that the entry was made of.
@@ -152,22 +150,24 @@ impl Dependencies {
     }
 
     /// The copies from the second tier of the entry's own cache that were read.
-    pub(crate) fn copies(&self) -> &[Arc<Near>] {
-        &self.home().copies
+    pub(crate) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        self.home().copies()
     }
 
     /// Whether the entry needs leases of other caches.
     pub(crate) fn has_other_leases(&self) -> bool {
         !planted(PlantedBug::OutlastsInnerLease)
-            && self.caches[1..].iter().any(|other| other.ledger.lease.is_some() || !other.copies.is_empty())
+            && self.caches[1..]
+                .iter()
+                .any(|other| other.ledger.lease.is_some() || other.copies().next().is_some())
     }
 
     /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves
     /// only that the invalidations before it have arrived.
     pub(crate) fn hold_under_leases(&self) -> bool {
-        let may_answer = |OfCache { ledger, copies, .. }: &OfCache| {
+        let may_answer = |other @ OfCache { ledger, .. }: &OfCache| {
             ledger.lease.as_ref().is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
-                && copies.iter().map(|near| near.end()).min().is_none_or(|end| ledger.now() < end)
+                && other.copies().map(|near| near.end()).min().is_none_or(|end| ledger.now() < end)
         };
         self.caches[1..].iter().all(may_answer) && self.hold()
     }
@@ -175,7 +175,7 @@ impl Dependencies {
     /// The memory that they keep alive if nothing else does, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         let cells: usize = self.all().map(|one| CELL_BYTES + one.cell.text().len()).sum();
-        let copies: usize = self.caches.iter().flat_map(|cache| &cache.copies).map(|near| near.bytes()).sum();
+        let copies: usize = self.caches.iter().flat_map(OfCache::copies).map(|near| near.bytes()).sum();
         (size_of::<Self>() + cells + copies) as u64
     }
 }

@@ -1,18 +1,28 @@
 //! The dependencies of an entry in one cache, and how their number is limited.
+//!
+//! A small set is copied into each entry that reads it. A large one is shared by reference, so the readers of
+//! a long list do not pay for its rows. A recursion would still check its whole set at each level, which is
+//! quadratic. So only shallow entries may have a large set.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::ledger::{Kind, Ledger, Name, family};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::sync::Arc;
+use crate::sync::{Arc, PlainMutex};
 use crate::tag::{Cells, TagCell};
 use crate::tier::Near;
 
 /// The most dependencies in one cache. The first hit after an invalidation checks them all.
-const MAX_DEPENDENCIES: usize = 256;
+const MAX_DEPENDENCIES: usize = 8_192;
 
-#[derive(Debug)]
+/// The most dependencies that are copied to a reader. A set above its limit is reduced to this size.
+const FEW: usize = 256;
+
+/// The most levels of loaders below an entry with more than [`FEW`] dependencies.
+const MAX_DEPTH: u8 = 8;
+
+#[derive(Debug, Clone)]
 pub(super) struct Dependency {
     pub(super) kind: Kind,
     pub(super) cell: Arc<TagCell>,
@@ -50,17 +60,61 @@ impl Dependency {
     }
 }
 
+/// The cells and copies of a loader that had more than [`FEW`] of them.
+#[derive(Debug)]
+struct Shared {
+    exact: OfCache,
+    /// Its cells in families, for readers above their limit. Computed again after a family has changed.
+    reduced: PlainMutex<Vec<Dependency>>,
+}
+
 #[derive(Debug)]
 pub(crate) struct OfCache {
     pub(super) ledger: Arc<Ledger>,
+    /// Without the shared ones. While the loader runs, all of its own calls are here.
     pub(super) cells: Vec<Dependency>,
     /// The leases of the values that were read, if the cache has a second tier.
-    pub(super) copies: Vec<Arc<Near>>,
+    copies: Vec<Arc<Near>>,
+    shared: Vec<Arc<Shared>>,
+    /// The levels of loaders below this one that have read the cache.
+    depth: u8,
 }
 
 impl OfCache {
     pub(super) fn new(ledger: &Arc<Ledger>) -> Self {
-        Self { ledger: Arc::clone(ledger), cells: Vec::with_capacity(8), copies: Vec::new() }
+        let (ledger, cells) = (Arc::clone(ledger), Vec::with_capacity(8));
+        Self { ledger, cells, copies: Vec::new(), shared: Vec::new(), depth: 0 }
+    }
+
+    fn parts(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.shared.iter().map(|shared| &shared.exact))
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Dependency> {
+        self.parts().flat_map(|part| &part.cells)
+    }
+
+    pub(super) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        self.parts().flat_map(|part| &part.copies)
+    }
+
+    fn len(&self) -> usize {
+        self.parts().map(|part| part.cells.len().max(part.copies.len())).sum()
+    }
+
+    /// Adds the dependencies of a value that was read.
+    pub(super) fn add_all(&mut self, inner: &Self) {
+        self.depth = self.depth.max(inner.depth.saturating_add(1));
+        inner.cells.iter().for_each(|one| self.add(one.kind, &one.cell, one.stamp));
+        inner.copies.iter().for_each(|near| self.add_copy(near));
+        for shared in &inner.shared {
+            if !self.shared.iter().any(|known| Arc::ptr_eq(known, shared)) {
+                self.shared.push(Arc::clone(shared));
+            }
+        }
+        if self.shared.len() > MAX_DEPENDENCIES / FEW {
+            self.reduce_to(FEW);
+        }
     }
 
     #[inline]
@@ -76,8 +130,9 @@ impl OfCache {
     #[inline]
     fn push(&mut self, dependency: Dependency) {
         self.cells.push(dependency);
-        if self.cells.len() > 4 * MAX_DEPENDENCIES {
-            self.compact();
+        if self.cells.len() >= 4 * FEW && self.cells.len() == self.cells.capacity() {
+            self.reduce_to(self.limit());
+            self.cells.reserve(self.cells.len());
         }
     }
 
@@ -98,30 +153,68 @@ impl OfCache {
     }
 
     pub(crate) fn add_copy(&mut self, near: &Arc<Near>) {
-        if !self.copies.iter().any(|known| Arc::ptr_eq(known, near)) {
+        if !self.copies.iter().rev().take(4).any(|known| Arc::ptr_eq(known, near)) {
             self.copies.push(Arc::clone(near));
         }
-        if self.copies.len() > MAX_DEPENDENCIES {
+        if self.copies.len() > 2 * MAX_DEPENDENCIES {
+            self.reduce_to(self.limit());
+        }
+    }
+
+    fn limit(&self) -> usize {
+        if self.depth > MAX_DEPTH { FEW } else { MAX_DEPENDENCIES }
+    }
+
+    /// Call it when the loader has ended.
+    pub(super) fn compact(&mut self) {
+        self.reduce_to(self.limit());
+        if self.cells.len().max(self.copies.len()) > FEW {
+            let mut exact = Self::new(&self.ledger);
+            (exact.cells, exact.copies) = (self.cells.drain(..).collect(), std::mem::take(&mut self.copies));
+            self.shared.push(Arc::new(Shared { exact, reduced: PlainMutex::default() }));
+        }
+    }
+
+    /// Removes duplicates. If more than `limit` remain, replaces the largest families by one dependency each
+    /// until [`FEW`] are left.
+    #[inline(never)]
+    pub(super) fn reduce_to(&mut self, limit: usize) {
+        self.remove_duplicates();
+        if self.len() <= limit.max(FEW) {
+            return;
+        }
+        for shared in std::mem::take(&mut self.shared) {
+            let mut reduced = shared.reduced.lock();
+            if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
+                let mut all = Self { cells: shared.exact.cells.clone(), ..Self::new(&self.ledger) };
+                all.reduce_to(FEW);
+                reduced.clone_from(&all.cells);
+            }
+            self.cells.extend_from_slice(&reduced);
+            self.copies.extend_from_slice(&shared.exact.copies);
+        }
+        self.remove_duplicates();
+        while self.cells.len() > FEW {
+            let (kind, text) = self.largest_family().unwrap_or((Kind::Anything, ""));
+            self.widen(Dependency::from_now(&self.ledger, kind, text));
+        }
+        if self.copies.len() > FEW {
             self.copies = Near::merge(&self.copies);
         }
     }
 
-    /// Removes duplicates, and replaces the largest families by one dependency each until the rest is few
-    /// enough.
-    #[inline(never)]
-    pub(super) fn compact(&mut self) {
+    /// Also removes what a family covers.
+    fn remove_duplicates(&mut self) {
+        self.copies.sort_unstable_by_key(Arc::as_ptr);
+        self.copies.dedup_by_key(|near| Arc::as_ptr(near));
         let is_wide = |one: &Dependency| one.kind >= Kind::KeyFamily;
-        if self.cells.len() <= MAX_DEPENDENCIES / 2 && !self.cells.iter().any(is_wide) {
+        if self.cells.len() <= FEW / 2 && !self.cells.iter().any(is_wide) {
             return;
         }
         self.cells.sort_unstable_by_key(|one| (one.kind, Arc::as_ptr(&one.cell), one.stamp));
         self.cells.dedup_by_key(|one| Arc::as_ptr(&one.cell));
         for wider in self.cells.split_off(self.cells.partition_point(|one| !is_wide(one))) {
             self.widen(wider);
-        }
-        while self.cells.len() > MAX_DEPENDENCIES {
-            let (kind, text) = self.largest_family().unwrap_or((Kind::Anything, ""));
-            self.widen(Dependency::from_now(&self.ledger, kind, text));
         }
     }
 

@@ -41,8 +41,7 @@ impl Reads {
                 all.of_cache(&ledger).add(one.kind, &one.cell, one.stamp);
             }
             // A local cache that the loader has built and dropped will not change any more.
-            all.caches
-                .retain(|cache| !cache.ledger.is_closed() || !cache.cells.iter().all(Dependency::holds));
+            all.caches.retain(|cache| !cache.ledger.is_closed() || !cache.all().all(Dependency::holds));
             for cache in &mut all.caches {
                 cache.compact();
                 cache.cells.shrink_to_fit();

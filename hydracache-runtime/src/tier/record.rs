@@ -20,6 +20,11 @@ const CLAIM: u8 = b'L';
 const VALUE: u8 = b'W';
 const COMPRESSED: u8 = b'Y';
 
+// The same with more tags than an entry may have. In 0.1.4 a `get` of such a record would return an error,
+// whereas an unknown letter is a miss.
+const MANY_TAGS: u8 = b'T';
+const MANY_TAGS_COMPRESSED: u8 = b'U';
+
 // Format 1 has the same layout. Its readers cannot decode today's payloads, and would load such a value each
 // second. A record with an unknown letter they replace after one load.
 const VALUE_1: u8 = b'V';
@@ -55,6 +60,8 @@ pub(crate) enum Record {
 pub(crate) struct Value {
     pub(crate) markers: Vec<(String, Marker)>,
     pub(crate) payload: Bytes,
+    /// With those of its dependencies, it has more than [`MAX_TAGS`](crate::MAX_TAGS) tags.
+    pub(crate) has_many_tags: bool,
 }
 
 /// Says that a process is loading the value.
@@ -68,9 +75,9 @@ impl Record {
     /// Reads a record. `None` if the bytes are none.
     pub(crate) fn read(stored: &Bytes) -> Option<Self> {
         let mut rest = stored.slice(TOKEN.min(stored.len())..);
-        match stored.first()? {
-            &CLAIM => Some(Self::Claim(Claim { digest: u64::from_le_bytes(rest[..].try_into().ok()?) })),
-            letter @ (&VALUE | &COMPRESSED | &VALUE_1 | &COMPRESSED_1) => {
+        match *stored.first()? {
+            CLAIM => Some(Self::Claim(Claim { digest: u64::from_le_bytes(rest[..].try_into().ok()?) })),
+            letter @ (VALUE | COMPRESSED | MANY_TAGS | MANY_TAGS_COMPRESSED | VALUE_1 | COMPRESSED_1) => {
                 let count = take_number(&mut rest)?;
                 let mut markers = Vec::with_capacity(count.min(80));
                 for _ in 0..count {
@@ -78,9 +85,10 @@ impl Record {
                     let name = String::from_utf8(take(&mut rest, length)?.to_vec()).ok()?;
                     markers.push((name, Marker::from_bytes(take(&mut rest, 16)?[..].try_into().ok()?)));
                 }
-                let payload =
-                    if matches!(*letter, COMPRESSED | COMPRESSED_1) { decompressed(&rest)? } else { rest };
-                Some(Self::Value(Value { markers, payload }))
+                let is_compressed = matches!(letter, COMPRESSED | MANY_TAGS_COMPRESSED | COMPRESSED_1);
+                let payload = if is_compressed { decompressed(&rest)? } else { rest };
+                let has_many_tags = matches!(letter, MANY_TAGS | MANY_TAGS_COMPRESSED);
+                Some(Self::Value(Value { markers, payload, has_many_tags }))
             }
             _ => None,
         }
@@ -119,8 +127,10 @@ impl Value {
         let compressed = (length >= compress_from).then(|| compress_prepend_size(&self.payload));
         let compressed = compressed.filter(|compressed| compressed.len() <= length - length / 8);
         let (letter, payload) = match &compressed {
-            Some(compressed) => (COMPRESSED, &compressed[..]),
-            None => (VALUE, &self.payload[..]),
+            Some(compressed) => {
+                (if self.has_many_tags { MANY_TAGS_COMPRESSED } else { COMPRESSED }, &compressed[..])
+            }
+            None => (if self.has_many_tags { MANY_TAGS } else { VALUE }, &self.payload[..]),
         };
         let names: usize = self.markers.iter().map(|(name, _)| name.len() + 18).sum();
         let mut out = begin(letter, 2 + names + payload.len());
@@ -161,7 +171,7 @@ mod tests {
 
     fn value() -> Value {
         let markers = ["cache:a", "cache:t:users"].map(|name| (name.to_owned(), Marker::random()));
-        Value { markers: markers.into(), payload: Bytes::from_static(b"payload") }
+        Value { markers: markers.into(), payload: Bytes::from_static(b"payload"), has_many_tags: false }
     }
 
     /// Compresses nothing.
@@ -172,6 +182,15 @@ mod tests {
         let (value, claim) = (value(), Claim::new(&[Some(Marker::random())]));
         assert_eq!(Record::read(&value.write(NEVER)), Some(Record::Value(value)));
         assert_eq!(Record::read(&claim.write()), Some(Record::Claim(claim)));
+    }
+
+    #[test]
+    fn many_tags_have_letters_that_earlier_releases_take_as_a_miss() {
+        let value = Value { payload: vec![0; 1000].into(), has_many_tags: true, ..value() };
+        for written in [value.write(0), value.write(NEVER)] {
+            assert!(!b"LVWYZ".contains(&written[0]));
+            assert_eq!(Record::read(&written), Some(Record::Value(value.clone())));
+        }
     }
 
     #[test]

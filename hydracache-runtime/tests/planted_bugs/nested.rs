@@ -51,7 +51,7 @@ fn a_family_that_forgets_a_change_keeps_the_page() {
         let cache = HydraCache::local().build();
         let same = cache.clone();
         let load = async move {
-            (0..300).for_each(|id| _ = same.peek::<()>(format!("user:{id}")));
+            (0..9_000).for_each(|id| _ = same.peek::<()>(format!("user:{id}")));
             same.remove("user:0").fire();
         };
         page(&cache, load).await;

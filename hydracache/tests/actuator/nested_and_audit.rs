@@ -49,7 +49,7 @@ async fn they_name_what_has_ended_a_value_and_who_reads_whom() {
 #[tokio::test]
 async fn a_value_that_stays_out_of_the_tier_gets_a_warning() {
     let test = async |client: Client| {
-        total(&Shop::default(), 300).await;
+        total(&Shop::default(), 9_000).await;
         assert!(warning(&client, "kept_from_tier").await.contains("too many keys and tags"));
     };
     shelf_of(HydraCache::local().tier(InMemoryTier::new()).tier_timeout(Duration::from_secs(60)))

@@ -6,6 +6,7 @@ use hydracache::{Audit, ClusterControlPlane as _, HydraCache, Runtime, Source};
 use tokio::task::JoinSet;
 
 use super::audit::finding;
+use super::lists;
 use super::pages::even_row;
 use super::race::Race;
 use crate::cluster::{owned_by_b, runtimes};
@@ -44,4 +45,12 @@ async fn the_audit_checks_the_answer_of_an_owner() {
         let message = finding(&reader, folder, rows, Source::Owner).await;
         assert!(message.contains("sent by the owner of its key"), "{message}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_owner_shares_a_list_of_1000_rows() {
+    let [a, b, c] = three().await;
+    let runtimes = runtimes([&a.cache, &b.cache, &c.cache]).await;
+    owned_by_b([&a, &b, &c]).await;
+    lists::check([&runtimes[0], &runtimes[2]], 300_000, 1_000).await;
 }

@@ -7,6 +7,7 @@ use hydracache::{Audit, HydraCache, Runtime, Source};
 use hydracache_cluster::RedisTier;
 
 use super::audit::finding;
+use super::lists;
 use super::pages::even_row;
 use super::race::Race;
 use crate::shared::redis;
@@ -22,8 +23,12 @@ const LEASE: Duration = Duration::from_secs(1);
 /// A timeout that only a broken server reaches.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+fn tier(url: &str, folder: &str) -> RedisTier {
+    RedisTier::connect(url).prefix(folder.replace(|one: char| !one.is_ascii_alphanumeric(), ""))
+}
+
 fn runtime(url: &str, folder: &str, audit: Audit) -> Runtime {
-    let tier = RedisTier::connect(url).prefix(folder.replace(|one: char| !one.is_ascii_alphanumeric(), ""));
+    let tier = tier(url, folder);
     let cache = HydraCache::local().tier(tier).tier_timeout(PATIENCE).near_lease(LEASE).audit(audit);
     Runtime::builder().cache(cache.build()).build().unwrap()
 }
@@ -60,4 +65,14 @@ async fn the_audit_checks_a_value_of_the_tier() {
     }
     let message = finding(&reader, folder, rows, Source::Tier).await;
     assert!(message.contains("read from the second tier"), "{message}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lists_of_20_and_of_1000_rows_are_shared() {
+    let Some(url) = redis() else { return };
+    let folder = tempfile::tempdir().unwrap();
+    let tier = || tier(&url, folder.path().to_str().unwrap());
+    let [here, there] = [(); 2].map(|()| lists::process(HydraCache::local().tier(tier())));
+    lists::check([&here, &there], 100_000, 20).await;
+    lists::check([&here, &there], 200_000, 1_000).await;
 }

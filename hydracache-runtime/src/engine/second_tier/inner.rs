@@ -7,7 +7,6 @@ use super::SecondTier;
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::nested::{Dependencies, Kind, Name};
-use crate::tag::{MAX_TAGS, counted};
 use crate::tier::{Marker, Near, SeenMarkers};
 use crate::time::sleep::system_sleep;
 
@@ -21,13 +20,12 @@ impl SecondTier {
             return Ok(markers);
         };
         let names = all.names().ok_or("its loader reads another cache")?;
-        let mut tags: BTreeSet<&str> = entry.cells.tag_names().collect();
         for Name { kind, text } in &names {
             match kind {
                 Kind::Key | Kind::RewrittenKey => {
                     markers.extend(self.names.of_entry(text, std::iter::empty()));
                 }
-                Kind::Tag => _ = (tags.insert(text), markers.insert(self.names.tag(text))),
+                Kind::Tag => _ = markers.insert(self.names.tag(text)),
                 // Each key has their markers.
                 Kind::Flush | Kind::Namespace => {}
                 Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
@@ -36,15 +34,10 @@ impl SecondTier {
                 }
             }
         }
-        if all.copies().iter().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
+        if all.copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
             return Err("its loader makes a call that the tier does not see, such as a bypassed one");
         }
-        // A `get` makes all tags of a record those of its entry.
-        if counted(tags.into_iter()) > MAX_TAGS {
-            Err("it depends on more than 1,000 tags")
-        } else {
-            Ok(markers)
-        }
+        Ok(markers)
     }
 
     /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has
@@ -56,7 +49,7 @@ impl SecondTier {
         all: &Dependencies,
     ) -> Option<()> {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
-        for near in all.copies() {
+        for near in all.copies().collect::<Vec<_>>() {
             self.wait_for_markers(near).await;
             for (name, marker) in near.markers.get()?.all() {
                 (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;

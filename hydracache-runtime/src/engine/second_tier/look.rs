@@ -12,6 +12,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::is_private;
 use crate::nested::Name;
 use crate::sync::{Arc, Ordering};
+use crate::tag::MAX_TAGS;
 use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead, Token, Value};
 use crate::time::sleep::{first_of, system_sleep};
 
@@ -226,7 +227,7 @@ impl SecondTier {
         declared: &[String],
         read: &TierRead,
     ) -> Option<FoundInTier> {
-        let Value { markers, payload } = value;
+        let Value { markers, payload, has_many_tags } = value;
         let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
         let in_record: HashMap<&String, Marker> =
             markers.iter().map(|(name, marker)| (name, *marker)).collect();
@@ -250,8 +251,9 @@ impl SecondTier {
                 copy_use = copy_use.and(added.lease.as_ref());
             }
         }
-        let tags =
-            markers.iter().filter_map(|(name, _)| self.names.tag_of(name)).map(str::to_owned).collect();
+        // The entry's own tags come first. Those that do not fit remain dependencies.
+        let tags = markers.iter().filter_map(|(name, _)| self.names.tag_of(name)).map(str::to_owned);
+        let tags = tags.take(if has_many_tags { MAX_TAGS } else { usize::MAX }).collect();
         let inner = markers
             .iter()
             .filter(|(name, _)| !positions.contains_key(name))

@@ -19,6 +19,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::{Resolver, Ticket, ticket};
 use crate::key::{KeyRef, StoreKey, is_private};
 use crate::sync::Arc;
+use crate::tag::{MAX_TAGS, counted};
 use crate::tier::{CopyUse, Counts, Marker, Names, Near, SeenMarkers, TierRead, Token, Value};
 use crate::time::clock::Tick;
 
@@ -213,7 +214,8 @@ impl Target {
         {
             return self.give_back().await.map(|_| false);
         }
-        let record = Value { markers, payload }.write(tier.config.compress_from);
+        let has_many_tags = counted(markers.iter().filter_map(|(name, _)| names.tag_of(name))) > MAX_TAGS;
+        let record = Value { markers, payload, has_many_tags }.write(tier.config.compress_from);
         let expected = self.replaces.as_bytes();
         tier.call(tier.config.tier.replace(name, expected, Some((record, ttl)))).await
     }
@@ -336,7 +338,8 @@ impl SecondTier {
         let name = self.names.value(fingerprint, encoder.codec.id(), key.as_str());
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
         let replaces = present.map_or(Token::ABSENT, |(stored, _)| Token::of(&stored));
-        let value = Value { markers: names.into_iter().zip(markers).collect(), payload };
+        let value =
+            Value { markers: names.into_iter().zip(markers).collect(), payload, has_many_tags: false };
         let record = value.write(self.config.compress_from);
         let stored =
             self.call(self.config.tier.replace(&name, replaces.as_bytes(), Some((record, ttl)))).await?;

@@ -1,6 +1,7 @@
 //! Cached functions that call cached functions.
 
 mod lifetimes;
+mod lists;
 mod race;
 mod recursion;
 mod ways;
@@ -150,7 +151,8 @@ async fn through(world: &World, way: &str) -> u64 {
         "bulk" => cards(world, &[2, 1]).await[&1],
         "absent" => cache().get("absent").await.unwrap().unwrap_or(world.read()),
         "peek" => member::peek(5).unwrap_or(world.read()),
-        _ => (1..2_000).map(|id| member(world, id)).max().unwrap(),
+        "many" => (1..2_000).map(|id| member(world, id)).max().unwrap(),
+        _ => (1..5_000).map(|id| member(world, id)).max().unwrap(),
     })
 }
 
@@ -166,7 +168,7 @@ async fn each_kind_of_inner_call_counts() {
     check("guard", |_| guarded::clear().fire()).await;
     check("absent", |_| cache().remove("absent").fire()).await;
     check("peek", |_| member::invalidate(5).fire()).await;
-    for way in ["error", "bulk", "many"] {
+    for way in ["error", "bulk", "many", "too many"] {
         check(way, CHANGES[0]).await;
         check(way, CHANGES[5]).await;
     }
@@ -185,5 +187,5 @@ async fn dependencies_are_bounded_and_count_in_the_capacity() {
         weight
     };
     assert!(weight_after(100).await > weight_after(0).await + 10_000);
-    assert!((1..40_000).contains(&weight_after(5_000).await));
+    assert!((1..40_000).contains(&weight_after(9_000).await));
 }
