@@ -208,6 +208,7 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
     ) -> Result<Vec<(K, T)>, Failure<E>> {
         let Self { leaders, claims, read_stamp } = self;
         let loaded = within_limits(&mut loading, &claims, Tick::NEVER).await;
+        claims[0].divide_dependency_limit(claims.len());
         claims.iter().for_each(|claim| claim.share_reads(&claims[0]));
         let mut values = match loaded {
             Ok(Ok(values)) => values,

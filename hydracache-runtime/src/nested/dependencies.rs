@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::ledger::{Kind, Ledger, Name};
-use super::of_cache::{Dependency, OfCache};
+use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
 use crate::tier::Near;
@@ -79,6 +79,11 @@ impl Dependencies {
         }
         self.stale_end = self.stale_end.min(self.at_home(&inner.home().ledger, inner.stale_end));
         self.is_incomplete |= inner.is_incomplete;
+    }
+
+    /// Reduces them to the share of one of several entries.
+    pub(crate) fn divide_limit(&mut self, entries: usize) {
+        self.caches.iter_mut().for_each(|cache| cache.reduce_to(MAX_DEPENDENCIES / entries));
     }
 
     /// Notes when a value of that cache expires.

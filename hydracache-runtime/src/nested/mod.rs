@@ -13,8 +13,8 @@
 //! 4. **A loader sees no front.** So hits in a front need not ask whether they are inside a loader.
 //! 5. **Every outcome has a record**, also an error, an absence and a bypassed call. A waiter takes none
 //!    with a broken dependency, unless that load began after its arrival.
-//! 6. **An entry has few dependencies.** Too many are replaced by their *family*: all keys, or all tags, with
-//!    the same first segment.
+//! 6. **The number of dependencies is limited.** Too many are replaced by their *family*: all keys, or all
+//!    tags, with the same first segment.
 //! 7. **An entry is used only under the leases of what it has read**, those of a second tier or of a cluster.
 //! 8. **A value takes the names of its dependencies along** to the second tier and to other nodes, or stays
 //!    here.

@@ -14,7 +14,7 @@ use crate::tag::{Cells, TagCell};
 use crate::tier::Near;
 
 /// The most dependencies in one cache. The first hit after an invalidation checks them all.
-const MAX_DEPENDENCIES: usize = 8_192;
+pub(super) const MAX_DEPENDENCIES: usize = 8_192;
 
 /// The most dependencies that are copied to a reader. A set above its limit is reduced to this size.
 const FEW: usize = 256;
@@ -71,7 +71,7 @@ struct Shared {
 #[derive(Debug)]
 pub(crate) struct OfCache {
     pub(super) ledger: Arc<Ledger>,
-    /// Without the shared ones. While the loader runs, all of its own calls are here.
+    /// Without the shared ones.
     pub(super) cells: Vec<Dependency>,
     /// The leases of the values that were read, if the cache has a second tier.
     copies: Vec<Arc<Near>>,
@@ -176,7 +176,7 @@ impl OfCache {
     }
 
     /// Removes duplicates. If more than `limit` remain, replaces the largest families by one dependency each
-    /// until [`FEW`] are left.
+    /// until at most [`FEW`] are left.
     #[inline(never)]
     pub(super) fn reduce_to(&mut self, limit: usize) {
         self.remove_duplicates();

@@ -11,6 +11,13 @@ use crate::sync::Arc;
 const KEPT_AT_LEAST: u64 = 16_384;
 
 impl Claim {
+    /// For a bulk load. Each key is charged for all dependencies, and takes them to the second tier.
+    pub(crate) fn divide_dependency_limit(&self, keys: usize) {
+        if let Some(reads) = self.reads.get() {
+            reads.note(|all| all.divide_limit(keys));
+        }
+    }
+
     /// What the loader has read. Call it after the loader has returned.
     #[inline]
     pub(crate) fn dependencies(&self) -> Option<Arc<Dependencies>> {

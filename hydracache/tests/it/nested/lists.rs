@@ -1,5 +1,7 @@
 //! Entries with many dependencies.
 
+use std::collections::HashMap;
+
 use hydracache::{HydraCache, Runtime, cached};
 
 use super::{World, cache};
@@ -59,6 +61,23 @@ async fn a_reader_above_its_limit_is_stored_after_each_change() {
             assert_eq!(report(&world, lists, levels), version);
         }
     }
+}
+
+#[cached(bulk = ids, skip(world))]
+fn lines(world: &World, ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().map(|&id| (id, row(world, id))).collect()
+}
+
+#[tokio::test]
+async fn the_keys_of_a_bulk_load_share_one_limit() {
+    let cache = HydraCache::local().max_bytes(8 << 20).build();
+    Runtime::builder().cache(cache).build().unwrap().sync_scope(|| {
+        let ids: Vec<u64> = (0..1_000).collect();
+        lines(&World::new(), &ids);
+        assert!(ids.iter().all(|id| lines::peek(id).is_some()));
+        row::invalidate(7).fire();
+        assert_eq!(lines::peek(&7), None);
+    });
 }
 
 #[cached]
