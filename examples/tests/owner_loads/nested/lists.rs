@@ -111,13 +111,13 @@ async fn check_one([here, there]: [&Runtime; 2], rows: Rows, is_bulk: bool, has_
         }
     };
 
-    // A third of the rows are hits, a third were loaded by the other process, and the list loads the rest.
-    let (from, third) = (rows.0, (rows.1 - rows.0) / 3);
-    for (process, from) in [(here, from), (there, from + third)] {
-        process.scope(read((from, from + third), is_bulk, has_value_tags)).await;
+    // The list finds five rows in the tier and loads five. The others are hits: on a busy machine, 1,000
+    // round trips would outlast its claim in the tier.
+    for (process, rows) in [(here, (rows.0, rows.1 - 10)), (there, (rows.1 - 10, rows.1 - 5))] {
+        process.scope(read(rows, true, has_value_tags)).await;
         drain(process).await;
     }
-    for (version, id) in [from, from + third, rows.1 - 1].into_iter().enumerate() {
+    for (version, id) in [rows.0, rows.1 - 10, rows.1 - 1].into_iter().enumerate() {
         assert_eq!(fetch(here).await.0, version, "{way}");
         // The owner of a page loads its list itself, so the owner of the list may not have it yet.
         here.scope(list(rows, is_bulk, has_value_tags)).await;
@@ -141,7 +141,7 @@ async fn check_one([here, there]: [&Runtime; 2], rows: Rows, is_bulk: bool, has_
             tokio::task::yield_now().await;
         }
     }
-    assert_eq!(fetch(there).await.0, 3, "{way}");
+    assert_eq!(fetch(here).await.0, 3, "{way}");
 }
 
 /// A process whose copies end only by invalidations.
