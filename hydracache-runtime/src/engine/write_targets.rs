@@ -51,8 +51,7 @@ impl Target {
             (Self::Tag(tag), Kind::Tag) => tag == text,
             (Self::Tag(tag), Kind::TagFamily) => family(tag) == text,
             (Self::Tags(start), Kind::Tag) => {
-                // A `DbCache` puts its namespace before a tag, and the tag of a row also invalidates its
-                // lists.
+                // A `DbCache` prefixes tags with its namespace, and a row's tag also invalidates its lists.
                 forms::may_start_with(text, start)
                     || in_db(text)
                         .is_some_and(|tag| forms::may_start_with(tag, start) || tag.starts_with("%list:"))

@@ -2,8 +2,7 @@
 //!
 //! A call first asks the thread-local cache (`memory/front`), which serves most hits. Annotated functions
 //! then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a
-//! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] takes it from
-//! there.
+//! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] continues it.
 //!
 //! | question | read |
 //! |---|---|
