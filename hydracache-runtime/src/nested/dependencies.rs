@@ -15,7 +15,7 @@ const AFTER_STALE: u64 = 1_000_000_000;
 /// The most caches that an entry depends on.
 const MAX_CACHES: usize = 64;
 
-/// Estimated memory of a cell besides its text, with its place in a table and a reference to it, in bytes.
+/// Estimated memory of a version besides its name, with its place in a table and a reference to it, in bytes.
 const CELL_BYTES: usize = 112;
 
 #[derive(Debug)]
@@ -26,7 +26,7 @@ pub(crate) struct Dependencies {
     first_end: Tick,
     /// Set if a stale value was read. An inherited end is not before it.
     least_end: Option<Tick>,
-    /// Set if that value was expired by hand, which must not be undone by a stated time to live.
+    /// Set if that value was expired manually, which must not be undone by a stated time to live.
     stale_end: Tick,
     /// Something that was read may change unnoticed, so the entry is never valid.
     pub(crate) is_incomplete: bool,
@@ -86,13 +86,13 @@ impl Dependencies {
         self.caches.iter_mut().for_each(|cache| cache.reduce_to(MAX_DEPENDENCIES / entries));
     }
 
-    /// Notes when a value of that cache expires.
+    /// Tracks when a value of that cache expires.
     #[inline]
     pub(crate) fn add_end(&mut self, ledger: &Arc<Ledger>, end: Tick) {
         self.first_end = self.first_end.min(self.at_home(ledger, end));
     }
 
-    /// Notes that a stale value was read. Its successor will not invalidate the entry.
+    /// Tracks that a stale value was read. Its successor will not invalidate the entry.
     pub(crate) fn add_stale(&mut self, is_expired_by_hand: bool) {
         let end = self.home().ledger.now().plus(AFTER_STALE);
         self.least_end = Some(end);
@@ -130,7 +130,7 @@ impl Dependencies {
         self.all().next().is_none()
     }
 
-    /// Whether the kind and the text of a dependency pass a test.
+    /// Whether the kind and the name of a dependency pass a test.
     pub(crate) fn any(&self, test: impl Fn(Kind, &str) -> bool) -> bool {
         self.all().any(|one| test(one.kind, one.cell.text()))
     }

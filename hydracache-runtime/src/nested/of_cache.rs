@@ -60,11 +60,11 @@ impl Dependency {
     }
 }
 
-/// The cells and copies of a loader that had more than [`FEW`] of them.
+/// The versions and copies of a loader that had more than [`FEW`] of them.
 #[derive(Debug)]
 struct Shared {
     exact: OfCache,
-    /// Its cells in families, for readers above their limit. Computed again after a family has changed.
+    /// Its versions by prefix, for readers above their limit. Computed again after a prefix has changed.
     reduced: PlainMutex<Vec<Dependency>>,
 }
 
@@ -119,7 +119,7 @@ impl OfCache {
 
     #[inline]
     pub(crate) fn add(&mut self, kind: Kind, cell: &Arc<TagCell>, stamp: u64) {
-        // The calls of a loop share most cells with the first one. Other duplicates are removed later.
+        // The calls of a loop share most versions with the first one. Other duplicates are removed later.
         let first = self.cells.len().min(5);
         match self.cells[..first].iter_mut().find(|known| Arc::ptr_eq(&known.cell, cell)) {
             Some(known) => known.stamp = known.stamp.min(stamp),
@@ -136,7 +136,7 @@ impl OfCache {
         }
     }
 
-    /// Adds the flush of the cache, which ends every entry.
+    /// Adds the flush of the cache, which invalidates every entry.
     #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
         if self.cells.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
@@ -165,7 +165,7 @@ impl OfCache {
         if self.depth > MAX_DEPTH { FEW } else { MAX_DEPENDENCIES }
     }
 
-    /// Call it when the loader has ended.
+    /// Call it when the loader has returned.
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
         if self.cells.len().max(self.copies.len()) > FEW {
@@ -175,8 +175,8 @@ impl OfCache {
         }
     }
 
-    /// Removes duplicates. If more than `limit` remain, replaces the largest families by one dependency each
-    /// until at most [`FEW`] are left.
+    /// Removes duplicates. If more than `limit` remain, replaces the largest prefix groups by one dependency
+    /// each until at most [`FEW`] are left.
     #[inline(never)]
     pub(super) fn reduce_to(&mut self, limit: usize) {
         self.remove_duplicates();
@@ -203,7 +203,7 @@ impl OfCache {
         }
     }
 
-    /// Also removes what a family covers.
+    /// Also removes what a prefix covers.
     fn remove_duplicates(&mut self) {
         self.copies.sort_unstable_by_key(Arc::as_ptr);
         self.copies.dedup_by_key(|near| Arc::as_ptr(near));
@@ -218,7 +218,7 @@ impl OfCache {
         }
     }
 
-    /// The largest family that is worth replacing.
+    /// The largest prefix group that is worth replacing.
     fn largest_family(&self) -> Option<(Kind, &str)> {
         let mut sizes = BTreeMap::<_, usize>::new();
         self.cells

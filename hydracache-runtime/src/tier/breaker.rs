@@ -7,7 +7,7 @@ use crate::time::clock::{Tick, nanos};
 /// How many calls fail in a row until the breaker opens.
 const FAILURES: u32 = 3;
 
-/// How long it stays open after that. Doubles with each further failure.
+/// How long it stays open after that. Doubles with each new failure.
 const FIRST_PAUSE: u64 = nanos(Duration::from_millis(50));
 const LONGEST_PAUSE: u64 = nanos(Duration::from_secs(1));
 
@@ -27,7 +27,7 @@ pub(crate) struct Breaker {
 
 impl Breaker {
     /// Whether a call may reach the tier now. If the breaker is open, the call is the only one until the next
-    /// pause has ended, whether or not it reports a result.
+    /// pause is over, whether or not it reports a result.
     pub(crate) fn lets_pass(&mut self, now: Tick) -> bool {
         if !self.is_open() {
             return true;

@@ -27,7 +27,7 @@ impl NearCopies {
         Self { clock, length, report }
     }
 
-    /// A new lease. It has ended until it is renewed. Begin a new one with each connection: changes between
+    /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between
     /// two connections are not reported.
     pub fn lease(&self) -> NearLease {
         NearLease { until: Arc::new(AtomicU64::new(0)), clock: Arc::clone(&self.clock), length: self.length }
@@ -40,8 +40,8 @@ impl NearCopies {
 
     /// Whether a marker should be stored without a time to live, if the tier can do that.
     ///
-    /// These are the markers of the cache and of its annotated functions. They are few, and when one ends,
-    /// all its values end at the same moment.
+    /// These are the markers of the cache and of its annotated functions. They are few, and when one expires,
+    /// all its values expire at once.
     pub fn is_lasting(&self, marker: &str) -> bool {
         super::Names::is_lasting(marker)
     }
@@ -106,7 +106,7 @@ pub struct Renewal {
 
 impl Renewal {
     /// Renews the lease. Call it when the server has answered and all changes that it reported before that
-    /// answer were passed to [`NearCopies::changed`]. The lease counts from the begin of the renewal.
+    /// answer were passed to [`NearCopies::changed`]. The lease counts from the start of the renewal.
     pub fn confirm(self) {
         self.lease.until.fetch_max(self.until.raw(), Ordering::Release);
     }
@@ -130,7 +130,7 @@ impl CopyUse {
         lease.map_or(Self::Once, Self::Leased)
     }
 
-    /// For a copy with further markers, which were read under another lease.
+    /// For a copy with additional markers, read under another lease.
     pub(crate) fn and(self, other: Option<&NearLease>) -> Self {
         match (self, other) {
             (Self::Leased(lease), Some(other)) if lease.is(other) => Self::Leased(lease),

@@ -57,8 +57,7 @@ pub(crate) use status::Counts;
 ///
 /// - The methods are called from any thread, also outside an async runtime. A tier that needs a runtime
 ///   brings its own.
-/// - The cache ends calls that take too long, by dropping their futures. A dropped call may or may not have
-///   taken effect.
+/// - The cache cancels slow calls by dropping their futures. A dropped call may or may not have taken effect.
 /// - A cache is told of the changes that others make, but not of its own: it has applied them before. After a
 ///   change of its own, it must still be told of the next one.
 /// - A marker may live longer than its `ttl`. See [`NearCopies::is_lasting`].
@@ -75,7 +74,7 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`Configuration`](crate::ErrorKind::Configuration), with a cure. The default implementation accepts
+    /// [`Configuration`](crate::ErrorKind::Configuration), with a fix. The default implementation accepts
     /// everything.
     fn check(&self) -> CacheResult<()> {
         Ok(())
@@ -93,8 +92,8 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
     /// here: connect in the background.
     fn start(&self, near: NearCopies) -> CacheResult<()>;
 
-    /// What the server cannot do at the moment, each as a sentence with the consequence and the cure
-    /// (default: nothing). Operators see it in [`TierStatus::limitations`].
+    /// What the server cannot do at the moment, each as a sentence with the consequence and the fix (default:
+    /// nothing). Operators see it in [`TierStatus::limitations`].
     fn limitations(&self) -> Vec<String> {
         Vec::new()
     }

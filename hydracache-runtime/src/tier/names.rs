@@ -113,15 +113,15 @@ impl Names {
             None if name == "a" => vec![CacheInvalidation::Flush],
             Some(("t", tag)) => vec![CacheInvalidation::Tag(tag.to_owned())],
             Some(("k", key)) => in_all_versions(key).map(CacheInvalidation::Key).collect(),
-            // As a prefix, because that also reaches keys that were written by hand.
+            // As a prefix, because that also reaches keys of the manual API.
             Some(("n", segment)) => in_all_versions(segment).map(CacheInvalidation::Prefix).collect(),
             // Nothing in memory depends on an epoch.
             _ => Vec::new(),
         }
     }
 
-    /// Whether a marker is that of a cache or of an annotated function. A key written by hand can have a
-    /// segment of its own.
+    /// Whether a marker is that of a cache or of an annotated function. A key of the manual API can have its
+    /// own segment.
     pub(crate) fn is_lasting(marker: &str) -> bool {
         let is_function = |segment| in_all_versions(segment).nth(1).is_some();
         marker
@@ -129,7 +129,7 @@ impl Names {
             .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
     }
 
-    /// The letter of a marker, and the text after it.
+    /// The letter of a marker, and the string after it.
     pub(crate) fn parts_of<'a>(&self, marker: &'a str) -> Option<(&'a str, &'a str)> {
         marker.strip_prefix(&self.prefix)?.split_once(':')
     }

@@ -86,7 +86,7 @@ impl Near {
         self.lease.get().map_or(self.until, |lease| self.until.max(lease.now()))
     }
 
-    /// One for each lease, which ends with the first of its copies. Their markers are lost.
+    /// One for each lease, which expires with the first of its copies. Their markers are lost.
     pub(crate) fn merge(copies: &[Arc<Self>]) -> Vec<Arc<Self>> {
         let mut merged: Vec<Self> = Vec::new();
         for copy in copies {

@@ -30,7 +30,7 @@ const MANY_TAGS_COMPRESSED: u8 = b'U';
 const VALUE_1: u8 = b'V';
 const COMPRESSED_1: u8 = b'Z';
 
-/// The begin of a record, which no other record has. Empty if there is no record.
+/// The unique prefix of a record. Empty if there is no record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Token(Bytes);
 

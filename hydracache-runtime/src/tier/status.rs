@@ -17,7 +17,7 @@ pub struct TierStatus {
     pub available: bool,
     /// The last error of the tier, since the start of the cache.
     pub last_error: Option<String>,
-    /// What the server cannot do, such as reporting changes, each with the consequence and the cure. Usually
+    /// What the server cannot do, such as reporting changes, each with the consequence and the fix. Usually
     /// empty.
     pub limitations: Vec<String>,
     /// Invalidations that the tier has not accepted yet.

@@ -160,7 +160,7 @@ fn with_causes(error: &Error) -> String {
 }
 
 impl SecondTier {
-    /// Calls the tier, unless the circuit breaker is open. Ends the call at the timeout.
+    /// Calls the tier, unless the circuit breaker is open. Cancels the call at the timeout.
     async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let begin = Tick::of(&self.clock);
         if !self.breaker.lock().lets_pass(begin) {

@@ -137,7 +137,7 @@ impl TierWrite {
             match target.store(&entry, shared, copy_use, ttl).await {
                 _ if target.name.is_none() => {}
                 Ok(true) => Counts::raise(&target.tier.counts.stores),
-                // The claim, if there still is one, ends by itself.
+                // The claim, if there still is one, expires by itself.
                 Ok(false) | Err(_) => Counts::raise(&target.tier.counts.refused_stores),
             }
         }));
@@ -295,7 +295,7 @@ impl Encoder {
 
     fn encode(&self, entry: &Entry) -> Option<Bytes> {
         let report = |error: &Error| {
-            // A value that is kept in memory only has no byte form, as its author wants.
+            // A memory-only value is deliberately not encoded.
             if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
                 let namespace = entry.cells.namespace_name();
                 engine.report_obstacle(self.function.as_ref(), namespace, Obstacle::NotEncoded, error);
