@@ -14,7 +14,6 @@ mod lifetimes;
 mod places;
 mod recursion;
 mod rules;
-// Does not compile while the future of a bulk function with a boxed error is not `Send`.
 mod send;
 mod support;
 mod table;

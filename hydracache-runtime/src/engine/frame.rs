@@ -185,7 +185,8 @@ impl Drop for Entered<'_> {
     }
 }
 
-#[inline]
+#[allow(clippy::inline_always, reason = "each hit in the store calls it")]
+#[inline(always)]
 fn has(flag: u8) -> bool {
     FLAGS.try_with(Cell::get).is_ok_and(|flags| flags & flag != 0)
 }
@@ -205,6 +206,12 @@ fn with_own_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> Option<R>) -> Option
 #[inline]
 pub(crate) fn is_tracked() -> bool {
     has(IS_TRACKED)
+}
+
+/// A quick test before [`with_writes`].
+#[inline]
+pub(crate) fn may_be_in_write() -> bool {
+    has(IS_IN_WRITE)
 }
 
 /// The load whose loader makes this call.

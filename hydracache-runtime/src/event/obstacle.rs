@@ -81,7 +81,8 @@ impl Obstacle {
             Self::LostContext => (
                 "lost_context",
                 "a background load is cancelled, because its key is another one there",
-                "If the key reads a task-local, pass it as an argument, or carry it with `carry_context` of the cache",
+                "If the key reads a task-local, pass it as an argument, or carry it with `carry_context` of the cache. \
+                 Arguments that the key passes to a function must be `Clone` and `Send`",
             ),
         }
     }

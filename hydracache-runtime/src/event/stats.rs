@@ -47,7 +47,7 @@ pub struct CacheStats {
     pub expired_loads: u64,
     /// Callers that waited for a load and rejected its value, because it may be older than their call.
     pub rejoins: u64,
-    /// Loads that a caller ran alone, because the error of the shared load could not be shared.
+    /// Callers that loaded themselves after two loads without a result for them, such as an error that is not `Clone`.
     pub self_loads: u64,
     /// Loads that were cancelled with their caller.
     pub cancelled: u64,

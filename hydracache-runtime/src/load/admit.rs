@@ -4,7 +4,7 @@
 //! the call: a write around it, a dry run, and the time at which it arrived.
 
 use crate::audit::Auditor;
-use crate::engine::frame::with_writes;
+use crate::engine::frame::{may_be_in_write, with_writes};
 use crate::engine::{Arrival, Claim, Engine, LoadMode, Writes};
 use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
@@ -19,7 +19,11 @@ pub(crate) fn may_take(engine: &Engine, key: &str, entry: &Entry, is_hit: bool) 
 /// Whether a write around the call is going to invalidate the entry. The call may be reading its result back.
 #[inline]
 pub(crate) fn is_outdated_by_own_write(key: &str, entry: &Entry) -> bool {
-    with_writes(|writes| writes.reach_entry(key, entry)) == Some(true)
+    #[cold]
+    fn is_reached(key: &str, entry: &Entry) -> bool {
+        with_writes(|writes| writes.reach_entry(key, entry)) == Some(true)
+    }
+    may_be_in_write() && is_reached(key, entry)
 }
 
 /// Whether a read that cannot check its value may ask the second tier, as `get` does.
@@ -59,8 +63,11 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     if planted(PlantedBug::JoinerChecksArrival) {
         return !record.cells.last_raised_within(stamp, arrival);
     }
-    let tags_hold = stamp >= arrival
-        || (own.engine.validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
+    let validity = &own.engine.validity;
+    // Without a value, any tag may have been about the row.
+    let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
+    let tags_hold =
+        stamp >= arrival || (knows_tags && validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
     let dependencies_hold = || {
         planted(PlantedBug::WaiterIgnoresDependencies)
             || record.dependencies().is_none_or(|all| all.hold_under_leases())

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use hydracache::{CacheOptions, ErrorKind, HydraCache, cached};
+use hydracache::{CacheOptions, HydraCache, cached};
 use tokio::sync::Notify;
 
 use crate::support::{isolated, isolated_sync};
@@ -24,12 +24,12 @@ fn the_closure_that_creates_the_loader_is_part_of_the_load() {
         let load = cache.get_or_insert_with("a", CacheOptions::new(), || {
             let nested = cache.get_or_insert_with("a", CacheOptions::new(), || async { String::new() });
             let nested =
-                futures_util::FutureExt::now_or_never(nested).expect("the call returns an error at once");
+                futures_util::FutureExt::now_or_never(nested).expect("the call does not wait for itself");
             async move { format!("{:?}", nested.map_err(|error| error.kind())) }
         });
         futures_util::FutureExt::now_or_never(load).unwrap().unwrap()
     });
-    assert_eq!(inner, format!("Err({:?})", ErrorKind::LoadCycle));
+    assert_eq!(inner, r#"Ok("")"#);
 }
 
 #[cached(name = "entangled.team", tags = |_| [format!("n{}", leader_of(1))])]

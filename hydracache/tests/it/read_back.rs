@@ -188,11 +188,10 @@ async fn a_cycle_is_still_an_error() {
 
 #[hydracache::test]
 async fn what_a_write_reads_before_its_rollback_reaches_no_waiter() {
-    let (source, gate) = (AtomicU64::new(1), Semaphore::new(0));
+    let (uncommitted, committed, gate) = (AtomicU64::new(1), AtomicU64::new(0), Semaphore::new(0));
     let context = &mut Context::from_waker(Waker::noop());
-    let (mut write, mut waiter) = (pin!(in_write(slow(&source, &gate))), pin!(slow(&source, &gate)));
+    let (mut write, mut waiter) = (pin!(in_write(slow(&uncommitted, &gate))), pin!(slow(&committed, &gate)));
     assert!(write.as_mut().poll(context).is_pending() && waiter.as_mut().poll(context).is_pending());
-    source.store(0, SeqCst);
     gate.add_permits(2);
     assert_eq!((write.await.1, waiter.await.1), (1, 0));
 }

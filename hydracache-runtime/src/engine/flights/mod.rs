@@ -7,5 +7,5 @@ mod table;
 
 pub(crate) use dismissal::Dismissal;
 pub(crate) use flight::{Flight, FlightResult, Outcome};
-pub(crate) use progress::{POLL_DELAY, Progress, Watcher};
+pub(crate) use progress::{Progress, Watcher, poll_delay};
 pub(crate) use table::{Flights, Shard, Slot};

@@ -8,15 +8,25 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::ThreadId;
 
-use event_listener::{Event, EventListener};
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
 use crate::sync::stack::with_room;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::sleep::Sleep;
 
-/// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too.
-pub(crate) const POLL_DELAY: u64 = 50_000_000;
+/// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and more
+/// for each waiter that is ahead of the load in its queue.
+pub(crate) fn poll_delay(waiters: u64) -> u64 {
+    (50 + waiters.saturating_sub(1).min(450)) * 1_000_000
+}
+
+/// How many of these delays show that a load is parked. With several threads one is not enough: the system may
+/// have paused the thread of the load, or the whole process.
+fn delays_until_parked() -> u8 {
+    let is_alone = Handle::try_current().is_ok_and(|it| it.runtime_flavor() == RuntimeFlavor::CurrentThread);
+    if is_alone { 1 } else { 3 }
+}
 
 /// The same for a waiter in the task of the load, in polls of that waiter.
 const POLLS: u8 = 8;
@@ -29,10 +39,19 @@ const POLLING: u64 = 2;
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
     state: AtomicU64,
-    /// The waker and the task of the caller.
-    caller: PlainMutex<(Option<Waker>, Option<Task>)>,
-    woken: std::sync::OnceLock<Event>,
+    wakers: PlainMutex<Wakers>,
     is_parked: AtomicBool,
+}
+
+/// Nobody is woken under their lock: a waiter may be a load too, which wakes its own waiters.
+#[derive(Debug, Default)]
+struct Wakers {
+    /// `None` after the call has returned.
+    caller: Option<Waker>,
+    task: Option<Task>,
+    waiters: Vec<Waker>,
+    /// How often the waiters were woken.
+    round: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,10 +80,10 @@ impl Progress {
         let polls = self.state.load(Ordering::Relaxed) >> 2;
         self.state.store(((polls + 1) << 2) | POLLING, Ordering::Relaxed);
         self.is_parked.store(false, Ordering::Relaxed);
-        let _replaced = self.caller.lock().0.replace(context.waker().clone());
+        let _replaced = self.wakers.lock().caller.replace(context.waker().clone());
         let polled = load(&mut Context::from_waker(&Waker::from(Arc::clone(self))));
         if polled.is_pending() {
-            self.caller.lock().1 = Some(Task::current());
+            self.wakers.lock().task = Some(Task::current());
             if self.state.fetch_and(!POLLING, Ordering::SeqCst) & WOKEN != 0 {
                 self.tell_waiters();
             }
@@ -72,9 +91,9 @@ impl Progress {
         polled
     }
 
-    /// Releases the waker of the caller: a socket may keep the waker of a load long after its end.
+    /// Releases all wakers: a socket may keep the waker of a load long after its end.
     pub(crate) fn release(&self) {
-        let _waker = self.caller.lock().0.take();
+        let _wakers = std::mem::take(&mut *self.wakers.lock());
     }
 
     pub(crate) fn is_parked(&self) -> bool {
@@ -82,11 +101,11 @@ impl Progress {
     }
 
     fn tell_waiters(&self) {
-        // Pairs with the fence in `Event::listen`.
-        std::sync::atomic::fence(Ordering::SeqCst);
-        if let Some(woken) = self.woken.get() {
-            woken.notify(usize::MAX);
-        }
+        let mut wakers = self.wakers.lock();
+        let waiters = std::mem::take(&mut wakers.waiters);
+        wakers.round += 1;
+        drop(wakers);
+        waiters.into_iter().for_each(Waker::wake);
     }
 
     /// The state, if the load was woken and is not being polled.
@@ -98,10 +117,12 @@ impl Progress {
 impl Wake for Progress {
     fn wake(self: Arc<Self>) {
         self.state.fetch_or(WOKEN, Ordering::SeqCst);
-        let caller = self.caller.lock().0.clone();
+        let caller = self.wakers.lock().caller.clone();
         // The caller may be a load too, so this is as deep as the recursion.
-        with_room(|| caller.map(Waker::wake));
-        self.tell_waiters();
+        with_room(|| {
+            caller.into_iter().for_each(Waker::wake);
+            self.tell_waiters();
+        });
     }
 }
 
@@ -109,13 +130,15 @@ impl Wake for Progress {
 #[derive(Default)]
 pub(crate) struct Watcher {
     seen: Option<u64>,
-    polls: u8,
-    woken: Option<EventListener>,
+    /// How often in a row it has seen the same unpolled state.
+    repeats: u8,
+    /// The round in which it has asked to be woken.
+    round: Option<u64>,
     pause: Option<Sleep>,
 }
 
 impl Watcher {
-    /// Ready if the load is parked. `pause` sleeps for the [`POLL_DELAY`].
+    /// Ready if the load is parked. `pause` sleeps for the [`poll_delay`].
     pub(crate) fn poll(
         &mut self,
         load: &Progress,
@@ -126,28 +149,30 @@ impl Watcher {
             if let Some(pause) = &mut self.pause {
                 std::task::ready!(Pin::new(pause).poll(context));
                 self.pause = None;
-                if self.seen.is_some() && load.unpolled() == self.seen {
-                    break;
-                }
             }
-            let was_woken = self.woken.as_mut().is_some_and(|woken| Pin::new(woken).poll(context).is_ready());
-            let mut woken = load.woken.get_or_init(Event::new).listen();
+            let mut wakers = load.wakers.lock();
             let before = std::mem::replace(&mut self.seen, load.unpolled());
-            let is_same_task = load.caller.lock().1 == Some(Task::current());
-            self.woken = None;
-            if self.seen.is_some() && is_same_task {
-                self.polls = if before == self.seen { self.polls + 1 } else { 0 };
-                if self.polls == POLLS {
-                    break;
+            self.repeats = if self.seen.is_some() && before == self.seen { self.repeats + 1 } else { 0 };
+            let was_woken = self.round.take_if(|round| *round != wakers.round).is_some();
+            let is_same_task = wakers.task == Some(Task::current());
+            match self.seen {
+                Some(_) if self.repeats >= if is_same_task { POLLS } else { delays_until_parked() } => break,
+                Some(_) if is_same_task => {
+                    drop(wakers);
+                    context.waker().wake_by_ref();
+                    return Poll::Pending;
                 }
-                context.waker().wake_by_ref();
-                return Poll::Pending;
-            } else if self.seen.is_some() || (was_woken && !is_same_task) {
-                // Also if the load was polled, so that its wake-ups do not each wake all waiters.
-                self.pause = Some(pause());
-            } else if Pin::new(&mut woken).poll(context).is_pending() {
-                self.woken = Some(woken);
-                return Poll::Pending;
+                None if is_same_task || !was_woken => {
+                    if wakers.caller.is_some() && self.round.replace(wakers.round).is_none() {
+                        wakers.waiters.push(context.waker().clone());
+                    }
+                    return Poll::Pending;
+                }
+                // Also after a wake-up of a healthy load, so that not each of them wakes all waiters.
+                _ => {
+                    drop(wakers);
+                    self.pause = Some(pause());
+                }
             }
         }
         load.is_parked.store(true, Ordering::Release);

@@ -17,7 +17,7 @@ use super::key_ops::Function;
 use super::loaded::Loaded;
 use super::loader::LoaderFrame;
 use super::request::{Failure, Request};
-use crate::audit::{Compare, Comparison, Mode};
+use crate::audit::{Auditor, Compare, Comparison, Mode};
 use crate::engine::frame::audit_scope;
 use crate::engine::{Claim, Engine, Frame};
 use crate::entry::Entry;
@@ -40,7 +40,11 @@ pub(crate) fn may_be_due(engine: &Engine) -> bool {
 /// Whether to check this answer.
 #[inline]
 pub(super) fn is_due(engine: &Engine, function: Option<&dyn Function>, key: KeyRef<'_>) -> bool {
-    let Some(auditor) = engine.auditor() else { return false };
+    engine.auditor().is_some_and(|auditor| is_due_for(auditor, engine, function, key))
+}
+
+#[inline(never)]
+fn is_due_for(auditor: &Auditor, engine: &Engine, function: Option<&dyn Function>, key: KeyRef<'_>) -> bool {
     // In a dry run, each call runs its loader anyway.
     auditor.is_dry_run()
         || (audit_scope().map_or_else(|| auditor.is_due(), |round| round.is_new(key.hash()))

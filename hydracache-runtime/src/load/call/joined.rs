@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use event_listener::EventListener;
 
 use super::{Call, MAX_WAITS, Step};
-use crate::engine::flights::{FlightResult, Outcome, POLL_DELAY, Watcher};
+use crate::engine::flights::{FlightResult, Outcome, Watcher, poll_delay};
 use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -14,7 +14,7 @@ use crate::entry::load_policy::GRACE;
 use crate::entry::value::MemoryValue;
 use crate::event::Count;
 use crate::load::{Failure, admit};
-use crate::sync::Arc;
+use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
 use crate::time::sleep::Sleep;
 
@@ -38,7 +38,8 @@ impl Joined {
         if Pin::new(news).poll(context).is_ready() || Pin::new(timer).poll(context).is_ready() {
             return Poll::Ready(());
         }
-        let pause = || claim.engine.sleep_until(claim.engine.now().plus(POLL_DELAY));
+        let delay = || poll_delay(claim.flight().waiters.load(Ordering::Relaxed));
+        let pause = || claim.engine.sleep_until(claim.engine.now().plus(delay()));
         let parked = claim.progress().map_or(Poll::Pending, |load| watcher.poll(load, pause, context));
         parked.map(|()| claim.wake_waiters())
     }

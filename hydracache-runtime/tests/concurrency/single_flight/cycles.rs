@@ -27,6 +27,21 @@ fn sum(cache: HydraCache, key: String, needed: Vec<String>) -> BoxFuture<'static
     .boxed()
 }
 
+/// Loads key `at` of a ring in which each key needs the next one. Its first load waits at `barrier`.
+fn in_ring(cache: HydraCache, at: u64, keys: u64, barrier: Option<Arc<Barrier>>) -> BoxFuture<'static, CacheResult<u64>> {
+    async move {
+        let inner = cache.clone();
+        let load = || async move {
+            if let Some(barrier) = barrier {
+                barrier.wait().await;
+            }
+            in_ring(inner, (at + 1) % keys, keys, None).await
+        };
+        cache.get_or_load(format!("k{at}"), CacheOptions::new(), load).await
+    }
+    .boxed()
+}
+
 /// The innermost error of the cache, below the errors of the loaders that passed it on.
 fn root(error: &Error) -> &Error {
     error.downcast_ref::<Error>().map_or(error, root)
@@ -44,28 +59,24 @@ fn assert_cycle(error: &Error, names: &[&str]) {
 async fn a_loader_that_requests_its_own_key_is_an_error() {
     for eviction in EVICTIONS {
         let cache = roomy(eviction);
-        let call = sum(cache.clone(), "self".to_owned(), vec!["self".to_owned()]);
-        let error = within("a load that requests itself", call).await.unwrap_err();
-        assert_cycle(&error, &["self"]);
+        let error = within("a load that requests itself", in_ring(cache.clone(), 0, 1, None)).await.unwrap_err();
+        assert_cycle(&error, &["`k0` -> `k0`"]);
         assert_eq!(cache.stats().load_cycles, 1, "{eviction:?}");
-        assert_eq!(within("the key afterwards", sum(cache, "self".to_owned(), vec![])).await.unwrap(), 1);
+        assert_eq!(within("the key afterwards", sum(cache, "k0".to_owned(), vec![])).await.unwrap(), 1);
     }
+}
+
+#[tokio::test]
+async fn a_loader_may_request_its_own_key_once() {
+    let call = sum(roomy(Eviction::Clock), "self".to_owned(), vec!["self".to_owned()]);
+    assert_eq!(within("a load that requests itself once", call).await.unwrap(), 2);
 }
 
 #[tokio::test]
 async fn two_loaders_that_request_each_other_in_one_task_are_an_error() {
     for eviction in EVICTIONS {
-        let cache = roomy(eviction);
-        let (outer, inner) = (cache.clone(), cache.clone());
-        let call = cache.get_or_load("k1", CacheOptions::new(), || async move {
-            outer
-                .get_or_load("k2", CacheOptions::new(), || async move {
-                    inner.get_or_load("k1", CacheOptions::new(), || async { Ok::<_, Error>(1_u64) }).await
-                })
-                .await
-        });
-        let error = within("two keys", call).await.unwrap_err();
-        assert_cycle(&error, &["k1", "k2"]);
+        let error = within("two keys", in_ring(roomy(eviction), 0, 2, None)).await.unwrap_err();
+        assert_cycle(&error, &["`k0` -> `k1` -> `k0`"]);
     }
 }
 
@@ -73,17 +84,7 @@ async fn two_loaders_that_request_each_other_in_one_task_are_an_error() {
 async fn ring(eviction: Eviction, keys: u64) -> Vec<CacheResult<u64>> {
     let cache = roomy(eviction);
     let barrier = Arc::new(Barrier::new(usize::try_from(keys).unwrap()));
-    let tasks = (0..keys).map(|n| {
-        let (cache, inner, barrier) = (cache.clone(), cache.clone(), Arc::clone(&barrier));
-        tokio::spawn(async move {
-            let load = || async move {
-                barrier.wait().await;
-                let next = format!("k{}", (n + 1) % keys);
-                inner.get_or_load(next, CacheOptions::new(), || async { Ok::<_, Error>(1_u64) }).await
-            };
-            cache.get_or_load(format!("k{n}"), CacheOptions::new(), load).await
-        })
-    });
+    let tasks = (0..keys).map(|n| tokio::spawn(in_ring(cache.clone(), n, keys, Some(Arc::clone(&barrier)))));
     let results = within("a ring of tasks", join_all(tasks)).await;
     results.into_iter().map(|result| result.expect("no task panics")).collect()
 }
@@ -95,8 +96,7 @@ async fn tasks_whose_loads_form_a_cycle_get_an_error_that_names_it() {
             for _ in 0..50 {
                 let results = ring(eviction, keys).await;
                 let errors: Vec<_> = results.iter().filter_map(|result| result.as_ref().err()).collect();
-                // The load that closes the cycle fails, and its waiters get the same error.
-                assert!(!errors.is_empty(), "{eviction:?}: at least one call must fail");
+                assert_eq!(errors.len(), results.len(), "{eviction:?}");
                 let names: Vec<_> = (0..keys).map(|n| format!("k{n}")).collect();
                 let names: Vec<_> = names.iter().map(String::as_str).collect();
                 for error in errors {

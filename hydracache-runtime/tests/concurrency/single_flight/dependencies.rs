@@ -122,15 +122,10 @@ async fn loads_with_cycles_always_end() {
 
 #[tokio::test]
 async fn a_cycle_through_another_cache_is_an_error() {
-    let (one, other) = (roomy(Eviction::Clock), roomy(Eviction::TinyLfu));
-    let (inner_one, inner_other) = (one.clone(), other.clone());
-    let call = one.get_or_load("k", CacheOptions::new(), || async move {
-        inner_other
-            .get_or_load("k", CacheOptions::new(), || async move {
-                inner_one.get_or_load("k", CacheOptions::new(), || async { Ok::<_, Error>(1_u64) }).await
-            })
-            .await
-    });
+    fn from_other(one: HydraCache, other: HydraCache) -> BoxFuture<'static, CacheResult<u64>> {
+        async move { one.get_or_load("k", CacheOptions::new(), || from_other(other, one.clone())).await }.boxed()
+    }
+    let call = from_other(roomy(Eviction::Clock), roomy(Eviction::TinyLfu));
     let error = within("two caches", call).await.unwrap_err();
     assert!(!is_other(&error), "{error:?}");
 }

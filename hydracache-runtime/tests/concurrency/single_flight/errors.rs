@@ -52,9 +52,6 @@ impl From<LoadError> for Status {
     }
 }
 
-/// How many loads one key has at a time, once its callers load for themselves.
-const MOST_AT_ONCE: u64 = 16;
-
 /// Counts the loads that run, and the most that ever ran at a time.
 #[derive(Debug, Default)]
 struct Running {
@@ -135,7 +132,7 @@ async fn all_callers_of_a_failed_load_get_the_same_variant() {
         let results = within("callers of a load that fails", join_all(calls)).await;
         assert!(results.iter().all(|result| matches!(result, Err(Status::NotFound))), "{results:?}");
         let most = running.most.load(Ordering::SeqCst);
-        assert!((2..=MOST_AT_ONCE).contains(&most), "{eviction:?}: {most} loads at a time");
+        assert_eq!(most, CALLERS as u64 - 2, "{eviction:?}");
     }
 }
 
@@ -145,7 +142,8 @@ async fn an_error_of_the_cache_itself_is_converted() {
         let function = Function::new(roomy(eviction));
         let sharing = sharing!(Status);
         let again = || function.try_call(1, sharing, || async { Err(Status::NotFound) });
-        let result = within("a load that requests itself", function.try_call(1, sharing, again)).await;
+        let twice = || function.try_call(1, sharing, again);
+        let result = within("a load that requests itself", function.try_call(1, sharing, twice)).await;
         let Err(Status::Unavailable(error)) = result else { panic!("{eviction:?}: {result:?}") };
         assert_eq!(error.kind(), ErrorKind::LoadCycle);
     }
@@ -194,7 +192,7 @@ async fn after_two_errors_that_cannot_be_shared_callers_load_side_by_side() {
             })
         });
         let mut calls = pin!(join_all(calls));
-        // All wait for the first load, then for the second. After that they load in groups of limited size.
+        // All wait for the first load, then for the second. After that each loads itself.
         let (mut groups, mut ended) = (Vec::new(), 0);
         let results = loop {
             if let Some(results) = advance(&mut calls).await {
@@ -206,7 +204,7 @@ async fn after_two_errors_that_cannot_be_shared_callers_load_side_by_side() {
             ended += running;
             open.add_permits(usize::try_from(running).unwrap());
         };
-        assert_eq!(groups, [1, 1, 16, 16, 16, 16, 16, 16, 2], "{eviction:?}");
+        assert_eq!(groups, [1, 1, 98], "{eviction:?}");
         let mut errors: Vec<_> = results.into_iter().map(|result| result.unwrap_err().0).collect();
         errors.sort_unstable();
         assert!(

@@ -132,7 +132,7 @@ async fn waiters_of_loads_that_panic_load_side_by_side() {
             ended += running;
             open.add_permits(usize::try_from(running).unwrap());
         }
-        assert_eq!(groups, [1, 1, 16, 16, 16, 16, 16, 16, 2], "{eviction:?}");
+        assert_eq!(groups, [1, 1, 98], "{eviction:?}");
         assert_eq!((cache.stats().load_panics, cache.stats().cancelled), (CALLERS, 0), "{eviction:?}");
     }
 }

@@ -12,12 +12,13 @@ async fn visit(id: u64) -> u64 {
 }
 
 #[hydracache::test]
-async fn a_loader_that_puts_what_it_has_read_is_stored() {
-    assert_eq!([visit(1).await, visit(2).await, visit(1).await, visit(2).await], [101, 202, 101, 202]);
-    cache().put("visits", 7_u64, CacheOptions::new()).fire();
-    assert_eq!(visit(1).await, 108);
+async fn a_loader_that_puts_a_key_is_stored_only_if_it_was_absent() {
+    assert_eq!([visit(1).await, visit(1).await], [101, 101]);
+    assert_eq!([visit(2).await, visit(2).await, visit(1).await], [202, 203, 104]);
     cache().invalidate_tag("counters").fire();
-    assert_eq!(visit(1).await, 101);
+    assert_eq!([visit(1).await, visit(1).await], [101, 101]);
+    cache().invalidate_tag("counters").fire();
+    assert_eq!([visit(3).await, visit(1).await], [301, 102]);
 }
 
 #[cached(key = "{until}")]
@@ -32,10 +33,10 @@ fn touch(world: &World, until: u64) -> u64 {
 }
 
 #[hydracache::test]
-async fn a_loader_that_invalidates_what_it_has_read_is_stored_the_second_time() {
+async fn a_loader_that_invalidates_what_it_has_read_is_never_stored_and_reported() {
     let world = World::new();
     assert_eq!([1; 3].map(|once| touch(&world, once)), [0, 1, 1]);
-    assert_eq!([99; 4].map(|always| touch(&world, always)), [1, 2, 2, 2]);
-    member::invalidate(1).fire();
-    assert_eq!(touch(&world, 99), 3);
+    assert_eq!(touch::stats().not_stored, 0, "one such load is no reason for a warning");
+    assert_eq!([99; 4].map(|always| touch(&world, always)), [1, 2, 3, 4]);
+    assert_eq!(touch::stats().not_stored, 2);
 }
