@@ -49,7 +49,8 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
             && unsupported.is_none()
         {
             let span = generated(owner.ty.span());
-            import.get_or_insert_with(|| tokens::import(&Facade::new(args.facade.as_ref()), span));
+            import
+                .get_or_insert_with(|| tokens::import_with_probes(&Facade::new(args.facade.as_ref()), span));
             *member = ImplItem::Verbatim(emitted.function);
             beside.extend(emitted.beside);
         }

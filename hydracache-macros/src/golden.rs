@@ -18,6 +18,7 @@ fn compare(name: &str, expanded: &TokenStream) {
     let mut printer = Printer::default();
     printer.print(expanded.clone());
     let shown = format!("// {} tokens\n{}\n", count(expanded.clone()), printer.text.trim_end());
+    let shown = shown.replace(env!("CARGO_PKG_VERSION"), "VERSION");
     if env::var_os("HYDRACACHE_GOLDEN").is_some_and(|value| value == "overwrite") {
         fs::write(&file, shown).unwrap();
         return;
@@ -189,7 +190,7 @@ fn an_async_function_with_a_result_and_two_tags() {
     let expanded = crate::cached::expand(attribute, item);
     compare("async_function", &expanded);
     // What a function costs the compiler grows with its tokens.
-    assert!(count(expanded.clone()) <= 1_500, "{} tokens are too many", count(expanded));
+    assert!(count(expanded.clone()) <= 1_200, "{} tokens are too many", count(expanded));
 }
 
 #[test]

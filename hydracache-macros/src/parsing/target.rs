@@ -52,11 +52,29 @@ impl Target {
         quote_spanned!(span=> #handle #function(#(#arguments,)* #also))
     }
 
+    /// Statements that call a function which takes the handle as `self`.
+    pub(crate) fn on_value_of_handle(&self, function: &str) -> TokenStream {
+        if self.is_method() {
+            return self.on_handle(function);
+        }
+        let (path, span) = (&self.path, generated(self.path.span()));
+        let function = format_ident!("{function}", span = span);
+        // Through an alias, so that the compiler reports a missing type.
+        quote_spanned!(span=> type __Handle = #path; __Handle {}.#function())
+    }
+
+    fn is_method(&self) -> bool {
+        self.path.segments.iter().nth_back(1).is_some_and(|owner| is_type(&owner.ident))
+    }
+
     /// The descriptor of the cached function.
     pub(crate) fn site(&self) -> TokenStream {
         let (handle, span) = (self.handle(), generated(self.path.span()));
-        let is_method = self.path.segments.iter().nth_back(1).is_some_and(|owner| is_type(&owner.ident));
-        if is_method { quote_spanned!(span=> #handle __site()) } else { quote_spanned!(span=> #handle SITE) }
+        if self.is_method() {
+            quote_spanned!(span=> #handle __site())
+        } else {
+            quote_spanned!(span=> #handle SITE)
+        }
     }
 
     /// The handle with the `::` or `.` before the name of its function. A free function has a struct beside

@@ -143,6 +143,23 @@ fn last_arguments<'a>(ty: &'a Type, name: &str) -> Option<&'a AngleBracketedGene
     }
 }
 
+/// Whether a type is surely `Copy`.
+pub(crate) fn is_copy(ty: &Type) -> bool {
+    match ty {
+        Type::Reference(reference) => reference.mutability.is_none(),
+        _ => is_one_of(ty, "bool char u8 u16 u32 u64 u128 usize i8 i16 i32 i64 i128 isize f32 f64"),
+    }
+}
+
+/// Whether a type is surely `Clone`.
+pub(crate) fn is_clone(ty: &Type) -> bool {
+    is_copy(ty) || is_one_of(ty, "String")
+}
+
+fn is_one_of(ty: &Type, names: &str) -> bool {
+    matches!(ty, Type::Path(path) if path.qself.is_none() && names.split(' ').any(|name| path.path.is_ident(name)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -111,7 +111,10 @@ impl ToTokens for Pending<'_> {
 }
 
 fn all_of(path: &syn::Path) -> TokenStream {
-    Target { path: path.clone(), arguments: Vec::new() }.on_handle("pending_all")
+    let span = generated(path.span());
+    let call = Target { path: path.clone(), arguments: Vec::new() }.on_value_of_handle("pending_all");
+    let runtime = runtime_at(span);
+    quote_spanned!(span=> { use #runtime::AllEntries as _; #call })
 }
 
 /// A call of the function of the runtime that checks the type of an expression.

@@ -1,5 +1,6 @@
 //! Operations on all entries of an annotated function.
 
+use super::CachedFn;
 use super::locate::{no_cache, with};
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -25,6 +26,16 @@ pub fn clear(site: &'static CallSite, cache: Option<&HydraCache>) -> WriteReceip
 pub fn pending_all(site: &'static CallSite, cache: Option<&HydraCache>) -> PendingInvalidation {
     pending_of(site, cache, || CacheInvalidation::Namespace(site.escaped_namespace().to_owned()))
 }
+
+/// Gives `pending_all` to the handles that do not choose their cache by an expression.
+pub trait AllEntries: CachedFn + Sized {
+    /// The invalidation of all entries of the function.
+    fn pending_all(self) -> PendingInvalidation {
+        pending_all(self.describe().values.site, None)
+    }
+}
+
+impl<F: CachedFn> AllEntries for F {}
 
 /// An invalidation in the cache of a function.
 pub(super) fn pending_of(

@@ -1,12 +1,29 @@
 //! Small functions around the closures and expressions of an attribute.
 
+use std::any::type_name;
 use std::future::Future;
 
 use crate::audit::Audit;
 use crate::functions::auditing;
+use crate::functions::call_site::Facts;
 use crate::functions::runtime::Runtime;
 use crate::key::KeyBuf;
 use crate::tag::Tag;
+
+/// The facts that every function has. `Here` is an item in the function, `V` the type of its values.
+#[track_caller]
+pub const fn facts<Here, V: ?Sized>(
+    name: &'static str,
+    function: &'static str,
+    key: &'static str,
+    arguments: &'static [&'static str],
+    package: &'static str,
+    package_version: &'static str,
+    module: &'static str,
+) -> Facts {
+    let (path, value_type) = (type_name::<Here>, Some(type_name::<V> as fn() -> _));
+    Facts { name, function, key, arguments, package_version, path, value_type, ..Facts::of(package, module) }
+}
 
 /// A tag, written like a key.
 pub fn tag(write: impl FnOnce(&mut KeyBuf)) -> Tag {

@@ -8,8 +8,8 @@
 //!         return found.output();
 //!     }
 //!     let load = match entries(get_user {}).look_in_store(get_user::__key, &id) {
-//!         Lookup::Hit(found) => return found,
-//!         Lookup::Miss(load) => load,
+//!         Hit(found) => return found,
+//!         Miss(load) => load,
 //!     };
 //!     load.run(get_user::__options(&id), move || get_user::uncached(db, id)).await
 //! }
@@ -21,7 +21,7 @@
 //!     fn __options(id: &u64) -> CacheOptions { .. }
 //!     async fn uncached(db: &Db, id: u64) -> Result<User, DbError> { .. } // the user's body
 //!     fn entry(id: u64) -> EntryRef { .. }
-//!     fn invalidate(id: u64) -> WriteReceipt<bool> { get_user::entry(id).invalidate() }
+//!     fn invalidate(id: u64) -> WriteReceipt<bool> { Self::entry(id).invalidate() }
 //! }
 //! ```
 //!
@@ -59,18 +59,17 @@ mod write_body;
 // Names of the standard library, because the user's code may give these names another meaning.
 pub use std::any::type_name;
 pub use std::clone::Clone;
-pub use std::future::Future;
-pub use std::iter::IntoIterator;
 pub use std::marker::{Copy, PhantomData};
 pub use std::option::Option::{self, None, Some};
 pub use std::result::Result;
+pub use std::time::Duration;
 pub use std::vec::Vec;
 
-pub use inventory;
+pub use inventory::{self, submit};
 // Lends a `&mut` to each of the loads of an async bulk call.
 pub use tokio::sync::Mutex as Lender;
 
-pub use self::all_entries::{clear, pending_all, stats};
+pub use self::all_entries::{AllEntries, clear, pending_all, stats};
 pub use self::at_commit::{CommitGuard, commit_list};
 pub use self::audit::{Again, Once, Runs};
 pub use self::bulk::{
@@ -80,7 +79,7 @@ pub use self::bulk::{
 pub use self::captures::{Captured, GivenCapture, capture};
 pub use self::deprecated::{Living, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking};
 pub use self::entry_ref::EntryRef;
-pub use self::expressions::{of_value, run, run_test, tag};
+pub use self::expressions::{facts, of_value, run, run_test, tag};
 pub use self::front::{FrontHit, this_thread};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,
@@ -88,7 +87,8 @@ pub use self::function::{
 };
 pub use self::load::Load;
 pub use self::loader_probe::{InPlace, LoaderProbe, Outlives, probe};
-pub use self::lookup::{Lookup, LookupInWindows};
+pub use self::lookup::Lookup::{self, Hit, Miss};
+pub use self::lookup::LookupInWindows;
 pub use self::missing_argument::{LeftOut, left_out};
 pub use self::named_loader::{
     ArgumentsToSend, SentArguments, begin_blocking_load, begin_load, provided_instance,
@@ -104,6 +104,7 @@ pub use self::value_members::members_of;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, compare_by};
+pub use crate::cache::fan_out::{Warmed, load_each, warm as warm_each};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{
     GivenAgain, GivenArgument, GivenCache, GivenCarrier, GivenError, GivenOption, GivenProvided,

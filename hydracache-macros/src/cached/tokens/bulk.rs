@@ -79,7 +79,7 @@ impl Expansion<'_> {
             let __bulk = #runtime::Bulk {
                 keys: __keys,
                 entry: |#name: &#key, __looks: bool| { let _ = #name; #entry },
-                sharing: #sharing,
+                sharing: { use #runtime::probes::*; #sharing },
                 site: #site,
             };
         };

@@ -8,6 +8,7 @@ use super::connection::is_outside_transaction;
 use super::{Expansion, runtime_at};
 use crate::cached::args::Adopt;
 use crate::diagnostics::generated;
+use crate::parsing::types::is_clone;
 
 impl Expansion<'_> {
     /// The statements of the generated function.
@@ -60,7 +61,7 @@ impl Expansion<'_> {
             };
             (quote_spanned!(span=> #runtime::LookupInWindows), arm)
         } else {
-            (quote_spanned!(span=> #runtime::Lookup), TokenStream::new())
+            (quote!(#runtime), TokenStream::new())
         };
         let again = self.can_run_again().then(|| quote_spanned!(span=> .again()));
         // A hit returns inside the `match`, so that the future of an async function does not store the
@@ -70,7 +71,7 @@ impl Expansion<'_> {
             let __load = match #look_up {
                 #result::Hit(__found) => return __found,
                 #refresh
-                #result::Miss(__load) => __load #at_owner #again,
+                #result::Miss(__load) => __load #at_owner #again
             };
             #load
         }
@@ -139,16 +140,5 @@ impl Expansion<'_> {
     /// Statements that bind the argument patterns which `cache = expression` uses.
     pub(crate) fn before_cache(&self) -> TokenStream {
         self.borrowed_patterns(&self.cache_uses)
-    }
-}
-
-fn is_clone(ty: &syn::Type) -> bool {
-    const KNOWN: &str = "bool char u8 u16 u32 u64 u128 usize i8 i16 i32 i64 i128 isize f32 f64 String";
-    match ty {
-        syn::Type::Reference(reference) => reference.mutability.is_none(),
-        syn::Type::Path(path) => {
-            path.qself.is_none() && KNOWN.split(' ').any(|name| path.path.is_ident(name))
-        }
-        _ => false,
     }
 }

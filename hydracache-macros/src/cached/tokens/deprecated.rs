@@ -1,15 +1,16 @@
 //! `get_many` and `warm` of handles, which call the function for many keys.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, format_ident, quote, quote_spanned};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::{Generics, Ident, Lifetime, Type};
 
 use super::parts::tuple;
+use super::return_type::spelled_result;
 use super::{Expansion, runtime_at};
 use crate::cached::owner::this;
 use crate::cached::signature::Argument;
 use crate::diagnostics::generated;
-use crate::parsing::types::opaque;
+use crate::parsing::types::{is_clone, opaque};
 use crate::parsing::values::mentions;
 
 impl Expansion<'_> {
@@ -26,39 +27,62 @@ impl Expansion<'_> {
             return None;
         }
         let (at, span) = (generated(self.signature.span()), self.output_span());
-        let runtime = runtime_at(span);
         let mut generics = self.own_generics();
         let key = self.key_type(&keys, &mut generics);
         let (shared, copies) = self.shared_arguments(&mut generics);
         let bounds = self.outside(generics.where_clause.to_token_stream());
         let pattern = tuple(keys.iter().map(|key| self.passing(key).into_token_stream()).collect());
-        let (lead, safety, returned) =
-            (self.handle_receiver(), &self.signature.item.sig.safety, &self.returned);
+        let (lead, safety) = (self.handle_receiver(), &self.signature.item.sig.safety);
         let (call, allowed) = (self.plain_call(), self.allows_deprecated());
         let generics = self.outside(generics.into_token_stream());
-        let one = |name: &str, output: &str, note: &str| {
-            let output = Ident::new(output, span);
-            let mut output = quote_spanned!(span=> #runtime::#output<#returned>);
-            let run = if self.signature.is_async() {
-                output = quote_spanned!(span=> impl #runtime::Future<Output = #output>);
-                let run = Ident::new(name, span);
-                quote_spanned!(span=> #runtime::#run::<#returned, _, _>)
+        let call = if copies.is_empty() { call } else { quote_spanned!(span=> { #copies #call }) };
+        let one = |name: &str, (output, run): (TokenStream, TokenStream), note: &str| {
+            let body = self.outside(quote_spanned!(span=> #run(__keys, move |#pattern| #call)));
+            let output = if self.signature.is_async() {
+                quote_spanned!(span=> impl __Future<Output = #output>)
             } else {
-                let run = format_ident!("{name}_blocking", span = span);
-                quote_spanned!(span=> #runtime::#run::<#returned, _>)
+                output
             };
-            let body = self.outside(quote_spanned!(span=> #run(__keys, move |#pattern| { #copies #call })));
             let (name, output) = (Ident::new(name, at), self.outside(output));
             quote_spanned! {at=>
                 #[deprecated = #note]
                 #allowed
-                pub #safety fn #name #generics(#lead #shared __keys: impl #runtime::IntoIterator<Item = #key>)
+                pub #safety fn #name #generics(#lead #shared __keys: impl __IntoIterator<Item = #key>)
                     -> #output #bounds { #body }
             }
         };
-        let get_many = one("get_many", "ValuesOf", "use `hydracache::load_each`, or a loop");
-        let warm = one("warm", "WarmedOf", "use `hydracache::warm`, or a loop");
+        let [get_many, warm] = self.outputs_and_functions();
+        let get_many = one("get_many", get_many, "use `hydracache::load_each`, or a loop");
+        let warm = one("warm", warm, "use `hydracache::warm`, or a loop");
         Some(quote!(#get_many #warm))
+    }
+
+    /// For `get_many` and `warm`: the output, and the function of the runtime that computes it.
+    fn outputs_and_functions(&self) -> [(TokenStream, TokenStream); 2] {
+        let span = self.output_span();
+        let (runtime, returned) = (runtime_at(span), &self.returned);
+        let (values, warmed) = (
+            quote_spanned!(span=> #runtime::ValuesOf<#returned>),
+            quote_spanned!(span=> #runtime::WarmedOf<#returned>),
+        );
+        match (self.signature.is_async(), spelled_result(self.args.returns, self.signature)) {
+            // A `Result` needs no conversion.
+            (true, Some((value, error))) => [
+                (
+                    quote_spanned!(span=> #runtime::Result<__Vec<#value>, #error>),
+                    quote_spanned!(span=> #runtime::load_each),
+                ),
+                (quote_spanned!(span=> #runtime::Warmed<#error>), quote_spanned!(span=> #runtime::warm_each)),
+            ],
+            (true, None) => [
+                (values, quote_spanned!(span=> #runtime::get_many::<#returned, _, _>)),
+                (warmed, quote_spanned!(span=> #runtime::warm::<#returned, _, _>)),
+            ],
+            (false, _) => [
+                (values, quote_spanned!(span=> #runtime::get_many_blocking::<#returned, _>)),
+                (warmed, quote_spanned!(span=> #runtime::warm_blocking::<#returned, _>)),
+            ],
+        }
     }
 
     /// The parameters that are the same for all keys, and the statements that copy them for one call.
@@ -90,6 +114,10 @@ impl Expansion<'_> {
     fn key_type(&self, keys: &[&Argument], generics: &mut Generics) -> TokenStream {
         let span = self.output_span();
         let key = self.outside(tuple(keys.iter().map(|key| key.ty.to_token_stream()).collect()));
+        // Numbers and `String` hide no lifetime.
+        if keys.iter().all(|key| is_clone(&key.ty) && !matches!(key.ty, Type::Reference(_))) {
+            return key;
+        }
         let borrowed = Lifetime::new("'__key", span);
         // A parameter `&'a T` implies `T: 'a`. The item of an iterator does not.
         let declared = self.signature.owner.iter().map(|owner| &owner.generics).chain([&self

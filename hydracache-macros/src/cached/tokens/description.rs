@@ -2,7 +2,7 @@
 //! the attribute ask of its types.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote_spanned};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::Ident;
 use syn::spanned::Spanned;
 
@@ -31,10 +31,11 @@ impl Expansion<'_> {
         let hook =
             (!hook.is_empty()).then(|| quote_spanned!(span=> .with_value(|__value, __overrides| { #hook })));
         let value = self.value_type();
-        let checked = (!self.args.memory_only).then(|| {
-            quote_spanned!(span=> .checked({ use #runtime::probes::*; (&&&&#runtime::PhantomData::<#value>).equality() }))
-        });
+        let checked = (!self.args.memory_only)
+            .then(|| quote_spanned!(span=> .checked((&&&&#runtime::PhantomData::<#value>).equality())));
+        let probes = (!self.has_parts_beside()).then(|| quote_spanned!(span=> use #runtime::probes::*;));
         quote_spanned! {span=> {
+            #probes
             #checks
             #runtime::Description #types::new(#site, #format #checked, #sharing) #hook #compared
         }}
@@ -51,12 +52,7 @@ impl Expansion<'_> {
         }
         let (span, value) = (self.output_span(), self.value_type());
         let runtime = runtime_at(span);
-        self.args.memory_only.then(|| {
-            quote_spanned! {span=> {
-                use #runtime::probes::*;
-                (&#runtime::PhantomData::<#value>).comparison()
-            }}
-        })
+        self.args.memory_only.then(|| quote_spanned!(span=> (&#runtime::PhantomData::<#value>).comparison()))
     }
 
     /// The entries of the function, described by a closure.
@@ -131,7 +127,7 @@ impl Expansion<'_> {
         checks
     }
 
-    /// How the error is shared with waiting callers, and cached.
+    /// How the error is shared with waiting callers, and cached. The probes must be in scope.
     pub(crate) fn sharing(&self) -> TokenStream {
         let span = self.output_span();
         let (runtime, error) = (runtime_at(span), self.error_type());
@@ -147,9 +143,6 @@ impl Expansion<'_> {
                 )
             }
         });
-        quote_spanned! {span=> {
-            use #runtime::probes::*;
-            #sharing #by_copy
-        }}
+        quote!(#sharing #by_copy)
     }
 }

@@ -10,10 +10,11 @@ use syn::{GenericArgument, Ident, PathArguments, Type};
 use super::key::Uses;
 use super::method_handle::handle_struct;
 use super::return_type::{is_plain, shows_source, spelled_result};
-use super::{Expansion, runtime_at};
+use super::{Expansion, import_with_probes, runtime_at};
 use crate::cached::args::Returns;
 use crate::cached::owner::this;
 use crate::diagnostics::generated;
+use crate::parsing::types::is_copy;
 
 impl Expansion<'_> {
     /// The struct and its functions. It has braces, because `struct f;` would conflict with the function `f`.
@@ -24,7 +25,8 @@ impl Expansion<'_> {
         let span = generated(self.signature.span());
         let runtime = runtime_at(span);
         let conditions: Vec<_> = self.conditions().collect();
-        let (import, site, function_name) = (self.import(), self.new_site(), self.name());
+        let (import, site, function_name) =
+            (import_with_probes(&self.facade, span), self.new_site(), self.name());
         let uncached = self.body_function(&quote_spanned!(span=> pub), &Ident::new("uncached", span));
         let (parts, functions, description) =
             (self.parts(), self.handle_functions(), self.described_handle());
@@ -39,9 +41,9 @@ impl Expansion<'_> {
                 #description
                 impl #name {
                     /// The descriptor of the function.
-                    pub const SITE: &'static #runtime::CallSite = #site;
+                    pub const SITE: &#runtime::CallSite = #site;
                     /// The name of the function.
-                    pub const NAME: &'static str = #function_name;
+                    pub const NAME: &str = #function_name;
 
                     #parts
                     /// The body alone.
@@ -169,22 +171,28 @@ impl Expansion<'_> {
         };
         let key_of_call = one("key", quote_spanned!(at=> #runtime::CacheKey));
         let peek = one("peek", quote_spanned!(at=> #runtime::Option<#value>));
-        let invalidate = one("invalidate", quote_spanned!(at=> #runtime::WriteReceipt<bool>));
-        let expire = one("expire", quote_spanned!(at=> #runtime::WriteReceipt<bool>));
+        let invalidate = one("invalidate", quote_spanned!(at=> __WriteReceipt<bool>));
+        let expire = one("expire", quote_spanned!(at=> __WriteReceipt<bool>));
         let options = self.options();
+        // `entry` takes the arguments by value, so the options come first unless all of them are `Copy`.
+        let (before, options) = if self.are_copied(&self.settings.uses) {
+            (none(), options)
+        } else {
+            (quote_spanned!(at=> let __options = #options;), quote_spanned!(at=> __options))
+        };
         let put = self.handle_function(
             "put",
             &with_options,
             quote_spanned!(at=> __value: #value),
-            quote_spanned!(at=> #runtime::WriteReceipt),
-            quote_spanned!(at=> let __options = #options; #this_entry.put(__options, __value)),
+            quote_spanned!(at=> __WriteReceipt),
+            quote_spanned!(at=> #before #this_entry.put(#options, __value)),
         );
         let writing = self.handle_function(
             "writing",
             &with_options,
             none(),
             quote_spanned!(at=> #runtime::Writing<#value>),
-            quote_spanned!(at=> let __options = #options; #this_entry.writing(__options)),
+            quote_spanned!(at=> #before #this_entry.writing(#options)),
         );
         let on_all = self.on_all();
         quote_spanned! {at=>
@@ -209,6 +217,11 @@ impl Expansion<'_> {
         }
     }
 
+    /// Whether these arguments are surely `Copy`.
+    fn are_copied(&self, uses: &Uses) -> bool {
+        !uses.receiver && uses.of(self.signature).all(|argument| is_copy(&argument.ty))
+    }
+
     /// A call of another function of the handle, with its arguments passed on.
     fn call_of_handle(&self, name: &str, uses: &Uses) -> TokenStream {
         let at = generated(self.signature.span());
@@ -222,7 +235,7 @@ impl Expansion<'_> {
                 let (runtime, handle) = (runtime_at(at), handle_struct(owner, handle));
                 quote_spanned!(at=> #handle::<Self>(#runtime::PhantomData).#name #types(#(#passed),*))
             }
-            _ => quote_spanned!(at=> <#handle>::#name #types(#(#passed),*)),
+            _ => quote_spanned!(at=> Self::#name #types(#(#passed),*)),
         }
     }
 
@@ -265,6 +278,14 @@ impl Expansion<'_> {
         let patterns = self.before_cache();
         let clear = self.outside(quote_spanned!(at=> #patterns #runtime::clear(#site, #cache)));
         let pending = self.outside(quote_spanned!(at=> #patterns #runtime::pending_all(#site, #cache)));
+        // The trait `AllEntries` has this function for the usual handles.
+        let pending_all = (!self.is_described_by_handle() || self.cache().is_some()).then(|| {
+            quote_spanned! {at=>
+                #[doc(hidden)]
+                #[inline]
+                pub fn pending_all #generics(self, #arguments) -> #runtime::PendingInvalidation #bounds { #pending }
+            }
+        });
         // The handle of a method is a value, so it cannot offer a constant.
         let of_method = self.signature.owner.is_some().then(|| {
             let site = self.outside(site);
@@ -274,10 +295,8 @@ impl Expansion<'_> {
             #of_method
             /// Invalidates every entry of the function.
             #[inline]
-            pub fn clear #generics(#lead #arguments) -> #runtime::WriteReceipt #bounds { #clear }
-            #[doc(hidden)]
-            #[inline]
-            pub fn pending_all #generics(#lead #arguments) -> #runtime::PendingInvalidation #bounds { #pending }
+            pub fn clear #generics(#lead #arguments) -> __WriteReceipt #bounds { #clear }
+            #pending_all
         }
     }
 

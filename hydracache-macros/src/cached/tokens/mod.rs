@@ -52,6 +52,8 @@ pub(crate) struct Expansion<'a> {
     pub(crate) bulk: Option<Bulk>,
     /// The return type, wrapped in the type of the runtime that separates value and error.
     pub(crate) returned: TokenStream,
+    /// Whether the code that is being generated belongs to the struct of the handle, which is `Self` there.
+    is_inside_handle: bool,
 }
 
 /// The output of the attribute.
@@ -71,6 +73,14 @@ pub(crate) fn runtime_at(span: Span) -> Ident {
 pub(crate) fn import(facade: &Facade, span: Span) -> TokenStream {
     let (private, runtime) = (facade.private(span), runtime_at(span));
     quote_spanned!(span=> use #private as #runtime;)
+}
+
+/// As [`import`], for the block around helper functions and handles. It also gets the probes, and short names
+/// such as `__Future`.
+pub(crate) fn import_with_probes(facade: &Facade, span: Span) -> TokenStream {
+    // One `use`, so that a wrong path of the crate is one error.
+    let (private, runtime) = (facade.private(span), runtime_at(span));
+    quote_spanned!(span=> use #private::{self as #runtime, probes::*};)
 }
 
 impl<'a> Expansion<'a> {
@@ -97,6 +107,7 @@ impl<'a> Expansion<'a> {
             condition_uses,
             bulk: Bulk::of(args, signature),
             returned: returned(said, signature),
+            is_inside_handle: false,
         }
         .with_captures()
     }
@@ -116,17 +127,23 @@ impl<'a> Expansion<'a> {
     }
 
     /// The whole expansion.
-    pub(crate) fn emit(&self) -> Emitted {
+    pub(crate) fn emit(mut self) -> Emitted {
+        let (function, loader) = (self.function(), self.args.loader.then(|| self.loader_by_name()));
+        self.is_inside_handle = self.is_in_handle();
         let mut beside = match (&self.signature.owner, self.handle_name()) {
             (Some(owner), handle) => self.beside_impl(owner, handle.as_ref()),
             (None, Some(handle)) => self.handle(&handle),
             (None, None) if self.signature.has_receiver() => self.body_method(),
             (None, None) => TokenStream::new(),
         };
-        if self.args.loader {
-            beside.extend(self.loader_by_name());
-        }
-        Emitted { function: self.function(), beside }
+        beside.extend(loader);
+        Emitted { function, beside }
+    }
+
+    /// The struct of the handle, as the first segment of a path.
+    fn path_of_handle(&self, handle: &Ident) -> TokenStream {
+        let span = generated(self.signature.span());
+        if self.is_inside_handle { quote_spanned!(span=> Self) } else { quote_spanned!(span=> <#handle>) }
     }
 
     /// The name of the handle: a struct, or for a method the associated function that returns the struct.

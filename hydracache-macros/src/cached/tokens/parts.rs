@@ -33,10 +33,10 @@ impl Expansion<'_> {
     /// Sets the return type to `output`. An `async fn` becomes a function that returns
     /// `impl Future<Output = output>`.
     pub(crate) fn unawaited(&self, mut signature: Signature, output: &TokenStream) -> Signature {
-        let runtime = runtime_at(generated(self.signature.span()));
+        let future = Ident::new("__Future", generated(self.signature.span()));
         signature.asyncness = None;
         signature.output = if self.signature.is_async() {
-            syn::parse_quote!(-> impl #runtime::Future<Output = #output>)
+            syn::parse_quote!(-> impl #future<Output = #output>)
         } else {
             syn::parse_quote!(-> #output)
         };
@@ -61,7 +61,7 @@ impl Expansion<'_> {
     }
 
     /// Whether the helper functions belong to the struct of the handle.
-    fn is_in_handle(&self) -> bool {
+    pub(super) fn is_in_handle(&self) -> bool {
         self.signature.owner.is_none() && self.handle_name().is_some()
     }
 
@@ -84,25 +84,25 @@ impl Expansion<'_> {
 
     fn key_part(&self) -> TokenStream {
         let span = generated(self.signature.span());
-        let (name, runtime) = (self.part_name("key"), runtime_at(span));
+        let name = self.part_name("key");
         let (generics, arguments) = (self.own_generics(), self.references(&self.key.uses));
         let (bounds, statements) = (&generics.where_clause, self.key_statements());
         quote_spanned! {span=>
             #[inline(always)]
-            fn #name #generics(#arguments, __key: &mut #runtime::KeyBuf) #bounds { #statements }
+            fn #name #generics(#arguments, __key: &mut __KeyBuf) #bounds { #statements }
         }
     }
 
     fn options_part(&self) -> TokenStream {
         let span = generated(self.signature.span());
-        let (name, runtime) = (self.part_name("options"), runtime_at(span));
+        let name = self.part_name("options");
         let (generics, arguments) = (self.own_generics(), self.references(&self.settings.uses));
         let (bounds, patterns) = (&generics.where_clause, self.patterns(&self.settings.uses));
         let options = self.without_self(self.settings.options.clone());
         quote_spanned! {span=>
-            fn #name #generics(#arguments) -> #runtime::CacheOptions #bounds {
+            fn #name #generics(#arguments) -> __CacheOptions #bounds {
                 #patterns
-                #runtime::CacheOptions::new() #options
+                __CacheOptions::new() #options
             }
         }
     }
@@ -163,7 +163,10 @@ impl Expansion<'_> {
         }
         let span = generated(self.signature.span());
         // The functions of a handle are in a block that has imported it.
-        let import = (!self.is_in_handle()).then(|| self.import());
+        if self.is_in_handle() {
+            return Some(quote!(#(#checks)*));
+        }
+        let import = self.import();
         Some(quote_spanned!(span=> { #import #(#checks)* }))
     }
 
@@ -269,7 +272,10 @@ impl Expansion<'_> {
     fn part(&self, part: &str) -> TokenStream {
         let name = self.part_name(part);
         match self.handle_name().filter(|_| self.signature.owner.is_none()) {
-            Some(handle) => quote!(<#handle>::#name),
+            Some(handle) => {
+                let handle = self.path_of_handle(&handle);
+                quote!(#handle::#name)
+            }
             None => quote!(Self::#name),
         }
     }

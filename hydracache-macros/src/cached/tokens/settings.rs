@@ -1,6 +1,8 @@
 //! The options of the entries: tags, time to live, weight.
 
-use proc_macro2::TokenStream;
+use std::time::Duration;
+
+use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Expr, ExprClosure, ExprLit, Ident, Lit, LitStr};
@@ -63,7 +65,7 @@ impl Reading<'_> {
         match &self.args.ttl {
             None => {}
             Some(Ttl::Literal(text, duration)) => {
-                let duration = duration::tokens(*duration);
+                let duration = short_duration(*duration);
                 self.settings.options.extend(quote!(.ttl(#duration)));
                 self.settings.shown_ttl = Some(text.clone());
             }
@@ -83,13 +85,13 @@ impl Reading<'_> {
     fn others(&mut self) {
         let args = self.args;
         let (options, hook) = (&mut self.settings.options, &mut self.settings.value_hook);
-        if let Some(idle) = args.idle.map(duration::tokens) {
+        if let Some(idle) = args.idle.map(short_duration) {
             options.extend(quote!(.time_to_idle(#idle)));
         }
         if let Some(percent) = args.jitter {
             options.extend(quote!(.jitter(#percent)));
         }
-        if let Some(errors) = args.errors.map(duration::tokens) {
+        if let Some(errors) = args.errors.map(short_duration) {
             options.extend(quote!(.cache_errors(#errors)));
         }
         if let Some(TierOnly::All) = args.tier_only {
@@ -106,7 +108,7 @@ impl Reading<'_> {
             Some(OnNone::Cache) => options.extend(quote!(.keep_none())),
             Some(OnNone::Skip) => options.extend(quote!(.skip_none())),
             Some(OnNone::CacheFor(ttl)) => {
-                let ttl = duration::tokens(ttl);
+                let ttl = short_duration(ttl);
                 options.extend(quote!(.none_ttl(#ttl)));
             }
         }
@@ -256,6 +258,15 @@ impl Reading<'_> {
     fn by_reference(&self, expr: &Expr) -> TokenStream {
         by_reference(expr, self.signature, self.args.bulk.as_ref())
     }
+}
+
+/// A duration as an expression. Most are whole seconds.
+fn short_duration(duration: Duration) -> TokenStream {
+    if duration.subsec_nanos() != 0 {
+        return duration::tokens(duration);
+    }
+    let (runtime, seconds) = (runtime_at(Span::call_site()), duration.as_secs());
+    quote!(#runtime::Duration::from_secs(#seconds))
 }
 
 fn text_of(tag: &Expr) -> Option<&LitStr> {

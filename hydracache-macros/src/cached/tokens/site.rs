@@ -20,7 +20,10 @@ impl Expansion<'_> {
                 let site = self.site_name();
                 quote_spanned!(span=> Self::#site)
             }
-            Some(handle) => quote_spanned!(span=> <#handle>::SITE),
+            Some(handle) => {
+                let handle = self.path_of_handle(&handle);
+                quote_spanned!(span=> #handle::SITE)
+            }
             None => quote_spanned!(span=> __site),
         }
     }
@@ -40,7 +43,7 @@ impl Expansion<'_> {
         quote_spanned! {span=> {
             enum __Here {}
             static __SITE: #runtime::CallSite = #runtime::CallSite::new(#facts);
-            #runtime::inventory::submit! { #runtime::Submitted(&__SITE) }
+            #runtime::submit! { #runtime::Submitted(&__SITE) }
             &__SITE
         }}
     }
@@ -61,7 +64,11 @@ impl Expansion<'_> {
     fn facts(&self) -> TokenStream {
         let span = generated(self.signature.span());
         let runtime = runtime_at(span);
-        let (name, args, settings) = (self.name(), self.args, &self.settings);
+        let (args, settings) = (self.args, &self.settings);
+        let name = match self.handle_name().filter(|_| self.is_in_handle() && args.name.is_none()) {
+            Some(handle) => quote_spanned!(span=> <#handle>::NAME),
+            None => self.name(),
+        };
         let function = self.signature.item.sig.ident.unraw().to_string();
         let key = args.entries.as_ref().map_or_else(|| self.key.shown.clone(), Target::shown);
         let arguments = self.signature.arguments.iter().map(|argument| argument.name_texts().join(","));
@@ -89,10 +96,12 @@ impl Expansion<'_> {
         if let Some(ttl) = &settings.shown_ttl {
             fact("ttl", quote!(#runtime::Some(#ttl)));
         }
-        if self.is_concrete() {
-            let value = self.value_type();
-            fact("value_type", quote!(#runtime::Some(#runtime::type_name::<#value>)));
-        }
+        let value = if self.is_concrete() {
+            self.value_type()
+        } else {
+            fact("value_type", quote!(#runtime::None));
+            quote!(())
+        };
         if !self.signature.is_async() {
             fact("is_async", quote!(false));
         }
@@ -117,18 +126,13 @@ impl Expansion<'_> {
             let shown = args.shown.iter().map(|(key, value)| quote!((#key, #value)));
             fact("settings", quote!(&[#(#shown),*]));
         }
-        quote_spanned! {span=>
-            #runtime::Facts {
-                name: #name,
-                function: #function,
-                key: #key,
-                arguments: &[#(#arguments),*],
-                path: #runtime::type_name::<__Here>,
-                package_version: ::core::env!("CARGO_PKG_VERSION"),
-                #also
-                ..#runtime::Facts::of(::core::env!("CARGO_PKG_NAME"), ::core::module_path!())
-            }
-        }
+        let (package, version) = (variable("CARGO_PKG_NAME"), variable("CARGO_PKG_VERSION"));
+        let usual = quote_spanned! {span=>
+            #runtime::facts::<__Here, #value>(
+                #name, #function, #key, &[#(#arguments),*], #package, #version, ::core::module_path!()
+            )
+        };
+        if also.is_empty() { usual } else { quote_spanned!(span=> #runtime::Facts { #also ..#usual }) }
     }
 
     /// The line of a method. Without it the registry would show the line of `#[cached_impl]` for all methods
@@ -147,4 +151,9 @@ impl Expansion<'_> {
         let is_seen = self.signature.owner.is_some() || !self.signature.has_receiver();
         is_seen && !self.signature.is_generic()
     }
+}
+
+/// The value of a variable that cargo sets. If it is not set, `env!` reports that.
+fn variable(name: &str) -> TokenStream {
+    std::env::var(name).map_or_else(|_| quote!(::core::env!(#name)), |value| quote!(#value))
 }
