@@ -34,6 +34,7 @@ const ACCEPTED: Accepted = Accepted {
         ("refresh_ahead", "refresh_ahead = \"1m\""),
         ("stale_while_revalidate", "stale_while_revalidate = \"5m\""),
         ("stale_on_error", "stale_on_error = \"1h\""),
+        ("stale_if", "stale_if = |error| error.is_timeout()"),
         ("retry_after", "retry_after = \"1s\""),
         ("load_timeout", "load_timeout = \"5s\""),
         ("soft_timeout", "soft_timeout = \"100ms\""),
@@ -65,12 +66,13 @@ const ACCEPTED: Accepted = Accepted {
 };
 
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 23] = [
+const SHOWN: [&str; 24] = [
     "idle",
     "jitter",
     "refresh_ahead",
     "stale_while_revalidate",
     "stale_on_error",
+    "stale_if",
     "retry_after",
     "soft_timeout",
     "load_timeout",
@@ -172,6 +174,9 @@ impl Args {
             "tier_only" => self.tier_only = closure()?.map(TierOnly::Some),
             "audit" => self.audit = Some(read_bool(option, input)?),
             "audit_by" => self.audit_by = closure()?,
+            "stale_if" => {
+                self.stale_if = Some(read_closure(input, &takes("a closure of the error"), option.example)?);
+            }
             "by" => self.by = closure()?,
             "none" => self.none = Some(read_none(option, input)?),
             "errors" => {

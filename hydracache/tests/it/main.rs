@@ -38,6 +38,7 @@ mod serialized_keys;
 mod shapes;
 mod spawning;
 mod spellings;
+mod stale_if;
 mod support;
 mod tags_in_caches;
 mod thin_path;

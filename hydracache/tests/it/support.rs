@@ -33,6 +33,18 @@ pub(crate) async fn settle() {
     }
 }
 
+/// Runs a test in a tokio runtime whose blocking jobs run in order.
+pub(crate) fn with_one_blocking_thread<F: Future>(test: F) -> F::Output {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    builder.enable_time().max_blocking_threads(1).build().unwrap().block_on(test)
+}
+
+/// Waits for async and blocking refreshes, inside [`with_one_blocking_thread`].
+pub(crate) async fn finish_refreshes() {
+    tokio::task::spawn_blocking(|| ()).await.unwrap();
+    settle().await;
+}
+
 /// A data source that records its loads, and lets them wait while it is closed.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Desk(Arc<State>);

@@ -70,6 +70,7 @@ pub mod cached {
     pub mod refreshing_owns_what_it_borrows;
     pub mod refreshing_with_everything;
     pub mod skip_with_key;
+    pub mod stale_if;
 }
 
 pub mod cached_impl {

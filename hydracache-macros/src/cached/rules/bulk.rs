@@ -10,10 +10,11 @@ use crate::diagnostics::{Errors, spelled};
 use crate::parsing::types::type_argument;
 
 /// Options for the load of a single key.
-const OF_SINGLE_LOADS: [&str; 12] = [
+const OF_SINGLE_LOADS: [&str; 13] = [
     "refresh_ahead",
     "stale_while_revalidate",
     "stale_on_error",
+    "stale_if",
     "retry_after",
     "soft_timeout",
     "load_timeout",

@@ -8,6 +8,7 @@ use crate::cached::refresh::RefreshAhead;
 use crate::cached::signature::Signature;
 use crate::diagnostics::Errors;
 use crate::parsing::types::borrowed;
+use crate::parsing::variables::free_variables;
 
 /// The options that keep a value in use near or after the end of its time to live.
 const WINDOWS: [&str; 3] = ["refresh_ahead", "stale_while_revalidate", "stale_on_error"];
@@ -30,11 +31,33 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     if let (Some(span), false) = (args.span_of("retry_after"), has_window) {
         errors.at(span, RETRY_AFTER_WITHOUT_STALE);
     }
+    check_stale_if(args, signature, has_window, errors);
     if let (Some(span), Some(false)) = (args.span_of("wait_timeout"), refresh.single_flight) {
         errors.at(span, "`wait_timeout` has no effect with `single_flight = false`: remove one of the two");
     }
     if let Some(option) = refresh.in_background() {
         check_owned(option, signature, errors);
+    }
+}
+
+fn check_stale_if(args: &Args, signature: &Signature, has_window: bool, errors: &mut Errors) {
+    // The rules for `bulk` refuse the option.
+    let Some(span) = args.span_of("stale_if").filter(|_| args.bulk.is_none()) else { return };
+    if !may_fail(args, signature) {
+        errors.at(span, needs_result("stale_if"));
+    } else if !has_window {
+        errors.at(
+            span,
+            "`stale_if` needs an old value that can be returned: add `stale_on_error = \"1h\"`, or remove `stale_if`",
+        );
+    }
+    let Some(closure) = &args.stale_if else { return };
+    let names = signature.names();
+    if let Some(name) = free_variables(closure).iter().find(|name| *name == "self" || names.contains(name)) {
+        let message = format!(
+            "`stale_if` gets only the error, so it cannot use `{name}`: put what it needs into the error"
+        );
+        errors.on(closure, message);
     }
 }
 

@@ -114,7 +114,7 @@ impl Expansion<'_> {
         if self.is_asked_to_fail() {
             checks.extend(quote_spanned!(span=> #runtime::is_result::<#output>();));
         }
-        if said("stale_on_error") || said("errors") || said("share_error") {
+        if said("stale_on_error") || said("stale_if") || said("errors") || said("share_error") {
             checks.extend(quote_spanned!(span=> #runtime::can_fail::<#output>();));
         }
         if self.args.refresh.load_timeout.is_some() {
@@ -143,6 +143,8 @@ impl Expansion<'_> {
                 )
             }
         });
-        quote!(#sharing #by_copy)
+        let stale_if = self.args.stale_if.as_ref();
+        let stale_if = stale_if.map(|allows| quote_spanned!(generated(allows.span())=> .stale_if(#allows)));
+        quote!(#sharing #by_copy #stale_if)
     }
 }
