@@ -246,6 +246,17 @@ fn a_function_that_refreshes() {
 }
 
 #[test]
+fn a_key_that_may_read_a_task_local() {
+    let attribute = quote!(key = (id, scoped(name)), handle = none, adopt = "clone", crate = ::hydracache);
+    let item = quote! {
+        async fn row(id: u64, name: &str) -> u64 {
+            read(id, name).await
+        }
+    };
+    compare("key_with_context", &crate::cached::expand(attribute, item));
+}
+
+#[test]
 fn a_loader() {
     let attribute = quote!(name = "users.get", key = "{id}", loader, crate = ::hydracache);
     let item = quote! {

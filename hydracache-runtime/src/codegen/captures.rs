@@ -1,4 +1,4 @@
-//! Closures of the value that use arguments of the call.
+//! Copies of the arguments of a call: for closures of the value, and for a key in the background.
 
 use std::borrow::Borrow;
 use std::panic::AssertUnwindSafe;
@@ -49,6 +49,27 @@ impl<T: ?Sized> Captured<T> {
         self.borrowed().clone()
     }
 }
+
+/// Copies an argument if its type allows that. The inherent method takes precedence over [`CannotCopy`].
+#[derive(Debug)]
+pub struct CopyProbe<'a, T: ?Sized>(pub &'a T);
+
+impl<T: ToOwned<Owned: Send + 'static> + ?Sized> CopyProbe<'_, T> {
+    /// An owned copy.
+    pub fn copy(&self) -> Option<Box<dyn Borrow<T> + Send>> {
+        Some(Box::new(self.0.to_owned()))
+    }
+}
+
+/// Selected for all other types.
+pub trait CannotCopy<T: ?Sized> {
+    /// No copy.
+    fn copy(&self) -> Option<Box<dyn Borrow<T> + Send>> {
+        None
+    }
+}
+
+impl<T: ?Sized> CannotCopy<T> for CopyProbe<'_, T> {}
 
 impl CacheOptions {
     /// Adds entry settings that depend on the loaded value and on this call.

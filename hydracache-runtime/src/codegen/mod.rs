@@ -76,10 +76,10 @@ pub use self::bulk::{
     Awaited, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Map, MapOf, keys_of,
     list, load_many, load_many_blocking, map,
 };
-pub use self::captures::{Captured, GivenCapture, capture};
+pub use self::captures::{Captured, CopyProbe, GivenCapture, capture};
 pub use self::deprecated::{Living, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking};
 pub use self::entry_ref::EntryRef;
-pub use self::expressions::{facts, of_value, run, run_test, tag};
+pub use self::expressions::{facts, key_text, of_value, run, run_test, tag};
 pub use self::front::{FrontHit, this_thread};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,

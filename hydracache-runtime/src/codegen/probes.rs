@@ -6,6 +6,7 @@ pub use std::iter::IntoIterator as __IntoIterator;
 pub use std::vec::Vec as __Vec;
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
+pub use super::captures::CannotCopy as _;
 pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasPartialEq as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};

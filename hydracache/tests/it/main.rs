@@ -41,6 +41,7 @@ mod spellings;
 mod stale_if;
 mod support;
 mod tags_in_caches;
+mod task_locals;
 mod thin_path;
 mod threads;
 mod tier_only;

@@ -63,6 +63,7 @@ pub mod cache_put {
 pub mod cached {
     pub mod conditions;
     pub mod errors_are_shared;
+    pub mod keys_with_context;
     pub mod refresh_ahead_in_percent_of_a_closure;
     pub mod refresh_ahead_in_percent_of_an_expression;
     pub mod refreshing_generics;

@@ -98,14 +98,18 @@ impl Expansion<'_> {
             return quote_spanned!(span=> __load.run_blocking(#options, move || #body));
         }
         if self.args.adopt == Some(Adopt::WithClones) {
-            let (owning, call) = self.owned_call();
-            return quote_spanned!(span=> #runtime::Outlives.run(__load, #options, move || { #owning async move { #call.await } }).await);
+            let (keyed, (owning, call)) = (self.keyed_load(), self.owned_call());
+            return quote_spanned!(span=> #keyed #runtime::Outlives.run(__load, #options, move || { #owning async move { #call.await } }).await);
         }
-        let can_outlive = self.signature.owns_its_arguments() && !self.signature.calls_itself();
+        let can_outlive = self.signature.owns_its_arguments()
+            && !self.signature.calls_itself()
+            && !self.may_copy_borrowed();
         if !can_outlive || self.args.adopt == Some(Adopt::Never) {
             return quote_spanned!(span=> __load.run(#options, move || #body).await);
         }
+        let keyed = self.keyed_load();
         quote_spanned! {span=>
+            #keyed
             let __options = #options;
             let __loader = move || #body;
             let __loading = {
@@ -115,6 +119,17 @@ impl Expansion<'_> {
             };
             __loading.await
         }
+    }
+
+    /// A statement that lets a load check its key before it continues without its caller.
+    fn keyed_load(&self) -> Option<TokenStream> {
+        let span = self.output_span();
+        let keyed = self.keyed_by(&quote_spanned!(span=> __load))?;
+        // The key may panic for a call that the conditions exclude.
+        Some(match self.condition() {
+            Some(_) => quote_spanned!(span=> let __load = if __holds { #keyed } else { __load };),
+            None => quote_spanned!(span=> let __load = #keyed;),
+        })
     }
 
     fn call_of_body(&self) -> TokenStream {

@@ -8,6 +8,7 @@ use syn::spanned::Spanned;
 use syn::{Expr, ExprLit, Ident, Lit};
 
 use super::by_reference::by_reference;
+use super::context::reads_context;
 use crate::cached::args::{Args, Receiver};
 use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
@@ -58,6 +59,8 @@ impl Uses {
 pub(crate) struct Written {
     parts: Vec<Part>,
     pub(crate) uses: Uses,
+    /// The parts that may read something other than the arguments: their position, and the arguments they use.
+    in_context: Vec<(usize, Uses)>,
     /// How it is shown in the registry.
     pub(crate) shown: String,
 }
@@ -73,18 +76,24 @@ enum Part {
 impl Written {
     /// The statements that write the text into `__key`.
     pub(crate) fn statements(&self) -> TokenStream {
-        let (mut statements, mut text) = (TokenStream::new(), String::new());
-        for part in &self.parts {
-            match part {
-                Part::Raw(part) => text.push_str(part),
-                Part::Segment(value, span) => {
-                    statements.extend((!text.is_empty()).then(|| raw(&std::mem::take(&mut text))));
-                    statements.extend(quote_spanned!(generated(*span)=> __key.push_segment(#value);));
-                }
-            }
+        statements(&self.parts)
+    }
+
+    /// The arguments of the parts that may read the context. `None` if there is no such part.
+    pub(super) fn uses_in_context(&self) -> Option<Uses> {
+        self.in_context.iter().map(|(_, uses)| uses.clone()).reduce(|all, uses| all.and(&uses))
+    }
+
+    /// The statements in pairs: for parts that use only arguments, and for a part after them that may read the
+    /// context. Each can be empty.
+    pub(super) fn split_at_context(&self) -> Vec<(TokenStream, TokenStream)> {
+        let (mut pairs, mut start) = (Vec::new(), 0);
+        for &(at, _) in &self.in_context {
+            pairs.push((statements(&self.parts[start..at]), statements(&self.parts[at..=at])));
+            start = at + 1;
         }
-        statements.extend((!text.is_empty()).then(|| raw(&text)));
-        statements
+        pairs.push((statements(&self.parts[start..]), TokenStream::new()));
+        pairs
     }
 
     /// The whole text, if it contains no placeholders.
@@ -94,6 +103,21 @@ impl Written {
             .map(|part| if let Part::Raw(text) = part { Some(text.as_str()) } else { None })
             .collect()
     }
+}
+
+fn statements(parts: &[Part]) -> TokenStream {
+    let (mut statements, mut text) = (TokenStream::new(), String::new());
+    for part in parts {
+        match part {
+            Part::Raw(part) => text.push_str(part),
+            Part::Segment(value, span) => {
+                statements.extend((!text.is_empty()).then(|| raw(&std::mem::take(&mut text))));
+                statements.extend(quote_spanned!(generated(*span)=> __key.push_segment(#value);));
+            }
+        }
+    }
+    statements.extend((!text.is_empty()).then(|| raw(&text)));
+    statements
 }
 
 /// A statement that writes text as it is.
@@ -178,7 +202,8 @@ struct Segments<'a> {
 
 impl<'a> Segments<'a> {
     fn new(signature: &'a Signature, arguments: Arguments<'a>) -> Self {
-        let written = Written { parts: Vec::new(), uses: Uses::nothing(signature), shown: String::new() };
+        let uses = Uses::nothing(signature);
+        let written = Written { parts: Vec::new(), uses, in_context: Vec::new(), shown: String::new() };
         Self { signature, arguments, written, begun: false }
     }
 
@@ -218,6 +243,12 @@ impl<'a> Segments<'a> {
         self.show(&format!("{{{}}}", expr.to_token_stream()));
         let value = self.reference(expr);
         self.value(value, expr.span());
+        // A template needs no such check: its placeholders begin with an argument.
+        if reads_context(expr, self.signature) {
+            let mut uses = Uses::nothing(self.signature);
+            uses.note(expr, self.signature);
+            self.written.in_context.push((self.written.parts.len() - 1, uses));
+        }
     }
 
     /// Code that borrows the value of an expression.

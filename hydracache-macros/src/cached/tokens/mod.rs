@@ -10,6 +10,7 @@ mod by_reference;
 mod call;
 mod captures;
 pub(crate) mod connection;
+mod context;
 mod deprecated;
 mod description;
 mod handle;

@@ -301,7 +301,7 @@ impl Expansion<'_> {
     }
 
     /// Replaces `self` by `__this` in the user's expressions, for code outside of the method.
-    fn without_self(&self, tokens: TokenStream) -> TokenStream {
+    pub(super) fn without_self(&self, tokens: TokenStream) -> TokenStream {
         let this = this(self.signature.span());
         let one = |token: TokenTree| match token {
             TokenTree::Ident(word) if word == "self" => this.clone().into(),
@@ -336,14 +336,14 @@ impl Expansion<'_> {
     }
 
     /// The names of these arguments, as a pattern.
-    fn names(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn names(&self, uses: &Uses) -> TokenStream {
         let receiver = uses.receiver.then(|| this(self.signature.span()).into_token_stream());
         let names = uses.of(self.signature).map(|argument| argument.name.to_token_stream());
         tuple(receiver.into_iter().chain(names).collect())
     }
 
     /// The value for that parameter, in a call of the helper function.
-    fn passed_on(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn passed_on(&self, uses: &Uses) -> TokenStream {
         let receiver = self.signature.item.sig.receiver().filter(|_| uses.receiver).map(|receiver| {
             let this = &receiver.self_token;
             match &receiver.kind {
@@ -359,7 +359,7 @@ impl Expansion<'_> {
     }
 
     /// Binds the patterns of arguments, in code where the arguments are references.
-    fn patterns(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn patterns(&self, uses: &Uses) -> TokenStream {
         self.bindings(uses, &TokenStream::new())
     }
 

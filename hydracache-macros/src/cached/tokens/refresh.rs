@@ -15,10 +15,12 @@ impl Expansion<'_> {
         let (options, (owning, call)) = (self.options(), self.owned_call());
         let at_owner =
             self.at_owner().map(|at_owner| quote_spanned!(span=> let __refresh = __refresh #at_owner;));
+        let keyed = self.keyed_by(&quote_spanned!(span=> __refresh));
+        let keyed = keyed.map(|keyed| quote_spanned!(span=> let __refresh = #keyed;));
         if self.signature.is_async() {
-            quote_spanned!(span=> #at_owner let __options = #options; #owning __refresh.begin(__options, move || async move { #call.await });)
+            quote_spanned!(span=> #at_owner #keyed let __options = #options; #owning __refresh.begin(__options, move || async move { #call.await });)
         } else {
-            quote_spanned!(span=> #at_owner let __options = #options; #owning __refresh.begin_blocking(__options, move || #call);)
+            quote_spanned!(span=> #at_owner #keyed let __options = #options; #owning __refresh.begin_blocking(__options, move || #call);)
         }
     }
 
