@@ -16,7 +16,7 @@ use super::tags::Tag;
 use super::timing::At;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::connection::state_of;
-use crate::cached::tokens::return_type::returned_as;
+use crate::cached::tokens::return_type::{may_be_result, returned_as};
 use crate::cached::tokens::{import, runtime_at};
 use crate::crate_path::Facade;
 use crate::diagnostics::{call_over, generated, spelled};
@@ -38,6 +38,8 @@ pub(crate) struct Wrapping {
     after_ok: TokenStream,
     /// Statements after an error.
     after_err: TokenStream,
+    /// Whether the function waits for other processes after success, and not after an error.
+    waits_only_after_ok: bool,
     /// The facts for the registry.
     facts: TokenStream,
 }
@@ -64,6 +66,7 @@ impl Wrapping {
                 guard: None,
                 after_ok: nothing.clone(),
                 after_err: nothing,
+                waits_only_after_ok: false,
                 facts,
             };
         }
@@ -98,7 +101,8 @@ impl Wrapping {
         let before = quote_spanned!(span=> let __guard = #guard;);
         let targets = args.transaction.is_none().then(|| targets_of_guard(args, span));
         let guard = args.transaction.is_none().then(|| Ident::new("__guard", span));
-        Self { facade, returns: args.returns, before, targets, guard, after_ok, after_err, facts }
+        let (returns, waits_only_after_ok) = (args.returns, args.at == At::AfterOk && signature.is_async());
+        Self { facade, returns, before, targets, guard, after_ok, after_err, waits_only_after_ok, facts }
     }
 
     pub(crate) fn of_put(args: &Put, signature: &Signature) -> Self {
@@ -136,7 +140,18 @@ impl Wrapping {
         let facts = facts(args.target.iter().map(Target::shown).collect(), Vec::new(), At::AfterOk, true);
         let targets = Some(quote_spanned!(span=> __writing.targets()));
         let guard = Some(Ident::new("__writing", span));
-        Self { facade, returns: args.returns, before, targets, guard, after_ok, after_err, facts }
+        let returns = args.returns;
+        Self {
+            facade,
+            returns,
+            before,
+            targets,
+            guard,
+            after_ok,
+            after_err,
+            waits_only_after_ok: false,
+            facts,
+        }
     }
 
     /// The function with its own signature, and this around its body.
@@ -171,16 +186,31 @@ impl Wrapping {
         let returned = returned_as(self.returns, signature, &output);
         let (before, after_ok, after_err) = (&self.before, &self.after_ok, &self.after_err);
         let result = result_name();
-        let wrapped = quote_spanned! {generated(signature.output_span())=>
-            #before
-            let __output: #output = #run;
-            #ask_again
-            match <#returned as #runtime::Returned>::value(&__output) {
-                #runtime::Some(#result) => { let _ = #result; #after_ok }
-                #runtime::None => { #after_err }
+        let at = generated(signature.output_span());
+        let returned = quote_spanned!(at=> <#returned as #runtime::Returned>);
+        let after = if self.waits_only_after_ok && !is_opaque && may_be_result(self.returns, signature) {
+            // Only the value is kept while the function waits, so its future is `Send` even if the error is not.
+            quote_spanned! {at=>
+                let __value = match #returned::split(__output) {
+                    #runtime::Result::Ok(__value) => __value,
+                    #runtime::Result::Err(__error) => {
+                        #after_err
+                        return #returned::join(#runtime::Result::Err(__error), || ::core::unreachable!());
+                    }
+                };
+                { let #result = &__value; let _ = #result; #after_ok }
+                #returned::join(#runtime::Result::Ok(__value), || ::core::unreachable!())
             }
-            __output
+        } else {
+            quote_spanned! {at=>
+                match #returned::value(&__output) {
+                    #runtime::Some(#result) => { let _ = #result; #after_ok }
+                    #runtime::None => { #after_err }
+                }
+                __output
+            }
         };
+        let wrapped = quote_spanned!(at=> #before let __output: #output = #run; #ask_again #after);
         let (submitted, wrapped) = (self.submitted(signature), signature.awaited(wrapped));
         quote! {
             #(#attributes)*

@@ -20,6 +20,7 @@ pub mod attributes_of_the_function;
 pub mod cacheable;
 pub mod caches;
 pub mod early_returns;
+pub mod errors_that_are_not_send;
 pub mod format_captures;
 pub mod function_made_by_a_macro;
 pub mod handles;

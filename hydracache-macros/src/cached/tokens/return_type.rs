@@ -55,6 +55,11 @@ fn shape(said: Option<Returns>, signature: &Signature) -> Option<&'static str> {
     }
 }
 
+/// Whether the return type may be a `Result` of the value alone, without its source and age.
+pub(crate) fn may_be_result(said: Option<Returns>, signature: &Signature) -> bool {
+    matches!(shape(said, signature), Some("Fallible") | None)
+}
+
 /// Whether the return type uses generics, lifetimes or `Self`. Then it cannot be probed, because a probe is a
 /// constant.
 pub(crate) fn is_open(signature: &Signature) -> bool {
