@@ -50,7 +50,7 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
         {
             let span = generated(owner.ty.span());
             import
-                .get_or_insert_with(|| tokens::import_with_probes(&Facade::new(args.facade.as_ref()), span));
+                .get_or_insert_with(|| tokens::import_for_handles(&Facade::new(args.facade.as_ref()), span));
             *member = ImplItem::Verbatim(emitted.function);
             beside.extend(emitted.beside);
         }

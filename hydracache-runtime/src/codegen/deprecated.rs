@@ -25,6 +25,9 @@ pub type WarmedOf<R> = Warmed<<R as Returned>::Error>;
 /// What `get_many` returns.
 pub type ValuesOf<R> = <R as Returned>::Values;
 
+/// The same for a function that returns `Result<V, E>`.
+pub type Values<V, E> = Result<Vec<V>, E>;
+
 /// The values of all keys, or the first error.
 pub async fn get_many<R: Returned, K, F: Future<Output = R::Output>>(
     keys: impl IntoIterator<Item = K>,

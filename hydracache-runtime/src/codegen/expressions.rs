@@ -32,13 +32,6 @@ pub fn tag(write: impl FnOnce(&mut KeyBuf)) -> Tag {
     Tag::written(&text)
 }
 
-/// The text of some parts of a key.
-pub fn key_text(write: impl FnOnce(&mut KeyBuf)) -> String {
-    let mut text = KeyBuf::new();
-    write(&mut text);
-    text.as_str().to_owned()
-}
-
 /// Calls a closure with the value. The result may borrow from the value.
 pub fn of_value<'a, V, R>(value: &'a V, closure: impl FnOnce(&'a V) -> R) -> R {
     closure(value)

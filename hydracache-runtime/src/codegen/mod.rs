@@ -59,6 +59,8 @@ mod write_body;
 // Names of the standard library, because the user's code may give these names another meaning.
 pub use std::any::type_name;
 pub use std::clone::Clone;
+pub use std::future::Future;
+pub use std::iter::IntoIterator;
 pub use std::marker::{Copy, PhantomData};
 pub use std::option::Option::{self, None, Some};
 pub use std::result::Result;
@@ -77,9 +79,11 @@ pub use self::bulk::{
     list, load_many, load_many_blocking, map,
 };
 pub use self::captures::{Captured, CopyProbe, GivenCapture, capture};
-pub use self::deprecated::{Living, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking};
+pub use self::deprecated::{
+    Living, Values, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking,
+};
 pub use self::entry_ref::EntryRef;
-pub use self::expressions::{facts, key_text, of_value, run, run_test, tag};
+pub use self::expressions::{facts, of_value, run, run_test, tag};
 pub use self::front::{FrontHit, this_thread};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,

@@ -1,9 +1,5 @@
 //! The traits with which generated code asks what a type can do. They are exported without names, so that a
-//! glob import hides no name of the user's code. Names that each handle repeats have a prefix instead.
-
-pub use std::future::Future as __Future;
-pub use std::iter::IntoIterator as __IntoIterator;
-pub use std::vec::Vec as __Vec;
+//! glob import hides no name of the user's code.
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
 pub use super::captures::CannotCopy as _;
@@ -11,7 +7,6 @@ pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasParti
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};
 pub use super::return_type::PlainShape as _;
-pub use super::{CacheOptions as __CacheOptions, KeyBuf as __KeyBuf, WriteReceipt as __WriteReceipt};
 pub use crate::load::error_sharing::{
     CarryLoadError as _, PrintError as _, PrintNothing as _, ShareClone as _, ShareCloneAndCarry as _,
     ShareNothing as _,

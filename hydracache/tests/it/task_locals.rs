@@ -87,8 +87,12 @@ async fn panics_elsewhere(table: &Table) -> String {
     table.read()
 }
 
-#[cached_impl(receiver = tenant())]
+#[cached_impl(receiver = Table::schema(self))]
 impl Table {
+    fn schema(&self) -> String {
+        format!("{}.{}", tenant(), Arc::as_ptr(&self.0).addr())
+    }
+
     #[cached(ttl = "10s", refresh_ahead = "2s")]
     async fn row(&self, id: u64) -> String {
         self.read()

@@ -38,7 +38,7 @@ impl Expansion<'_> {
         quote_spanned! {span=>
             #holds
             if let #runtime::Some(__found) = #entries #when.#look_in_front(&#runtime::this_thread(), |__key| #write_key) {
-                return __found.output();
+                return __found.output()
             }
             #rest
         }

@@ -28,7 +28,11 @@ impl Expansion<'_> {
             let (site, name) = (self.site(), format_ident!("__text_{at}", span = span));
             let prefix = (at == 0).then(|| quote_spanned!(span=> #site.begin_key(__key);));
             if prefix.is_some() || !before.is_empty() {
-                texts.push(quote_spanned!(span=> #runtime::key_text(|__key| { #prefix #before })));
+                texts.push(quote_spanned! {span=> {
+                    let __key = &mut #runtime::KeyBuf::new();
+                    #prefix #before
+                    ::std::string::String::from(__key.as_str())
+                }});
                 statements.extend(quote_spanned!(span=> __key.push_raw(&#name);));
                 names.push(name);
             }

@@ -69,7 +69,7 @@ impl Expansion<'_> {
             // A `Result` needs no conversion.
             (true, Some((value, error))) => [
                 (
-                    quote_spanned!(span=> #runtime::Result<__Vec<#value>, #error>),
+                    quote_spanned!(span=> #runtime::Values<#value, #error>),
                     quote_spanned!(span=> #runtime::load_each),
                 ),
                 (quote_spanned!(span=> #runtime::Warmed<#error>), quote_spanned!(span=> #runtime::warm_each)),

@@ -33,9 +33,8 @@ impl Expansion<'_> {
         let value = self.value_type();
         let checked = (!self.args.memory_only)
             .then(|| quote_spanned!(span=> .checked((&&&&#runtime::PhantomData::<#value>).equality())));
-        let probes = (!self.has_parts_beside()).then(|| quote_spanned!(span=> use #runtime::probes::*;));
         quote_spanned! {span=> {
-            #probes
+            use #runtime::probes::*;
             #checks
             #runtime::Description #types::new(#site, #format #checked, #sharing) #hook #compared
         }}

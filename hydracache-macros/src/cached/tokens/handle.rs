@@ -10,7 +10,7 @@ use syn::{GenericArgument, Ident, PathArguments, Type};
 use super::key::Uses;
 use super::method_handle::handle_struct;
 use super::return_type::{is_plain, shows_source, spelled_result};
-use super::{Expansion, import_with_probes, runtime_at};
+use super::{Expansion, import_for_handles, runtime_at};
 use crate::cached::args::Returns;
 use crate::cached::owner::this;
 use crate::diagnostics::generated;
@@ -23,10 +23,9 @@ impl Expansion<'_> {
         let visibility = &self.signature.item.vis;
         // Compiler errors about the whole handle point to the name of the function.
         let span = generated(self.signature.span());
-        let runtime = runtime_at(span);
         let conditions: Vec<_> = self.conditions().collect();
         let (import, site, function_name) =
-            (import_with_probes(&self.facade, span), self.new_site(), self.name());
+            (import_for_handles(&self.facade, span), self.new_site(), self.name());
         let uncached = self.body_function(&quote_spanned!(span=> pub), &Ident::new("uncached", span));
         let (parts, functions, description) =
             (self.parts(), self.handle_functions(), self.described_handle());
@@ -41,7 +40,7 @@ impl Expansion<'_> {
                 #description
                 impl #name {
                     /// The descriptor of the function.
-                    pub const SITE: &#runtime::CallSite = #site;
+                    pub const SITE: &__CallSite = #site;
                     /// The name of the function.
                     pub const NAME: &str = #function_name;
 
@@ -195,9 +194,11 @@ impl Expansion<'_> {
             quote_spanned!(at=> #before #this_entry.writing(#options)),
         );
         let on_all = self.on_all();
+        // The first three are for other attributes. The handle is hidden, so they need no documentation.
         quote_spanned! {at=>
-            #[doc(hidden)]
             #entry
+            #writing
+            #in_bulk
             /// The key of a call.
             #key_of_call
             /// The cached value of a call. Does not load it.
@@ -209,10 +210,6 @@ impl Expansion<'_> {
             #invalidate
             /// Ends the time to live of the entry of a call.
             #expire
-            #[doc(hidden)]
-            #writing
-            #[doc(hidden)]
-            #in_bulk
             #on_all
         }
     }

@@ -76,12 +76,17 @@ pub(crate) fn import(facade: &Facade, span: Span) -> TokenStream {
     quote_spanned!(span=> use #private as #runtime;)
 }
 
-/// As [`import`], for the block around helper functions and handles. It also gets the probes, and short names
-/// such as `__Future`.
-pub(crate) fn import_with_probes(facade: &Facade, span: Span) -> TokenStream {
-    // One `use`, so that a wrong path of the crate is one error.
-    let (private, runtime) = (facade.private(span), runtime_at(span));
-    quote_spanned!(span=> use #private::{self as #runtime, probes::*};)
+/// As [`import`], for the block around helper functions and handles. It also imports the names that these
+/// repeat. A glob would turn a wrong path of the crate into one error for each name.
+pub(crate) fn import_for_handles(facade: &Facade, span: Span) -> TokenStream {
+    let (import, runtime) = (import(facade, span), runtime_at(span));
+    quote_spanned! {span=>
+        #import
+        use #runtime::{
+            CacheOptions as __CacheOptions, CallSite as __CallSite, Future as __Future,
+            IntoIterator as __IntoIterator, WriteReceipt as __WriteReceipt
+        };
+    }
 }
 
 impl<'a> Expansion<'a> {

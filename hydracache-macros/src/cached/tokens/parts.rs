@@ -84,12 +84,12 @@ impl Expansion<'_> {
 
     fn key_part(&self) -> TokenStream {
         let span = generated(self.signature.span());
-        let name = self.part_name("key");
+        let (name, runtime) = (self.part_name("key"), runtime_at(span));
         let (generics, arguments) = (self.own_generics(), self.references(&self.key.uses));
         let (bounds, statements) = (&generics.where_clause, self.key_statements());
         quote_spanned! {span=>
             #[inline(always)]
-            fn #name #generics(#arguments, __key: &mut __KeyBuf) #bounds { #statements }
+            fn #name #generics(#arguments, __key: &mut #runtime::KeyBuf) #bounds { #statements }
         }
     }
 

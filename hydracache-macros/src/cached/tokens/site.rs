@@ -40,9 +40,14 @@ impl Expansion<'_> {
     pub(crate) fn new_site(&self) -> TokenStream {
         let span = generated(self.signature.span());
         let (runtime, facts) = (runtime_at(span), self.facts());
+        let call_site = if self.has_parts_beside() {
+            quote_spanned!(span=> __CallSite)
+        } else {
+            quote_spanned!(span=> #runtime::CallSite)
+        };
         quote_spanned! {span=> {
             enum __Here {}
-            static __SITE: #runtime::CallSite = #runtime::CallSite::new(#facts);
+            static __SITE: #call_site = #call_site::new(#facts);
             #runtime::submit! { #runtime::Submitted(&__SITE) }
             &__SITE
         }}
