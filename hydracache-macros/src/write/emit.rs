@@ -189,7 +189,7 @@ impl Wrapping {
         let at = generated(signature.output_span());
         let returned = quote_spanned!(at=> <#returned as #runtime::Returned>);
         let after = if self.waits_only_after_ok && !is_opaque && may_be_result(self.returns, signature) {
-            // Only the value is kept while the function waits, so its future is `Send` even if the error is not.
+            // Only the value is kept during the wait, so the future is `Send` even if the error is not.
             quote_spanned! {at=>
                 let __value = match #returned::split(__output) {
                     #runtime::Result::Ok(__value) => __value,

@@ -22,7 +22,7 @@ pub const fn facts<Here, V: ?Sized>(
     module: &'static str,
 ) -> Facts {
     let (path, value_type) = (type_name::<Here>, Some(type_name::<V> as fn() -> _));
-    Facts { name, function, key, arguments, package_version, path, value_type, ..Facts::of(package, module) }
+    Facts { name, function, key, arguments, value_type, package_version, path, ..Facts::of(package, module) }
 }
 
 /// A tag, written like a key.

@@ -59,7 +59,7 @@ impl Uses {
 pub(crate) struct Written {
     parts: Vec<Part>,
     pub(crate) uses: Uses,
-    /// The parts that may read something other than the arguments: their position, and the arguments they use.
+    /// The parts that may read the context: their position, and the arguments that they use.
     in_context: Vec<(usize, Uses)>,
     /// How it is shown in the registry.
     pub(crate) shown: String,
@@ -84,8 +84,8 @@ impl Written {
         self.in_context.iter().map(|(_, uses)| uses.clone()).reduce(|all, uses| all.and(&uses))
     }
 
-    /// The statements in pairs: for parts that use only arguments, and for a part after them that may read the
-    /// context. Each can be empty.
+    /// The statements in pairs: for parts that use only arguments, and for a part after them that may read
+    /// the context. Each can be empty.
     pub(super) fn split_at_context(&self) -> Vec<(TokenStream, TokenStream)> {
         let (mut pairs, mut start) = (Vec::new(), 0);
         for &(at, _) in &self.in_context {
