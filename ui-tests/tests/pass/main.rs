@@ -20,6 +20,7 @@ pub mod attributes_of_the_function;
 pub mod cacheable;
 pub mod caches;
 pub mod early_returns;
+pub mod errors_that_are_not_send;
 pub mod format_captures;
 pub mod function_made_by_a_macro;
 pub mod handles;
@@ -63,6 +64,7 @@ pub mod cache_put {
 pub mod cached {
     pub mod conditions;
     pub mod errors_are_shared;
+    pub mod keys_with_context;
     pub mod refresh_ahead_in_percent_of_a_closure;
     pub mod refresh_ahead_in_percent_of_an_expression;
     pub mod refreshing_generics;
@@ -70,6 +72,7 @@ pub mod cached {
     pub mod refreshing_owns_what_it_borrows;
     pub mod refreshing_with_everything;
     pub mod skip_with_key;
+    pub mod stale_if;
 }
 
 pub mod cached_impl {

@@ -8,6 +8,7 @@ use super::connection::is_outside_transaction;
 use super::{Expansion, runtime_at};
 use crate::cached::args::Adopt;
 use crate::diagnostics::generated;
+use crate::parsing::types::is_clone;
 
 impl Expansion<'_> {
     /// The statements of the generated function.
@@ -37,7 +38,7 @@ impl Expansion<'_> {
         quote_spanned! {span=>
             #holds
             if let #runtime::Some(__found) = #entries #when.#look_in_front(&#runtime::this_thread(), |__key| #write_key) {
-                return __found.output();
+                return __found.output()
             }
             #rest
         }
@@ -60,7 +61,7 @@ impl Expansion<'_> {
             };
             (quote_spanned!(span=> #runtime::LookupInWindows), arm)
         } else {
-            (quote_spanned!(span=> #runtime::Lookup), TokenStream::new())
+            (quote!(#runtime), TokenStream::new())
         };
         let again = self.can_run_again().then(|| quote_spanned!(span=> .again()));
         // A hit returns inside the `match`, so that the future of an async function does not store the
@@ -70,7 +71,7 @@ impl Expansion<'_> {
             let __load = match #look_up {
                 #result::Hit(__found) => return __found,
                 #refresh
-                #result::Miss(__load) => __load #at_owner #again,
+                #result::Miss(__load) => __load #at_owner #again
             };
             #load
         }
@@ -97,14 +98,18 @@ impl Expansion<'_> {
             return quote_spanned!(span=> __load.run_blocking(#options, move || #body));
         }
         if self.args.adopt == Some(Adopt::WithClones) {
-            let (owning, call) = self.owned_call();
-            return quote_spanned!(span=> #runtime::Outlives.run(__load, #options, move || { #owning async move { #call.await } }).await);
+            let (keyed, (owning, call)) = (self.keyed_load(), self.owned_call());
+            return quote_spanned!(span=> #keyed #runtime::Outlives.run(__load, #options, move || { #owning async move { #call.await } }).await);
         }
-        let can_outlive = self.signature.owns_its_arguments() && !self.signature.calls_itself();
+        let can_outlive = self.signature.owns_its_arguments()
+            && !self.signature.calls_itself()
+            && !self.may_copy_borrowed();
         if !can_outlive || self.args.adopt == Some(Adopt::Never) {
             return quote_spanned!(span=> __load.run(#options, move || #body).await);
         }
+        let keyed = self.keyed_load();
         quote_spanned! {span=>
+            #keyed
             let __options = #options;
             let __loader = move || #body;
             let __loading = {
@@ -114,6 +119,17 @@ impl Expansion<'_> {
             };
             __loading.await
         }
+    }
+
+    /// A statement that lets a load check its key before it continues without its caller.
+    fn keyed_load(&self) -> Option<TokenStream> {
+        let span = self.output_span();
+        let keyed = self.keyed_by(&quote_spanned!(span=> __load))?;
+        // The key may panic for a call that the conditions exclude.
+        Some(match self.condition() {
+            Some(_) => quote_spanned!(span=> let __load = if __holds { #keyed } else { __load };),
+            None => quote_spanned!(span=> let __load = #keyed;),
+        })
     }
 
     fn call_of_body(&self) -> TokenStream {
@@ -139,16 +155,5 @@ impl Expansion<'_> {
     /// Statements that bind the argument patterns which `cache = expression` uses.
     pub(crate) fn before_cache(&self) -> TokenStream {
         self.borrowed_patterns(&self.cache_uses)
-    }
-}
-
-fn is_clone(ty: &syn::Type) -> bool {
-    const KNOWN: &str = "bool char u8 u16 u32 u64 u128 usize i8 i16 i32 i64 i128 isize f32 f64 String";
-    match ty {
-        syn::Type::Reference(reference) => reference.mutability.is_none(),
-        syn::Type::Path(path) => {
-            path.qself.is_none() && KNOWN.split(' ').any(|name| path.path.is_ident(name))
-        }
-        _ => false,
     }
 }

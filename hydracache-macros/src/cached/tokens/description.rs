@@ -2,7 +2,7 @@
 //! the attribute ask of its types.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote_spanned};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::Ident;
 use syn::spanned::Spanned;
 
@@ -31,10 +31,10 @@ impl Expansion<'_> {
         let hook =
             (!hook.is_empty()).then(|| quote_spanned!(span=> .with_value(|__value, __overrides| { #hook })));
         let value = self.value_type();
-        let checked = (!self.args.memory_only).then(|| {
-            quote_spanned!(span=> .checked({ use #runtime::probes::*; (&&&&#runtime::PhantomData::<#value>).equality() }))
-        });
+        let checked = (!self.args.memory_only)
+            .then(|| quote_spanned!(span=> .checked((&&&&#runtime::PhantomData::<#value>).equality())));
         quote_spanned! {span=> {
+            use #runtime::probes::*;
             #checks
             #runtime::Description #types::new(#site, #format #checked, #sharing) #hook #compared
         }}
@@ -51,12 +51,7 @@ impl Expansion<'_> {
         }
         let (span, value) = (self.output_span(), self.value_type());
         let runtime = runtime_at(span);
-        self.args.memory_only.then(|| {
-            quote_spanned! {span=> {
-                use #runtime::probes::*;
-                (&#runtime::PhantomData::<#value>).comparison()
-            }}
-        })
+        self.args.memory_only.then(|| quote_spanned!(span=> (&#runtime::PhantomData::<#value>).comparison()))
     }
 
     /// The entries of the function, described by a closure.
@@ -118,7 +113,7 @@ impl Expansion<'_> {
         if self.is_asked_to_fail() {
             checks.extend(quote_spanned!(span=> #runtime::is_result::<#output>();));
         }
-        if said("stale_on_error") || said("errors") || said("share_error") {
+        if said("stale_on_error") || said("stale_if") || said("errors") || said("share_error") {
             checks.extend(quote_spanned!(span=> #runtime::can_fail::<#output>();));
         }
         if self.args.refresh.load_timeout.is_some() {
@@ -131,7 +126,7 @@ impl Expansion<'_> {
         checks
     }
 
-    /// How the error is shared with waiting callers, and cached.
+    /// How the error is shared with waiting callers, and cached. The probes must be in scope.
     pub(crate) fn sharing(&self) -> TokenStream {
         let span = self.output_span();
         let (runtime, error) = (runtime_at(span), self.error_type());
@@ -147,9 +142,8 @@ impl Expansion<'_> {
                 )
             }
         });
-        quote_spanned! {span=> {
-            use #runtime::probes::*;
-            #sharing #by_copy
-        }}
+        let stale_if = self.args.stale_if.as_ref();
+        let stale_if = stale_if.map(|allows| quote_spanned!(generated(allows.span())=> .stale_if(#allows)));
+        quote!(#sharing #by_copy #stale_if)
     }
 }

@@ -33,10 +33,10 @@ impl Expansion<'_> {
     /// Sets the return type to `output`. An `async fn` becomes a function that returns
     /// `impl Future<Output = output>`.
     pub(crate) fn unawaited(&self, mut signature: Signature, output: &TokenStream) -> Signature {
-        let runtime = runtime_at(generated(self.signature.span()));
+        let future = Ident::new("__Future", generated(self.signature.span()));
         signature.asyncness = None;
         signature.output = if self.signature.is_async() {
-            syn::parse_quote!(-> impl #runtime::Future<Output = #output>)
+            syn::parse_quote!(-> impl #future<Output = #output>)
         } else {
             syn::parse_quote!(-> #output)
         };
@@ -61,7 +61,7 @@ impl Expansion<'_> {
     }
 
     /// Whether the helper functions belong to the struct of the handle.
-    fn is_in_handle(&self) -> bool {
+    pub(super) fn is_in_handle(&self) -> bool {
         self.signature.owner.is_none() && self.handle_name().is_some()
     }
 
@@ -95,14 +95,14 @@ impl Expansion<'_> {
 
     fn options_part(&self) -> TokenStream {
         let span = generated(self.signature.span());
-        let (name, runtime) = (self.part_name("options"), runtime_at(span));
+        let name = self.part_name("options");
         let (generics, arguments) = (self.own_generics(), self.references(&self.settings.uses));
         let (bounds, patterns) = (&generics.where_clause, self.patterns(&self.settings.uses));
         let options = self.without_self(self.settings.options.clone());
         quote_spanned! {span=>
-            fn #name #generics(#arguments) -> #runtime::CacheOptions #bounds {
+            fn #name #generics(#arguments) -> __CacheOptions #bounds {
                 #patterns
-                #runtime::CacheOptions::new() #options
+                __CacheOptions::new() #options
             }
         }
     }
@@ -163,7 +163,10 @@ impl Expansion<'_> {
         }
         let span = generated(self.signature.span());
         // The functions of a handle are in a block that has imported it.
-        let import = (!self.is_in_handle()).then(|| self.import());
+        if self.is_in_handle() {
+            return Some(quote!(#(#checks)*));
+        }
+        let import = self.import();
         Some(quote_spanned!(span=> { #import #(#checks)* }))
     }
 
@@ -269,7 +272,10 @@ impl Expansion<'_> {
     fn part(&self, part: &str) -> TokenStream {
         let name = self.part_name(part);
         match self.handle_name().filter(|_| self.signature.owner.is_none()) {
-            Some(handle) => quote!(<#handle>::#name),
+            Some(handle) => {
+                let handle = self.path_of_handle(&handle);
+                quote!(#handle::#name)
+            }
             None => quote!(Self::#name),
         }
     }
@@ -295,7 +301,7 @@ impl Expansion<'_> {
     }
 
     /// Replaces `self` by `__this` in the user's expressions, for code outside of the method.
-    fn without_self(&self, tokens: TokenStream) -> TokenStream {
+    pub(super) fn without_self(&self, tokens: TokenStream) -> TokenStream {
         let this = this(self.signature.span());
         let one = |token: TokenTree| match token {
             TokenTree::Ident(word) if word == "self" => this.clone().into(),
@@ -330,14 +336,14 @@ impl Expansion<'_> {
     }
 
     /// The names of these arguments, as a pattern.
-    fn names(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn names(&self, uses: &Uses) -> TokenStream {
         let receiver = uses.receiver.then(|| this(self.signature.span()).into_token_stream());
         let names = uses.of(self.signature).map(|argument| argument.name.to_token_stream());
         tuple(receiver.into_iter().chain(names).collect())
     }
 
     /// The value for that parameter, in a call of the helper function.
-    fn passed_on(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn passed_on(&self, uses: &Uses) -> TokenStream {
         let receiver = self.signature.item.sig.receiver().filter(|_| uses.receiver).map(|receiver| {
             let this = &receiver.self_token;
             match &receiver.kind {
@@ -353,7 +359,7 @@ impl Expansion<'_> {
     }
 
     /// Binds the patterns of arguments, in code where the arguments are references.
-    fn patterns(&self, uses: &Uses) -> TokenStream {
+    pub(super) fn patterns(&self, uses: &Uses) -> TokenStream {
         self.bindings(uses, &TokenStream::new())
     }
 
