@@ -124,7 +124,7 @@ fn of_variant(variant: &Ident, fields: &Fields, facade: &Facade) -> TokenStream 
     quote!(Self::#variant { #(#patterns),* } => { #written })
 }
 
-/// Writes several values as nested pairs, which gives the same text as one tuple.
+/// Writes several values as nested pairs, which gives the same string as one tuple.
 fn written(values: Vec<(TokenStream, Span)>, facade: &Facade) -> TokenStream {
     let mut values = values.into_iter().rev();
     let Some((last, span)) = values.next() else { return TokenStream::new() };

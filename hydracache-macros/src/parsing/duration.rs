@@ -78,7 +78,7 @@ fn parse(text: &str) -> Result<Duration, String> {
     Ok(total)
 }
 
-/// Splits a text after the characters it begins with.
+/// Splits a string after its leading characters.
 fn split_at_end(text: &str, belongs: fn(&char) -> bool) -> (&str, &str) {
     text.split_at(text.find(|c: char| !belongs(&c)).unwrap_or(text.len()))
 }

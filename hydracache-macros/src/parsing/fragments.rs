@@ -1,4 +1,4 @@
-//! Makes the options of an attribute inside of `macro_rules!` look as if they were written by hand.
+//! Makes the options of an attribute inside `macro_rules!` look as if they were written directly.
 //!
 //! A fragment such as `$tag:literal` arrives in an invisible group. It would be an expression, and not a
 //! template.
@@ -107,7 +107,7 @@ pub(crate) fn is_punct(token: &TokenTree, sign: char) -> bool {
     matches!(token, TokenTree::Punct(punct) if punct.as_char() == sign)
 }
 
-/// The text that `concat!` makes of these arguments, if it is known here.
+/// The string that `concat!` makes of these arguments, if it is known here.
 fn concatenated(arguments: TokenStream) -> Option<String> {
     let text = |argument: Expr| match argument {
         Expr::Lit(literal) => match literal.lit {

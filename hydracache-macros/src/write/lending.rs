@@ -1,7 +1,7 @@
 //! Whether a write can use its connections again after its body.
 //!
 //! The result may borrow a connection, and its type need not show that. Using the connection would then not
-//! compile. So this accepts only signatures that leave no doubt.
+//! compile. So this accepts only unambiguous signatures.
 
 use quote::ToTokens;
 use syn::{FnArg, GenericArgument, Pat, PathArguments, Type};

@@ -19,7 +19,7 @@ pub(super) struct Pending<'a> {
     span: Span,
     /// An expression for each single invalidation.
     single: Vec<TokenStream>,
-    /// Loops that add further ones to `__pending`.
+    /// Loops that add more to `__pending`.
     loops: Vec<TokenStream>,
 }
 

@@ -26,7 +26,7 @@ impl<L: Clone> Runs<L> for Again {
     const COPY: Option<fn(&L) -> L> = Some(L::clone);
 }
 
-/// Selected if values without a byte form are `PartialEq`.
+/// Selected if values that cannot be encoded are `PartialEq`.
 pub trait CanCompare<V> {
     /// Their comparison.
     fn comparison(&self) -> Option<Compare<V>>;

@@ -22,7 +22,7 @@ pub struct EntryRef<F> {
     function: F,
     cache: Option<HydraCache>,
     key: CacheKey,
-    /// The tag that the key shares with its other spellings. Each change of the entry invalidates it.
+    /// The tag that the key shares with its case variants. Each change of the entry invalidates it.
     spellings: Option<Box<str>>,
 }
 
@@ -71,7 +71,7 @@ impl<F: CachedFn> EntryRef<F> {
         self.end(|ops, key| ops.remove(key, by))
     }
 
-    /// Ends the time to live of the entry.
+    /// Expires the entry.
     #[track_caller]
     pub fn expire(self) -> WriteReceipt<bool> {
         let by = Initiator::here();
@@ -80,7 +80,7 @@ impl<F: CachedFn> EntryRef<F> {
 
     /// As [`write`](Self::write), for work that returns whether there was an entry.
     fn end(self, work: impl FnOnce(&KeyOps<'_>, &str) -> WriteReceipt<bool>) -> WriteReceipt<bool> {
-        // The tag of the spellings invalidates this entry too, before `work` can find it.
+        // The tag of the case variants invalidates this entry too, before `work` can find it.
         let existed = self.spellings.is_some()
             && with(self.site(), self.cache.as_ref(), |function| {
                 function.is_some_and(|it| it.ops().contains(self.key.as_str()))

@@ -41,6 +41,6 @@ impl<Fut> StaysInPlace for LoaderProbe<Fut> {
 #[derive(Debug, Clone, Copy)]
 pub struct Outlives;
 
-/// Runs a load in the task of its caller. It ends with the caller.
+/// Runs a load in the task of its caller. It is cancelled with the caller.
 #[derive(Debug, Clone, Copy)]
 pub struct InPlace;

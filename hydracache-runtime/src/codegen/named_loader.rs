@@ -195,7 +195,7 @@ impl<E: Into<Box<dyn StdError + Send + Sync>>> TellSource<E> for &&ErrorProbe<E>
 
 /// Selected if `E` implements `Display`.
 pub trait TellText<E> {
-    /// The text of the error.
+    /// The error message.
     fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync>;
 }
 
@@ -207,7 +207,7 @@ impl<E: std::fmt::Display> TellText<E> for &ErrorProbe<E> {
 
 /// Selected for all other errors.
 pub trait TellNothing<E> {
-    /// A fixed text.
+    /// A fixed message.
     fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync>;
 }
 

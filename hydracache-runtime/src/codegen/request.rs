@@ -114,7 +114,8 @@ impl Pending {
         let result = match self.request {
             None => work(),
             Some(request) => {
-                // Only a look-up in the store takes the request, so no call may find its value in the front.
+                // Only a look-up in the store takes the request, so every call must skip the thread-local
+                // cache.
                 let _front = ThisThread::take();
                 let _restore =
                     Restore(REQUESTED.with(|requested| requested.replace(Some((self.site, request)))));

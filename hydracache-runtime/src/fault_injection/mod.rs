@@ -45,7 +45,7 @@ crate::__planted_bugs! {
     JoinWithoutLease,
     /// A call reads the number of invalidations before it checks the lease of the cluster.
     ArrivalBeforeLease,
-    /// Copies of values in a second tier are used although their lease has ended.
+    /// Copies of values in a second tier are used although their lease has expired.
     EndlessLease,
     /// The second tier is read although it has not accepted the latest invalidation of this process.
     TierReadBeforeInvalidation,

@@ -44,8 +44,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// Whether the function looks in the front of the thread separately. That is faster, but mentions the key
-    /// twice, so the key must be written by a function. A cache that an expression chooses has no front.
+    /// Whether the function looks in the thread-local cache separately. That is faster, but mentions the key
+    /// twice, so the key must be written by a function. A cache chosen by an expression skips it.
     fn looks_in_front_first(&self) -> bool {
         self.has_parts_beside() && self.cache().is_none()
     }

@@ -17,7 +17,7 @@ use crate::parsing::variables::free_variables;
 pub(crate) struct Captures {
     /// The free variables of all closures.
     variables: Vec<String>,
-    /// Statements that turn placeholders into text.
+    /// Statements that turn placeholders into strings.
     texts: Vec<TokenStream>,
 }
 
@@ -26,7 +26,7 @@ impl Captures {
         self.variables.extend(free_variables(closure));
     }
 
-    /// Keeps the text that `statements` write, and returns its name. Unlike a copy, this works for any type
+    /// Keeps the string that `statements` write, and returns its name. Unlike a copy, this works for any type
     /// of a key.
     pub(super) fn text(&mut self, statements: &TokenStream, span: Span) -> Ident {
         let (span, runtime) = (generated(span), runtime_at(span));

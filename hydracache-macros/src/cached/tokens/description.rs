@@ -40,7 +40,7 @@ impl Expansion<'_> {
         }}
     }
 
-    /// How the audit compares values, unless it is by their byte form.
+    /// How the audit compares values, if not by their encoded bytes.
     fn comparison(&self) -> Option<TokenStream> {
         if let Some(closure) = &self.args.audit_by {
             let span = crate::diagnostics::generated(syn::spanned::Spanned::span(closure));

@@ -208,7 +208,7 @@ impl Expansion<'_> {
             /// Removes the entry of a call.
             #[track_caller]
             #invalidate
-            /// Ends the time to live of the entry of a call.
+            /// Expires the entry of a call.
             #expire
             #on_all
         }

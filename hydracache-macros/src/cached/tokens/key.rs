@@ -1,4 +1,4 @@
-//! Turns `key = "user:{id}"` and tag templates into statements that write the text, and finds the arguments
+//! Turns `key = "user:{id}"` and tag templates into statements that write the string, and finds the arguments
 //! that they use.
 
 use proc_macro2::{Span, TokenStream};
@@ -44,7 +44,7 @@ impl Uses {
             .map(|(argument, _)| argument)
     }
 
-    /// Notes every argument that is mentioned in `tokens`.
+    /// Records every argument that is mentioned in `tokens`.
     pub(crate) fn note(&mut self, tokens: impl ToTokens, signature: &Signature) {
         let tokens = tokens.to_token_stream();
         self.receiver |= mentions(&tokens, "self");
@@ -54,7 +54,7 @@ impl Uses {
     }
 }
 
-/// The text of a key or a tag.
+/// The string of a key or a tag.
 #[derive(Debug)]
 pub(crate) struct Written {
     parts: Vec<Part>,
@@ -67,14 +67,14 @@ pub(crate) struct Written {
 
 #[derive(Debug)]
 enum Part {
-    /// Text as it is.
+    /// Literal text.
     Raw(String),
     /// A reference to a value, which becomes one escaped segment.
     Segment(TokenStream, Span),
 }
 
 impl Written {
-    /// The statements that write the text into `__key`.
+    /// The statements that write the string into `__key`.
     pub(crate) fn statements(&self) -> TokenStream {
         statements(&self.parts)
     }
@@ -96,7 +96,7 @@ impl Written {
         pairs
     }
 
-    /// The whole text, if it contains no placeholders.
+    /// The whole string, if it contains no placeholders.
     pub(crate) fn constant(&self) -> Option<String> {
         self.parts
             .iter()
@@ -120,7 +120,7 @@ fn statements(parts: &[Part]) -> TokenStream {
     statements
 }
 
-/// A statement that writes text as it is.
+/// A statement that writes literal text.
 pub(crate) fn raw(text: &str) -> TokenStream {
     quote_spanned!(generated(Span::call_site())=> __key.push_raw(#text);)
 }
@@ -130,7 +130,7 @@ pub(crate) fn segment(value: &TokenStream, span: Span) -> TokenStream {
     quote_spanned!(generated(span)=> __key.push_segment(&(#value));)
 }
 
-/// How the code that writes the text gets the arguments.
+/// How the code that writes the string gets the arguments.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Arguments<'a> {
     /// As values, as in the function.

@@ -1,6 +1,6 @@
 //! Code generation for `#[cached]`. Generated code makes no decisions: those belong in the runtime.
 //!
-//! Each cached function gets four helper functions ([`parts`]): for its description, the text of its key, the
+//! Each cached function gets four helper functions ([`parts`]): for its description, its key string, the
 //! options of its entries, and the user's body. All other generated code only calls them: the function itself
 //! ([`call`]) and the functions of its handle ([`handle`]). Without a handle, they are inside the function.
 //! The files in `src/golden` contain complete expansions.

@@ -1,6 +1,6 @@
-//! The helper functions of a cached function: its description, the text of the key, the options of an entry,
-//! and the user's body. Without a handle or `#[cached_impl]`, only the body is a function and the other code
-//! is inlined.
+//! The helper functions of a cached function: its description, the key string, the options of an entry, and
+//! the user's body. Without a handle or `#[cached_impl]`, only the body is a function and the other code is
+//! inlined.
 
 use proc_macro2::{Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
