@@ -122,7 +122,7 @@ pub(super) fn reach<'a, 'k>(
     }
 }
 
-#[cold]
+#[inline(never)]
 pub(super) fn missed(
     function: &Located<'_>,
     key: KeyRef<'_>,

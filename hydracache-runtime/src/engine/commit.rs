@@ -3,7 +3,7 @@
 use super::Change;
 use super::claim::Claim;
 use super::key_lock::lock;
-use crate::engine::flights::FlightResult;
+use crate::engine::flights::{FlightResult, Outcome};
 use crate::entry::{Entry, StoredBy};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::store::Displaced;
@@ -37,12 +37,13 @@ impl<'a> Ending<'a> {
     /// is not. Without an entry that may be stored, the stored value is then removed.
     pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, is_answer: bool, by: StoredBy) -> bool {
         let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
+        let has_value = matches!(self.result, Some(FlightResult::Done(Outcome::Value, _)));
         let mut absence = self.result.as_ref().and_then(|result| result.absence(entry.is_some()));
         if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
             self.result = None;
         }
         let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
-            if is_answer && entry.is_none_or(|entry| entry.stored.is_failure()) {
+            if is_answer && (entry.is_none() || !has_value) {
                 shard.note_load(key);
                 engine.take_out_older(shard, key, claim.read_stamp, displaced);
             }

@@ -7,6 +7,8 @@
 //! A hit in the thread-local cache does not read the frame. Instead, a frame whose calls need more than a
 //! value hides that cache.
 
+#![allow(clippy::inline_always, reason = "outside a frame, only the test of a flag remains")]
+
 use std::cell::{Cell, RefCell};
 
 use tokio::task;
@@ -65,28 +67,33 @@ impl Frame {
         scope: TaskScope { runtime: None, answers_peer: false },
     };
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn current() -> Self {
+        if has(IS_SET) { Self::copy_current() } else { Self::EMPTY }
+    }
+
+    fn copy_current() -> Self {
         let copy = |frame: &Self| {
-            let shared = Self { writes: frame.writes.running(), ..Self::EMPTY };
-            let shared = Self { audit: frame.audit.clone(), scope: frame.scope.clone(), ..shared };
-            if !frame.is_of_this_task() {
-                return shared;
-            }
+            let is_own = frame.is_of_this_task();
             Self {
-                load: frame.load.clone(),
-                reads: frame.reads.clone(),
-                is_tracked: frame.is_tracked,
-                ..shared
+                load: frame.load.clone().filter(|_| is_own),
+                reads: frame.reads.clone().filter(|_| is_own),
+                is_tracked: frame.is_tracked && is_own,
+                task: None,
+                writes: frame.writes.running(),
+                audit: frame.audit.clone(),
+                scope: frame.scope.clone(),
             }
         };
-        with_frame(IS_SET, copy).unwrap_or(Self::EMPTY)
+        read_frame(copy).unwrap_or(Self::EMPTY)
     }
 
     /// For the loader of `claim`.
-    #[inline]
-    pub(crate) fn for_load(self, claim: &Arc<Claim>) -> Self {
-        Self { load: Some(Arc::clone(claim)), reads: None, is_tracked: !claim.settings.independent, ..self }
+    #[inline(always)]
+    pub(crate) fn for_load(mut self, claim: &Arc<Claim>) -> Self {
+        (self.load, self.reads) = (Some(Arc::clone(claim)), None);
+        self.is_tracked = !claim.settings.independent;
+        self
     }
 
     /// For the body of an annotated write.
@@ -142,6 +149,7 @@ impl Frame {
     }
 
     /// While a thread exits, destructors of values may still call cached functions. They have no frame.
+    #[inline(always)]
     fn swap_with_current(&mut self) {
         let _ = CURRENT.try_with(|current| std::mem::swap(&mut *current.borrow_mut(), self));
     }
@@ -166,6 +174,7 @@ struct Entered<'a> {
 }
 
 impl<'a> Entered<'a> {
+    #[inline]
     fn new(frame: &'a mut Frame) -> Self {
         let (is_tracked, is_in_write) = (frame.is_tracked, !frame.writes.is_empty());
         let flags = IS_SET | (u8::from(is_tracked) * IS_TRACKED) | (u8::from(is_in_write) * IS_IN_WRITE);
@@ -179,13 +188,13 @@ impl<'a> Entered<'a> {
 }
 
 impl Drop for Entered<'_> {
+    #[inline]
     fn drop(&mut self) {
         let _ = FLAGS.try_with(|flags| flags.set(self.outer_flags));
         self.outer.swap_with_current();
     }
 }
 
-#[allow(clippy::inline_always, reason = "each hit in the store calls it")]
 #[inline(always)]
 fn has(flag: u8) -> bool {
     FLAGS.try_with(Cell::get).is_ok_and(|flags| flags & flag != 0)
@@ -193,11 +202,16 @@ fn has(flag: u8) -> bool {
 
 /// `work` must not call user code.
 #[inline]
-fn with_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> R) -> Option<R> {
-    has(flag).then(|| CURRENT.try_with(|frame| work(&frame.borrow())).ok())?
+fn read_frame<R>(work: impl FnOnce(&Frame) -> R) -> Option<R> {
+    CURRENT.try_with(|frame| work(&frame.borrow())).ok()
 }
 
-#[inline]
+#[inline(always)]
+fn with_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> R) -> Option<R> {
+    if has(flag) { read_frame(work) } else { None }
+}
+
+#[inline(always)]
 fn with_own_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> Option<R>) -> Option<R> {
     with_frame(flag, |frame| frame.is_of_this_task().then(|| work(frame))?)?
 }
@@ -215,13 +229,13 @@ pub(crate) fn may_be_in_write() -> bool {
 }
 
 /// The load whose loader makes this call.
-#[inline]
+#[inline(always)]
 pub(crate) fn parent() -> Option<Arc<Claim>> {
     with_own_frame(IS_SET, |frame| frame.load.clone())
 }
 
 /// Calls `work` if the outcome of this call becomes a dependency. It must not call user code.
-#[inline]
+#[inline(always)]
 pub(crate) fn with_reads<R>(work: impl FnOnce(&Arc<Reads>) -> R) -> Option<R> {
     with_own_frame(IS_TRACKED, |frame| frame.record().map(work))
 }
@@ -238,7 +252,7 @@ pub(crate) fn keep_private() {
 }
 
 /// Calls `work` with the annotated writes around this call, if there are any. It must not call user code.
-#[inline]
+#[inline(always)]
 pub(crate) fn with_writes<R>(work: impl FnOnce(&Writes) -> R) -> Option<R> {
     with_frame(IS_IN_WRITE, |frame| {
         Some(frame.writes.running()).filter(|all| !all.is_empty()).as_ref().map(work)

@@ -68,7 +68,7 @@ impl Engine {
     /// Refuses the fills of a key that have begun, because `refresh` has read a newer value.
     pub(crate) fn outdate_fills(&self, key: &StoreKey) {
         self.locked(key.as_ref(), |shard, _| {
-            shard.last_write = shard.last_write.max(self.validity.next_seq())
+            shard.last_write = shard.last_write.max(self.validity.next_seq());
         });
     }
 

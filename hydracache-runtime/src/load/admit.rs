@@ -41,7 +41,9 @@ pub(crate) fn is_dry_run(engine: &Engine) -> bool {
 pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> LoadMode {
     if requested == LoadMode::ForceReload {
         requested
-    } else if with_writes(|writes| writes.reach(own.key.as_str(), &own.cells, None)) == Some(true) {
+    } else if may_be_in_write()
+        && with_writes(|writes| writes.reach(own.key.as_str(), &own.cells, None)) == Some(true)
+    {
         LoadMode::InWrite
     } else if !arrival.may_share || is_dry_run(&own.engine) {
         LoadMode::FromSource
@@ -66,8 +68,8 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     let validity = &own.engine.validity;
     // Without a value, any tag may have been about the row.
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
-    let tags_hold =
-        stamp >= arrival || (knows_tags && validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
+    let tags_hold = stamp >= arrival
+        || (knows_tags && validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
     let dependencies_hold = || {
         planted(PlantedBug::WaiterIgnoresDependencies)
             || record.dependencies().is_none_or(|all| all.hold_under_leases())

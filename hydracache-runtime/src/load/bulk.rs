@@ -130,7 +130,10 @@ impl<K, T: MemoryValue, E> Keys<K, T, E> {
         let (key, mut call) = self.waiting.pop_front().expect("it was just polled");
         match step {
             Step::Absent => {}
-            Step::Leads => leaders.push((key, call.leader(Some(&self.watched)))),
+            Step::Leads => {
+                self.watched.show_in(&call.own);
+                leaders.push((key, call.leader()));
+            }
             Step::Done(Ok(loaded)) => self.found.push((key, loaded.into_value())),
             Step::Done(Err(failure)) => {
                 self.failure.get_or_insert_with(|| match failure {

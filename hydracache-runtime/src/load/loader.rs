@@ -53,13 +53,33 @@ impl LoaderFrame {
 
     #[inline]
     pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
-        self.frame.enter(|| self.span.in_scope(|| with_room(loader)))
+        let _in_span = (!self.span.is_none()).then(|| self.span.enter());
+        self.frame.enter(|| with_room(loader))
     }
 
     /// Calls the closure that creates the future of a loader.
     #[inline]
     pub(crate) fn begin<F>(mut self, loader: impl FnOnce() -> F) -> Loading<F> {
         Loading { future: Some(self.call(|| Box::pin(loader()))), frame: self, was_just_polled: false }
+    }
+
+    /// Creates the future and polls it, in one step. If it has to wait, pass it to [`go_on`](Self::go_on).
+    #[inline]
+    pub(super) fn poll_first<F: Future>(
+        &mut self,
+        loader: impl FnOnce() -> F,
+        context: &mut Context<'_>,
+    ) -> Result<F::Output, Pin<Box<F>>> {
+        self.call(|| {
+            let mut future = Box::pin(loader());
+            if let Poll::Ready(output) = future.as_mut().poll(context) { Ok(output) } else { Err(future) }
+        })
+    }
+
+    /// Poll the result at once. That poll does not reach the loader: one that yields would never let other tasks
+    /// run.
+    pub(super) fn go_on<F>(self, future: Pin<Box<F>>) -> Loading<F> {
+        Loading { future: Some(future), frame: self, was_just_polled: true }
     }
 }
 
@@ -71,16 +91,7 @@ pub(crate) struct Loading<F> {
     was_just_polled: bool,
 }
 
-impl<F: Future> Loading<F> {
-    /// Polls once, and skips the poll that follows at once. Otherwise a loader that yields would not let
-    /// other tasks run.
-    #[inline]
-    pub(super) fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<F::Output> {
-        let polled = Pin::new(&mut *self).poll(context);
-        self.was_just_polled = true;
-        polled
-    }
-
+impl<F> Loading<F> {
     pub(super) fn span(&self) -> &Span {
         self.frame.span()
     }
@@ -146,7 +157,10 @@ impl Watched {
 }
 
 impl Drop for Watched {
+    #[inline]
     fn drop(&mut self) {
-        self.0.release();
+        if Arc::strong_count(&self.0) > 1 {
+            self.0.release();
+        }
     }
 }

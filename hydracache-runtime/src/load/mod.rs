@@ -42,7 +42,7 @@ use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
 use self::leader::{Place, Record};
 use self::loader::Watched;
-use crate::engine::flights::FlightResult;
+use crate::engine::flights::{FlightResult, Outcome};
 use crate::engine::{Ending, LoadMode, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -148,14 +148,19 @@ pub(crate) fn run<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Outp
         watched.poll(context, |context| {
             if let (Some(call), Some((body, keep))) = (&mut unpolled, start.take()) {
                 let begun = if call.claim_free_key() {
-                    let mut leader = call.leader(Some(&watched));
-                    let mut loading = leader.begin(body.0);
-                    if !leader.may_look_remotely()
-                        && let Poll::Ready(output) = loading.poll_first(context)
-                    {
-                        let result = split(&call.own.key, output);
-                        return Poll::Ready(call.or_stale(leader.finish(loading.span(), result)));
-                    }
+                    let mut leader = call.leader();
+                    let loading = if leader.may_look_remotely() {
+                        leader.begin(body.0)
+                    } else {
+                        let mut frame = LoaderFrame::of(&leader.claim, true);
+                        match frame.poll_first(body.0, context) {
+                            Ok(output) => {
+                                let answer = leader.finish(frame.span(), split(&call.own.key, output));
+                                return Poll::Ready(call.or_stale(answer));
+                            }
+                            Err(future) => frame.go_on(future),
+                        }
+                    };
                     Begun::Leads(leader, loading)
                 } else {
                     Begun::Unclaimed(body)
@@ -191,11 +196,12 @@ async fn wait_and_load<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future
             if let Some(answer) = poll_fn(|context| claim(&mut call, context)).await {
                 return unanswered.answer(answer);
             }
-            let leader = call.checked_leader(Some(&watched)).map_err(Failure::Cache)?;
+            let leader = call.checked_leader().map_err(Failure::Cache)?;
             let loading = leader.begin(loader);
             keep(leader, loading)
         }
     };
+    watched.show_in(&call.own);
     // Steps 4 and 5: `Leader::run` looks in other processes, polls the loader, and commits its outcome.
     unanswered.answer(call.run_with_fallback(pin!(load)).await)
 }
@@ -207,7 +213,7 @@ pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
     split: fn(O) -> Result<T, E>,
 ) -> Answer<T, E> {
     let mut leader = if call.claim_free_key() {
-        call.leader(None)
+        call.leader()
     } else {
         if let Some(check) = call.take_check() {
             let (again, run) = (copy.map(|copy| copy(&loader)), |loader: L| async move { split(loader()) });
@@ -216,7 +222,7 @@ pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
         if let Some(answer) = block_on(poll_fn(|context| claim(call, context))) {
             return answer;
         }
-        call.checked_leader(None).map_err(Failure::Cache)?
+        call.checked_leader().map_err(Failure::Cache)?
     };
     call.or_stale(leader.run_blocking(|| split(loader())))
 }
@@ -239,14 +245,13 @@ fn claim<T: MemoryValue, E>(call: &mut Call<T, E>, context: &mut Context<'_>) ->
 fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<Entry> {
     let Record { outcome, entry, place, is_answer } = record;
     let by = leader.claim.close();
-    let (claim, has_value) = (&leader.claim, !entry.stored.is_failure());
+    let (claim, has_value) = (&leader.claim, matches!(outcome, Outcome::Value));
     let (engine, key) = (&claim.engine, claim.key.as_str());
     let _refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
         engine.outdate_fills(&claim.key);
         Box::new(engine.writing(Written::Value(key)))
     });
     let result = if place == Place::Caller {
-        claim.keep_for_recursion(&entry);
         frame::keep_private();
         FlightResult::Abandoned
     } else {
@@ -254,6 +259,10 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     };
     let mut ending = Ending::new(claim, result);
     let stored = ending.store((place == Place::Memory).then_some(&entry), is_answer, by);
+    if place == Place::Caller {
+        // Before the waiters look again, because those in the same recursion may take it.
+        claim.keep_for_recursion(&entry);
+    }
     ending.notify();
     engine.note_entry(key, &entry);
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));

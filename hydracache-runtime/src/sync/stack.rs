@@ -25,35 +25,38 @@ thread_local! {
 struct Restore(Option<Nesting>);
 
 impl Drop for Restore {
+    #[inline]
     fn drop(&mut self) {
         NESTING.set(self.0);
     }
 }
 
 /// Runs a loader: on a new stack segment if the enclosing loaders have used their share of this one.
+#[inline]
 pub(crate) fn with_room<R>(loader: impl FnOnce() -> R) -> R {
-    let (mut loader, mut result) = (Some(loader), None);
-    run(&mut || result = loader.take().map(|loader| loader()));
-    result.expect("the loader has run")
-}
-
-fn run(loader: &mut dyn FnMut()) {
-    match NESTING.get() {
-        // The tasks of a model are coroutines of one thread.
-        _ if cfg!(any(hydracache_shuttle, miri)) => loader(),
-        None => nested(ON_THREAD, 0, loader),
-        Some(Nesting { limit, further }) if here() < limit && further < MAX_FURTHER => {
-            on_further_stack(&mut || nested(ON_FURTHER, further + 1, loader));
-        }
-        Some(_) => loader(),
+    let outer = NESTING.get();
+    // The tasks of a model are coroutines of one thread.
+    let is_full = |outer: &Nesting| {
+        !cfg!(any(hydracache_shuttle, miri)) && here() < outer.limit && outer.further < MAX_FURTHER
+    };
+    if let Some(Nesting { further, .. }) = outer.filter(is_full) {
+        let (mut loader, mut result) = (Some(loader), None);
+        on_further_stack(&mut || {
+            let _restore = nest(ON_FURTHER, further + 1);
+            result = loader.take().map(|loader| loader());
+        });
+        return result.expect("the loader has run");
     }
+    let _restore = outer.is_none().then(|| nest(ON_THREAD, 0));
+    loader()
 }
 
-fn nested(room: usize, further: usize, loader: &mut dyn FnMut()) {
-    let _restore = Restore(NESTING.replace(Some(Nesting { limit: here().saturating_sub(room), further })));
-    loader();
+#[inline]
+fn nest(room: usize, further: usize) -> Restore {
+    Restore(NESTING.replace(Some(Nesting { limit: here().saturating_sub(room), further })))
 }
 
+#[inline]
 fn here() -> usize {
     let marker = 0_u8;
     std::ptr::from_ref(&marker).addr()

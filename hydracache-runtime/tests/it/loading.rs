@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use hydracache_runtime::{ErrorKind, Eviction, LoadError};
 use tokio::sync::oneshot;
 
-use crate::support::{cache, plain, seconds, tagged, timed};
+use crate::support::{cache, in_cycle, plain, seconds, tagged, timed};
 
 over_all_stores! {
     a_value_is_loaded_once_and_then_cached,
@@ -154,15 +154,7 @@ async fn a_put_during_a_load_wins(eviction: Eviction) {
 
 async fn a_load_cycle_is_an_error_that_names_the_keys(eviction: Eviction) {
     let cache = cache(eviction);
-    let (again, inner) = (cache.clone(), cache.clone());
-    let result = cache.get_or_load("outer", plain(), || async move {
-        inner
-            .get_or_load("inner", plain(), || async move {
-                again.get_or_load("outer", plain(), || async { Ok::<_, io::Error>(1_u8) }).await
-            })
-            .await
-    });
-    let error = result.await.unwrap_err();
+    let error = in_cycle(cache.clone(), "outer", "inner").await.unwrap_err();
     let mut receiver: &dyn std::error::Error = &error;
     while let Some(source) = receiver.source() {
         receiver = source;

@@ -8,7 +8,7 @@ use hydracache_runtime::{ErrorKind, Eviction, HydraCache};
 use tokio::sync::oneshot;
 
 use crate::stats::assert_counted;
-use crate::support::{cache, plain, tagged};
+use crate::support::{cache, in_cycle, plain, tagged};
 
 over_all_stores! {
     a_load_counts_as_one_miss_and_one_load,
@@ -108,13 +108,11 @@ async fn a_waiter_that_rejects_the_loaded_value_is_counted(eviction: Eviction) {
 
 async fn a_load_cycle_is_counted(eviction: Eviction) {
     let cache = cache(eviction);
-    let again = cache.clone();
-    let load = || async move { again.get_or_load("k", plain(), || async { Ok::<_, io::Error>(1_u8) }).await };
-    cache.get_or_load("k", plain(), load).await.unwrap_err();
+    in_cycle(cache.clone(), "k", "k").await.unwrap_err();
     let stats = cache.stats();
     assert_eq!(stats.load_cycles, 1);
-    assert_eq!((stats.loads, stats.load_failures), (1, 1));
-    assert_eq!(stats.requests(), 2, "the inner call is counted too");
+    assert_eq!((stats.loads, stats.load_failures, stats.cancelled), (3, 2, 1));
+    assert_eq!(stats.requests(), 3, "the inner calls are counted too");
 }
 
 /// Without a tokio runtime the load cannot continue in the background.

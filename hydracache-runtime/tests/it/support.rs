@@ -94,3 +94,12 @@ pub(crate) fn count(variable: &str, usual: u32) -> u32 {
     std::env::var(variable)
         .map_or(usual, |count| count.parse().expect("the environment variable must be a number"))
 }
+
+/// Loads `key`, which needs `other`, which needs `key`.
+pub(crate) fn in_cycle(
+    cache: HydraCache,
+    key: &'static str,
+    other: &'static str,
+) -> futures_util::future::BoxFuture<'static, hydracache_runtime::CacheResult<u8>> {
+    Box::pin(async move { cache.get_or_load(key, plain(), || in_cycle(cache.clone(), other, key)).await })
+}

@@ -13,7 +13,7 @@ use crate::support::seconds;
 
 over_all_stores! {
     after_the_wait_timeout_a_waiter_loads_itself,
-    after_the_wait_timeout_only_one_waiter_loads_and_the_others_join_it,
+    after_the_wait_timeout_no_waiter_waits_for_another_one,
     later_callers_join_the_second_load,
     the_wait_timeout_defaults_to_the_load_timeout_or_thirty_seconds,
     a_leader_that_completes_in_time_serves_its_waiters,
@@ -49,7 +49,7 @@ async fn after_the_wait_timeout_a_waiter_loads_itself(eviction: Eviction) {
     assert_eq!(scene.cached(), Some(2));
 }
 
-async fn after_the_wait_timeout_only_one_waiter_loads_and_the_others_join_it(eviction: Eviction) {
+async fn after_the_wait_timeout_no_waiter_waits_for_another_one(eviction: Eviction) {
     let scene = Scene::empty(eviction);
     let mut stuck = pin!(scene.load());
     assert!(poll!(stuck.as_mut()).is_pending());
@@ -59,10 +59,7 @@ async fn after_the_wait_timeout_only_one_waiter_loads_and_the_others_join_it(evi
     assert!(poll!(waiters.as_mut()).is_pending());
     settle().await;
     assert!(poll!(waiters.as_mut()).is_pending());
-    assert_eq!(scene.source.runs(), 2, "ten waiters share one new load");
-    scene.source.answer_last(2);
-    assert!(waiters.await.into_iter().all(|value| value.unwrap() == 2));
-    assert!((1..=10).contains(&scene.stats().wait_timeouts));
+    assert_eq!((scene.source.runs(), scene.stats().wait_timeouts), (11, 10));
 }
 
 async fn later_callers_join_the_second_load(eviction: Eviction) {

@@ -68,6 +68,7 @@ impl Task {
 
 impl Progress {
     /// Polls the load once.
+    #[inline]
     pub(crate) fn poll<R>(
         self: &Arc<Self>,
         context: &mut Context<'_>,

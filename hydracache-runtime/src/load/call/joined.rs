@@ -123,8 +123,10 @@ impl<T: MemoryValue, E> Call<T, E> {
         if !matches!(step, Some(Step::Done(_))) {
             self.waits += 1;
         }
-        if step.is_none() && self.waits == MAX_WAITS {
-            self.count(Count::SelfLoad);
+        if self.waits == MAX_WAITS {
+            if step.is_none() {
+                self.count(Count::SelfLoad);
+            }
             self.stop_waiting();
         }
         step

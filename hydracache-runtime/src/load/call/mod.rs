@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use self::joined::Joined;
 use super::audit::Check;
-use super::loader::Watched;
 use super::request::Extras;
 use super::{Answer, Failure, Leader, Loaded, Miss, Request, admit};
 use crate::engine::{
@@ -137,20 +136,15 @@ impl<T: MemoryValue, E> Call<T, E> {
         }
     }
 
-    /// `watched` is the async call that polls the load.
     #[inline]
-    pub(in crate::load) fn leader(&mut self, watched: Option<&Watched>) -> Leader<T, E> {
-        watched.inspect(|watched| watched.show_in(&self.own));
+    pub(in crate::load) fn leader(&mut self) -> Leader<T, E> {
         let reloads = self.rejected.is_some() || self.request.mode.reloads();
         Leader::new(Arc::clone(&self.own), (self.request.take(), self.extras.take()), None, reloads)
     }
 
     /// The leader of a key that has other loads too, unless these show that it needs itself.
-    pub(in crate::load) fn checked_leader(
-        &mut self,
-        watched: Option<&Watched>,
-    ) -> Result<Leader<T, E>, Error> {
-        let leader = self.leader(watched);
+    pub(in crate::load) fn checked_leader(&mut self) -> Result<Leader<T, E>, Error> {
+        let leader = self.leader();
         let cycle = cycle(std::slice::from_ref(&self.own)).inspect(|_| self.count(Count::Cycle));
         cycle.map_or(Ok(leader), Err)
     }

@@ -28,7 +28,12 @@ fn sum(cache: HydraCache, key: String, needed: Vec<String>) -> BoxFuture<'static
 }
 
 /// Loads key `at` of a ring in which each key needs the next one. Its first load waits at `barrier`.
-fn in_ring(cache: HydraCache, at: u64, keys: u64, barrier: Option<Arc<Barrier>>) -> BoxFuture<'static, CacheResult<u64>> {
+fn in_ring(
+    cache: HydraCache,
+    at: u64,
+    keys: u64,
+    barrier: Option<Arc<Barrier>>,
+) -> BoxFuture<'static, CacheResult<u64>> {
     async move {
         let inner = cache.clone();
         let load = || async move {
@@ -59,7 +64,8 @@ fn assert_cycle(error: &Error, names: &[&str]) {
 async fn a_loader_that_requests_its_own_key_is_an_error() {
     for eviction in EVICTIONS {
         let cache = roomy(eviction);
-        let error = within("a load that requests itself", in_ring(cache.clone(), 0, 1, None)).await.unwrap_err();
+        let error =
+            within("a load that requests itself", in_ring(cache.clone(), 0, 1, None)).await.unwrap_err();
         assert_cycle(&error, &["`k0` -> `k0`"]);
         assert_eq!(cache.stats().load_cycles, 1, "{eviction:?}");
         assert_eq!(within("the key afterwards", sum(cache, "k0".to_owned(), vec![])).await.unwrap(), 1);

@@ -123,7 +123,8 @@ async fn loads_with_cycles_always_end() {
 #[tokio::test]
 async fn a_cycle_through_another_cache_is_an_error() {
     fn from_other(one: HydraCache, other: HydraCache) -> BoxFuture<'static, CacheResult<u64>> {
-        async move { one.get_or_load("k", CacheOptions::new(), || from_other(other, one.clone())).await }.boxed()
+        async move { one.get_or_load("k", CacheOptions::new(), || from_other(other, one.clone())).await }
+            .boxed()
     }
     let call = from_other(roomy(Eviction::Clock), roomy(Eviction::TinyLfu));
     let error = within("two caches", call).await.unwrap_err();
