@@ -45,7 +45,7 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
             return Ok(value.clone());
         }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
@@ -82,7 +82,7 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_front::<T, _>(self, &ThisThread::take(), key.as_ref()) {
+        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
             return Ok(value.clone());
         }
         if let Some(value) = view::found(self, key.as_ref()) {

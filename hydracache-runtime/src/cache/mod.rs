@@ -93,7 +93,7 @@ impl HydraCache {
     /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
     pub async fn get<T: CacheValue>(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         let (ops, format) = (self.ops(), ValueFormat::shared());
-        if let Some(value) = ops.in_front(&ThisThread::take(), key.as_ref(), &format) {
+        if let Some(value) = ops.in_hot_cache(&ThisThread::take(), key.as_ref(), &format) {
             return Ok(Some(T::clone(value)));
         }
         match ops.get_in_store(key.as_ref(), &format, |_, value: &T| value.clone())? {

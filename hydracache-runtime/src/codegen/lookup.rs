@@ -2,7 +2,7 @@
 
 use tokio::runtime::Handle;
 
-use super::front::{FrontHit, offer, this_thread};
+use super::hot_cache::{HotHit, offer, this_thread};
 use super::locate::{Missed, bypass, missed, reach, with};
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
@@ -74,7 +74,7 @@ impl<F: CachedFn> Entries<'_, F> {
     /// from `of_key`, for each of them.
     #[inline]
     pub fn look<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf) + Copy, of_key: K) -> Lookup<F> {
-        let found = self.look_in_front(&this_thread(), |key| write_key(of_key, key)).map(FrontHit::output);
+        let found = self.look_in_hot_cache(&this_thread(), |key| write_key(of_key, key)).map(HotHit::output);
         match found {
             Some(found) => Lookup::Hit(found),
             None => self.look_in_store(write_key, of_key),
@@ -90,8 +90,8 @@ impl<F: CachedFn> Entries<'_, F> {
         of_key: K,
     ) -> LookupInWindows<F> {
         let found = self
-            .look_in_front_and_windows(&this_thread(), |key| write_key(of_key, key))
-            .map(FrontHit::output);
+            .look_in_hot_cache_and_windows(&this_thread(), |key| write_key(of_key, key))
+            .map(HotHit::output);
         found.map_or_else(|| self.find(write_key, of_key), LookupInWindows::Hit)
     }
 

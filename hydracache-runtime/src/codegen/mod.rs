@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! async fn get_user(db: &Db, id: u64) -> Result<User, DbError> {
-//!     if let Some(found) = entries(get_user {}).look_in_front(&this_thread(), |key| get_user::__key(&id, key)) {
+//!     if let Some(found) = entries(get_user {}).look_in_hot_cache(&this_thread(), |key| get_user::__key(&id, key)) {
 //!         return found.output();
 //!     }
 //!     let load = match entries(get_user {}).look_in_store(get_user::__key, &id) {
@@ -25,7 +25,7 @@
 //! }
 //! ```
 //!
-//! Read `front.rs` and `lookup.rs` for a hit, `load.rs` for a miss, `request.rs` for `fetch` and `refresh`,
+//! Read `hot_cache.rs` and `lookup.rs` for a hit, `load.rs` for a miss, `request.rs` for `fetch` and `refresh`,
 //! `entry_ref.rs` for the rest of the handle.
 
 mod all_entries;
@@ -38,8 +38,8 @@ mod deprecated;
 mod entry_ref;
 mod equality;
 mod expressions;
-mod front;
 mod function;
+mod hot_cache;
 mod load;
 mod loader_probe;
 mod locate;
@@ -84,11 +84,11 @@ pub use self::deprecated::{
 };
 pub use self::entry_ref::EntryRef;
 pub use self::expressions::{facts, of_value, run, run_test, tag};
-pub use self::front::{FrontHit, this_thread};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,
     described_entries, entries,
 };
+pub use self::hot_cache::{HotHit, this_thread};
 pub use self::load::Load;
 pub use self::loader_probe::{InPlace, LoaderProbe, Outlives, probe};
 pub use self::lookup::Lookup::{self, Hit, Miss};

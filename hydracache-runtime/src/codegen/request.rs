@@ -116,7 +116,7 @@ impl Pending {
             Some(request) => {
                 // Only a look-up in the store takes the request, so every call must skip the thread-local
                 // cache.
-                let _front = ThisThread::take();
+                let _hot_cache = ThisThread::take();
                 let _restore =
                     Restore(REQUESTED.with(|requested| requested.replace(Some((self.site, request)))));
                 let result = work();

@@ -17,7 +17,7 @@ use super::claim::Claim;
 use super::write_targets::{Write, Writes};
 use crate::audit::AuditScope;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::memory::HiddenFront;
+use crate::memory::HiddenHotCache;
 use crate::nested::Reads;
 use crate::sync::{Arc, thread_local};
 
@@ -170,7 +170,7 @@ impl Frame {
 struct Entered<'a> {
     outer: &'a mut Frame,
     outer_flags: u8,
-    _front: Option<HiddenFront>,
+    _hot_cache: Option<HiddenHotCache>,
 }
 
 impl<'a> Entered<'a> {
@@ -179,11 +179,11 @@ impl<'a> Entered<'a> {
         let (is_tracked, is_in_write) = (frame.is_tracked, !frame.writes.is_empty());
         let flags = IS_SET | (u8::from(is_tracked) * IS_TRACKED) | (u8::from(is_in_write) * IS_IN_WRITE);
         let hides =
-            (is_tracked && !planted(PlantedBug::LoaderSeesFront)) || is_in_write || frame.audit.is_some();
+            (is_tracked && !planted(PlantedBug::LoaderSeesHotCache)) || is_in_write || frame.audit.is_some();
         frame.task = task::try_id();
         frame.swap_with_current();
         let outer_flags = FLAGS.try_with(|outer| outer.replace(flags)).unwrap_or(0);
-        Self { outer: frame, outer_flags, _front: hides.then(HiddenFront::new) }
+        Self { outer: frame, outer_flags, _hot_cache: hides.then(HiddenHotCache::new) }
     }
 }
 

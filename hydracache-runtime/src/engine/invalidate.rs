@@ -201,7 +201,7 @@ impl Engine {
             }
         });
         // Thread-local caches may hold evicted entries, which the search did not find.
-        self.memory.void_fronts();
+        self.memory.void_hot_caches();
         self.publish_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.
         let mut displaced = Displaced::default();

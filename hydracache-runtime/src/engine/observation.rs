@@ -61,20 +61,20 @@ impl Engine {
     /// Calls `listener` for the events that pass `filter`.
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
         let handle = self.events.listen(filter, listener);
-        self.void_fronts_if_watched();
+        self.void_hot_caches_if_watched();
         handle
     }
 
     /// Subscribes to the events that pass `filter`.
     pub(crate) fn subscribe(&self, filter: Filter) -> CacheEvents {
         let events = self.events.subscribe(filter);
-        self.void_fronts_if_watched();
+        self.void_hot_caches_if_watched();
         events
     }
 
-    fn void_fronts_if_watched(&self) {
+    fn void_hot_caches_if_watched(&self) {
         if self.events.wants(CacheEventKind::Hit) {
-            self.memory.void_fronts();
+            self.memory.void_hot_caches();
         }
     }
 
@@ -110,7 +110,7 @@ impl Engine {
     pub(crate) fn sample_below(&self, threshold: u32) {
         self.events.sample_below(threshold);
         if threshold > 0 {
-            self.memory.void_fronts();
+            self.memory.void_hot_caches();
         }
     }
 

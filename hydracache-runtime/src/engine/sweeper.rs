@@ -20,7 +20,7 @@ use super::Engine;
 use super::invalidate::drop_each;
 use crate::entry::lingering;
 use crate::key::StoreKey;
-use crate::memory::clear_fronts;
+use crate::memory::clear_hot_caches;
 use crate::memory::store::Displaced;
 use crate::sync::fork::process_id;
 use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
@@ -101,7 +101,7 @@ impl Engine {
         self.memory.store().collect(&mut displaced);
         self.release(displaced);
         if removed > 0 {
-            clear_fronts();
+            clear_hot_caches();
         }
         let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
         self.validity.prune();

@@ -53,7 +53,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     stored_by: AtomicU8,
     /// See [`lingering`].
     lingers: AtomicU8,
-    is_in_front_by_text: std::sync::atomic::AtomicBool,
+    is_in_hot_cache_by_text: std::sync::atomic::AtomicBool,
     is_expired_by_hand: std::sync::atomic::AtomicBool,
     pub(crate) cells: Cells,
     /// This and the next are boxed, because most entries do not need them.
@@ -150,7 +150,7 @@ impl Unfinished {
             hits: AtomicU32::new(0),
             stored_by: AtomicU8::new(StoredBy::Put as u8),
             lingers: AtomicU8::new(lingering::NOT_MEASURED),
-            is_in_front_by_text: false.into(),
+            is_in_hot_cache_by_text: false.into(),
             is_expired_by_hand: false.into(),
             cells: Cells::default(),
             links: OnceBox::new(),
@@ -199,12 +199,12 @@ impl fmt::Debug for Entry {
 impl Entry {
     /// Whether a manual call has offered the entry to a thread-local cache.
     #[inline]
-    pub(crate) fn is_in_front_by_text(&self) -> bool {
-        self.is_in_front_by_text.load(Ordering::Relaxed)
+    pub(crate) fn is_in_hot_cache_by_text(&self) -> bool {
+        self.is_in_hot_cache_by_text.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_in_front_by_text(&self) {
-        self.is_in_front_by_text.store(true, Ordering::Relaxed);
+    pub(crate) fn note_in_hot_cache_by_text(&self) {
+        self.is_in_hot_cache_by_text.store(true, Ordering::Relaxed);
     }
 
     /// The share of the capacity that the entry uses: 1 in a cache limited by entries, bytes in a cache

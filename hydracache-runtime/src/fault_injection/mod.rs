@@ -34,11 +34,11 @@ crate::__planted_bugs! {
     /// A write bumps the version of its key only after it has changed the store.
     VersionRaisedOnlyAfter,
     /// Thread-local caches may keep any number of entries.
-    FrontsWithoutLimit,
+    HotCachesWithoutLimit,
     /// A thread-local hit checks neither the time to live nor the refresh windows.
-    FrontIgnoresTime,
+    HotCacheIgnoresTime,
     /// Functions of all runtimes share their entries in the thread-local cache.
-    FrontIgnoresRuntime,
+    HotCacheIgnoresRuntime,
     /// A read looks for its value before it checks the lease of the cluster.
     LookupBeforeLease,
     /// A call without a lease joins the loads of others.
@@ -64,7 +64,7 @@ crate::__planted_bugs! {
     /// never woken.
     FlightBeforeEnd,
     /// A thread-local hit of a typed view does not check whether the view was cleared.
-    FrontIgnoresView,
+    HotCacheIgnoresView,
     /// An invalidation takes its number while the entries with its tag are still valid.
     NumberBeforeCell,
     /// A write bumps the versions of nested calls before it changes the cache.
@@ -74,7 +74,7 @@ crate::__planted_bugs! {
     /// Entries that depend on another cache are not checked again after a change there.
     OtherCachesNotTold,
     /// A call inside a loader may be answered by the thread-local cache, which tracks nothing.
-    LoaderSeesFront,
+    LoaderSeesHotCache,
     /// A waiter takes the value of an older load whose dependency is broken.
     WaiterIgnoresDependencies,
     /// A prefix replaces dependencies that are already broken.

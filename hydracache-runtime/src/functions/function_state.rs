@@ -73,7 +73,7 @@ impl FunctionState {
     pub(crate) fn bypass(&self, bypassed: bool) {
         self.bypassed.store(bypassed, Ordering::Relaxed);
         if let (true, Some(cache)) = (bypassed, &self.cache) {
-            cache.engine.memory.void_fronts();
+            cache.engine.memory.void_hot_caches();
         }
     }
 

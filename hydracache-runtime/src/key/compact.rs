@@ -1,6 +1,6 @@
 //! The compact form of a key: its values as numbers, which are compared without writing text.
 //!
-//! A thread-local hit (`memory/front`) needs no string key. It compares the values of a call with
+//! A thread-local hit (`memory/hot_cache`) needs no string key. It compares the values of a call with
 //! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
 //! always means the same string key, whatever the types of the values are.
 

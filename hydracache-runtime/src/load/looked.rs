@@ -36,7 +36,7 @@ impl Looked {
     /// Hits there are not reported. So nothing is offered while hits are watched, and the thread-local caches
     /// are cleared when watching starts.
     #[inline]
-    pub(crate) fn for_front<T>(
+    pub(crate) fn for_hot_cache<T>(
         &self,
         space: KeySpace,
         key: KeyRef<'_>,

@@ -1,6 +1,6 @@
 //! A call from top to bottom: [`look_up`], [`decide`], claim, load, [`commit`].
 //!
-//! A call first asks the thread-local cache (`memory/front`), which serves most hits. Annotated functions
+//! A call first asks the thread-local cache (`memory/hot_cache`), which serves most hits. Annotated functions
 //! then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a
 //! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] continues it.
 //!

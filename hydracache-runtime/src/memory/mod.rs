@@ -1,16 +1,17 @@
 //! [`Memory`]: the entries of one cache. A store holds them, and thread-local caches hold the hottest ones.
 
-mod front;
+mod hot_cache;
 pub(crate) mod store;
 
-use self::front::{Changing, KeyVersions, Room};
+use self::hot_cache::{Changing, KeyVersions, Room};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::{Displaced, Store};
 use crate::sync::{Arc, Ordering};
 
-pub(crate) use front::{
-    FoundInFront, Front, HiddenFront, KeySpace, Noted, Quota, ThisThread, clear_fronts, is_offer_due,
+pub(crate) use hot_cache::{
+    FoundInHotCache, HiddenHotCache, HotCache, KeySpace, Noted, Quota, ThisThread, clear_hot_caches,
+    is_offer_due,
 };
 
 /// A store with its thread-local caches. Write only through this type and under the key's lock, so that they
@@ -59,7 +60,9 @@ impl Memory {
     pub(crate) fn insert(&self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
         let _changing = self.changing(key.as_ref());
         self.store.insert(key, entry, displaced);
-        for (key, _) in displaced.evicted_entries().iter().filter(|(_, entry)| entry.is_in_front_by_text()) {
+        for (key, _) in
+            displaced.evicted_entries().iter().filter(|(_, entry)| entry.is_in_hot_cache_by_text())
+        {
             self.versions.change(key.as_ref());
         }
     }
@@ -79,19 +82,19 @@ impl Memory {
     /// Sends one in this many hits to the store, where the audit sees it.
     pub(crate) fn audit(&self, one_in: u32) {
         self.rooms.iter().for_each(|room| room.audited.store(one_in, Ordering::Relaxed));
-        self.void_fronts();
+        self.void_hot_caches();
     }
 
     /// Makes each later call ask the store, until it has found its entry there.
     ///
     /// Call it after entries of unknown keys were removed, or something was switched on that thread-local hits do not check.
-    pub(crate) fn void_fronts(&self) {
+    pub(crate) fn void_hot_caches(&self) {
         self.versions.change_all();
     }
 }
 
 impl Drop for Memory {
     fn drop(&mut self) {
-        clear_fronts();
+        clear_hot_caches();
     }
 }

@@ -8,7 +8,7 @@ mod support;
 mod bounds;
 mod drops;
 mod first_poll;
-mod fronts;
+mod hot_caches;
 mod interleavings;
 mod leases;
 mod single_flight;

@@ -18,7 +18,7 @@ async fn a_loop_over_too_many_keys_hits_those_that_fit() {
 }
 
 #[tokio::test]
-async fn an_evicted_entry_leaves_the_front_and_takes_its_tag_along() {
+async fn an_evicted_entry_leaves_the_hot_cache_and_takes_its_tag_along() {
     let cache = HydraCache::local().max_capacity(100).build();
     for key in (0..400).flat_map(|key| [key; 3]) {
         read(&cache, key).await;

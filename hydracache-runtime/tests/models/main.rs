@@ -37,7 +37,7 @@ mod errors;
 mod fence;
 mod fills;
 mod flights;
-mod fronts;
+mod hot_caches;
 mod intents;
 mod nested;
 mod refreshes;

@@ -10,7 +10,7 @@
 mod support;
 
 mod drops;
-mod fronts;
+mod hot_caches;
 mod leases;
 mod nested;
 mod schedules;
@@ -56,10 +56,10 @@ fn every_bug_has_a_test() {
             | PlantedBug::ExpireDoesNotBump
             | PlantedBug::OutdatedAbsence => schedules::COVERED.contains(&bug),
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
-            PlantedBug::FrontsWithoutLimit
-            | PlantedBug::FrontIgnoresTime
-            | PlantedBug::FrontIgnoresView
-            | PlantedBug::FrontIgnoresRuntime => fronts::COVERED.contains(&bug),
+            PlantedBug::HotCachesWithoutLimit
+            | PlantedBug::HotCacheIgnoresTime
+            | PlantedBug::HotCacheIgnoresView
+            | PlantedBug::HotCacheIgnoresRuntime => hot_caches::COVERED.contains(&bug),
             PlantedBug::LookupBeforeLease | PlantedBug::JoinWithoutLease | PlantedBug::ArrivalBeforeLease => {
                 leases::COVERED.contains(&bug)
             }

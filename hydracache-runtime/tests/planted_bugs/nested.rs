@@ -10,7 +10,7 @@ use crate::support::lease::leased;
 
 /// The bugs that the tests in this file detect.
 pub(crate) const COVERED: &[PlantedBug] = &[
-    PlantedBug::LoaderSeesFront,
+    PlantedBug::LoaderSeesHotCache,
     PlantedBug::FamilyForgetsChanges,
     PlantedBug::OutlastsInnerLease,
     PlantedBug::RecordWithoutDependencies,
@@ -33,8 +33,8 @@ async fn page(cache: &HydraCache, load: impl Future<Output = ()> + Send + 'stati
 }
 
 #[test]
-fn a_hit_in_the_front_is_not_noted() {
-    red(PlantedBug::LoaderSeesFront, async || {
+fn a_hit_in_the_hot_cache_is_not_noted() {
+    red(PlantedBug::LoaderSeesHotCache, async || {
         let cache = HydraCache::local().build();
         for _ in 0..3 {
             user(cache.clone()).await;

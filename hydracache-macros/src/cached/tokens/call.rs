@@ -22,22 +22,22 @@ impl Expansion<'_> {
         let holds = self.condition().map(|condition| quote_spanned!(span=> let __holds = #condition;));
         let when = holds.as_ref().map(|_| quote_spanned!(span=> .when(__holds)));
         let has_windows = self.has_windows();
-        if !self.looks_in_front_first() {
+        if !self.looks_in_hot_cache_first() {
             let look = if has_windows { quote!(look_in_windows) } else { quote!(look) };
             let rest = self.after_look_up(&quote_spanned!(span=> #entries #when.#look(#key)));
             return quote_spanned!(span=> #patterns #holds #rest);
         }
-        let (look, look_in_front) = if has_windows {
-            (quote!(look_in_store_and_windows), quote!(look_in_front_and_windows))
+        let (look, look_in_hot_cache) = if has_windows {
+            (quote!(look_in_store_and_windows), quote!(look_in_hot_cache_and_windows))
         } else {
-            (quote!(look_in_store), quote!(look_in_front))
+            (quote!(look_in_store), quote!(look_in_hot_cache))
         };
         let rest = self.after_look_up(&quote_spanned!(span=> #entries #when.#look(#key)));
         let write_key = self.write_key();
         // Returns at once, so that the future of an async function does not store the value during the load.
         quote_spanned! {span=>
             #holds
-            if let #runtime::Some(__found) = #entries #when.#look_in_front(&#runtime::this_thread(), |__key| #write_key) {
+            if let #runtime::Some(__found) = #entries #when.#look_in_hot_cache(&#runtime::this_thread(), |__key| #write_key) {
                 return __found.output()
             }
             #rest
@@ -46,7 +46,7 @@ impl Expansion<'_> {
 
     /// Whether the function looks in the thread-local cache separately. That is faster, but mentions the key
     /// twice, so the key must be written by a function. A cache chosen by an expression skips it.
-    fn looks_in_front_first(&self) -> bool {
+    fn looks_in_hot_cache_first(&self) -> bool {
         self.has_parts_beside() && self.cache().is_none()
     }
 

@@ -2,14 +2,14 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `front.rs` | hits in the thread-local cache |
+//! | `hot_cache.rs` | hits in the thread-local cache |
 //! | `keys.rs` | the stored form of a key |
 //! | `read.rs` | reads that do not load |
 //! | `write.rs` | put, fill, remove, expire, write intents |
 //! | `load.rs` | `get_or_load`: builds the request, and converts the result |
 //! | `view.rs` | how caches and typed views turn their keys into strings |
 
-mod front;
+mod hot_cache;
 mod keys;
 mod load;
 mod read;

@@ -58,7 +58,8 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         take: impl FnOnce(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        if let Some((entry, value)) = self.in_front_if(&ThisThread::take(), text, format, None, |_| true) {
+        if let Some((entry, value)) = self.in_hot_cache_if(&ThisThread::take(), text, format, None, |_| true)
+        {
             return Ok(Some(take(entry, value)));
         }
         self.get_in_store(text, format, take)
@@ -146,7 +147,9 @@ impl KeyOps<'_> {
         policy: &LoadPolicy,
         accepts: fn(&T) -> bool,
     ) -> Option<T> {
-        if let Some((_, value)) = self.in_front_if(&ThisThread::take(), text, format, Some(policy), accepts) {
+        if let Some((_, value)) =
+            self.in_hot_cache_if(&ThisThread::take(), text, format, Some(policy), accepts)
+        {
             return Some(value.clone());
         }
         let mut room = KeyRoom::new();

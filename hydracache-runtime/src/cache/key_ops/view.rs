@@ -37,12 +37,12 @@ pub(crate) fn found<T: Clone + Send + Sync + 'static, V: CacheView<T>>(view: &V,
 /// As [`found`], in the thread-local cache only.
 #[allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 #[inline(always)]
-pub(crate) fn in_front<'t, T: 'static, V: CacheView<T>>(
+pub(crate) fn in_hot_cache<'t, T: 'static, V: CacheView<T>>(
     view: &V,
     thread: &'t ThisThread,
     key: &str,
 ) -> Option<&'t T> {
-    view.with_key(key, |ops, text| ops.in_front(thread, text, &view.format()))
+    view.with_key(key, |ops, text| ops.in_hot_cache(thread, text, &view.format()))
 }
 
 /// Looks up a key for a caller that will load it on a miss.

@@ -47,16 +47,16 @@ pub(super) use key_versions::{Changing, KeyVersions};
 pub(crate) use pace::is_offer_due;
 pub(super) use room::Room;
 use slot::Slot;
-pub(crate) use table::{Front, HiddenFront, ThisThread, clear_fronts};
+pub(crate) use table::{HiddenHotCache, HotCache, ThisThread, clear_hot_caches};
 
 /// A valid entry in a thread-local cache.
 #[derive(Debug)]
-pub(crate) struct FoundInFront<'f> {
+pub(crate) struct FoundInHotCache<'f> {
     pub(crate) entry: &'f Entry,
     slot: &'f Slot,
 }
 
-impl FoundInFront<'_> {
+impl FoundInHotCache<'_> {
     /// Call it if the call returns the value.
     #[inline]
     pub(crate) fn note_hit(&self) {
@@ -99,7 +99,7 @@ impl KeySpace {
     /// A new number. After four billion, new functions skip the thread-local cache.
     pub(crate) fn new() -> Self {
         static NEXT: StaticU64 = StaticU64::new(1);
-        if planted(PlantedBug::FrontIgnoresRuntime) {
+        if planted(PlantedBug::HotCacheIgnoresRuntime) {
             return Self(1);
         }
         Self(u32::try_from(NEXT.fetch_add(1, Ordering::Relaxed)).unwrap_or(0))
@@ -117,20 +117,20 @@ impl Memory {
     /// caller decides whether the entry is fresh.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
-    pub(crate) fn find_in_front<'f>(
+    pub(crate) fn find_in_hot_cache<'f>(
         &self,
-        front: &'f Front,
+        hot_cache: &'f HotCache,
         (space, quota): (KeySpace, Quota),
         key: KeyParts<'_>,
         validity: &Validity,
-    ) -> Option<FoundInFront<'f>> {
+    ) -> Option<FoundInHotCache<'f>> {
         let room = &self.rooms[quota as usize];
-        let slot = front.find(room, space, key)?;
+        let slot = hot_cache.find(room, space, key)?;
         if let Some(entry) = slot.entry(|cell| self.versions.load(cell))
             && validity.is_valid(entry)
-            && front.may_use(slot, room)
+            && hot_cache.may_use(slot, room)
         {
-            return Some(FoundInFront { entry, slot });
+            return Some(FoundInHotCache { entry, slot });
         }
         pace::make_offer_due();
         None
@@ -138,7 +138,7 @@ impl Memory {
 
     /// Puts the entry of a hit into the thread-local cache, if it is read often enough. Call it without a
     /// lock.
-    pub(crate) fn offer_to_front(
+    pub(crate) fn offer_to_hot_cache(
         &self,
         (space, quota): (KeySpace, Quota),
         key: &CompactKey,

@@ -27,18 +27,18 @@ thread_local! {
     ///
     /// `ManuallyDrop`, because a thread-local with a destructor is slower: each access asks whether the
     /// destructor has run.
-    static FRONT: Cell<ManuallyDrop<Option<Box<Front>>>> = const { Cell::new(ManuallyDrop::new(None)) };
+    static HOT_CACHE: Cell<ManuallyDrop<Option<Box<HotCache>>>> = const { Cell::new(ManuallyDrop::new(None)) };
 
     /// Whether the thread has a thread-local cache.
     static EXISTS: Cell<bool> = const { Cell::new(false) };
 
-    static AT_END: ReleaseFront = const { ReleaseFront };
+    static AT_END: ReleaseHotCache = const { ReleaseHotCache };
 }
 
 /// Releases the table when its thread exits.
-struct ReleaseFront;
+struct ReleaseHotCache;
 
-impl Drop for ReleaseFront {
+impl Drop for ReleaseHotCache {
     fn drop(&mut self) {
         // Taken out, because dropping `ThisThread` gives it back.
         drop(ThisThread::take().0.take());
@@ -48,17 +48,17 @@ impl Drop for ReleaseFront {
 /// The thread-local cache, while a call uses it. Calls inside that call find none, for example those
 /// in the `Clone` of a value.
 #[derive(Debug)]
-pub struct ThisThread(Option<Box<Front>>);
+pub struct ThisThread(Option<Box<HotCache>>);
 
 impl ThisThread {
     #[inline(always)]
     pub(crate) fn take() -> Self {
-        let front = FRONT.try_with(|place| place.replace(ManuallyDrop::new(None)));
-        Self(front.ok().and_then(ManuallyDrop::into_inner))
+        let hot_cache = HOT_CACHE.try_with(|place| place.replace(ManuallyDrop::new(None)));
+        Self(hot_cache.ok().and_then(ManuallyDrop::into_inner))
     }
 
     #[inline(always)]
-    pub(crate) fn front(&self) -> Option<&Front> {
+    pub(crate) fn hot_cache(&self) -> Option<&HotCache> {
         self.0.as_deref()
     }
 }
@@ -66,31 +66,31 @@ impl ThisThread {
 impl Drop for ThisThread {
     #[inline(always)]
     fn drop(&mut self) {
-        if let Some(front) = self.0.take() {
+        if let Some(hot_cache) = self.0.take() {
             // Its place is empty: while the table exists, nobody creates another one.
-            let _ = FRONT.try_with(|place| place.set(ManuallyDrop::new(Some(front))));
+            let _ = HOT_CACHE.try_with(|place| place.set(ManuallyDrop::new(Some(hot_cache))));
         }
     }
 }
 
 /// While it exists, the thread finds no thread-local cache and creates none.
 #[derive(Debug)]
-pub(crate) struct HiddenFront {
-    _front: ThisThread,
+pub(crate) struct HiddenHotCache {
+    _hot_cache: ThisThread,
     existed: bool,
 }
 
-impl HiddenFront {
+impl HiddenHotCache {
     #[inline]
     pub(crate) fn new() -> Self {
         Self {
-            _front: ThisThread::take(),
+            _hot_cache: ThisThread::take(),
             existed: EXISTS.try_with(|exists| exists.replace(true)).unwrap_or(true),
         }
     }
 }
 
-impl Drop for HiddenFront {
+impl Drop for HiddenHotCache {
     #[inline]
     fn drop(&mut self) {
         let _ = EXISTS.try_with(|exists| exists.set(self.existed));
@@ -99,7 +99,7 @@ impl Drop for HiddenFront {
 
 /// The entries that one thread reads most.
 #[derive(Debug)]
-pub(crate) struct Front {
+pub(crate) struct HotCache {
     /// Their number is 0 or a power of two.
     slots: Vec<Slot>,
     /// The rest of long keys, for the slots with the same numbers. Empty until the thread uses a long key.
@@ -121,7 +121,7 @@ struct CacheLine<T>(T);
 struct Refused;
 
 /// Makes each thread clear its thread-local cache soon.
-pub(crate) fn clear_fronts() {
+pub(crate) fn clear_hot_caches() {
     CLEARINGS.fetch_add(1, Ordering::Relaxed);
 }
 
@@ -129,13 +129,13 @@ pub(crate) fn clear_fronts() {
 /// room.
 pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
     let clearings = CLEARINGS.load(Ordering::Relaxed);
-    if change(|front| front.cleared != clearings) == Some(true) {
+    if change(|hot_cache| hot_cache.cleared != clearings) == Some(true) {
         clear(clearings);
     }
     // Dropped after the change, because dropping a value is user code.
-    let before = change(|front| {
-        let smaller = (front.slots.len() < room.slots()).then(|| front.grow(room.slots()));
-        let placed = front.place(room, space, key, noted, entry);
+    let before = change(|hot_cache| {
+        let smaller = (hot_cache.slots.len() < room.slots()).then(|| hot_cache.grow(room.slots()));
+        let placed = hot_cache.place(room, space, key, noted, entry);
         note_offer(placed.is_ok());
         (smaller, placed)
     });
@@ -146,11 +146,11 @@ pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted
 /// the store again.
 ///
 /// `work` must not call user code.
-fn change<R>(work: impl FnOnce(&mut Front) -> R) -> Option<R> {
+fn change<R>(work: impl FnOnce(&mut HotCache) -> R) -> Option<R> {
     AT_END.try_with(|_| ()).ok()?;
     let mut thread = ThisThread::take();
     if thread.0.is_none() && !EXISTS.with(|exists| exists.replace(true)) {
-        thread.0 = Some(Box::new(Front::new()));
+        thread.0 = Some(Box::new(HotCache::new()));
     }
     thread.0.as_deref_mut().map(work)
 }
@@ -161,11 +161,11 @@ fn clear(clearings: u64) {
     let mut places = Vec::new();
     let mut next = 0;
     loop {
-        let removed = change(|front| {
+        let removed = change(|hot_cache| {
             let mut removed = ArrayVec::<_, BATCH>::new();
-            front.cleared = clearings;
-            places.append(&mut front.places);
-            while let Some(slot) = front.slots.get_mut(next).filter(|_| !removed.is_full()) {
+            hot_cache.cleared = clearings;
+            places.append(&mut hot_cache.places);
+            while let Some(slot) = hot_cache.slots.get_mut(next).filter(|_| !removed.is_full()) {
                 removed.extend(slot.take());
                 next += 1;
             }
@@ -177,7 +177,7 @@ fn clear(clearings: u64) {
     }
 }
 
-impl Front {
+impl HotCache {
     fn new() -> Self {
         Self {
             slots: Vec::new(),

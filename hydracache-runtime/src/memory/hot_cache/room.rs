@@ -126,7 +126,7 @@ impl Room {
 
     /// A place for this thread, if there is one left.
     pub(super) fn take_place(&self) -> Option<Place> {
-        if planted(PlantedBug::FrontsWithoutLimit) {
+        if planted(PlantedBug::HotCachesWithoutLimit) {
             self.places.fetch_add(1, Ordering::AcqRel);
         }
         let taken = self.places.fetch_update(Ordering::AcqRel, Ordering::Acquire, |left| left.checked_sub(1));

@@ -36,7 +36,7 @@ thread_local! {
 }
 
 /// Whether a call that asks the store for a key with this hash
-/// [offers](crate::memory::Memory::offer_to_front) what it finds. Counts the call.
+/// [offers](crate::memory::Memory::offer_to_hot_cache) what it finds. Counts the call.
 #[inline]
 pub(crate) fn is_offer_due(hash: u64) -> bool {
     PACE.with(|pace| {

@@ -80,21 +80,21 @@ fn watch() {
 
 hold! {
     a_subscriber_learns_of_each_hit: watch;
-    a_remove_reaches_fronts: write(Upset::Remove);
-    an_expiry_reaches_fronts: write(Upset::Expire);
-    a_put_reaches_fronts: write(Upset::Put);
-    a_prefix_reaches_fronts: write(Upset::Prefix);
-    a_tag_reaches_fronts: write(Upset::Tag);
-    a_clear_reaches_fronts: write(Upset::Clear);
-    a_flush_reaches_fronts: write(Upset::Flush);
-    a_put_reaches_fronts_before_it_can_be_read: tell;
+    a_remove_reaches_hot_caches: write(Upset::Remove);
+    an_expiry_reaches_hot_caches: write(Upset::Expire);
+    a_put_reaches_hot_caches: write(Upset::Put);
+    a_prefix_reaches_hot_caches: write(Upset::Prefix);
+    a_tag_reaches_hot_caches: write(Upset::Tag);
+    a_clear_reaches_hot_caches: write(Upset::Clear);
+    a_flush_reaches_hot_caches: write(Upset::Flush);
+    a_put_reaches_hot_caches_before_it_can_be_read: tell;
 }
 
 notice! {
-    a_front_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeNoted, watch;
+    a_hot_cache_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeNoted, watch;
     a_version_that_is_raised_only_before_a_put_is_noticed: VersionRaisedOnlyBefore, write(Upset::Put);
     a_version_that_is_raised_only_before_a_remove_is_noticed: VersionRaisedOnlyBefore, write(Upset::Remove);
     a_version_that_is_raised_only_after_a_put_is_noticed: VersionRaisedOnlyAfter, tell;
-    a_front_without_the_comparison_of_stamps_is_noticed: NoStampCheck, write(Upset::Tag);
-    a_front_that_checks_too_early_is_noticed: MarkedBeforeCell, write(Upset::Tag);
+    a_hot_cache_without_the_comparison_of_stamps_is_noticed: NoStampCheck, write(Upset::Tag);
+    a_hot_cache_that_checks_too_early_is_noticed: MarkedBeforeCell, write(Upset::Tag);
 }

@@ -1,4 +1,4 @@
-//! Annotated functions and the thread-local cache (`memory/front`): a hit without a string key.
+//! Annotated functions and the thread-local cache (`memory/hot_cache`): a hit without a string key.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
@@ -16,7 +16,7 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::{Runtime, installed_state, with_function};
 use crate::key::{CompactKey, KeyBuf, KeyHead, KeyParts, KeyRef};
 use crate::load::Looked;
-use crate::memory::{Front, Quota, ThisThread};
+use crate::memory::{HotCache, Quota, ThisThread};
 
 /// The thread-local cache, for one look-up. A hit borrows its value from it.
 #[inline(always)]
@@ -26,13 +26,13 @@ pub fn this_thread() -> ThisThread {
 
 /// A thread-local hit. Its value is not copied yet.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
-pub struct FrontHit<'t, F: CachedFn> {
+pub struct HotHit<'t, F: CachedFn> {
     value: &'t ValueOf<F>,
     entry: &'t Entry,
     site: &'static CallSite,
 }
 
-impl<F: CachedFn> FrontHit<'_, F> {
+impl<F: CachedFn> HotHit<'_, F> {
     /// The return value of the call.
     ///
     /// Generated code returns it at once. So the compiler copies the value to the place of the return value,
@@ -56,33 +56,33 @@ impl<F: CachedFn> Entries<'_, F> {
     ///
     /// `write_key` is a closure that nothing else calls, so the compiler always inlines it.
     #[inline(always)]
-    pub fn look_in_front<'t>(
+    pub fn look_in_hot_cache<'t>(
         &self,
         thread: &'t ThisThread,
         write_key: impl FnOnce(&mut KeyBuf),
-    ) -> Option<FrontHit<'t, F>> {
-        self.find_in_front::<false>(thread, write_key)
+    ) -> Option<HotHit<'t, F>> {
+        self.find_in_hot_cache::<false>(thread, write_key)
     }
 
-    /// Like [`look_in_front`](Self::look_in_front), for functions with refresh windows: their load policy
+    /// Like [`look_in_hot_cache`](Self::look_in_hot_cache), for functions with refresh windows: their load policy
     /// decides whether a value is a hit.
     #[inline(always)]
-    pub fn look_in_front_and_windows<'t>(
+    pub fn look_in_hot_cache_and_windows<'t>(
         &self,
         thread: &'t ThisThread,
         write_key: impl FnOnce(&mut KeyBuf),
-    ) -> Option<FrontHit<'t, F>> {
-        self.find_in_front::<true>(thread, write_key)
+    ) -> Option<HotHit<'t, F>> {
+        self.find_in_hot_cache::<true>(thread, write_key)
     }
 
     #[inline(always)]
-    fn find_in_front<'t, const WINDOWS: bool>(
+    fn find_in_hot_cache<'t, const WINDOWS: bool>(
         &self,
         thread: &'t ThisThread,
         write_key: impl FnOnce(&mut KeyBuf),
-    ) -> Option<FrontHit<'t, F>> {
+    ) -> Option<HotHit<'t, F>> {
         let Values { site, format, .. } = self.function.describe().values;
-        let front = thread.front()?;
+        let hot_cache = thread.hot_cache()?;
         if self.declined || self.cache.is_some() {
             return None;
         }
@@ -91,16 +91,16 @@ impl<F: CachedFn> Entries<'_, F> {
         let key = key.compact();
         let found = match key.short() {
             Some([kinds, first, second, third]) if Runtime::is_any_scoped() => {
-                find_in_scope::<WINDOWS>(front, site, kinds, first, second, third)
+                find_in_scope::<WINDOWS>(hot_cache, site, kinds, first, second, third)
             }
-            Some(key) => find::<WINDOWS>(front, site, installed_state(site)?, KeyHead::parts_of(key)),
-            None => find_long::<WINDOWS>(front, site, key),
+            Some(key) => find::<WINDOWS>(hot_cache, site, installed_state(site)?, KeyHead::parts_of(key)),
+            None => find_long::<WINDOWS>(hot_cache, site, key),
         };
         let entry = found?;
         // Only types with the same name could fail here. `offer` has checked that the entry contains its
         // value.
         let value = entry.stored.value_in_entry(&format)?;
-        Some(FrontHit { value, entry, site })
+        Some(HotHit { value, entry, site })
     }
 }
 
@@ -108,7 +108,7 @@ impl<F: CachedFn> Entries<'_, F> {
 /// registers, so that an ordinary hit does not write them to memory.
 #[inline(never)]
 fn find_in_scope<'t, const WINDOWS: bool>(
-    front: &'t Front,
+    hot_cache: &'t HotCache,
     site: &'static CallSite,
     kinds: u64,
     first: u64,
@@ -116,39 +116,40 @@ fn find_in_scope<'t, const WINDOWS: bool>(
     third: u64,
 ) -> Option<&'t Entry> {
     let key = KeyHead::parts_of([kinds, first, second, third]);
-    with_function(site, |state| find::<WINDOWS>(front, site, state?, key))
+    with_function(site, |state| find::<WINDOWS>(hot_cache, site, state?, key))
 }
 
 /// Finds the entry of a long key. Not inlined, so that the code of the function stays short.
 #[inline(never)]
 fn find_long<'t, const WINDOWS: bool>(
-    front: &'t Front,
+    hot_cache: &'t HotCache,
     site: &'static CallSite,
     key: &CompactKey,
 ) -> Option<&'t Entry> {
     // `with_function` would do for both, but also prepares to drop the runtime of a scope.
     if Runtime::is_any_scoped() {
-        return with_function(site, |state| find::<WINDOWS>(front, site, state?, key.parts()));
+        return with_function(site, |state| find::<WINDOWS>(hot_cache, site, state?, key.parts()));
     }
-    find::<WINDOWS>(front, site, installed_state(site)?, key.parts())
+    find::<WINDOWS>(hot_cache, site, installed_state(site)?, key.parts())
 }
 
 /// Finds the entry of a call, and counts the hit.
 #[inline(always)]
 fn find<'t, const WINDOWS: bool>(
-    front: &'t Front,
+    hot_cache: &'t HotCache,
     site: &'static CallSite,
     state: &FunctionState,
     key: KeyParts<'_>,
 ) -> Option<&'t Entry> {
     let engine = &state.cache.as_ref()?.engine;
-    let found = engine.memory.find_in_front(front, (state.space, Quota::Usual), key, &engine.validity)?;
+    let found =
+        engine.memory.find_in_hot_cache(hot_cache, (state.space, Quota::Usual), key, &engine.validity)?;
     let is_hit = if WINDOWS {
         found.entry.decide(state.load_policy(site), || engine.coarse_now()) == Decision::Hit
     } else {
         found.entry.is_fresh(|| engine.coarse_now())
     };
-    if !is_hit && !planted(PlantedBug::FrontIgnoresTime) {
+    if !is_hit && !planted(PlantedBug::HotCacheIgnoresTime) {
         return None;
     }
     // The cache includes the counters of its functions.
@@ -167,12 +168,12 @@ pub(super) fn offer<V: 'static>(
     looked: &Looked,
     values: &Values<V>,
 ) {
-    if let Some(entry) = looked.for_front(located.space, key, &values.format)
+    if let Some(entry) = looked.for_hot_cache(located.space, key, &values.format)
         && !located.state.is_bypassed()
         && entry.cells.have_namespace()
         && entry.stored.value_in_entry(&values.format).is_some()
     {
-        located.engine.memory.offer_to_front(
+        located.engine.memory.offer_to_hot_cache(
             (located.space, Quota::Usual),
             written.compact(),
             looked.noted,
