@@ -170,7 +170,7 @@ pub(super) fn offer<V: 'static>(
 ) {
     if let Some(entry) = looked.for_hot_cache(located.space, key, &values.format)
         && !located.state.is_bypassed()
-        && entry.cells.have_namespace()
+        && entry.tag_versions.have_namespace()
         && entry.stored.value_in_entry(&values.format).is_some()
     {
         located.engine.memory.offer_to_hot_cache(

@@ -18,7 +18,7 @@ use crate::key::StoreKey;
 use crate::memory::Noted;
 use crate::nested::{Reads, Recursions};
 use crate::sync::{Arc, AtomicBool, Ordering};
-use crate::tag::Cells;
+use crate::tag::TagVersions;
 use crate::time::clock::Tick;
 
 /// A key that a call must load.
@@ -41,7 +41,7 @@ pub(crate) struct Claim {
     pub(crate) key: StoreKey,
     pub(super) absent_since: Option<Noted>,
     /// The namespace and the tags that are known before the value.
-    pub(crate) cells: Cells,
+    pub(crate) tag_versions: TagVersions,
     pub(crate) settings: EntrySettings,
     pub(crate) policy: LoadPolicy,
     pub(super) type_id: TypeId,
@@ -80,7 +80,7 @@ impl Claim {
     #[inline]
     pub(crate) fn new<T: 'static>(
         missing: Missing,
-        cells: Cells,
+        tag_versions: TagVersions,
         settings: EntrySettings,
         policy: &LoadPolicy,
         asks_owner: bool,
@@ -93,7 +93,7 @@ impl Claim {
             counters,
             key,
             absent_since,
-            cells,
+            tag_versions,
             settings,
             policy: *policy,
             type_id: TypeId::of::<T>(),
@@ -206,7 +206,12 @@ impl Claim {
 
     /// See [`Engine::report_obstacle`].
     pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn fmt::Display) {
-        self.engine.report_obstacle(self.counters.as_ref(), self.cells.namespace_name(), obstacle, why);
+        self.engine.report_obstacle(
+            self.counters.as_ref(),
+            self.tag_versions.namespace_name(),
+            obstacle,
+            why,
+        );
     }
 }
 

@@ -10,7 +10,7 @@ use super::{AsOne, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::key::{covers, stored, whole_segments, without_version};
 use crate::sync::{Ordering, PlainMutex};
-use crate::tag::{Cells, forms};
+use crate::tag::{TagVersions, forms};
 use crate::time::clock::Tick;
 
 /// Why a write may still happen.
@@ -76,7 +76,7 @@ impl Engine {
     }
 
     /// Whether an abandoned write may still change the value of an entry.
-    pub(crate) fn is_in_doubt(&self, key: &str, cells: &Cells) -> bool {
+    pub(crate) fn is_in_doubt(&self, key: &str, tag_versions: &TagVersions) -> bool {
         if !self.doubts.has_abandoned.load(Ordering::Acquire) {
             return false;
         }
@@ -84,7 +84,7 @@ impl Engine {
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
             || (stored::looks_stored(&key) && state.prefixes.keys().any(|prefix| covers(prefix, &key)))
-            || cells.tag_names().any(|tag| state.tags.contains_key(tag))
+            || tag_versions.tag_names().any(|tag| state.tags.contains_key(tag))
     }
 
     pub(crate) fn doubts_anything(&self) -> bool {

@@ -63,7 +63,7 @@ impl Engine {
             there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
         {
             let change = Change { kind: CacheEventKind::Removed, by };
-            self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.cells));
+            self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tag_versions));
         }
         there
     }
@@ -122,7 +122,7 @@ impl Engine {
                 if usable && !entry.stored.is_failure() && entry.tell_expiry_once() {
                     let change = Change { kind: CacheEventKind::Expired, by };
                     self.publish(change, displaced.wakes(), || {
-                        Parts::entry(key.to_cache_key(), &entry.cells)
+                        Parts::entry(key.to_cache_key(), &entry.tag_versions)
                     });
                 }
             }
@@ -258,7 +258,7 @@ impl Engine {
                     if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
                 if let Some(change) = change {
                     self.publish(change, displaced.wakes(), || {
-                        Parts::entry(key.to_cache_key(), &entry.cells)
+                        Parts::entry(key.to_cache_key(), &entry.tag_versions)
                     });
                 }
             }

@@ -74,7 +74,7 @@ impl Engine {
         lock(self.flights.shard(key), displaced, |_, displaced| {
             let stored = self.memory.store().peek(key);
             if stored.as_ref().is_none_or(|stored| stored.stored.is_failure()) {
-                let parts = || Parts::entry(key.to_cache_key(), &entry.cells);
+                let parts = || Parts::entry(key.to_cache_key(), &entry.tag_versions);
                 let (kind, origin) = (CacheEventKind::Evicted, CacheEventOrigin::Local);
                 self.events.publish(kind, origin, displaced.wakes(), parts);
             }
@@ -96,7 +96,7 @@ impl Engine {
         // Built before `insert`, which may reject and drop the entry. Cached errors are not visible to
         // subscribers.
         let wanted = self.events.wants(change.kind) && !entry.stored.is_failure();
-        let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.cells));
+        let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.tag_versions));
         self.record_storing(&key, &entry);
         self.memory.insert(key, entry, displaced);
         if let Some(parts) = parts {
@@ -130,7 +130,7 @@ impl Engine {
         let parts = || {
             let key = CacheKey::from_text(key);
             match entry {
-                Some(entry) => Parts::entry(key, &entry.cells),
+                Some(entry) => Parts::entry(key, &entry.tag_versions),
                 None => Parts::key(key),
             }
         };

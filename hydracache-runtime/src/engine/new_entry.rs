@@ -9,7 +9,7 @@ use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::error::{Error, ErrorKind, preview};
 use crate::nested::Dependencies;
 use crate::sync::Arc;
-use crate::tag::{Cells, TagCell};
+use crate::tag::{TagVersion, TagVersions};
 use crate::tier::{CopyUse, SeenMarkers};
 use crate::time::clock::Tick;
 
@@ -31,7 +31,7 @@ const MAX_JITTER: u8 = 50;
 /// A validated description of an entry: its tag versions and settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct EntrySpec {
-    pub(crate) cells: Cells,
+    pub(crate) tag_versions: TagVersions,
     pub(crate) settings: EntrySettings,
     /// How long the entry may be used if it is the copy of a value in a second tier.
     pub(crate) copy_use: CopyUse,
@@ -85,13 +85,13 @@ impl Engine {
     pub(crate) fn spec(
         &self,
         options: &CacheOptions,
-        namespace: Option<Arc<TagCell>>,
+        namespace: Option<Arc<TagVersion>>,
         version: u32,
     ) -> Result<EntrySpec, Error> {
         let settings = self.settings(options, version)?;
-        let mut cells = Cells::new(namespace);
-        self.validity.take_cells(&mut cells, &options.tags)?;
-        Ok(EntrySpec { cells, settings, ..EntrySpec::default() })
+        let mut tag_versions = TagVersions::new(namespace);
+        self.validity.take_versions(&mut tag_versions, &options.tags)?;
+        Ok(EntrySpec { tag_versions, settings, ..EntrySpec::default() })
     }
 
     /// Validates options.
@@ -156,7 +156,7 @@ impl Engine {
             weight: *weight.as_ref().unwrap_or(&0),
             near: self.near(at, &spec.copy_use, spec.markers),
             dependencies: spec.dependencies,
-            cells: spec.cells,
+            tag_versions: spec.tag_versions,
         };
         // The time to idle starts now and not at the start of the load, which may have taken long.
         let now = if parts.idle == 0 { at } else { self.now() };
@@ -176,7 +176,7 @@ impl Engine {
             Some(weight) => u64::from(weight),
             None => new.content().weigh().map_err(|error| error.about(key))? as u64,
         };
-        let weight = Self::with_overhead(value, key, &spec.cells, spec.dependencies.as_ref());
+        let weight = Self::with_overhead(value, key, &spec.tag_versions, spec.dependencies.as_ref());
         let limit = self.max_entry_weight(spec.dependencies.as_ref().map_or(0, |all| all.bytes()));
         u32::try_from(weight).ok().filter(|_| weight <= limit).ok_or_else(|| {
             let message = format!(
@@ -193,10 +193,10 @@ impl Engine {
     pub(super) fn with_overhead(
         value: u64,
         key: &str,
-        cells: &Cells,
+        tag_versions: &TagVersions,
         dependencies: Option<&Arc<Dependencies>>,
     ) -> u64 {
-        let tags: usize = cells.tag_names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
+        let tags: usize = tag_versions.tag_names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
         value.saturating_add(
             (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
         )

@@ -154,7 +154,7 @@ impl Engine {
     }
 
     fn broken_of(&self, entry: &Entry) -> Option<Name> {
-        entry.dependencies()?.broken().filter(|_| self.validity.hold_since(&entry.cells, entry.stamp))
+        entry.dependencies()?.broken().filter(|_| self.validity.hold_since(&entry.tag_versions, entry.stamp))
     }
 
     /// Records that the value of a load was not stored.

@@ -164,8 +164,8 @@ impl Engine {
             && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared))
             && (!request.needs_later || claim.id() > own.id())
             && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
-            && self.validity.hold_since(&claim.cells, claim.read_stamp.stamp)
-            && own.cells.hold_since(claim.read_stamp.stamp)
+            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
+            && own.tag_versions.hold_since(claim.read_stamp.stamp)
             && (now < claim.overdue_at(request.patience) || !slot.has_room_beside(claim));
         joinable.then(|| Arc::clone(claim))
     }
@@ -186,7 +186,7 @@ impl Engine {
     ) -> Option<Arc<Entry>> {
         let entry = self.memory.store().peek(own.key.as_ref())?;
         let rejected = request.rejected.as_ref().is_some_and(|rejected| Arc::ptr_eq(rejected, &entry));
-        if !rejected && self.is_usable(&entry, || now) && own.cells.hold_since(entry.stamp) {
+        if !rejected && self.is_usable(&entry, || now) && own.tag_versions.hold_since(entry.stamp) {
             return Some(entry);
         }
         // This may be the last reference, if the entry is evicted right now. It must not be dropped under the

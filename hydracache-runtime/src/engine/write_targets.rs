@@ -19,7 +19,7 @@ use crate::invalidation::CacheInvalidation;
 use crate::key::{begins_with, covers, stored, without_version};
 use crate::nested::{Dependencies, Kind, family};
 use crate::sync::{Arc, PlainMutex};
-use crate::tag::{Cells, forms, in_db};
+use crate::tag::{TagVersions, forms, in_db};
 
 /// What a write is going to invalidate, in whichever cache.
 #[derive(Debug)]
@@ -118,16 +118,21 @@ impl Writes {
     /// Whether one of them invalidates the entry.
     #[inline]
     pub(crate) fn reach_entry(&self, key: &str, entry: &Entry) -> bool {
-        !self.is_empty() && self.reach(key, &entry.cells, entry.dependencies().map(|all| &**all))
+        !self.is_empty() && self.reach(key, &entry.tag_versions, entry.dependencies().map(|all| &**all))
     }
 
     /// The same for a value that is not loaded yet.
     #[cold]
-    pub(crate) fn reach(&self, key: &str, cells: &Cells, dependencies: Option<&Dependencies>) -> bool {
+    pub(crate) fn reach(
+        &self,
+        key: &str,
+        tag_versions: &TagVersions,
+        dependencies: Option<&Dependencies>,
+    ) -> bool {
         let key = without_version(key);
         self.targets().any(|target| {
             target.reaches(Kind::Key, &key)
-                || cells.tag_names().any(|tag| target.reaches(Kind::Tag, tag))
+                || tag_versions.tag_names().any(|tag| target.reaches(Kind::Tag, tag))
                 || dependencies.is_some_and(|all| all.any(|kind, text| target.reaches(kind, text)))
         })
     }

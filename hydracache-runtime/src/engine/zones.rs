@@ -6,7 +6,7 @@ use super::{Engine, Initiator};
 use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_time, without_zones};
 use crate::sync::PlainMutex;
-use crate::tag::Cells;
+use crate::tag::TagVersions;
 
 /// Bumping a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
 #[derive(Debug, Default)]
@@ -23,13 +23,13 @@ impl Engine {
     /// Gives the entry of a key with time zones the tag of its instants. Call it before the read stamp is
     /// taken.
     #[inline]
-    pub(crate) fn take_zone_cell(&self, key: &str, cells: &mut Cells) {
+    pub(crate) fn take_zone_version(&self, key: &str, tag_versions: &mut TagVersions) {
         if without_zones(key).len() < key.len() {
             let tag = tag_of_instants(key);
-            let (cell, mut state) = (self.validity.tag_cell(&tag), self.zones.0.lock());
+            let (version, mut state) = (self.validity.tag_version(&tag), self.zones.0.lock());
             state.are_in_use = true;
-            cell.raise(state.last_spared);
-            cells.add(&tag, || cell);
+            version.raise(state.last_spared);
+            tag_versions.add(&tag, || version);
         }
     }
 

@@ -25,7 +25,7 @@ use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
 use crate::error::Error;
 use crate::nested::Dependencies;
 use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering};
-use crate::tag::{Cells, TagCell};
+use crate::tag::{TagVersion, TagVersions};
 use crate::tier::{LeaseEnd, Near, SeenMarkers};
 use crate::time::clock::Tick;
 
@@ -55,7 +55,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     lingers: AtomicU8,
     is_in_hot_cache_by_text: std::sync::atomic::AtomicBool,
     is_expired_by_hand: std::sync::atomic::AtomicBool,
-    pub(crate) cells: Cells,
+    pub(crate) tag_versions: TagVersions,
     /// This and the next are boxed, because most entries do not need them.
     links: OnceBox<Links>,
     rare: OnceBox<Rare>,
@@ -74,7 +74,7 @@ struct Links {
     /// What its loader has read.
     dependencies: Option<Arc<Dependencies>>,
     /// The version of its key, once a loader has read it.
-    key: OnceLock<Arc<TagCell>>,
+    key: OnceLock<Arc<TagVersion>>,
 }
 
 // The dependencies contain a `dyn Clock`, but are only read. So a panic cannot leave them half changed.
@@ -118,7 +118,7 @@ pub(crate) struct EntryFacts {
     pub(crate) stored_by: StoredBy,
     pub(crate) hits: u32,
     pub(crate) weight: u32,
-    pub(crate) cells: Cells,
+    pub(crate) tag_versions: TagVersions,
 }
 
 /// The fields of an [`Entry`] besides its value.
@@ -126,7 +126,7 @@ pub(crate) struct EntryFacts {
 pub(crate) struct EntryParts {
     pub(crate) stamp: u64,
     pub(crate) reading: u64,
-    pub(crate) cells: Cells,
+    pub(crate) tag_versions: TagVersions,
     pub(crate) created: Tick,
     pub(crate) fresh_until: Tick,
     pub(crate) idle: u64,
@@ -152,7 +152,7 @@ impl Unfinished {
             lingers: AtomicU8::new(lingering::NOT_MEASURED),
             is_in_hot_cache_by_text: false.into(),
             is_expired_by_hand: false.into(),
-            cells: Cells::default(),
+            tag_versions: TagVersions::default(),
             links: OnceBox::new(),
             rare: OnceBox::new(),
             fresh_until: AtomicU64::new(0),
@@ -180,7 +180,7 @@ impl Unfinished {
         }
         (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
         (entry.version, entry.weight) = (parts.version, parts.weight);
-        entry.cells = parts.cells;
+        entry.tag_versions = parts.tag_versions;
         entry.fresh_until = AtomicU64::new(parts.fresh_until.raw());
         self.0
     }
@@ -242,7 +242,7 @@ impl Entry {
             stored_by,
             hits: self.hits(),
             weight: self.weight,
-            cells: self.cells.clone(),
+            tag_versions: self.tag_versions.clone(),
         }
     }
 
@@ -315,13 +315,13 @@ impl Entry {
 
     /// The version of the key, for loaders that read the entry.
     #[inline]
-    pub(crate) fn key_cell(&self, find: impl FnOnce() -> Arc<TagCell>) -> &Arc<TagCell> {
+    pub(crate) fn key_version(&self, find: impl FnOnce() -> Arc<TagVersion>) -> &Arc<TagVersion> {
         let known = &self.links.get_or_init(Box::default).key;
         known.get().unwrap_or_else(|| {
             // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
             // `std`.
-            let cell = find();
-            known.get_or_init(|| cell)
+            let version = find();
+            known.get_or_init(|| version)
         })
     }
 

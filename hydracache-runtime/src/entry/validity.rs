@@ -11,7 +11,7 @@ use crate::entry::Entry;
 use crate::error::Error;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
-use crate::tag::{Cells, Tag, TagCell, TagTable, check_count, check_text, forms};
+use crate::tag::{Tag, TagTable, TagVersion, TagVersions, check_count, check_text, forms};
 use crate::time::clock::Tick;
 
 /// The number of the flush that has switched a cache off.
@@ -39,12 +39,12 @@ pub(crate) struct Validity {
     seq: Padded,
     /// The number of invalidations so far, plus one. See [`is_valid`](Self::is_valid).
     invalidations: Padded,
-    flushed: TagCell,
+    flushed: TagVersion,
     flushing: Mutex<()>,
     tags: TagTable,
     namespaces: TagTable,
     /// The number of the latest invalidation of any tag.
-    pub(crate) any_tag: Arc<TagCell>,
+    pub(crate) any_tag: Arc<TagVersion>,
 }
 
 impl Validity {
@@ -52,11 +52,11 @@ impl Validity {
         Self {
             seq: Padded::default(),
             invalidations: Padded(AtomicU64::new(1)),
-            flushed: TagCell::new("", 0, 0),
+            flushed: TagVersion::new("", 0, 0),
             flushing: Mutex::default(),
             tags: TagTable::new(),
             namespaces: TagTable::new(),
-            any_tag: Arc::new(TagCell::new("", 0, 0)),
+            any_tag: Arc::new(TagVersion::new("", 0, 0)),
         }
     }
 
@@ -73,18 +73,18 @@ impl Validity {
 
     #[inline(never)]
     fn verify(&self, entry: &Entry, invalidations: u64) -> bool {
-        let holds =
-            self.hold_since(&entry.cells, entry.stamp) && entry.dependencies().is_none_or(|all| all.hold());
+        let holds = self.hold_since(&entry.tag_versions, entry.stamp)
+            && entry.dependencies().is_none_or(|all| all.hold());
         if holds {
             entry.note_verified(invalidations);
         }
         holds
     }
 
-    /// Whether none of `cells` was invalidated after `stamp`, and the cache was not flushed.
+    /// Whether none of `tag_versions` was invalidated after `stamp`, and the cache was not flushed.
     #[inline]
-    pub(crate) fn hold_since(&self, cells: &Cells, stamp: u64) -> bool {
-        self.flushed.last_invalidated() <= stamp && cells.hold_since(stamp)
+    pub(crate) fn hold_since(&self, tag_versions: &TagVersions, stamp: u64) -> bool {
+        self.flushed.last_invalidated() <= stamp && tag_versions.hold_since(stamp)
     }
 
     /// Whether the cache is switched off.
@@ -105,37 +105,37 @@ impl Validity {
     }
 
     /// Adds the versions of `tags`. If some tags are invalid, adds the others and returns an error.
-    pub(crate) fn take_cells(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
+    pub(crate) fn take_versions(&self, tag_versions: &mut TagVersions, tags: &[Tag]) -> Result<(), Error> {
         if tags.len() > FEW_TAGS || !tags.iter().all(|tag| forms::is_simple(tag.as_str())) {
-            return self.take_all_forms(cells, tags);
+            return self.take_all_forms(tag_versions, tags);
         }
         for tag in tags {
-            cells.add(tag.as_str(), || self.tags.take(tag.as_str()));
+            tag_versions.add(tag.as_str(), || self.tags.take(tag.as_str()));
         }
-        check_count(cells)
+        check_count(tag_versions)
     }
 
     #[inline(never)]
-    fn take_all_forms(&self, cells: &mut Cells, tags: &[Tag]) -> Result<(), Error> {
+    fn take_all_forms(&self, tag_versions: &mut TagVersions, tags: &[Tag]) -> Result<(), Error> {
         let texts = || tags.iter().map(Tag::as_str);
         let valid = texts().filter(|text| check_text(text).is_ok());
-        cells.add_many(valid.flat_map(forms::all).map(|form| self.tags.take(&form)));
-        check_count(cells)?;
+        tag_versions.add_many(valid.flat_map(forms::all).map(|form| self.tags.take(&form)));
+        check_count(tag_versions)?;
         texts().try_for_each(check_text)
     }
 
-    pub(crate) fn tag_cell(&self, tag: &str) -> Arc<TagCell> {
+    pub(crate) fn tag_version(&self, tag: &str) -> Arc<TagVersion> {
         self.tags.take(tag)
     }
 
-    pub(crate) fn namespace_cell(&self, namespace: &str) -> Arc<TagCell> {
+    pub(crate) fn namespace_version(&self, namespace: &str) -> Arc<TagVersion> {
         self.namespaces.take(namespace)
     }
 
     /// Forgets the tags that only this entry has. It must not be used afterwards.
     pub(crate) fn give_back(&self, entry: &mut Entry) {
-        while let Some(cell) = entry.cells.pop() {
-            self.tags.give_back(cell);
+        while let Some(version) = entry.tag_versions.pop() {
+            self.tags.give_back(version);
         }
     }
 
@@ -151,7 +151,7 @@ impl Validity {
 
     /// Returns `false` if nothing has the tag.
     pub(crate) fn invalidate_tag(&self, tag: &str) -> bool {
-        if planted(PlantedBug::MarkedBeforeCell) {
+        if planted(PlantedBug::MarkedBeforeVersion) {
             self.check_again();
             return self.tags.invalidate(tag, || self.next_seq());
         }

@@ -8,7 +8,7 @@ use smol_str::SmolStr;
 use super::kind::{CacheEventKind, CacheEventOrigin};
 use crate::key::CacheKey;
 use crate::sync::Arc;
-use crate::tag::Cells;
+use crate::tag::TagVersions;
 
 /// An event in a cache: what happened, to which entries, and why.
 ///
@@ -147,8 +147,8 @@ pub(super) enum Concerns {
 
 impl Parts {
     /// One entry.
-    pub(crate) fn entry(key: CacheKey, cells: &Cells) -> Self {
-        Self::of(Concerns::Entry { key, tags: cells.given_tag_names().map(SmolStr::new).collect() })
+    pub(crate) fn entry(key: CacheKey, tag_versions: &TagVersions) -> Self {
+        Self::of(Concerns::Entry { key, tags: tag_versions.given_tag_names().map(SmolStr::new).collect() })
     }
 
     /// A key whose entry is unknown.
@@ -198,11 +198,12 @@ mod tests {
     #[test]
     fn an_event_of_an_entry_has_its_key_and_its_tags() {
         let table = TagTable::new();
-        let mut cells = Cells::default();
+        let mut tag_versions = TagVersions::default();
         for tag in ["users", "team:7"] {
-            cells.add(tag, || table.take(tag));
+            tag_versions.add(tag, || table.take(tag));
         }
-        let event = event(CacheEventKind::Stored, Parts::entry(CacheKey::from_text("user:42"), &cells));
+        let event =
+            event(CacheEventKind::Stored, Parts::entry(CacheKey::from_text("user:42"), &tag_versions));
         assert_eq!(event.key(), Some("user:42"));
         assert_eq!(event.tags().collect::<Vec<_>>(), ["users", "team:7"]);
         assert_eq!((event.tag(), event.namespace(), event.prefix()), (None, None, None));

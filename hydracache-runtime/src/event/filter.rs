@@ -117,7 +117,7 @@ mod tests {
     use super::super::kind::{CacheEventKind, CacheEventOrigin};
     use super::*;
     use crate::key::CacheKey;
-    use crate::tag::{Cells, TagTable};
+    use crate::tag::{TagTable, TagVersions};
 
     fn event(kind: CacheEventKind, parts: Parts) -> CacheEvent {
         CacheEvent::new(kind, CacheEventOrigin::Local, parts)
@@ -125,11 +125,11 @@ mod tests {
 
     fn entry(kind: CacheEventKind, key: &str, tags: &[&str]) -> CacheEvent {
         let table = TagTable::new();
-        let mut cells = Cells::default();
+        let mut tag_versions = TagVersions::default();
         for tag in tags {
-            cells.add(tag, || table.take(tag));
+            tag_versions.add(tag, || table.take(tag));
         }
-        event(kind, Parts::entry(CacheKey::from_text(key), &cells))
+        event(kind, Parts::entry(CacheKey::from_text(key), &tag_versions))
     }
 
     fn namespace(text: &str) -> CacheEvent {

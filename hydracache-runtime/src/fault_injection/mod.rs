@@ -24,7 +24,7 @@ crate::__planted_bugs! {
     DropUnderLock,
     /// An invalidation is counted before the tag version is bumped. A reader in between keeps a stale entry
     /// as verified.
-    MarkedBeforeCell,
+    MarkedBeforeVersion,
     /// A bulk call accepts from an older load that a row does not exist.
     OutdatedAbsence,
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
@@ -66,7 +66,7 @@ crate::__planted_bugs! {
     /// A thread-local hit of a typed view does not check whether the view was cleared.
     HotCacheIgnoresView,
     /// An invalidation takes its number while the entries with its tag are still valid.
-    NumberBeforeCell,
+    NumberBeforeVersion,
     /// A write bumps the versions of nested calls before it changes the cache.
     RecordedBeforeChange,
     /// A call inside a loader takes its stamp after it has looked.

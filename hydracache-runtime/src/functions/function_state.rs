@@ -9,7 +9,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::event::Counters;
 use crate::memory::KeySpace;
 use crate::sync::Arc;
-use crate::tag::TagCell;
+use crate::tag::TagVersion;
 
 /// The state of one annotated function in a runtime.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub(crate) struct FunctionState {
     /// Its number in thread-local caches.
     pub(crate) space: KeySpace,
     /// The version of its namespace in `cache`.
-    pub(super) namespace: OnceLock<Arc<TagCell>>,
+    pub(super) namespace: OnceLock<Arc<TagVersion>>,
     counters: OnceLock<Arc<Counters>>,
     /// Calls run the function without the cache.
     bypassed: AtomicBool,

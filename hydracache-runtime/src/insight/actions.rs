@@ -82,14 +82,14 @@ impl Insight {
             What::Tag(tag) => {
                 let stored = forms::stored(tag);
                 let entries = count(known, |_, entry| {
-                    entry.cells.tag_names().any(|name| forms::are_same(name, &stored))
+                    entry.tag_versions.tag_names().any(|name| forms::are_same(name, &stored))
                 });
                 (entries, vec![CacheInvalidation::Tag(tag.clone())])
             }
             What::Namespace(name) => {
                 let namespaces = self.namespaces(name);
                 let entries = count(known, |_, entry| {
-                    namespaces.iter().any(|known| known == entry.cells.namespace_name())
+                    namespaces.iter().any(|known| known == entry.tag_versions.namespace_name())
                 });
                 (entries, namespaces.into_iter().map(CacheInvalidation::Namespace).collect())
             }
@@ -125,7 +125,7 @@ impl Insight {
         let known = self.cache(subject.cache.as_deref()?)?;
         let mut keys: Vec<StoreKey> = Vec::new();
         known.cache.engine.visit(|key, entry, _| {
-            if entry.cells.namespace_name() == site.escaped_namespace() {
+            if entry.tag_versions.namespace_name() == site.escaped_namespace() {
                 keys.push(key.to_owned());
             }
         });

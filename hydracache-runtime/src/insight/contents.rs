@@ -102,7 +102,7 @@ impl Contents {
                     return;
                 }
             }
-            let namespace = entry.cells.namespace_name();
+            let namespace = entry.tag_versions.namespace_name();
             if !contents.by_namespace.contains_key(namespace) {
                 contents.by_namespace.insert(namespace.into(), Share::default());
             }

@@ -42,7 +42,7 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
     if requested == LoadMode::ForceReload {
         requested
     } else if may_be_in_write()
-        && with_writes(|writes| writes.reach(own.key.as_str(), &own.cells, None)) == Some(true)
+        && with_writes(|writes| writes.reach(own.key.as_str(), &own.tag_versions, None)) == Some(true)
     {
         LoadMode::InWrite
     } else if !arrival.may_share || is_dry_run(&own.engine) {
@@ -63,13 +63,15 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
 pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
     let stamp = joined.read_stamp.stamp;
     if planted(PlantedBug::JoinerChecksArrival) {
-        return !record.cells.last_raised_within(stamp, arrival);
+        return !record.tag_versions.last_raised_within(stamp, arrival);
     }
     let validity = &own.engine.validity;
     // Without a value, any tag may have been about the row.
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
     let tags_hold = stamp >= arrival
-        || (knows_tags && validity.hold_since(&record.cells, stamp) && own.cells.hold_since(stamp));
+        || (knows_tags
+            && validity.hold_since(&record.tag_versions, stamp)
+            && own.tag_versions.hold_since(stamp));
     let dependencies_hold = || {
         planted(PlantedBug::WaiterIgnoresDependencies)
             || record.dependencies().is_none_or(|all| all.hold_under_leases())
@@ -83,7 +85,7 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
 /// those of the load. `may_add_tags`, `may_depend`: its tags, or what it was made of, are not known here.
 pub(super) fn distrusts_remote(own: &Claim, writes: &Writes, may_add_tags: bool, may_depend: bool) -> bool {
     let engine = &own.engine;
-    engine.is_in_doubt(own.key.as_str(), &own.cells)
+    engine.is_in_doubt(own.key.as_str(), &own.tag_versions)
         || (may_add_tags && (engine.doubts_any_tag() || writes.reach_any_tag()))
         || (may_depend && (engine.doubts_anything() || !writes.is_empty()))
 }

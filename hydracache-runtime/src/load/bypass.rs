@@ -8,7 +8,7 @@ use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::sync::Arc;
-use crate::tag::{Cells, Tag};
+use crate::tag::{Tag, TagVersions};
 
 /// A read of the source that a loader depends on. Dropping it passes its record on: that of a failure, unless
 /// it was [finished](Self::finish).
@@ -35,11 +35,12 @@ impl Bypass {
         let engine = Self::is_needed().then(|| Arc::clone(ops.engine))?;
         let (is_tracked, now) = (engine.begin_read().is_some(), engine.read_stamp());
         let read_stamp = ReadStamp { stamp: since.unwrap_or(now.stamp), ..now };
-        let spec = EntrySpec { cells: Cells::new(ops.namespace_cell()), ..EntrySpec::default() };
+        let spec =
+            EntrySpec { tag_versions: TagVersions::new(ops.namespace_version()), ..EntrySpec::default() };
         match key {
             _ if !is_tracked => {}
             Some(key) => engine.note_key(read_stamp.stamp, key, None),
-            None => engine.note_any_key(read_stamp.stamp, spec.cells.namespace_name()),
+            None => engine.note_any_key(read_stamp.stamp, spec.tag_versions.namespace_name()),
         }
         let key = key.map(str::to_owned);
         Some(Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false }))
@@ -47,7 +48,7 @@ impl Bypass {
 
     pub(crate) fn add_tags(&mut self, tags: &[Tag]) {
         // A tag that is too long cannot be invalidated either.
-        let _ = self.engine.validity.take_cells(&mut self.spec.cells, tags);
+        let _ = self.engine.validity.take_versions(&mut self.spec.tag_versions, tags);
     }
 
     /// Adds the tags and the time to live that a load would have.
@@ -73,7 +74,7 @@ impl Drop for Bypass {
         if !self.has_value {
             spec.settings = without_value;
         }
-        let key = self.key.clone().unwrap_or_else(|| spec.cells.namespace_name().to_owned());
+        let key = self.key.clone().unwrap_or_else(|| spec.tag_versions.namespace_name().to_owned());
         let (Ok(record) | Err(record)) =
             entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, self.lacks_tags);
         self.engine.note_entry(&key, &record);

@@ -9,7 +9,7 @@ use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
 use crate::sync::Arc;
-use crate::tag::{Cells, TagCell};
+use crate::tag::{TagVersion, TagVersions};
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
 #[derive(Debug, Clone, Copy)]
@@ -24,7 +24,7 @@ pub(crate) struct KeyOps<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Namespace<'a> {
     None,
-    Cell(&'a Arc<TagCell>),
+    Version(&'a Arc<TagVersion>),
     Of(&'static dyn Function),
 }
 
@@ -90,19 +90,19 @@ impl<'a> KeyOps<'a> {
     pub(crate) fn is_cleared(&self, entry: &Entry) -> bool {
         match self.namespace {
             Namespace::None => false,
-            _ if entry.cells.have_namespace() => false,
-            Namespace::Cell(cell) => cell.last_invalidated() > entry.stamp,
+            _ if entry.tag_versions.have_namespace() => false,
+            Namespace::Version(version) => version.last_invalidated() > entry.stamp,
             Namespace::Of(name) => {
-                self.engine.validity.namespace_cell(name.namespace_name()).last_invalidated() > entry.stamp
+                self.engine.validity.namespace_version(name.namespace_name()).last_invalidated() > entry.stamp
             }
         }
     }
 
-    pub(crate) fn namespace_cell(&self) -> Option<Arc<TagCell>> {
+    pub(crate) fn namespace_version(&self) -> Option<Arc<TagVersion>> {
         match self.namespace {
             Namespace::None => None,
-            Namespace::Cell(cell) => Some(Arc::clone(cell)),
-            Namespace::Of(name) => Some(self.engine.validity.namespace_cell(name.namespace_name())),
+            Namespace::Version(version) => Some(Arc::clone(version)),
+            Namespace::Of(name) => Some(self.engine.validity.namespace_version(name.namespace_name())),
         }
     }
 
@@ -123,10 +123,10 @@ impl<'a> KeyOps<'a> {
     pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
         self.engine.note_key(stamp, key.as_str(), Some(entry));
         // For the reason given at `is_cleared`.
-        if !entry.cells.have_namespace()
-            && let Some(cell) = self.namespace_cell()
+        if !entry.tag_versions.have_namespace()
+            && let Some(version) = self.namespace_version()
         {
-            self.engine.note_cells(entry.stamp, key.as_str(), &Cells::new(Some(cell)));
+            self.engine.note_versions(entry.stamp, key.as_str(), &TagVersions::new(Some(version)));
         }
     }
 
@@ -190,7 +190,7 @@ impl KeyOps<'_> {
     /// See [`Engine::report_obstacle`].
     #[cold]
     pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
-        let cells = Cells::new(self.namespace_cell());
-        self.engine.report_obstacle(self.counters, cells.namespace_name(), obstacle, why);
+        let tag_versions = TagVersions::new(self.namespace_version());
+        self.engine.report_obstacle(self.counters, tag_versions.namespace_name(), obstacle, why);
     }
 }

@@ -42,7 +42,7 @@ impl LoaderFrame {
         self.span = tracing::info_span!(
             "cache.load",
             cache.name = claim.engine.config().name,
-            cache.namespace = claim.cells.namespace_name(),
+            cache.namespace = claim.tag_versions.namespace_name(),
             otel.status_code = tracing::field::Empty,
         );
     }

@@ -13,12 +13,12 @@ use crate::error::Error;
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::Noted;
 use crate::sync::Arc;
-use crate::tag::TagCell;
+use crate::tag::TagVersion;
 
 /// What the look-up knows: the cache and the key.
 pub(crate) struct Miss {
     pub(crate) missing: Missing,
-    pub(crate) namespace: Option<Arc<TagCell>>,
+    pub(crate) namespace: Option<Arc<TagVersion>>,
     /// The result must be valid as of this moment.
     pub(super) arrival: Arrival,
     pub(crate) extras: Option<Box<Extras>>,
@@ -46,7 +46,7 @@ impl Miss {
     pub(crate) fn new(
         ops: &KeyOps<'_>,
         key: KeyRef<'_>,
-        namespace: Option<Arc<TagCell>>,
+        namespace: Option<Arc<TagVersion>>,
         absent_since: Option<Noted>,
     ) -> Self {
         let (engine, counters) = (Arc::clone(ops.engine), ops.counters.cloned());

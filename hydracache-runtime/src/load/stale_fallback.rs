@@ -65,7 +65,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             return None;
         }
         let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
-        if !self.own.cells.hold_since(entry.stamp)
+        if !self.own.tag_versions.hold_since(entry.stamp)
             || !admit::may_take(&self.own.engine, self.own.key.as_str(), &entry, false)
         {
             return None;

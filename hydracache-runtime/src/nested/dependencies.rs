@@ -16,7 +16,7 @@ const AFTER_STALE: u64 = 1_000_000_000;
 const MAX_CACHES: usize = 64;
 
 /// Estimated memory of a version besides its name, with its place in a table and a reference to it, in bytes.
-const CELL_BYTES: usize = 112;
+const VERSION_BYTES: usize = 112;
 
 #[derive(Debug)]
 pub(crate) struct Dependencies {
@@ -132,7 +132,7 @@ impl Dependencies {
 
     /// Whether the kind and the name of a dependency pass a test.
     pub(crate) fn any(&self, test: impl Fn(Kind, &str) -> bool) -> bool {
-        self.all().any(|one| test(one.kind, one.cell.text()))
+        self.all().any(|one| test(one.kind, one.version.text()))
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {
@@ -179,8 +179,8 @@ impl Dependencies {
 
     /// The memory that they keep alive if nothing else does, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
-        let cells: usize = self.all().map(|one| CELL_BYTES + one.cell.text().len()).sum();
+        let tag_versions: usize = self.all().map(|one| VERSION_BYTES + one.version.text().len()).sum();
         let copies: usize = self.caches.iter().flat_map(OfCache::copies).map(|near| near.bytes()).sum();
-        (size_of::<Self>() + cells + copies) as u64
+        (size_of::<Self>() + tag_versions + copies) as u64
     }
 }

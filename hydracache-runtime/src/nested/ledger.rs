@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::ClusterLease;
 use crate::key::{covers, stored, without_version};
 use crate::sync::{Arc, Ordering, PlainMutex};
-use crate::tag::{TagCell, TagTable};
+use crate::tag::{TagTable, TagVersion};
 use crate::time::clock::{Clock, Tick};
 
 /// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
@@ -75,7 +75,7 @@ pub(crate) struct Ledger {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) lease: Option<Weak<dyn ClusterLease>>,
     /// Each nested call needs it, so it is not looked up.
-    pub(super) flush: Arc<TagCell>,
+    pub(super) flush: Arc<TagVersion>,
     keys: TagTable,
     rewritten_keys: TagTable,
     key_families: TagTable,
@@ -112,7 +112,7 @@ impl Ledger {
     }
 
     /// The version of a name. Those of tags and namespaces are not here, so they get that of all changes.
-    pub(crate) fn cell(&self, kind: Kind, text: &str) -> Arc<TagCell> {
+    pub(crate) fn version(&self, kind: Kind, text: &str) -> Arc<TagVersion> {
         match kind {
             Kind::Flush => Arc::clone(&self.flush),
             Kind::Key => self.keys.take(text),

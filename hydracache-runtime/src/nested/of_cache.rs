@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use super::ledger::{Kind, Ledger, Name, family};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, PlainMutex};
-use crate::tag::{Cells, TagCell};
+use crate::tag::{TagVersion, TagVersions};
 use crate::tier::Near;
 
 /// The most dependencies in one cache. The first hit after an invalidation checks them all.
@@ -25,30 +25,30 @@ const MAX_DEPTH: u8 = 8;
 #[derive(Debug, Clone)]
 pub(super) struct Dependency {
     pub(super) kind: Kind,
-    pub(super) cell: Arc<TagCell>,
+    pub(super) version: Arc<TagVersion>,
     pub(super) stamp: u64,
 }
 
 impl Dependency {
     /// A dependency that the next change breaks.
     pub(super) fn from_now(ledger: &Ledger, kind: Kind, text: &str) -> Self {
-        let cell = ledger.cell(kind, text);
-        Self { kind, stamp: cell.last_invalidated(), cell }
+        let version = ledger.version(kind, text);
+        Self { kind, stamp: version.last_invalidated(), version }
     }
 
     #[inline]
     pub(super) fn holds(&self) -> bool {
-        self.cell.last_invalidated() <= self.stamp
+        self.version.last_invalidated() <= self.stamp
     }
 
     pub(super) fn name(&self) -> Name {
-        Name { kind: self.kind, text: self.cell.text().to_owned() }
+        Name { kind: self.kind, text: self.version.text().to_owned() }
     }
 
     fn family(&self) -> Option<(Kind, &str)> {
         match self.kind {
-            Kind::Key | Kind::RewrittenKey => Some((Kind::KeyFamily, family(self.cell.text()))),
-            Kind::Tag => Some((Kind::TagFamily, family(self.cell.text()))),
+            Kind::Key | Kind::RewrittenKey => Some((Kind::KeyFamily, family(self.version.text()))),
+            Kind::Tag => Some((Kind::TagFamily, family(self.version.text()))),
             _ => None,
         }
     }
@@ -56,7 +56,7 @@ impl Dependency {
     /// Whether each change that breaks `self` breaks `wider` too.
     fn is_part_of(&self, wider: &Self) -> bool {
         self.kind != wider.kind
-            && (wider.kind == Kind::Anything || self.family() == Some((wider.kind, wider.cell.text())))
+            && (wider.kind == Kind::Anything || self.family() == Some((wider.kind, wider.version.text())))
     }
 }
 
@@ -72,7 +72,7 @@ struct Shared {
 pub(crate) struct OfCache {
     pub(super) ledger: Arc<Ledger>,
     /// Without the shared ones.
-    pub(super) cells: Vec<Dependency>,
+    pub(super) tag_versions: Vec<Dependency>,
     /// The leases of the values that were read, if the cache has a second tier.
     copies: Vec<Arc<Near>>,
     shared: Vec<Arc<Shared>>,
@@ -82,8 +82,8 @@ pub(crate) struct OfCache {
 
 impl OfCache {
     pub(super) fn new(ledger: &Arc<Ledger>) -> Self {
-        let (ledger, cells) = (Arc::clone(ledger), Vec::with_capacity(8));
-        Self { ledger, cells, copies: Vec::new(), shared: Vec::new(), depth: 0 }
+        let (ledger, tag_versions) = (Arc::clone(ledger), Vec::with_capacity(8));
+        Self { ledger, tag_versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
     }
 
     fn parts(&self) -> impl Iterator<Item = &Self> {
@@ -91,7 +91,7 @@ impl OfCache {
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &Dependency> {
-        self.parts().flat_map(|part| &part.cells)
+        self.parts().flat_map(|part| &part.tag_versions)
     }
 
     pub(super) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
@@ -99,13 +99,13 @@ impl OfCache {
     }
 
     fn len(&self) -> usize {
-        self.parts().map(|part| part.cells.len().max(part.copies.len())).sum()
+        self.parts().map(|part| part.tag_versions.len().max(part.copies.len())).sum()
     }
 
     /// Adds the dependencies of a value that was read.
     pub(super) fn add_all(&mut self, inner: &Self) {
         self.depth = self.depth.max(inner.depth.saturating_add(1));
-        inner.cells.iter().for_each(|one| self.add(one.kind, &one.cell, one.stamp));
+        inner.tag_versions.iter().for_each(|one| self.add(one.kind, &one.version, one.stamp));
         inner.copies.iter().for_each(|near| self.add_copy(near));
         for shared in &inner.shared {
             if !self.shared.iter().any(|known| Arc::ptr_eq(known, shared)) {
@@ -118,38 +118,38 @@ impl OfCache {
     }
 
     #[inline]
-    pub(crate) fn add(&mut self, kind: Kind, cell: &Arc<TagCell>, stamp: u64) {
+    pub(crate) fn add(&mut self, kind: Kind, version: &Arc<TagVersion>, stamp: u64) {
         // The calls of a loop share most versions with the first one. Other duplicates are removed later.
-        let first = self.cells.len().min(5);
-        match self.cells[..first].iter_mut().find(|known| Arc::ptr_eq(&known.cell, cell)) {
+        let first = self.tag_versions.len().min(5);
+        match self.tag_versions[..first].iter_mut().find(|known| Arc::ptr_eq(&known.version, version)) {
             Some(known) => known.stamp = known.stamp.min(stamp),
-            None => self.push(Dependency { kind, cell: Arc::clone(cell), stamp }),
+            None => self.push(Dependency { kind, version: Arc::clone(version), stamp }),
         }
     }
 
     #[inline]
     fn push(&mut self, dependency: Dependency) {
-        self.cells.push(dependency);
-        if self.cells.len() >= 4 * FEW && self.cells.len() == self.cells.capacity() {
+        self.tag_versions.push(dependency);
+        if self.tag_versions.len() >= 4 * FEW && self.tag_versions.len() == self.tag_versions.capacity() {
             self.reduce_to(self.limit());
-            self.cells.reserve(self.cells.len());
+            self.tag_versions.reserve(self.tag_versions.len());
         }
     }
 
     /// Adds the flush of the cache, which invalidates every entry.
     #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
-        if self.cells.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
+        if self.tag_versions.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
             self.add(Kind::Flush, &Arc::clone(&self.ledger.flush), stamp);
         }
     }
 
     #[inline]
-    pub(crate) fn add_cells(&mut self, cells: &Cells, stamp: u64) {
-        if let Some(namespace) = cells.namespace() {
+    pub(crate) fn add_versions(&mut self, tag_versions: &TagVersions, stamp: u64) {
+        if let Some(namespace) = tag_versions.namespace() {
             self.add(Kind::Namespace, namespace, stamp);
         }
-        cells.tags().iter().for_each(|tag| self.add(Kind::Tag, tag, stamp));
+        tag_versions.tags().iter().for_each(|tag| self.add(Kind::Tag, tag, stamp));
     }
 
     pub(crate) fn add_copy(&mut self, near: &Arc<Near>) {
@@ -168,9 +168,10 @@ impl OfCache {
     /// Call it when the loader has returned.
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
-        if self.cells.len().max(self.copies.len()) > FEW {
+        if self.tag_versions.len().max(self.copies.len()) > FEW {
             let mut exact = Self::new(&self.ledger);
-            (exact.cells, exact.copies) = (self.cells.drain(..).collect(), std::mem::take(&mut self.copies));
+            (exact.tag_versions, exact.copies) =
+                (self.tag_versions.drain(..).collect(), std::mem::take(&mut self.copies));
             self.shared.push(Arc::new(Shared { exact, reduced: PlainMutex::default() }));
         }
     }
@@ -186,15 +187,16 @@ impl OfCache {
         for shared in std::mem::take(&mut self.shared) {
             let mut reduced = shared.reduced.lock();
             if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
-                let mut all = Self { cells: shared.exact.cells.clone(), ..Self::new(&self.ledger) };
+                let mut all =
+                    Self { tag_versions: shared.exact.tag_versions.clone(), ..Self::new(&self.ledger) };
                 all.reduce_to(FEW);
-                reduced.clone_from(&all.cells);
+                reduced.clone_from(&all.tag_versions);
             }
-            self.cells.extend_from_slice(&reduced);
+            self.tag_versions.extend_from_slice(&reduced);
             self.copies.extend_from_slice(&shared.exact.copies);
         }
         self.remove_duplicates();
-        while self.cells.len() > FEW {
+        while self.tag_versions.len() > FEW {
             let (kind, text) = self.largest_family().unwrap_or((Kind::Anything, ""));
             self.widen(Dependency::from_now(&self.ledger, kind, text));
         }
@@ -208,12 +210,12 @@ impl OfCache {
         self.copies.sort_unstable_by_key(Arc::as_ptr);
         self.copies.dedup_by_key(|near| Arc::as_ptr(near));
         let is_wide = |one: &Dependency| one.kind >= Kind::KeyFamily;
-        if self.cells.len() <= FEW / 2 && !self.cells.iter().any(is_wide) {
+        if self.tag_versions.len() <= FEW / 2 && !self.tag_versions.iter().any(is_wide) {
             return;
         }
-        self.cells.sort_unstable_by_key(|one| (one.kind, Arc::as_ptr(&one.cell), one.stamp));
-        self.cells.dedup_by_key(|one| Arc::as_ptr(&one.cell));
-        for wider in self.cells.split_off(self.cells.partition_point(|one| !is_wide(one))) {
+        self.tag_versions.sort_unstable_by_key(|one| (one.kind, Arc::as_ptr(&one.version), one.stamp));
+        self.tag_versions.dedup_by_key(|one| Arc::as_ptr(&one.version));
+        for wider in self.tag_versions.split_off(self.tag_versions.partition_point(|one| !is_wide(one))) {
             self.widen(wider);
         }
     }
@@ -221,7 +223,7 @@ impl OfCache {
     /// The largest prefix group that is worth replacing.
     fn largest_family(&self) -> Option<(Kind, &str)> {
         let mut sizes = BTreeMap::<_, usize>::new();
-        self.cells
+        self.tag_versions
             .iter()
             .filter_map(Dependency::family)
             .for_each(|family| *sizes.entry(family).or_default() += 1);
@@ -236,9 +238,9 @@ impl OfCache {
     /// stays.
     fn widen(&mut self, wider: Dependency) {
         let mut has_broken = planted(PlantedBug::FamilyForgetsChanges);
-        self.cells.retain(|one| {
+        self.tag_versions.retain(|one| {
             !one.is_part_of(&wider) || !(one.holds() || std::mem::replace(&mut has_broken, true))
         });
-        self.cells.push(wider);
+        self.tag_versions.push(wider);
     }
 }

@@ -38,13 +38,13 @@ impl Reads {
         let mut state = self.0.lock();
         if let Some(mut all) = state.open.take() {
             for (ledger, one) in std::mem::take(&mut state.absent).into_values() {
-                all.of_cache(&ledger).add(one.kind, &one.cell, one.stamp);
+                all.of_cache(&ledger).add(one.kind, &one.version, one.stamp);
             }
             // A local cache that the loader has built and dropped will not change any more.
             all.caches.retain(|cache| !cache.ledger.is_closed() || !cache.all().all(Dependency::holds));
             for cache in &mut all.caches {
                 cache.compact();
-                cache.cells.shrink_to_fit();
+                cache.tag_versions.shrink_to_fit();
             }
             state.sealed = Some(Arc::new(all));
         }
@@ -53,7 +53,7 @@ impl Reads {
 
     /// Tracks a key that had no value at `stamp`.
     pub(crate) fn note_absent(&self, ledger: &Arc<Ledger>, key: &str, stamp: u64) {
-        let one = Dependency { kind: Kind::Key, cell: ledger.cell(Kind::Key, key), stamp };
+        let one = Dependency { kind: Kind::Key, version: ledger.version(Kind::Key, key), stamp };
         let State { open: Some(all), absent, .. } = &mut *self.0.lock() else { return };
         all.of_cache(ledger).add_flush(stamp);
         absent.entry((Arc::as_ptr(ledger).addr(), key.to_owned())).or_insert((Arc::clone(ledger), one));

@@ -1,7 +1,7 @@
 //! The longest tags that a cache accepts, and how many of them.
 
 use super::forms::has_escapes;
-use super::{Cells, DB_PREFIX};
+use super::{DB_PREFIX, TagVersions};
 use crate::error::{Error, ErrorKind, preview};
 use crate::key::{is_within, spelling, zones};
 
@@ -56,20 +56,20 @@ pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
 
 /// Returns an error if an entry has more than [`MAX_TAGS`] tags.
 #[inline]
-pub(crate) fn check_count(cells: &Cells) -> Result<(), Error> {
-    if cells.tag_count() <= MAX_TAGS { Ok(()) } else { check_many(cells) }
+pub(crate) fn check_count(tag_versions: &TagVersions) -> Result<(), Error> {
+    if tag_versions.tag_count() <= MAX_TAGS { Ok(()) } else { check_many(tag_versions) }
 }
 
 #[cold]
-fn check_many(cells: &Cells) -> Result<(), Error> {
-    if counted(cells.tag_names()) <= MAX_TAGS {
+fn check_many(tag_versions: &TagVersions) -> Result<(), Error> {
+    if counted(tag_versions.tag_names()) <= MAX_TAGS {
         return Ok(());
     }
     Err(Error::new(
         ErrorKind::TooManyTags,
         format!(
             "the entry has {} tags, but at most {MAX_TAGS} are allowed; replace several of them by one common tag",
-            cells.given_tag_names().count()
+            tag_versions.given_tag_names().count()
         ),
     ))
 }

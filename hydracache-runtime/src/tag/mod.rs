@@ -1,22 +1,22 @@
 //! Tags (cache dependencies): invalidate many entries at once, in constant time.
 
-mod cell;
 pub(crate) mod forms;
 mod limit;
 mod list;
 mod set;
 mod table;
+mod version;
 
 use std::fmt;
 
 use smol_str::SmolStr;
 
-pub(crate) use cell::{Cells, TagCell};
 pub use limit::{MAX_TAG_BYTES, MAX_TAGS};
 pub(crate) use limit::{check_count, check_text, counted, in_db};
 pub use list::TagList;
 pub use set::TagSet;
 pub(crate) use table::TagTable;
+pub(crate) use version::{TagVersion, TagVersions};
 
 use crate::key::zones::without_zones;
 use crate::key::{KeyBuf, KeySegment, spelling};

@@ -96,5 +96,5 @@ notice! {
     a_version_that_is_raised_only_before_a_remove_is_noticed: VersionRaisedOnlyBefore, write(Upset::Remove);
     a_version_that_is_raised_only_after_a_put_is_noticed: VersionRaisedOnlyAfter, tell;
     a_hot_cache_without_the_comparison_of_stamps_is_noticed: NoStampCheck, write(Upset::Tag);
-    a_hot_cache_that_checks_too_early_is_noticed: MarkedBeforeCell, write(Upset::Tag);
+    a_hot_cache_that_checks_too_early_is_noticed: MarkedBeforeVersion, write(Upset::Tag);
 }

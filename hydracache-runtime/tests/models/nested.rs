@@ -91,5 +91,5 @@ notice! {
     a_stamp_that_is_taken_too_late_is_noticed: StampAfterLook, race(&[0, 0], CacheOptions::new, remove);
     a_cache_that_is_not_told_is_noticed: OtherCachesNotTold, race(&[0, 1], CacheOptions::new, tag);
     a_careless_waiter_is_noticed: WaiterIgnoresDependencies, race(&[0, 0], CacheOptions::new, remove);
-    a_number_that_is_taken_too_early_is_noticed: NumberBeforeCell, race(&[0, 0], repeated, tag);
+    a_number_that_is_taken_too_early_is_noticed: NumberBeforeVersion, race(&[0, 0], repeated, tag);
 }

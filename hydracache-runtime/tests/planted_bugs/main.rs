@@ -69,7 +69,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::MarkersAfterLoad
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
             // Threads rarely meet in the short windows of these bugs. Models detect them.
-            PlantedBug::MarkedBeforeCell
+            PlantedBug::MarkedBeforeVersion
             | PlantedBug::SilentRival
             | PlantedBug::RecordedBeforeChange
             | PlantedBug::StampAfterLook
@@ -77,7 +77,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::WaiterIgnoresDependencies
             | PlantedBug::FlightBeforeEnd
             | PlantedBug::ClaimAfterWrite
-            | PlantedBug::NumberBeforeCell
+            | PlantedBug::NumberBeforeVersion
             | PlantedBug::VersionRaisedOnlyBefore
             | PlantedBug::VersionRaisedOnlyAfter
             | PlantedBug::WatchedBeforeNoted => true,

@@ -83,7 +83,7 @@ fn a_read_without_the_comparison_of_stamps_serves_what_its_tag_invalidated() {
 }
 
 #[test]
-fn a_cell_born_without_memory_lets_a_late_tag_pass() {
+fn a_version_born_without_memory_lets_a_late_tag_pass() {
     must_go_red(PlantedBug::NoFloor, || {
         stale(async |cache| {
             let invalidate = async |function: &Function| {
@@ -95,7 +95,7 @@ fn a_cell_born_without_memory_lets_a_late_tag_pass() {
 }
 
 #[test]
-fn a_cell_born_without_memory_lets_a_late_tag_pass_that_others_pushed_out() {
+fn a_version_born_without_memory_lets_a_late_tag_pass_that_others_pushed_out() {
     must_go_red(PlantedBug::NoFloor, || {
         stale(async |cache| {
             let invalidate = async |function: &Function| {

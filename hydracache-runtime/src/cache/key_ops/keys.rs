@@ -19,7 +19,7 @@ impl KeyOps<'_> {
     fn writer(&self) -> Writer {
         match self.namespace {
             Namespace::None => Writer::Caller,
-            Namespace::Cell(_) => Writer::View,
+            Namespace::Version(_) => Writer::View,
             Namespace::Of(_) => Writer::Cache,
         }
     }

@@ -82,7 +82,7 @@ impl KeyOps<'_> {
         };
         let looked = look_up(self, key, Some(&policy));
         let background = || !request.in_place && Handle::try_current().is_ok();
-        let miss = || Miss::new(self, key, self.namespace_cell(), looked.absent_since());
+        let miss = || Miss::new(self, key, self.namespace_version(), looked.absent_since());
         let call = |miss| self.call(miss, format, request, &policy);
         Ok(ReadThrough(
             match decide(self, key, &looked, &format, Some(&policy), request.accepts, background) {

@@ -57,9 +57,9 @@ impl KeyOps<'_> {
 
     /// `key` is in its stored form.
     pub(super) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
-        let spec = self.engine.spec(options, self.namespace_cell(), self.version);
+        let spec = self.engine.spec(options, self.namespace_version(), self.version);
         let mut spec = spec.map_err(|error| error.about(key))?;
-        self.engine.take_zone_cell(key, &mut spec.cells);
+        self.engine.take_zone_version(key, &mut spec.tag_versions);
         Ok(spec)
     }
 
@@ -195,8 +195,12 @@ impl KeyOps<'_> {
         let (key, read_stamp) = self.engine.check_token(token)?;
         let options = CacheOptions::new().tags(found.tags.iter().map(String::as_str));
         let mut spec = self.spec(key.as_str(), &options)?;
-        spec.dependencies =
-            self.engine.dependencies_by_name(&found.inner, key.as_str(), &spec.cells, read_stamp.stamp);
+        spec.dependencies = self.engine.dependencies_by_name(
+            &found.inner,
+            key.as_str(),
+            &spec.tag_versions,
+            read_stamp.stamp,
+        );
         found.limit(&mut spec);
         if frame::is_tracked() {
             self.engine.note_key(read_stamp.stamp, key.as_str(), None);

@@ -19,7 +19,7 @@ use crate::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyBuf;
 use crate::sync::Arc;
-use crate::tag::TagCell;
+use crate::tag::TagVersion;
 
 /// A view of a [`HydraCache`] with one value type. Each key is prefixed with a namespace.
 ///
@@ -53,7 +53,7 @@ struct ViewNamespace {
     /// As it was passed, not escaped.
     name: Box<str>,
     /// The version of the escaped name.
-    cell: Arc<TagCell>,
+    version: Arc<TagVersion>,
     /// The start of all keys: the escaped name and a colon.
     prefix: Box<str>,
 }
@@ -68,15 +68,15 @@ impl<T: MemoryValue> TypedCache<T> {
     pub(crate) fn new(cache: HydraCache, namespace: &str, format: ValueFormat<T>) -> Self {
         let mut prefix = KeyBuf::new();
         prefix.push_segment(namespace);
-        let cell = cache.engine.validity.namespace_cell(prefix.as_str());
+        let version = cache.engine.validity.namespace_version(prefix.as_str());
         prefix.push_raw(":");
-        let namespace = ViewNamespace { name: namespace.into(), cell, prefix: prefix.as_str().into() };
+        let namespace = ViewNamespace { name: namespace.into(), version, prefix: prefix.as_str().into() };
         Self { cache, format, namespace: Arc::new(namespace), query: None }
     }
 
     fn ops(&self) -> KeyOps<'_> {
         let counters = self.query.and_then(|at| Some(&self.cache.engine.queries().get(at.into())?.counters));
-        KeyOps { namespace: Namespace::Cell(&self.namespace.cell), counters, ..self.cache.ops() }
+        KeyOps { namespace: Namespace::Version(&self.namespace.version), counters, ..self.cache.ops() }
     }
 
     /// The hit path of the database crate: returns the value if it is fresh and accepted, and counts a hit.

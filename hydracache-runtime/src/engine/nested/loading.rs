@@ -33,7 +33,7 @@ impl Claim {
     pub(crate) fn note_miss(&self, parent: Option<&Arc<Self>>) {
         if let Some(stamp) = self.engine.begin_read() {
             self.engine.note_key(stamp, self.key.as_str(), None);
-            self.engine.note_cells(self.read_stamp.stamp, self.key.as_str(), &self.cells);
+            self.engine.note_versions(self.read_stamp.stamp, self.key.as_str(), &self.tag_versions);
         }
         if let Some(parent) = parent {
             self.recursions_in(Some(parent.recursions_in(None)));

@@ -9,7 +9,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
 use crate::nested::{Dependencies, Kind, Reads};
 use crate::sync::Arc;
-use crate::tag::Cells;
+use crate::tag::TagVersions;
 use crate::tier::{CopyUse, SeenMarkers};
 
 #[inline]
@@ -38,12 +38,12 @@ impl Engine {
     pub(crate) fn note_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
         let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
         let ledger = self.ledger();
-        let cell = || ledger.cell(Kind::Key, &without_version(key));
+        let version = || ledger.version(Kind::Key, &without_version(key));
         note(|all| {
             let here = all.of_cache(ledger);
             here.add_flush(stamp);
-            let Some(entry) = entry else { return here.add(Kind::Key, &cell(), stamp) };
-            here.add(Kind::Key, entry.key_cell(cell), stamp);
+            let Some(entry) = entry else { return here.add(Kind::Key, &version(), stamp) };
+            here.add(Kind::Key, entry.key_version(version), stamp);
             self.add_entry(all, entry);
         });
         self.record_nested_read(key);
@@ -69,7 +69,7 @@ impl Engine {
         let (ledger, name) = (self.ledger(), without_version(namespace));
         note(|all| {
             all.of_cache(ledger).add_flush(stamp);
-            all.of_cache(ledger).add(Kind::KeyFamily, &ledger.cell(Kind::KeyFamily, &name), stamp);
+            all.of_cache(ledger).add(Kind::KeyFamily, &ledger.version(Kind::KeyFamily, &name), stamp);
         });
     }
 
@@ -78,7 +78,7 @@ impl Engine {
     pub(crate) fn note_entry(&self, key: &str, entry: &Entry) {
         note(|all| {
             self.add_entry(all, entry);
-            all.is_incomplete |= self.is_in_doubt(key, &entry.cells);
+            all.is_incomplete |= self.is_in_doubt(key, &entry.tag_versions);
         });
     }
 
@@ -106,10 +106,10 @@ impl Engine {
     }
 
     /// Tracks the tags and the namespace of an already tracked key.
-    pub(crate) fn note_cells(&self, stamp: u64, key: &str, cells: &Cells) {
+    pub(crate) fn note_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
         note(|all| {
-            all.of_cache(self.ledger()).add_cells(cells, stamp);
-            all.is_incomplete |= self.is_in_doubt(key, cells);
+            all.of_cache(self.ledger()).add_versions(tag_versions, stamp);
+            all.is_incomplete |= self.is_in_doubt(key, tag_versions);
         });
     }
 
@@ -125,7 +125,7 @@ impl Engine {
     fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
         let ledger = self.ledger();
         let here = all.of_cache(ledger);
-        here.add_cells(&entry.cells, entry.stamp);
+        here.add_versions(&entry.tag_versions, entry.stamp);
         if let Some(near) = entry.near() {
             here.add_copy(near);
         }

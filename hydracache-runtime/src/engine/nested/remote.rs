@@ -15,7 +15,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{in_all_versions, without_version};
 use crate::nested::{Dependencies, Kind, Name, Reads};
 use crate::sync::Arc;
-use crate::tag::Cells;
+use crate::tag::TagVersions;
 use crate::time::clock::Tick;
 
 /// What the owner of a key sends with a value, in postcard. The default allows no copy.
@@ -41,11 +41,11 @@ impl Engine {
         &self,
         names: &[Name],
         key: &str,
-        cells: &Cells,
+        tag_versions: &TagVersions,
         stamp: u64,
     ) -> Option<Arc<Dependencies>> {
         let mut reads = None;
-        for name in of_others(names, key, cells) {
+        for name in of_others(names, key, tag_versions) {
             self.add_name(reads.get_or_insert_with(|| Reads::new(self.ledger())), name, stamp);
         }
         reads.map(|reads| reads.seal())
@@ -53,26 +53,26 @@ impl Engine {
 
     fn add_name(&self, reads: &Reads, Name { kind, text }: &Name, stamp: u64) {
         let ledger = self.ledger();
-        let add = |cell| _ = reads.note(|all| all.of_cache(ledger).add(*kind, &cell, stamp));
+        let add = |version| _ = reads.note(|all| all.of_cache(ledger).add(*kind, &version, stamp));
         match kind {
-            Kind::Tag => add(self.validity.tag_cell(text)),
+            Kind::Tag => add(self.validity.tag_version(text)),
             Kind::AnyTag => add(Arc::clone(&self.validity.any_tag)),
             Kind::Namespace => {
                 let all = in_all_versions(&without_version(text)).chain([text.clone()]).collect::<Vec<_>>();
                 for namespace in &all {
-                    add(self.validity.namespace_cell(namespace));
+                    add(self.validity.namespace_version(namespace));
                 }
             }
-            _ => add(ledger.cell(*kind, text)),
+            _ => add(ledger.version(*kind, text)),
         }
     }
 }
 
 impl Claim {
-    /// Tracks what the loader in another process has read. `cells` are those of the entry.
-    pub(crate) fn add_names(&self, names: &[Name], cells: &Cells) {
+    /// Tracks what the loader in another process has read. `tag_versions` are those of the entry.
+    pub(crate) fn add_names(&self, names: &[Name], tag_versions: &TagVersions) {
         if !self.settings.independent && !planted(PlantedBug::CopyWithoutDependencies) {
-            for name in of_others(names, self.key.as_str(), cells) {
+            for name in of_others(names, self.key.as_str(), tag_versions) {
                 self.engine.add_name(self.reads(), name, self.read_stamp.stamp);
             }
         }
@@ -80,11 +80,11 @@ impl Claim {
 
     /// As [`add_names`](Self::add_names), with what the owner has sent. Returns how long its value lives, if
     /// that depends on others. Earlier releases send nothing.
-    pub(crate) fn add_sent(&self, sent: &[u8], cells: &Cells) -> Option<Duration> {
+    pub(crate) fn add_sent(&self, sent: &[u8], tag_versions: &TagVersions) -> Option<Duration> {
         let Sent { names, left } =
             (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;
         match names {
-            Some(names) => self.add_names(&names, cells),
+            Some(names) => self.add_names(&names, tag_versions),
             None => _ = self.reads().note(|all| all.is_incomplete = true),
         }
         left.filter(|_| self.has_read())
@@ -92,11 +92,12 @@ impl Claim {
 }
 
 /// The names whose changes do not reach the entry of `key` anyway.
-fn of_others<'a>(names: &'a [Name], key: &str, cells: &Cells) -> impl Iterator<Item = &'a Name> {
-    let own_tags: HashSet<_> = if names.is_empty() { HashSet::new() } else { cells.tag_names().collect() };
+fn of_others<'a>(names: &'a [Name], key: &str, tag_versions: &TagVersions) -> impl Iterator<Item = &'a Name> {
+    let own_tags: HashSet<_> =
+        if names.is_empty() { HashSet::new() } else { tag_versions.tag_names().collect() };
     names.iter().filter(move |Name { kind, text }| match kind {
         Kind::Flush => false,
-        Kind::Namespace => text != cells.namespace_name(),
+        Kind::Namespace => text != tag_versions.namespace_name(),
         Kind::Tag => !own_tags.contains(text.as_str()),
         Kind::Key => *text != without_version(key),
         _ => true,

@@ -20,7 +20,7 @@ use crate::functions::call_site::CallSite;
 use crate::functions::config::HydraCacheConfig;
 use crate::functions::function_state::FunctionState;
 use crate::functions::submitted::{self, position_of};
-use crate::tag::TagCell;
+use crate::tag::TagVersion;
 
 pub use builder::RuntimeBuilder;
 use builder::listed;
@@ -64,15 +64,15 @@ struct Inner {
 impl FunctionState {
     /// The version of the function's namespace in the cache that a call uses. That of its own cache is kept, so
     /// that a miss does not search for it.
-    pub(crate) fn namespace(&self, engine: &Arc<Engine>, site: &CallSite) -> Arc<TagCell> {
+    pub(crate) fn namespace(&self, engine: &Arc<Engine>, site: &CallSite) -> Arc<TagVersion> {
         let is_own = self.cache.as_ref().is_some_and(|own| Arc::ptr_eq(&own.engine, engine));
-        if let Some(cell) = self.namespace.get().filter(|_| is_own) {
-            return Arc::clone(cell);
+        if let Some(version) = self.namespace.get().filter(|_| is_own) {
+            return Arc::clone(version);
         }
         // Searched before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
         // `std`.
-        let cell = engine.validity.namespace_cell(site.escaped_namespace());
-        if is_own { Arc::clone(self.namespace.get_or_init(|| cell)) } else { cell }
+        let version = engine.validity.namespace_version(site.escaped_namespace());
+        if is_own { Arc::clone(self.namespace.get_or_init(|| version)) } else { version }
     }
 
     /// The load policy of the function: that of the configuration, or else that of the attribute.

@@ -115,8 +115,10 @@ impl Answer {
     }
 
     fn is_accepted(&self, suspect: &Suspect) -> bool {
-        let is_protected =
-            || self.entry.cells.tag_count() > 0 || self.function.is_some_and(Function::is_named_by_a_write);
+        let is_protected = || {
+            self.entry.tag_versions.tag_count() > 0
+                || self.function.is_some_and(Function::is_named_by_a_write)
+        };
         match self.auditor().settings.max_age {
             Some(limit) => suspect.noticed.since(self.entry.created) <= limit,
             None if self.entry.fresh_until() == crate::time::clock::Tick::NEVER => false,
@@ -218,7 +220,7 @@ impl Answer {
             (None, None) => format!("call `invalidate_key({key:?})` after the write"),
         };
         let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
-        let tags = self.entry.cells.tag_names().filter_map(|tag| tag.strip_prefix(&prefix));
+        let tags = self.entry.tag_versions.tag_names().filter_map(|tag| tag.strip_prefix(&prefix));
         let tags: Vec<_> =
             tags.filter(|tag| !tag.starts_with("%list:")).map(|tag| format!("`{tag}`")).collect();
         if tags.is_empty() {

@@ -21,7 +21,7 @@ use crate::entry::value::MemoryValue;
 use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
 use crate::sync::Arc;
-use crate::tag::{Cells, Tag};
+use crate::tag::{Tag, TagVersions};
 use crate::time::clock::{Tick, nanos};
 
 /// A call waits for at most this many loads that return nothing for it. Otherwise the callers of a source
@@ -69,11 +69,11 @@ impl<T: MemoryValue, E> Call<T, E> {
         mut request: Request<T, E>,
     ) -> Result<Self, Box<(Missing, Error)>> {
         let Miss { missing, namespace, arrival, mut extras } = miss;
-        let (engine, mut cells) = (&missing.engine, Cells::new(namespace));
-        engine.take_zone_cell(missing.key.as_str(), &mut cells);
-        let mut tagged = engine.validity.take_cells(&mut cells, &options.tags);
+        let (engine, mut tag_versions) = (&missing.engine, TagVersions::new(namespace));
+        engine.take_zone_version(missing.key.as_str(), &mut tag_versions);
+        let mut tagged = engine.validity.take_versions(&mut tag_versions, &options.tags);
         if !tags.is_empty() {
-            tagged = tagged.and_then(|()| engine.validity.take_cells(&mut cells, tags));
+            tagged = tagged.and_then(|()| engine.validity.take_versions(&mut tag_versions, tags));
         }
         let settings =
             match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
@@ -84,7 +84,8 @@ impl<T: MemoryValue, E> Call<T, E> {
         let asks_owner =
             at_owner.map(|call| call.timeout = Duration::from_nanos(policy.wait_timeout)).is_some();
         let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
-        let own = Claim::new::<T>(missing, cells, settings, policy, asks_owner, (parent.as_ref(), write));
+        let own =
+            Claim::new::<T>(missing, tag_versions, settings, policy, asks_owner, (parent.as_ref(), write));
         own.note_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {

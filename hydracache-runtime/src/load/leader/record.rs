@@ -87,8 +87,11 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     pub(in crate::load) fn record_of_value(&self, value: T, found: Found) -> (Record, Source) {
         let claim: &Arc<Claim> = &self.claim;
         let (engine, now) = (&claim.engine, claim.engine.now());
-        let mut spec =
-            EntrySpec { cells: claim.cells.clone(), settings: claim.settings, ..EntrySpec::default() };
+        let mut spec = EntrySpec {
+            tag_versions: claim.tag_versions.clone(),
+            settings: claim.settings,
+            ..EntrySpec::default()
+        };
         let overrides = self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(&value)));
         let lacks_tags = overrides.as_ref().is_some_and(|overrides| overrides.lacks_tags);
         let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(engine, &mut spec));
@@ -128,8 +131,10 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let is_cached = error.is_some() && settings.errors.is_some() && (is_answer || !has_fallback());
         let settings =
             if let Outcome::Absent = outcome { settings.after_absence() } else { settings.after_failure() };
-        let ((copy_use, markers), cells) = (self.tier_write.of_copy(false), self.claim.cells.clone());
-        let spec = EntrySpec { cells, settings, copy_use, markers, dependencies: self.claim.dependencies() };
+        let ((copy_use, markers), tag_versions) =
+            (self.tier_write.of_copy(false), self.claim.tag_versions.clone());
+        let spec =
+            EntrySpec { tag_versions, settings, copy_use, markers, dependencies: self.claim.dependencies() };
         let lacks_tags = self.request.has_tags_of_value();
         let (entry, place) =
             match entry_without_value(engine, (key.as_str(), *read_stamp), spec, error, lacks_tags) {
@@ -153,24 +158,25 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     /// Limits an entry by where its value is from.
     #[inline]
     fn limit(&self, spec: &mut EntrySpec, found: Found, now: Tick) -> Source {
-        let Claim { engine, counters, cells, read_stamp, .. } = &**self.claim;
+        let Claim { engine, counters, tag_versions, read_stamp, .. } = &**self.claim;
         match found {
             Found::Nowhere => {
                 let took = now.nanos_since(read_stamp.at);
                 engine.load_times(counters.as_ref()).add(took);
                 engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
                 (spec.copy_use, spec.markers) =
-                    self.tier_write.of_copy(spec.cells.tag_count() > cells.tag_count());
+                    self.tier_write.of_copy(spec.tag_versions.tag_count() > tag_versions.tag_count());
                 Source::Loaded
             }
             Found::InTier(found) => {
-                self.claim.add_names(&found.inner, &spec.cells);
+                self.claim.add_names(&found.inner, &spec.tag_versions);
                 found.limit(spec);
                 Source::Tier
             }
             Found::AtOwner(sent) => {
                 let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
-                let left = own.into_iter().chain(self.claim.add_sent(sent.dependencies(), &spec.cells)).min();
+                let left =
+                    own.into_iter().chain(self.claim.add_sent(sent.dependencies(), &spec.tag_versions)).min();
                 let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
                 spec.settings.ttl =
                     Some(left.min(engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
@@ -187,7 +193,9 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         match wanted {
             _ if self.is_private(entry) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Waiters,
-            Ok(true) if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.cells) => {
+            Ok(true)
+                if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.tag_versions) =>
+            {
                 Place::Tier
             }
             Ok(true) => Place::Memory,

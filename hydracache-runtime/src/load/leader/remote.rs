@@ -71,7 +71,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 value = decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok();
                 value.is_some()
             };
-            let tags: Vec<&str> = claim.cells.tag_names().collect();
+            let tags: Vec<&str> = claim.tag_versions.tag_names().collect();
             let lookup = TierLookup {
                 key: claim.key.as_str(),
                 fingerprint,

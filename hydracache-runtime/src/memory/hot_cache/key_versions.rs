@@ -13,14 +13,14 @@
 //! An odd version means that a write is in progress.
 
 use super::Noted;
-use super::slot::CELL_BITS;
+use super::slot::INDEX_BITS;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::sync::{AtomicU64, Ordering, shards};
 
 /// The number of versions. A multiple of the shards of the flight table, so that keys with the same version
 /// have the same lock: otherwise two writes could be in progress, and the version would be even.
-const VERSIONS: usize = shards(1 << CELL_BITS);
+const VERSIONS: usize = shards(1 << INDEX_BITS);
 
 #[derive(Debug)]
 pub(crate) struct KeyVersions(Box<[AtomicU64; VERSIONS]>);
@@ -40,19 +40,19 @@ impl KeyVersions {
     ///
     /// `Acquire`: a reader that sees the version from after a write also sees the write.
     #[inline]
-    pub(super) fn load(&self, cell: u16) -> u64 {
-        self.0[usize::from(cell) % VERSIONS].load(Ordering::Acquire)
+    pub(super) fn load(&self, index: u16) -> u64 {
+        self.0[usize::from(index) % VERSIONS].load(Ordering::Acquire)
     }
 
     #[inline]
     pub(crate) fn note(&self, key: KeyRef<'_>) -> Noted {
-        let cell = cell_of(key);
-        Noted { cell, version: self.load(cell) }
+        let index = index_of(key);
+        Noted { index, version: self.load(index) }
     }
 
     /// Begins a write of `key`. It lasts until the guard is dropped, even by a panic.
     pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
-        let version = &self.0[usize::from(cell_of(key)) % VERSIONS];
+        let version = &self.0[usize::from(index_of(key)) % VERSIONS];
         let by = steps(PlantedBug::VersionRaisedOnlyAfter, PlantedBug::VersionRaisedOnlyBefore);
         version.fetch_add(by, Ordering::AcqRel);
         Changing(version)
@@ -60,12 +60,12 @@ impl KeyVersions {
 
     #[inline]
     pub(crate) fn is_unchanged(&self, noted: Noted) -> bool {
-        self.load(noted.cell) == noted.version
+        self.load(noted.index) == noted.version
     }
 
     /// Bumps the version of a key without a write. It needs no lock.
     pub(crate) fn change(&self, key: KeyRef<'_>) {
-        self.0[usize::from(cell_of(key)) % VERSIONS].fetch_add(2, Ordering::AcqRel);
+        self.0[usize::from(index_of(key)) % VERSIONS].fetch_add(2, Ordering::AcqRel);
     }
 
     /// Bumps all versions. No write is in progress afterwards that was not before.
@@ -96,7 +96,7 @@ fn steps(without_this: PlantedBug, without_the_other: PlantedBug) -> u64 {
 /// The lock of a key is chosen by the same bits of its hash, see `Flights::shard`.
 #[inline]
 #[allow(clippy::cast_possible_truncation, reason = "the remainder is below 1,024")]
-fn cell_of(key: KeyRef<'_>) -> u16 {
+fn index_of(key: KeyRef<'_>) -> u16 {
     ((key.hash() >> 32) as usize % VERSIONS) as u16
 }
 

@@ -88,7 +88,7 @@ pub(crate) struct KeySpace(u32);
 /// The version of a key, read before the store lookup.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Noted {
-    cell: u16,
+    index: u16,
     version: u64,
 }
 
@@ -126,7 +126,7 @@ impl Memory {
     ) -> Option<FoundInHotCache<'f>> {
         let room = &self.rooms[quota as usize];
         let slot = hot_cache.find(room, space, key)?;
-        if let Some(entry) = slot.entry(|cell| self.versions.load(cell))
+        if let Some(entry) = slot.entry(|index| self.versions.load(index))
             && validity.is_valid(entry)
             && hot_cache.may_use(slot, room)
         {

@@ -10,12 +10,12 @@ use crate::sync::Arc;
 /// After this many hits, a call asks the store, so that the eviction policy knows that the entry is popular.
 pub(super) const HITS: u8 = 32;
 
-/// The bits of `cell` that name a version. The others count the rounds of [`HITS`] hits that are not reported
+/// The bits of `index` that name a version. The others count the rounds of [`HITS`] hits that are not reported
 /// to the entry yet.
-pub(super) const CELL_BITS: u32 = 10;
+pub(super) const INDEX_BITS: u32 = 10;
 
 /// The most rounds that are not reported.
-const MAX_ROUNDS: u16 = u16::MAX >> CELL_BITS;
+const MAX_ROUNDS: u16 = u16::MAX >> INDEX_BITS;
 
 /// A slot reports its hits once they exceed a 64th of those that the entry has counted. So threads that share
 /// an entry rarely write to its counter.
@@ -29,8 +29,8 @@ const RECENT: u8 = 0x80;
 #[repr(align(64))]
 pub(super) struct Slot {
     space: KeySpace,
-    /// Which version belongs to the key. See also [`CELL_BITS`].
-    cell: Cell<u16>,
+    /// Which version belongs to the key. See also [`INDEX_BITS`].
+    index: Cell<u16>,
     /// How many hits remain until a call asks the store. Also contains [`RECENT`].
     left: Cell<u8>,
     /// A part of the hash of the last other key that wanted the slot.
@@ -46,7 +46,7 @@ impl Slot {
     pub(super) fn empty() -> Self {
         Self {
             space: KeySpace::NONE,
-            cell: Cell::new(0),
+            index: Cell::new(0),
             left: Cell::new(0),
             rival: 0,
             head: KeyHead::EMPTY,
@@ -62,10 +62,10 @@ impl Slot {
     }
 
     /// The entry, if its key was not written since. `version` returns the current version at an index, and
-    /// ignores the bits after [`CELL_BITS`].
+    /// ignores the bits after [`INDEX_BITS`].
     #[inline]
     pub(super) fn entry(&self, version: impl FnOnce(u16) -> u64) -> Option<&Arc<Entry>> {
-        self.entry.as_ref().filter(|_| self.version == version(self.cell.get()))
+        self.entry.as_ref().filter(|_| self.version == version(self.index.get()))
     }
 
     /// Whether a hit may use the slot without asking the store.
@@ -86,7 +86,7 @@ impl Slot {
         if self.rounds() < MAX_ROUNDS
             && self.entry.as_ref().is_some_and(|entry| unreported < entry.hits() / PART)
         {
-            self.cell.set(self.cell.get() + (1 << CELL_BITS));
+            self.index.set(self.index.get() + (1 << INDEX_BITS));
             self.left.set(HITS | RECENT);
         } else {
             self.restart();
@@ -99,12 +99,12 @@ impl Slot {
             let of_this_round = HITS - (self.left.get() & !RECENT);
             entry.note_hits(u32::from(HITS) * u32::from(self.rounds()) + u32::from(of_this_round));
         }
-        self.cell.set(self.cell.get() % (1 << CELL_BITS));
+        self.index.set(self.index.get() % (1 << INDEX_BITS));
         self.left.set(HITS | RECENT);
     }
 
     fn rounds(&self) -> u16 {
-        self.cell.get() >> CELL_BITS
+        self.index.get() >> INDEX_BITS
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -121,7 +121,7 @@ impl Slot {
     ) -> Option<Arc<Entry>> {
         self.restart();
         (self.space, self.head) = (space, head);
-        self.cell.set(noted.cell);
+        self.index.set(noted.index);
         self.version = noted.version;
         // The reference count is shared by all threads, so it is changed only if necessary.
         let is_same = self.entry.as_ref().is_some_and(|known| Arc::ptr_eq(known, entry));

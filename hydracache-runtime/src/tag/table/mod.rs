@@ -12,7 +12,7 @@ use std::hash::BuildHasher;
 use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 
-use super::TagCell;
+use super::TagVersion;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, Mutex, shards};
 
@@ -22,7 +22,7 @@ const SHARDS: usize = shards(32);
 const RING: usize = if cfg!(hydracache_shuttle) { 2 } else { 64 };
 
 /// A shard with fewer tags does not look for unused ones.
-const FEW_CELLS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
+const FEW_TAGS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
 /// Maps a tag or namespace to its shared version.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ pub(crate) struct TagTable {
 #[derive(Debug, Default)]
 struct Shard {
     /// With their hashes, so that the table grows without reading the tags.
-    cells: HashTable<(u64, Arc<TagCell>)>,
+    tag_versions: HashTable<(u64, Arc<TagVersion>)>,
     /// The number of tags after the last search for unused ones.
     in_use: usize,
     /// Hashes of absent tags with the number of their latest invalidation, the oldest first.
@@ -49,22 +49,22 @@ impl TagTable {
     }
 
     /// The version of `text`. Creates it if no entry or load uses it.
-    pub(crate) fn take(&self, text: &str) -> Arc<TagCell> {
+    pub(crate) fn take(&self, text: &str) -> Arc<TagVersion> {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
         shard.find(hash, text).cloned().unwrap_or_else(|| shard.insert(hash, text))
     }
 
     /// Invalidates everything that carries `text` and has a stamp below the result of `number`, see
-    /// [`TagCell::invalidate`]. Returns `false` if nothing carries it.
+    /// [`TagVersion::invalidate`]. Returns `false` if nothing carries it.
     pub(crate) fn invalidate(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
-        let Some(cell) = shard.find(hash, text) else {
+        let Some(version) = shard.find(hash, text) else {
             shard.remember(hash, number());
             return false;
         };
-        cell.invalidate(number);
+        version.invalidate(number);
         true
     }
 
@@ -73,7 +73,11 @@ impl TagTable {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
         let seq = number();
-        shard.find(hash, text).map(|cell| cell.raise(seq)).ok_or_else(|| shard.remember(hash, seq)).is_ok()
+        shard
+            .find(hash, text)
+            .map(|version| version.raise(seq))
+            .ok_or_else(|| shard.remember(hash, seq))
+            .is_ok()
     }
 
     /// Bumps the versions of covered tags, and of all tags created later. O(tags).
@@ -81,25 +85,26 @@ impl TagTable {
         for mut shard in self.shards.iter().map(Mutex::lock) {
             shard.floor = number();
             shard
-                .cells
+                .tag_versions
                 .iter()
-                .filter(|(_, cell)| covers(cell.text()))
-                .for_each(|(_, cell)| cell.raise(shard.floor));
+                .filter(|(_, version)| covers(version.text()))
+                .for_each(|(_, version)| version.raise(shard.floor));
         }
     }
 
     /// Drops a reference to a version, and removes the version if only the table has another one.
     #[inline]
-    pub(crate) fn give_back(&self, cell: Arc<TagCell>) {
-        if Arc::strong_count(&cell) > 2 {
+    pub(crate) fn give_back(&self, version: Arc<TagVersion>) {
+        if Arc::strong_count(&version) > 2 {
             return;
         }
-        let mut shard = self.shard(cell.hash()).lock();
-        if Arc::strong_count(&cell) == 2
-            && let Ok(found) = shard.cells.find_entry(cell.hash(), |(_, known)| Arc::ptr_eq(known, &cell))
+        let mut shard = self.shard(version.hash()).lock();
+        if Arc::strong_count(&version) == 2
+            && let Ok(found) =
+                shard.tag_versions.find_entry(version.hash(), |(_, known)| Arc::ptr_eq(known, &version))
         {
             found.remove();
-            shard.remember(cell.hash(), cell.last_invalidated());
+            shard.remember(version.hash(), version.last_invalidated());
         }
     }
 
@@ -115,7 +120,7 @@ impl TagTable {
 
     /// The number of tags.
     pub(crate) fn len(&self) -> usize {
-        self.shards.iter().map(|shard| shard.lock().cells.len()).sum()
+        self.shards.iter().map(|shard| shard.lock().tag_versions.len()).sum()
     }
 
     fn shard(&self, hash: u64) -> &Mutex<Shard> {
@@ -126,18 +131,20 @@ impl TagTable {
 
 impl Shard {
     #[inline]
-    fn find(&self, hash: u64, text: &str) -> Option<&Arc<TagCell>> {
-        self.cells.find(hash, |(known, cell)| *known == hash && cell.text() == text).map(|(_, cell)| cell)
+    fn find(&self, hash: u64, text: &str) -> Option<&Arc<TagVersion>> {
+        self.tag_versions
+            .find(hash, |(known, version)| *known == hash && version.text() == text)
+            .map(|(_, version)| version)
     }
 
-    fn insert(&mut self, hash: u64, text: &str) -> Arc<TagCell> {
+    fn insert(&mut self, hash: u64, text: &str) -> Arc<TagVersion> {
         // Evicted entries release their tags, so a full cache rarely gets here.
-        if self.cells.len() >= (2 * self.in_use).max(FEW_CELLS) {
+        if self.tag_versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
             self.remove_unused();
         }
-        let cell = Arc::new(TagCell::new(text, hash, self.known_invalidation(hash)));
-        self.cells.insert_unique(hash, (hash, Arc::clone(&cell)), |(hash, _)| *hash);
-        cell
+        let version = Arc::new(TagVersion::new(text, hash, self.known_invalidation(hash)));
+        self.tag_versions.insert_unique(hash, (hash, Arc::clone(&version)), |(hash, _)| *hash);
+        version
     }
 
     /// The version at which a new tag starts: it was not invalidated after it.
@@ -172,12 +179,12 @@ impl Shard {
     /// another reference.
     #[cold]
     fn remove_unused(&mut self) {
-        let mut cells = std::mem::take(&mut self.cells);
-        for (hash, cell) in cells.extract_if(|(_, cell)| Arc::strong_count(cell) == 1) {
-            self.remember(hash, cell.last_invalidated());
+        let mut tag_versions = std::mem::take(&mut self.tag_versions);
+        for (hash, version) in tag_versions.extract_if(|(_, version)| Arc::strong_count(version) == 1) {
+            self.remember(hash, version.last_invalidated());
         }
-        cells.shrink_to(4 * cells.len() + FEW_CELLS, |(hash, _)| *hash);
-        (self.in_use, self.cells) = (cells.len(), cells);
+        tag_versions.shrink_to(4 * tag_versions.len() + FEW_TAGS, |(hash, _)| *hash);
+        (self.in_use, self.tag_versions) = (tag_versions.len(), tag_versions);
     }
 }
 
@@ -189,19 +196,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_invalidation_of_a_removed_cell_is_remembered() {
+    fn the_last_invalidation_of_a_removed_version_is_remembered() {
         let table = TagTable::new();
-        let cell = table.take("users");
+        let version = table.take("users");
         table.invalidate("users", || 7);
-        assert_eq!(cell.last_invalidated(), 7);
-        drop(cell);
+        assert_eq!(version.last_invalidated(), 7);
+        drop(version);
         table.prune();
         assert_eq!(table.len(), 0);
         assert_eq!(table.take("users").last_invalidated(), 7);
     }
 
     #[test]
-    fn a_cell_leaves_with_its_last_user() {
+    fn a_version_leaves_with_its_last_user() {
         let table = TagTable::new();
         let [first, second] = [table.take("users"), table.take("users")];
         table.invalidate("users", || 7);
@@ -213,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn an_invalidation_of_an_absent_tag_applies_to_its_later_cell() {
+    fn an_invalidation_of_an_absent_tag_applies_to_its_later_version() {
         let table = TagTable::new();
         table.invalidate("late", || 3);
         assert_eq!(table.take("late").last_invalidated(), 3);
@@ -245,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn unused_cells_are_removed_as_new_ones_are_added() {
+    fn unused_versions_are_removed_as_new_ones_are_added() {
         let table = TagTable::new();
         let mut live = VecDeque::new();
         for n in 0..100_000 {
@@ -255,8 +262,8 @@ mod tests {
             }
         }
         assert!(table.len() < 3_000, "{} cells for 1,000 live tags", table.len());
-        for cell in &live {
-            assert!(Arc::ptr_eq(cell, &table.take(cell.text())), "{} was lost", cell.text());
+        for version in &live {
+            assert!(Arc::ptr_eq(version, &table.take(version.text())), "{} was lost", version.text());
         }
     }
 }

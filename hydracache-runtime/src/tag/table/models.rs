@@ -3,7 +3,7 @@
 use super::{RING, TagTable};
 use crate::fault_injection::PlantedBug;
 use crate::sync::{Arc, AtomicU64, Ordering};
-use crate::tag::TagCell;
+use crate::tag::TagVersion;
 use crate::testing::models::{explore, must_detect};
 
 /// The tag that all roles use.
@@ -22,18 +22,18 @@ type Role = fn(&World);
 
 impl World {
     /// Checks that the version reflects every invalidation that returned before it was requested.
-    fn check(&self, cell: impl FnOnce() -> Arc<TagCell>) -> Arc<TagCell> {
+    fn check(&self, version: impl FnOnce() -> Arc<TagVersion>) -> Arc<TagVersion> {
         let acknowledged = self.acknowledged.load(Ordering::SeqCst);
-        let cell = cell();
-        let known = cell.last_invalidated();
+        let version = version();
+        let known = version.last_invalidated();
         assert!(
             known >= acknowledged,
             "the cell knows invalidation {known}, but {acknowledged} has already returned"
         );
-        cell
+        version
     }
 
-    fn take(&self) -> Arc<TagCell> {
+    fn take(&self) -> Arc<TagVersion> {
         self.check(|| self.table.take(TAG))
     }
 
@@ -47,9 +47,9 @@ impl World {
         for shard in &self.table.shards {
             let shard = shard.lock();
             assert!(shard.ring.len() <= RING);
-            for (_, cell) in &shard.cells {
-                let found = shard.find(cell.hash(), cell.text());
-                assert!(found.is_some_and(|found| Arc::ptr_eq(found, cell)), "{}", cell.text());
+            for (_, version) in &shard.tag_versions {
+                let found = shard.find(version.hash(), version.text());
+                assert!(found.is_some_and(|found| Arc::ptr_eq(found, version)), "{}", version.text());
             }
         }
     }
@@ -65,8 +65,8 @@ fn invalidate(world: &World) {
 
 /// Uses the version as a load does, and checks it again later, as a read does.
 fn load_and_read(world: &World) {
-    let cell = world.take();
-    world.check(move || cell);
+    let version = world.take();
+    world.check(move || version);
 }
 
 /// Takes the version and drops it at once, twice.
@@ -120,26 +120,26 @@ fn race(roles: &'static [Role]) -> impl Fn() + Send + Sync + 'static {
 }
 
 #[test]
-fn a_removed_and_recreated_cell_knows_all_invalidations() {
+fn a_removed_and_recreated_version_knows_all_invalidations() {
     explore(race(&[invalidate, load_and_read, take_and_drop, prune]));
 }
 
 #[test]
-fn a_new_cell_knows_invalidations_that_left_the_ring() {
+fn a_new_version_knows_invalidations_that_left_the_ring() {
     explore(race(&[invalidate, take_and_drop, invalidate_absent_tags, prune]));
 }
 
 #[test]
-fn inserting_other_cells_loses_no_invalidation() {
+fn inserting_other_versions_loses_no_invalidation() {
     explore(race(&[invalidate, load_and_read, take_others, invalidate_absent_tags]));
 }
 
 #[test]
-fn a_recreated_cell_without_memory_is_detected() {
+fn a_recreated_version_without_memory_is_detected() {
     must_detect(PlantedBug::NoFloor, race(&[invalidate, load_and_read, take_and_drop, prune]));
 }
 
 #[test]
-fn a_new_cell_without_a_floor_is_detected() {
+fn a_new_version_without_a_floor_is_detected() {
     must_detect(PlantedBug::NoFloor, race(&[invalidate, take_and_drop, invalidate_absent_tags, prune]));
 }

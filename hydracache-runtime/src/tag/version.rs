@@ -14,13 +14,13 @@ use crate::sync::{Arc, AtomicU64, Ordering};
 ///
 /// All entries with the tag share it. An entry is valid while none of its tag versions exceeds its stamp.
 #[derive(Debug)]
-pub(crate) struct TagCell {
+pub(crate) struct TagVersion {
     text: SmolStr,
     hash: u64,
     last_invalidated: AtomicU64,
 }
 
-impl TagCell {
+impl TagVersion {
     pub(crate) fn new(text: &str, hash: u64, last_invalidated: u64) -> Self {
         Self { text: SmolStr::new(text), hash, last_invalidated: AtomicU64::new(last_invalidated) }
     }
@@ -50,7 +50,7 @@ impl TagCell {
     /// read one of them, and its own entry would count as newer than the invalidation.
     pub(crate) fn invalidate(&self, number: impl FnOnce() -> u64) {
         let before = self.last_invalidated();
-        if !planted(PlantedBug::NumberBeforeCell) {
+        if !planted(PlantedBug::NumberBeforeVersion) {
             self.last_invalidated.store(before.max(u64::MAX - 1), Ordering::Release);
         }
         self.last_invalidated.store(before.max(number()), Ordering::Release);
@@ -59,23 +59,23 @@ impl TagCell {
 
 /// The versions of an entry or a load: its tags and, if it has one, its namespace.
 #[derive(Debug, Default)]
-pub(crate) struct Cells {
-    tags: SmallVec<[Arc<TagCell>; 2]>,
-    namespace: Option<Arc<TagCell>>,
+pub(crate) struct TagVersions {
+    tags: SmallVec<[Arc<TagVersion>; 2]>,
+    namespace: Option<Arc<TagVersion>>,
 }
 
-impl Clone for Cells {
+impl Clone for TagVersions {
     /// Each miss calls it, and `SmallVec::clone` takes several times as long for few tags.
     #[inline]
     fn clone(&self) -> Self {
         let mut tags = SmallVec::new();
-        self.tags.iter().for_each(|cell| tags.push(Arc::clone(cell)));
+        self.tags.iter().for_each(|version| tags.push(Arc::clone(version)));
         Self { tags, namespace: self.namespace.clone() }
     }
 }
 
-impl Cells {
-    pub(crate) fn new(namespace: Option<Arc<TagCell>>) -> Self {
+impl TagVersions {
+    pub(crate) fn new(namespace: Option<Arc<TagVersion>>) -> Self {
         Self { tags: SmallVec::new(), namespace }
     }
 
@@ -84,32 +84,32 @@ impl Cells {
         self.namespace.is_some()
     }
 
-    /// Adds a tag, without duplicates. `cell` finds the version of a new one.
+    /// Adds a tag, without duplicates. `version` finds the version of a new one.
     #[inline]
-    pub(crate) fn add(&mut self, tag: &str, cell: impl FnOnce() -> Arc<TagCell>) {
+    pub(crate) fn add(&mut self, tag: &str, version: impl FnOnce() -> Arc<TagVersion>) {
         if !self.tag_names().any(|known| known == tag) {
-            self.tags.push(cell());
+            self.tags.push(version());
         }
     }
 
     /// Adds tag versions, without duplicates, in linear time.
-    pub(crate) fn add_many(&mut self, cells: impl Iterator<Item = Arc<TagCell>>) {
+    pub(crate) fn add_many(&mut self, tag_versions: impl Iterator<Item = Arc<TagVersion>>) {
         // A tag has one shared version as long as something holds it.
         let mut known: HashSet<_> = self.tags.iter().map(Arc::as_ptr).collect();
-        self.tags.extend(cells.filter(|cell| known.insert(Arc::as_ptr(cell))));
+        self.tags.extend(tag_versions.filter(|version| known.insert(Arc::as_ptr(version))));
     }
 
-    pub(crate) fn namespace(&self) -> Option<&Arc<TagCell>> {
+    pub(crate) fn namespace(&self) -> Option<&Arc<TagVersion>> {
         self.namespace.as_ref()
     }
 
-    pub(crate) fn tags(&self) -> &[Arc<TagCell>] {
+    pub(crate) fn tags(&self) -> &[Arc<TagVersion>] {
         &self.tags
     }
 
     /// Removes one tag.
     #[inline]
-    pub(crate) fn pop(&mut self) -> Option<Arc<TagCell>> {
+    pub(crate) fn pop(&mut self) -> Option<Arc<TagVersion>> {
         self.tags.pop()
     }
 
@@ -119,22 +119,22 @@ impl Cells {
         if planted(PlantedBug::NoStampCheck) {
             return true;
         }
-        self.namespace.as_ref().is_none_or(|cell| cell.last_invalidated() <= stamp)
-            && self.tags.iter().all(|cell| cell.last_invalidated() <= stamp)
+        self.namespace.as_ref().is_none_or(|version| version.last_invalidated() <= stamp)
+            && self.tags.iter().all(|version| version.last_invalidated() <= stamp)
     }
 
     /// Whether a tag was invalidated in this range of numbers. Only for [`PlantedBug::JoinerChecksArrival`].
     pub(crate) fn last_raised_within(&self, after: u64, until: u64) -> bool {
-        self.tags.iter().any(|cell| (after + 1..=until).contains(&cell.last_invalidated()))
+        self.tags.iter().any(|version| (after + 1..=until).contains(&version.last_invalidated()))
     }
 
     /// The name of the namespace; empty without one.
     pub(crate) fn namespace_name(&self) -> &str {
-        self.namespace.as_ref().map_or("", |cell| cell.text())
+        self.namespace.as_ref().map_or("", |version| version.text())
     }
 
     pub(crate) fn tag_names(&self) -> impl Iterator<Item = &str> {
-        self.tags.iter().map(|cell| cell.text())
+        self.tags.iter().map(|version| version.text())
     }
 
     /// The tags for people: without the plain form that follows a tag with escapes, and without that of time
