@@ -176,7 +176,7 @@ pub(super) fn offer<V: 'static>(
         located.engine.memory.offer_to_hot_cache(
             (located.space, Quota::Usual),
             written.compact(),
-            looked.noted,
+            looked.snapshot,
             entry,
         );
     }

@@ -13,7 +13,7 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef};
 use crate::load::{Bypass, Miss};
-use crate::memory::{KeySpace, Noted};
+use crate::memory::{KeySpace, VersionSnapshot};
 use crate::sync::{Arc, PlainMutex};
 
 /// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
@@ -127,7 +127,7 @@ pub(super) fn missed(
     function: &Located<'_>,
     key: KeyRef<'_>,
     written: &KeyBuf,
-    absent_since: Option<Noted>,
+    absent_since: Option<VersionSnapshot>,
 ) -> Miss {
     let namespace = function.state.namespace(function.engine, function.site);
     let mut miss = Miss::new(&function.ops(), key, Some(namespace), absent_since);

@@ -150,7 +150,7 @@ impl Asked {
         let by_peer_of =
             with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref().filter(|_| is_peer)?.engine)));
         Self {
-            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.ledger())).or(around),
+            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table())).or(around),
             by_peer_of,
             is_for_peer: is_peer,
         }

@@ -28,7 +28,8 @@ impl Engine {
     /// Whether a call could still get this answer.
     pub(crate) fn is_served(&self, Suspect { key, entry, is_from_elsewhere, .. }: &Suspect) -> bool {
         if *is_from_elsewhere {
-            let written = self.ledger().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
+            let written =
+                self.version_table().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
             return self.may_answer()
                 && entry.is_usable(self.now())
                 && self.validity.is_valid(entry)

@@ -15,7 +15,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
 use crate::key::StoreKey;
-use crate::memory::Noted;
+use crate::memory::VersionSnapshot;
 use crate::nested::{Reads, Recursions};
 use crate::sync::{Arc, AtomicBool, Ordering};
 use crate::tag::TagVersions;
@@ -30,7 +30,7 @@ pub(crate) struct Missing {
     pub(crate) key: StoreKey,
     /// The version of the key before a look-up that found nothing. While it is current, the store is not
     /// asked again.
-    pub(crate) absent_since: Option<Noted>,
+    pub(crate) absent_since: Option<VersionSnapshot>,
 }
 
 /// One run of a loader. A call that missed creates it, but it begins only if that call becomes the leader.
@@ -39,7 +39,7 @@ pub(crate) struct Claim {
     pub(crate) engine: Arc<Engine>,
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
-    pub(super) absent_since: Option<Noted>,
+    pub(super) absent_since: Option<VersionSnapshot>,
     /// The namespace and the tags that are known before the value.
     pub(crate) tag_versions: TagVersions,
     pub(crate) settings: EntrySettings,
@@ -134,7 +134,7 @@ impl Claim {
     /// Whether nothing was stored since the look-up found nothing. Call it under the lock of the key.
     #[inline]
     pub(super) fn is_still_absent(&self) -> bool {
-        self.absent_since.is_some_and(|noted| self.engine.memory.is_unchanged(noted))
+        self.absent_since.is_some_and(|snapshot| self.engine.memory.is_unchanged(snapshot))
     }
 
     /// The flight, for a caller that has joined the load.
@@ -154,7 +154,7 @@ impl Claim {
     /// Where the calls of the loader are tracked.
     #[inline]
     pub(super) fn reads(&self) -> &Arc<Reads> {
-        let home = self.engine.ledger();
+        let home = self.engine.version_table();
         self.reads.get_or_init(|| Reads::new(home))
     }
 

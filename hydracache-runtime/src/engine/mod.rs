@@ -80,7 +80,7 @@ use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::memory::Memory;
-use crate::nested::Ledger;
+use crate::nested::KeyVersionTable;
 use crate::observe::Recorder;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, Tick};
@@ -172,7 +172,7 @@ pub(crate) struct Engine {
     /// Set by the builder if the cache has a second tier.
     second_tier: OnceLock<Arc<SecondTier>>,
     /// Exists if the cache has nested calls, or gets values from other processes.
-    ledger: OnceLock<Arc<Ledger>>,
+    version_table: OnceLock<Arc<KeyVersionTable>>,
     pub(crate) invalidating: Arc<Invalidating>,
     /// Set by the builder or by the configuration. Contains `None` if the audit is off.
     auditor: OnceLock<Option<Box<Auditor>>>,
@@ -294,7 +294,7 @@ impl Engine {
 
     /// Makes the cache a node of a cluster that it has joined. The builder calls this once.
     pub(crate) fn enter_cluster(&self, session: Arc<Session>) {
-        self.ledger();
+        self.version_table();
         let _ = self.session.set(session);
     }
 
@@ -318,7 +318,7 @@ impl Engine {
             unsent: OnceLock::new(),
             session: OnceLock::new(),
             second_tier: OnceLock::new(),
-            ledger: OnceLock::new(),
+            version_table: OnceLock::new(),
             invalidating: Arc::default(),
             auditor: OnceLock::new(),
             recorder: OnceLock::new(),

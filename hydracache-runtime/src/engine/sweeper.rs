@@ -105,8 +105,8 @@ impl Engine {
         }
         let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
         self.validity.prune();
-        if let Some(ledger) = self.ledger.get() {
-            ledger.prune();
+        if let Some(version_table) = self.version_table.get() {
+            version_table.prune();
         }
         dropped.map_or_else(|panic| panic::resume_unwind(panic), |()| removed)
     }

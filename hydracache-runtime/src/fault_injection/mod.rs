@@ -57,7 +57,7 @@ crate::__planted_bugs! {
     NoEpochCheck,
     /// A call checks whether hits are watched before it reads the key version. It may then put the entry into
     /// the thread-local cache although a subscriber wants every hit.
-    WatchedBeforeNoted,
+    WatchedBeforeSnapshot,
     /// A call claims its key although a value was stored since its look-up.
     ClaimAfterWrite,
     /// A load asks whether it has a flight before it releases its claim. A caller that joins in between is

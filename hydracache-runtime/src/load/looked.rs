@@ -9,7 +9,7 @@ use crate::entry::{Entry, lingering};
 use crate::error::SharedError;
 use crate::event::{CacheEventKind, Watched};
 use crate::key::KeyRef;
-use crate::memory::{KeySpace, Noted, is_offer_due};
+use crate::memory::{KeySpace, VersionSnapshot, is_offer_due};
 use crate::sync::Arc;
 
 /// What the store holds for a call.
@@ -18,7 +18,7 @@ pub(crate) struct Looked {
     /// A valid entry that is young enough.
     pub(crate) found: Option<(Arc<Entry>, Decision)>,
     /// The version of the key before the store was asked.
-    pub(crate) noted: Noted,
+    pub(crate) snapshot: VersionSnapshot,
     pub(super) watched: Watched,
     /// The stamp of the read, if a loader tracks it.
     pub(crate) in_loader: Option<u64>,
@@ -27,8 +27,8 @@ pub(crate) struct Looked {
 impl Looked {
     /// See [`Missing::absent_since`](crate::engine::Missing::absent_since).
     #[inline]
-    pub(crate) fn absent_since(&self) -> Option<Noted> {
-        self.found.is_none().then_some(self.noted)
+    pub(crate) fn absent_since(&self) -> Option<VersionSnapshot> {
+        self.found.is_none().then_some(self.snapshot)
     }
 
     /// The entry of a hit, if the call should offer it to the thread-local cache.

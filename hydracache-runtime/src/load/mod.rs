@@ -69,9 +69,9 @@ pub(crate) use request::{Answer, Body, Failure, Miss, Request, Split};
 #[inline]
 pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Looked {
     let engine = ops.engine;
-    let early = planted(PlantedBug::WatchedBeforeNoted).then(|| engine.events().watched());
+    let early = planted(PlantedBug::WatchedBeforeSnapshot).then(|| engine.events().watched());
     // Read the key version first, so that a subscriber who cleared the thread-local caches is visible below.
-    let noted = engine.memory.note_version(key);
+    let snapshot = engine.memory.snapshot_version(key);
     let watched = early.unwrap_or_else(|| engine.events().watched());
     let in_loader = engine.begin_read();
     let found = match policy {
@@ -82,7 +82,7 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     if let (Some(stamp), Some((entry, _))) = (in_loader, &found) {
         ops.note_read(stamp, key, entry);
     }
-    Looked { found, noted, watched, in_loader }
+    Looked { found, snapshot, watched, in_loader }
 }
 
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is

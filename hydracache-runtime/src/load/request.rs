@@ -11,7 +11,7 @@ use crate::entry::Entry;
 use crate::entry::value::ValueFormat;
 use crate::error::Error;
 use crate::key::{KeyRef, StoreKey};
-use crate::memory::Noted;
+use crate::memory::VersionSnapshot;
 use crate::sync::Arc;
 use crate::tag::TagVersion;
 
@@ -47,7 +47,7 @@ impl Miss {
         ops: &KeyOps<'_>,
         key: KeyRef<'_>,
         namespace: Option<Arc<TagVersion>>,
-        absent_since: Option<Noted>,
+        absent_since: Option<VersionSnapshot>,
     ) -> Self {
         let (engine, counters) = (Arc::clone(ops.engine), ops.counters.cloned());
         let missing = Missing { engine, counters, key: key.to_owned(), absent_since };

@@ -10,8 +10,8 @@ use crate::memory::store::{Displaced, Store};
 use crate::sync::{Arc, Ordering};
 
 pub(crate) use hot_cache::{
-    FoundInHotCache, HiddenHotCache, HotCache, KeySpace, Noted, Quota, ThisThread, clear_hot_caches,
-    is_offer_due,
+    FoundInHotCache, HiddenHotCache, HotCache, KeySpace, Quota, ThisThread, VersionSnapshot,
+    clear_hot_caches, is_offer_due,
 };
 
 /// A store with its thread-local caches. Write only through this type and under the key's lock, so that they
@@ -46,14 +46,14 @@ impl Memory {
 
     /// Reads the version of a key. Call it before the store lookup.
     #[inline]
-    pub(crate) fn note_version(&self, key: KeyRef<'_>) -> Noted {
-        self.versions.note(key)
+    pub(crate) fn snapshot_version(&self, key: KeyRef<'_>) -> VersionSnapshot {
+        self.versions.snapshot(key)
     }
 
     /// Whether the key was not written since. Call it under the lock of the key.
     #[inline]
-    pub(crate) fn is_unchanged(&self, noted: Noted) -> bool {
-        self.versions.is_unchanged(noted)
+    pub(crate) fn is_unchanged(&self, snapshot: VersionSnapshot) -> bool {
+        self.versions.is_unchanged(snapshot)
     }
 
     #[inline]

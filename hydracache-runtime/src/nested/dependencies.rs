@@ -2,8 +2,8 @@
 
 use smallvec::SmallVec;
 
-use super::ledger::{Kind, Ledger, Name};
 use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
+use super::version_table::{KeyVersionTable, Kind, Name};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
 use crate::tier::Near;
@@ -35,7 +35,7 @@ pub(crate) struct Dependencies {
 }
 
 impl Dependencies {
-    pub(super) fn new(home: &Arc<Ledger>) -> Self {
+    pub(super) fn new(home: &Arc<KeyVersionTable>) -> Self {
         let caches = SmallVec::from_buf([OfCache::new(home)]);
         Self {
             caches,
@@ -52,32 +52,32 @@ impl Dependencies {
     }
 
     /// The other caches that were read.
-    pub(crate) fn others(&self) -> impl Iterator<Item = &Ledger> {
-        self.caches[1..].iter().map(|other| &*other.ledger)
+    pub(crate) fn others(&self) -> impl Iterator<Item = &KeyVersionTable> {
+        self.caches[1..].iter().map(|other| &*other.version_table)
     }
 
     #[inline]
-    pub(crate) fn of_cache(&mut self, ledger: &Arc<Ledger>) -> &mut OfCache {
-        match self.caches.iter().position(|known| Arc::ptr_eq(&known.ledger, ledger)) {
+    pub(crate) fn of_cache(&mut self, version_table: &Arc<KeyVersionTable>) -> &mut OfCache {
+        match self.caches.iter().position(|known| Arc::ptr_eq(&known.version_table, version_table)) {
             Some(at) => &mut self.caches[at],
-            None => self.add_cache(ledger),
+            None => self.add_cache(version_table),
         }
     }
 
     #[cold]
-    fn add_cache(&mut self, ledger: &Arc<Ledger>) -> &mut OfCache {
+    fn add_cache(&mut self, version_table: &Arc<KeyVersionTable>) -> &mut OfCache {
         self.is_incomplete |= self.caches.len() == MAX_CACHES;
         self.caches.truncate(MAX_CACHES - 1);
-        self.caches.push(OfCache::new(ledger));
+        self.caches.push(OfCache::new(version_table));
         self.caches.last_mut().expect("it was just added")
     }
 
     /// Adds the dependencies of a value that was read.
     pub(crate) fn add_all(&mut self, inner: &Self) {
         for theirs in &inner.caches {
-            self.of_cache(&theirs.ledger).add_all(theirs);
+            self.of_cache(&theirs.version_table).add_all(theirs);
         }
-        self.stale_end = self.stale_end.min(self.at_home(&inner.home().ledger, inner.stale_end));
+        self.stale_end = self.stale_end.min(self.at_home(&inner.home().version_table, inner.stale_end));
         self.is_incomplete |= inner.is_incomplete;
     }
 
@@ -88,13 +88,13 @@ impl Dependencies {
 
     /// Tracks when a value of that cache expires.
     #[inline]
-    pub(crate) fn add_end(&mut self, ledger: &Arc<Ledger>, end: Tick) {
-        self.first_end = self.first_end.min(self.at_home(ledger, end));
+    pub(crate) fn add_end(&mut self, version_table: &Arc<KeyVersionTable>, end: Tick) {
+        self.first_end = self.first_end.min(self.at_home(version_table, end));
     }
 
     /// Tracks that a stale value was read. Its successor will not invalidate the entry.
     pub(crate) fn add_stale(&mut self, is_expired_by_hand: bool) {
-        let end = self.home().ledger.now().plus(AFTER_STALE);
+        let end = self.home().version_table.now().plus(AFTER_STALE);
         self.least_end = Some(end);
         if is_expired_by_hand {
             self.stale_end = self.stale_end.min(end);
@@ -102,12 +102,12 @@ impl Dependencies {
     }
 
     #[inline]
-    fn at_home(&self, ledger: &Arc<Ledger>, time: Tick) -> Tick {
-        let home = &self.home().ledger;
-        if time == Tick::NEVER || Arc::ptr_eq(home, ledger) {
+    fn at_home(&self, version_table: &Arc<KeyVersionTable>, time: Tick) -> Tick {
+        let home = &self.home().version_table;
+        if time == Tick::NEVER || Arc::ptr_eq(home, version_table) {
             time
         } else {
-            home.now().plus(time.nanos_since(ledger.now()))
+            home.now().plus(time.nanos_since(version_table.now()))
         }
     }
 
@@ -122,7 +122,7 @@ impl Dependencies {
 
     /// Whether a value that was read has expired.
     pub(crate) fn has_expired_part(&self) -> bool {
-        self.first_end <= self.home().ledger.now()
+        self.first_end <= self.home().version_table.now()
     }
 
     /// Whether nothing was read.
@@ -164,15 +164,18 @@ impl Dependencies {
         !planted(PlantedBug::OutlastsInnerLease)
             && self.caches[1..]
                 .iter()
-                .any(|other| other.ledger.lease.is_some() || other.copies().next().is_some())
+                .any(|other| other.version_table.lease.is_some() || other.copies().next().is_some())
     }
 
     /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves
     /// only that the invalidations before it have arrived.
     pub(crate) fn hold_under_leases(&self) -> bool {
-        let may_answer = |other @ OfCache { ledger, .. }: &OfCache| {
-            ledger.lease.as_ref().is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
-                && other.copies().map(|near| near.end()).min().is_none_or(|end| ledger.now() < end)
+        let may_answer = |other @ OfCache { version_table, .. }: &OfCache| {
+            version_table
+                .lease
+                .as_ref()
+                .is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
+                && other.copies().map(|near| near.end()).min().is_none_or(|end| version_table.now() < end)
         };
         self.caches[1..].iter().all(may_answer) && self.hold()
     }

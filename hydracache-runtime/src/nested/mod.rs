@@ -1,7 +1,7 @@
 //! Nested calls: an entry depends on what its loader has read. `engine/nested` connects this to a cache.
 //!
 //! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. Tags and
-//! namespaces always have versions. A [`Ledger`] holds those of keys, once a loader has read the cache. Each
+//! namespaces always have versions. A [`KeyVersionTable`] holds those of keys, once a loader has read the cache. Each
 //! dependency has its own stamp, so they work between caches.
 //!
 //! 1. **A writer changes the cache, then takes a number and bumps the version.** A version does not point to
@@ -20,12 +20,12 @@
 //!    here.
 
 mod dependencies;
-mod ledger;
 mod of_cache;
 mod reads;
 mod recursion;
+mod version_table;
 
 pub(crate) use dependencies::Dependencies;
-pub(crate) use ledger::{Dependent, Kind, Ledger, Name, Written, family};
 pub(crate) use reads::Reads;
 pub(crate) use recursion::Recursions;
+pub(crate) use version_table::{Dependent, KeyVersionTable, Kind, Name, Written, family};

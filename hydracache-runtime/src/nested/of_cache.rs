@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::ledger::{Kind, Ledger, Name, family};
+use super::version_table::{KeyVersionTable, Kind, Name, family};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, PlainMutex};
 use crate::tag::{TagVersion, TagVersions};
@@ -31,8 +31,8 @@ pub(super) struct Dependency {
 
 impl Dependency {
     /// A dependency that the next change breaks.
-    pub(super) fn from_now(ledger: &Ledger, kind: Kind, text: &str) -> Self {
-        let version = ledger.version(kind, text);
+    pub(super) fn from_now(version_table: &KeyVersionTable, kind: Kind, text: &str) -> Self {
+        let version = version_table.version(kind, text);
         Self { kind, stamp: version.last_invalidated(), version }
     }
 
@@ -70,7 +70,7 @@ struct Shared {
 
 #[derive(Debug)]
 pub(crate) struct OfCache {
-    pub(super) ledger: Arc<Ledger>,
+    pub(super) version_table: Arc<KeyVersionTable>,
     /// Without the shared ones.
     pub(super) tag_versions: Vec<Dependency>,
     /// The leases of the values that were read, if the cache has a second tier.
@@ -81,9 +81,9 @@ pub(crate) struct OfCache {
 }
 
 impl OfCache {
-    pub(super) fn new(ledger: &Arc<Ledger>) -> Self {
-        let (ledger, tag_versions) = (Arc::clone(ledger), Vec::with_capacity(8));
-        Self { ledger, tag_versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
+    pub(super) fn new(version_table: &Arc<KeyVersionTable>) -> Self {
+        let (version_table, tag_versions) = (Arc::clone(version_table), Vec::with_capacity(8));
+        Self { version_table, tag_versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
     }
 
     fn parts(&self) -> impl Iterator<Item = &Self> {
@@ -140,7 +140,7 @@ impl OfCache {
     #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
         if self.tag_versions.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
-            self.add(Kind::Flush, &Arc::clone(&self.ledger.flush), stamp);
+            self.add(Kind::Flush, &Arc::clone(&self.version_table.flush), stamp);
         }
     }
 
@@ -169,7 +169,7 @@ impl OfCache {
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
         if self.tag_versions.len().max(self.copies.len()) > FEW {
-            let mut exact = Self::new(&self.ledger);
+            let mut exact = Self::new(&self.version_table);
             (exact.tag_versions, exact.copies) =
                 (self.tag_versions.drain(..).collect(), std::mem::take(&mut self.copies));
             self.shared.push(Arc::new(Shared { exact, reduced: PlainMutex::default() }));
@@ -187,8 +187,10 @@ impl OfCache {
         for shared in std::mem::take(&mut self.shared) {
             let mut reduced = shared.reduced.lock();
             if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
-                let mut all =
-                    Self { tag_versions: shared.exact.tag_versions.clone(), ..Self::new(&self.ledger) };
+                let mut all = Self {
+                    tag_versions: shared.exact.tag_versions.clone(),
+                    ..Self::new(&self.version_table)
+                };
                 all.reduce_to(FEW);
                 reduced.clone_from(&all.tag_versions);
             }
@@ -198,7 +200,7 @@ impl OfCache {
         self.remove_duplicates();
         while self.tag_versions.len() > FEW {
             let (kind, text) = self.largest_family().unwrap_or((Kind::Anything, ""));
-            self.widen(Dependency::from_now(&self.ledger, kind, text));
+            self.widen(Dependency::from_now(&self.version_table, kind, text));
         }
         if self.copies.len() > FEW {
             self.copies = Near::merge(&self.copies);

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::dependencies::Dependencies;
-use super::ledger::{Kind, Ledger};
 use super::of_cache::Dependency;
+use super::version_table::{KeyVersionTable, Kind};
 use crate::sync::{Arc, Mutex};
 
 /// Behind a lock, because a loader may lend it to other tasks.
@@ -17,13 +17,13 @@ struct State {
     open: Option<Dependencies>,
     sealed: Option<Arc<Dependencies>>,
     /// The keys that a read without a loader has found absent, with the address of their cache.
-    absent: BTreeMap<(usize, String), (Arc<Ledger>, Dependency)>,
+    absent: BTreeMap<(usize, String), (Arc<KeyVersionTable>, Dependency)>,
     has_written: bool,
 }
 
 impl Reads {
     /// For a load in the cache of `home`.
-    pub(crate) fn new(home: &Arc<Ledger>) -> Arc<Self> {
+    pub(crate) fn new(home: &Arc<KeyVersionTable>) -> Arc<Self> {
         Arc::new(Self(Mutex::new(State { open: Some(Dependencies::new(home)), ..State::default() })))
     }
 
@@ -37,11 +37,12 @@ impl Reads {
     pub(crate) fn seal(&self) -> Arc<Dependencies> {
         let mut state = self.0.lock();
         if let Some(mut all) = state.open.take() {
-            for (ledger, one) in std::mem::take(&mut state.absent).into_values() {
-                all.of_cache(&ledger).add(one.kind, &one.version, one.stamp);
+            for (version_table, one) in std::mem::take(&mut state.absent).into_values() {
+                all.of_cache(&version_table).add(one.kind, &one.version, one.stamp);
             }
             // A local cache that the loader has built and dropped will not change any more.
-            all.caches.retain(|cache| !cache.ledger.is_closed() || !cache.all().all(Dependency::holds));
+            all.caches
+                .retain(|cache| !cache.version_table.is_closed() || !cache.all().all(Dependency::holds));
             for cache in &mut all.caches {
                 cache.compact();
                 cache.tag_versions.shrink_to_fit();
@@ -52,21 +53,24 @@ impl Reads {
     }
 
     /// Tracks a key that had no value at `stamp`.
-    pub(crate) fn note_absent(&self, ledger: &Arc<Ledger>, key: &str, stamp: u64) {
-        let one = Dependency { kind: Kind::Key, version: ledger.version(Kind::Key, key), stamp };
+    pub(crate) fn note_absent(&self, version_table: &Arc<KeyVersionTable>, key: &str, stamp: u64) {
+        let one = Dependency { kind: Kind::Key, version: version_table.version(Kind::Key, key), stamp };
         let State { open: Some(all), absent, .. } = &mut *self.0.lock() else { return };
-        all.of_cache(ledger).add_flush(stamp);
-        absent.entry((Arc::as_ptr(ledger).addr(), key.to_owned())).or_insert((Arc::clone(ledger), one));
+        all.of_cache(version_table).add_flush(stamp);
+        absent
+            .entry((Arc::as_ptr(version_table).addr(), key.to_owned()))
+            .or_insert((Arc::clone(version_table), one));
     }
 
     /// Call it before the loader stores a key. Returns whether it has found that key absent. Then its own
     /// write breaks nothing, because it knows the value (cache-aside).
-    pub(crate) fn fills_absent(&self, ledger: &Arc<Ledger>, key: &str) -> bool {
+    pub(crate) fn fills_absent(&self, version_table: &Arc<KeyVersionTable>, key: &str) -> bool {
         let mut state = self.0.lock();
-        let Some((_, one)) = state.absent.get_mut(&(Arc::as_ptr(ledger).addr(), key.to_owned())) else {
+        let Some((_, one)) = state.absent.get_mut(&(Arc::as_ptr(version_table).addr(), key.to_owned()))
+        else {
             return false;
         };
-        let rewritten = Dependency::from_now(ledger, Kind::RewrittenKey, key);
+        let rewritten = Dependency::from_now(version_table, Kind::RewrittenKey, key);
         if one.holds() {
             *one = rewritten;
         }

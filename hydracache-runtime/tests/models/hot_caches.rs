@@ -91,7 +91,7 @@ hold! {
 }
 
 notice! {
-    a_hot_cache_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeNoted, watch;
+    a_hot_cache_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeSnapshot, watch;
     a_version_that_is_raised_only_before_a_put_is_noticed: VersionRaisedOnlyBefore, write(Upset::Put);
     a_version_that_is_raised_only_before_a_remove_is_noticed: VersionRaisedOnlyBefore, write(Upset::Remove);
     a_version_that_is_raised_only_after_a_put_is_noticed: VersionRaisedOnlyAfter, tell;

@@ -80,7 +80,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::NumberBeforeVersion
             | PlantedBug::VersionRaisedOnlyBefore
             | PlantedBug::VersionRaisedOnlyAfter
-            | PlantedBug::WatchedBeforeNoted => true,
+            | PlantedBug::WatchedBeforeSnapshot => true,
             _ => nested::COVERED.contains(&bug),
         };
         assert!(covered, "{bug:?}");

@@ -146,12 +146,12 @@ impl<A: Adapter> Race<A> {
         while !self.ended.load(Ordering::Relaxed) {
             at += 1;
             let id = 1 + i64::try_from(at % LAST.unsigned_abs()).unwrap();
-            let noted: Vec<_> =
+            let min_version: Vec<_> =
                 self.acknowledged.iter().map(|version| version.load(Ordering::Acquire)).collect();
             let users = self.read(seed % 4, id).await;
             for User { id, version, .. } in users {
-                let noted = noted[usize::try_from(id - 1).unwrap()];
-                self.stale.fetch_add(u64::from((0..noted).contains(&version)), Ordering::Relaxed);
+                let min_version = min_version[usize::try_from(id - 1).unwrap()];
+                self.stale.fetch_add(u64::from((0..min_version).contains(&version)), Ordering::Relaxed);
                 self.uncommitted.fetch_add(u64::from(version < 0), Ordering::Relaxed);
             }
             self.reads.fetch_add(1, Ordering::Relaxed);

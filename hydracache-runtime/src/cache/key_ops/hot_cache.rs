@@ -84,7 +84,7 @@ impl KeyOps<'_> {
             let mut compact = CompactKey::default();
             compact.push_text(key.as_str());
             entry.note_in_hot_cache_by_text();
-            memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, looked.noted, entry);
+            memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, looked.snapshot, entry);
         }
     }
 }

@@ -45,7 +45,7 @@ impl Claim {
     pub(crate) fn check_own_writes(&self, is_stored: bool) {
         let Some(reads) = self.reads.get() else { return };
         let has_done_so = !is_stored && reads.has_written();
-        if self.engine.ledger().always_invalidates_itself(self.key.hash_value(), has_done_so) {
+        if self.engine.version_table().always_invalidates_itself(self.key.hash_value(), has_done_so) {
             self.report_obstacle(Obstacle::InvalidatesItself, &"that has happened in several loads in a row");
         }
     }

@@ -7,7 +7,7 @@ mod tracking;
 mod writing;
 
 use super::Engine;
-use crate::nested::{Dependent, Ledger};
+use crate::nested::{Dependent, KeyVersionTable};
 use crate::sync::Arc;
 
 pub(crate) use reading::note_stale;
@@ -17,16 +17,16 @@ pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 impl Engine {
     /// From the first call on, each change of the cache is recorded.
     #[inline]
-    pub(crate) fn ledger(&self) -> &Arc<Ledger> {
-        self.ledger.get().unwrap_or_else(|| self.open_ledger())
+    pub(crate) fn version_table(&self) -> &Arc<KeyVersionTable> {
+        self.version_table.get().unwrap_or_else(|| self.open_version_table())
     }
 
     #[cold]
-    fn open_ledger(&self) -> &Arc<Ledger> {
+    fn open_version_table(&self) -> &Arc<KeyVersionTable> {
         // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
         // `std`.
-        let ledger = Ledger::new(Arc::clone(&self.config.clock), self.config.lease.as_ref());
-        self.ledger.get_or_init(|| Arc::new(ledger))
+        let version_table = KeyVersionTable::new(Arc::clone(&self.config.clock), self.config.lease.as_ref());
+        self.version_table.get_or_init(|| Arc::new(version_table))
     }
 }
 
@@ -40,8 +40,10 @@ impl Dependent for Engine {
 impl Drop for Engine {
     /// Entries of other caches may keep the key version table alive.
     fn drop(&mut self) {
-        if let Some(ledger) = self.ledger.get().filter(|_| !std::thread::panicking() && !self.has_bus()) {
-            ledger.close();
+        if let Some(version_table) =
+            self.version_table.get().filter(|_| !std::thread::panicking() && !self.has_bus())
+        {
+            version_table.close();
         }
     }
 }

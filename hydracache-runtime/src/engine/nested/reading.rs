@@ -27,7 +27,7 @@ impl Engine {
     #[inline]
     pub(crate) fn begin_read(&self) -> Option<u64> {
         is_tracked().then(|| {
-            self.ledger();
+            self.version_table();
             // Either a writer sees the key version table, or this read sees its change.
             fence(Ordering::SeqCst);
             self.validity.seq()
@@ -37,10 +37,10 @@ impl Engine {
     /// Tracks a key and the entry that it had.
     pub(crate) fn note_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
         let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
-        let ledger = self.ledger();
-        let version = || ledger.version(Kind::Key, &without_version(key));
+        let version_table = self.version_table();
+        let version = || version_table.version(Kind::Key, &without_version(key));
         note(|all| {
-            let here = all.of_cache(ledger);
+            let here = all.of_cache(version_table);
             here.add_flush(stamp);
             let Some(entry) = entry else { return here.add(Kind::Key, &version(), stamp) };
             here.add(Kind::Key, entry.key_version(version), stamp);
@@ -51,7 +51,7 @@ impl Engine {
 
     /// Tracks a key that a read without a loader has found absent.
     pub(crate) fn note_absent(&self, stamp: u64, key: &str) {
-        with_reads(|reads| reads.note_absent(self.ledger(), &without_version(key), stamp));
+        with_reads(|reads| reads.note_absent(self.version_table(), &without_version(key), stamp));
         self.note_unreported();
         self.record_nested_read(key);
     }
@@ -66,10 +66,14 @@ impl Engine {
 
     /// Tracks all keys of a function, for a call whose key is not known.
     pub(crate) fn note_any_key(&self, stamp: u64, namespace: &str) {
-        let (ledger, name) = (self.ledger(), without_version(namespace));
+        let (version_table, name) = (self.version_table(), without_version(namespace));
         note(|all| {
-            all.of_cache(ledger).add_flush(stamp);
-            all.of_cache(ledger).add(Kind::KeyFamily, &ledger.version(Kind::KeyFamily, &name), stamp);
+            all.of_cache(version_table).add_flush(stamp);
+            all.of_cache(version_table).add(
+                Kind::KeyFamily,
+                &version_table.version(Kind::KeyFamily, &name),
+                stamp,
+            );
         });
     }
 
@@ -84,8 +88,8 @@ impl Engine {
 
     /// Tracks an entry that the loader stores itself, if it has found the key absent.
     pub(in crate::engine) fn note_own_entry(&self, key: &str, entry: &Entry) {
-        if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get())
-            && reads.fills_absent(ledger, &without_version(key))
+        if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get())
+            && reads.fills_absent(version_table, &without_version(key))
         {
             self.note_entry(key, entry);
         }
@@ -93,14 +97,14 @@ impl Engine {
 
     /// The dependencies of an outcome that lacks the value from which its tags come: `inner`, and every tag.
     pub(crate) fn with_any_tag(&self, inner: Option<&Dependencies>, stamp: u64) -> Arc<Dependencies> {
-        let (ledger, reads) = (self.ledger(), Reads::new(self.ledger()));
+        let (version_table, reads) = (self.version_table(), Reads::new(self.version_table()));
         reads.note(|all| {
             if let Some(inner) = inner {
                 all.add_all(inner);
-                all.add_end(ledger, inner.end(true));
+                all.add_end(version_table, inner.end(true));
                 all.is_private = inner.is_private;
             }
-            all.of_cache(ledger).add(Kind::AnyTag, &self.validity.any_tag, stamp);
+            all.of_cache(version_table).add(Kind::AnyTag, &self.validity.any_tag, stamp);
         });
         reads.seal()
     }
@@ -108,7 +112,7 @@ impl Engine {
     /// Tracks the tags and the namespace of an already tracked key.
     pub(crate) fn note_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
         note(|all| {
-            all.of_cache(self.ledger()).add_versions(tag_versions, stamp);
+            all.of_cache(self.version_table()).add_versions(tag_versions, stamp);
             all.is_incomplete |= self.is_in_doubt(key, tag_versions);
         });
     }
@@ -117,19 +121,19 @@ impl Engine {
     pub(crate) fn note_unreported(&self) {
         note(|all| {
             if let Some(near) = self.near(self.now(), &CopyUse::Once, Some(SeenMarkers::default())) {
-                all.of_cache(self.ledger()).add_copy(&near);
+                all.of_cache(self.version_table()).add_copy(&near);
             }
         });
     }
 
     fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
-        let ledger = self.ledger();
-        let here = all.of_cache(ledger);
+        let version_table = self.version_table();
+        let here = all.of_cache(version_table);
         here.add_versions(&entry.tag_versions, entry.stamp);
         if let Some(near) = entry.near() {
             here.add_copy(near);
         }
-        all.add_end(ledger, entry.fresh_until());
+        all.add_end(version_table, entry.fresh_until());
         if let Some(inner) = entry.dependencies() {
             all.add_all(inner);
         }

@@ -46,14 +46,14 @@ impl Engine {
     ) -> Option<Arc<Dependencies>> {
         let mut reads = None;
         for name in of_others(names, key, tag_versions) {
-            self.add_name(reads.get_or_insert_with(|| Reads::new(self.ledger())), name, stamp);
+            self.add_name(reads.get_or_insert_with(|| Reads::new(self.version_table())), name, stamp);
         }
         reads.map(|reads| reads.seal())
     }
 
     fn add_name(&self, reads: &Reads, Name { kind, text }: &Name, stamp: u64) {
-        let ledger = self.ledger();
-        let add = |version| _ = reads.note(|all| all.of_cache(ledger).add(*kind, &version, stamp));
+        let version_table = self.version_table();
+        let add = |version| _ = reads.note(|all| all.of_cache(version_table).add(*kind, &version, stamp));
         match kind {
             Kind::Tag => add(self.validity.tag_version(text)),
             Kind::AnyTag => add(Arc::clone(&self.validity.any_tag)),
@@ -63,7 +63,7 @@ impl Engine {
                     add(self.validity.namespace_version(namespace));
                 }
             }
-            _ => add(ledger.version(*kind, text)),
+            _ => add(version_table.version(*kind, text)),
         }
     }
 }

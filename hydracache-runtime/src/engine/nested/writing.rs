@@ -21,10 +21,10 @@ impl Engine {
         if let Some(recursions) = parent().as_ref().and_then(|load| load.recursions.get()) {
             recursions.forget();
         }
-        if let (Some(reads), Some(ledger)) = (reads_so_far(), self.ledger.get()) {
+        if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get()) {
             reads.note_write();
             if let Written::Value(key) = written
-                && reads.fills_absent(ledger, &without_version(key))
+                && reads.fills_absent(version_table, &without_version(key))
             {
                 written = Written::Rewritten(key);
             }
@@ -41,11 +41,13 @@ impl Writing<'_> {
     fn record(&self) {
         // Pairs with the fence in `begin_read`.
         fence(Ordering::SeqCst);
-        let (Some(ledger), validity) = (self.engine.ledger.get(), &self.engine.validity) else { return };
-        if ledger.record(self.written, || validity.next_seq()) {
+        let (Some(version_table), validity) = (self.engine.version_table.get(), &self.engine.validity) else {
+            return;
+        };
+        if version_table.record(self.written, || validity.next_seq()) {
             self.engine.check_again();
             if !planted(PlantedBug::OtherCachesNotTold) {
-                ledger.tell_dependents();
+                version_table.tell_dependents();
             }
         }
     }

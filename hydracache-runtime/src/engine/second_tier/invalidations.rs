@@ -25,7 +25,7 @@ const TIER: &str = "second tier";
 impl Engine {
     /// Connects the cache to its second tier and starts the thread that sends invalidations.
     pub(crate) fn join_tier(self: &Arc<Self>, config: TierConfig) -> Result<(), Error> {
-        self.ledger();
+        self.version_table();
         let names = Names::new(&self.config().name);
         self.join_tier_bus(|worker| {
             let tier = Arc::new(SecondTier {

@@ -49,7 +49,7 @@ impl Answer {
     ) -> Self {
         let round = audit_scope().unwrap_or_default();
         let is_test = claim.engine.auditor().is_some_and(|auditor| auditor.settings.mode == Mode::Test);
-        let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.ledger()));
+        let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));
         Self {
             claim: Arc::clone(claim),
             entry,

@@ -307,7 +307,7 @@ impl Unanswered {
 impl Drop for Unanswered {
     fn drop(&mut self) {
         if let Some((engine, end)) = &self.0 {
-            frame::with_reads(|reads| reads.note(|all| all.add_end(engine.ledger(), *end)));
+            frame::with_reads(|reads| reads.note(|all| all.add_end(engine.version_table(), *end)));
         }
     }
 }

@@ -12,7 +12,7 @@
 //!
 //! An odd version means that a write is in progress.
 
-use super::Noted;
+use super::VersionSnapshot;
 use super::slot::INDEX_BITS;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
@@ -45,9 +45,9 @@ impl KeyVersions {
     }
 
     #[inline]
-    pub(crate) fn note(&self, key: KeyRef<'_>) -> Noted {
+    pub(crate) fn snapshot(&self, key: KeyRef<'_>) -> VersionSnapshot {
         let index = index_of(key);
-        Noted { index, version: self.load(index) }
+        VersionSnapshot { index, version: self.load(index) }
     }
 
     /// Begins a write of `key`. It lasts until the guard is dropped, even by a panic.
@@ -59,8 +59,8 @@ impl KeyVersions {
     }
 
     #[inline]
-    pub(crate) fn is_unchanged(&self, noted: Noted) -> bool {
-        self.load(noted.index) == noted.version
+    pub(crate) fn is_unchanged(&self, snapshot: VersionSnapshot) -> bool {
+        self.load(snapshot.index) == snapshot.version
     }
 
     /// Bumps the version of a key without a write. It needs no lock.
@@ -100,7 +100,7 @@ fn index_of(key: KeyRef<'_>) -> u16 {
     ((key.hash() >> 32) as usize % VERSIONS) as u16
 }
 
-impl Noted {
+impl VersionSnapshot {
     /// Whether no write was in progress.
     #[inline]
     pub(super) fn is_settled(self) -> bool {

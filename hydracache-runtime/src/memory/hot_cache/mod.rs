@@ -87,7 +87,7 @@ pub(crate) struct KeySpace(u32);
 
 /// The version of a key, read before the store lookup.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Noted {
+pub(crate) struct VersionSnapshot {
     index: u16,
     version: u64,
 }
@@ -142,12 +142,12 @@ impl Memory {
         &self,
         (space, quota): (KeySpace, Quota),
         key: &CompactKey,
-        noted: Noted,
+        snapshot: VersionSnapshot,
         entry: &Arc<Entry>,
     ) {
         let room = &self.rooms[quota as usize];
-        if key.is_complete() && noted.is_settled() && room.admits(entry) {
-            table::offer(room, space, key, noted, entry);
+        if key.is_complete() && snapshot.is_settled() && room.admits(entry) {
+            table::offer(room, space, key, snapshot, entry);
         }
     }
 }

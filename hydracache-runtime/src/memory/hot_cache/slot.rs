@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use super::{KeySpace, Noted};
+use super::{KeySpace, VersionSnapshot};
 use crate::entry::Entry;
 use crate::key::KeyHead;
 use crate::sync::Arc;
@@ -116,13 +116,13 @@ impl Slot {
         &mut self,
         space: KeySpace,
         head: KeyHead,
-        noted: Noted,
+        snapshot: VersionSnapshot,
         entry: &Arc<Entry>,
     ) -> Option<Arc<Entry>> {
         self.restart();
         (self.space, self.head) = (space, head);
-        self.index.set(noted.index);
-        self.version = noted.version;
+        self.index.set(snapshot.index);
+        self.version = snapshot.version;
         // The reference count is shared by all threads, so it is changed only if necessary.
         let is_same = self.entry.as_ref().is_some_and(|known| Arc::ptr_eq(known, entry));
         if is_same { None } else { self.entry.replace(Arc::clone(entry)) }

@@ -10,7 +10,7 @@ use arrayvec::ArrayVec;
 use super::pace::note_offer;
 use super::room::{MAX_SLOTS, Place, Room};
 use super::slot::{HITS, Slot};
-use super::{KeySpace, Noted};
+use super::{KeySpace, VersionSnapshot};
 use crate::entry::Entry;
 use crate::entry::validity::sources_read;
 use crate::key::{CompactKey, KeyParts, KeyRest};
@@ -127,7 +127,13 @@ pub(crate) fn clear_hot_caches() {
 
 /// Puts an entry into the thread-local cache, if its key is wanted often enough and the cache still has
 /// room.
-pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted, entry: &Arc<Entry>) {
+pub(super) fn offer(
+    room: &Room,
+    space: KeySpace,
+    key: &CompactKey,
+    snapshot: VersionSnapshot,
+    entry: &Arc<Entry>,
+) {
     let clearings = CLEARINGS.load(Ordering::Relaxed);
     if change(|hot_cache| hot_cache.cleared != clearings) == Some(true) {
         clear(clearings);
@@ -135,7 +141,7 @@ pub(super) fn offer(room: &Room, space: KeySpace, key: &CompactKey, noted: Noted
     // Dropped after the change, because dropping a value is user code.
     let before = change(|hot_cache| {
         let smaller = (hot_cache.slots.len() < room.slots()).then(|| hot_cache.grow(room.slots()));
-        let placed = hot_cache.place(room, space, key, noted, entry);
+        let placed = hot_cache.place(room, space, key, snapshot, entry);
         note_offer(placed.is_ok());
         (smaller, placed)
     });
@@ -254,7 +260,7 @@ impl HotCache {
         room: &Room,
         space: KeySpace,
         key: &CompactKey,
-        noted: Noted,
+        snapshot: VersionSnapshot,
         entry: &Arc<Entry>,
     ) -> Result<Option<Arc<Entry>>, Refused> {
         let (first, second) = self.positions(room, space, key.hash());
@@ -281,7 +287,7 @@ impl HotCache {
             self.rests.resize(self.slots.len(), CacheLine::default());
             self.rests[at] = CacheLine(*rest);
         }
-        Ok(self.slots[at].fill(space, key.head(), noted, entry))
+        Ok(self.slots[at].fill(space, key.head(), snapshot, entry))
     }
 
     /// Whether this thread may keep entries of the cache. Takes a place if necessary.

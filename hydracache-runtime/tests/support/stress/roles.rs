@@ -49,11 +49,11 @@ pub(super) async fn read(board: Arc<Board>, number: u64) {
             ask_many(&board, &mut dice, key).await;
             continue;
         }
-        let noted = match ask {
+        let min_version = match ask {
             Ask::Refreshing => board.settled(key),
             _ => board.acknowledged(key),
         };
-        let noted = noted.load(Ordering::SeqCst);
+        let min_version = min_version.load(Ordering::SeqCst);
         let answer = match ask {
             Ask::Get => board.door.get(key).await,
             Ask::Load => board.door.load(key, load(&board, key, dice.roll(5))).await,
@@ -71,7 +71,7 @@ pub(super) async fn read(board: Arc<Board>, number: u64) {
             }
             Ask::Bulk => unreachable!("bulk calls have their own function"),
         };
-        check(&board, ask, key, noted, answer);
+        check(&board, ask, key, min_version, answer);
         board.reads.fetch_add(1, Ordering::Relaxed);
         if dice.roll(8) == 0 {
             yield_now().await;
@@ -83,7 +83,8 @@ pub(super) async fn read(board: Arc<Board>, number: u64) {
 async fn ask_many(board: &Arc<Board>, dice: &mut Dice, first: u64) {
     let (step, steps) = (1 + dice.roll(board.scenario.keys - 1), dice.roll(5));
     let keys: Vec<u64> = (0..4).map(|n| (first + n * step) % board.scenario.keys).collect();
-    let noted: Vec<u64> = keys.iter().map(|key| board.acknowledged(*key).load(Ordering::SeqCst)).collect();
+    let min_version: Vec<u64> =
+        keys.iter().map(|key| board.acknowledged(*key).load(Ordering::SeqCst)).collect();
     let extra = (first + 1) % board.scenario.keys;
     let load = |mut missing: Vec<u64>| {
         let board = Arc::clone(board);
@@ -97,8 +98,8 @@ async fn ask_many(board: &Arc<Board>, dice: &mut Dice, first: u64) {
     };
     board.reads.fetch_add(1, Ordering::Relaxed);
     let Some(found) = board.door.many(&keys, extra, load).await else { return };
-    for (key, noted) in keys.iter().zip(noted) {
-        check(board, Ask::Bulk, *key, noted, found.get(key).copied());
+    for (key, min_version) in keys.iter().zip(min_version) {
+        check(board, Ask::Bulk, *key, min_version, found.get(key).copied());
     }
     if found.len() < keys.iter().collect::<std::collections::HashSet<_>>().len() {
         board.violation(|| format!("a bulk call for {keys:?} returned {found:?}"));
@@ -119,15 +120,15 @@ fn try_load(
     }
 }
 
-fn check(board: &Board, ask: Ask, key: u64, noted: u64, answer: Option<Row>) {
+fn check(board: &Board, ask: Ask, key: u64, min_version: u64, answer: Option<Row>) {
     let Some(row) = answer else { return };
     if row.key != key {
         board.violation(|| format!("{ask:?} of key {key} returned the row of key {}", row.key));
     }
-    if row.version < noted {
+    if row.version < min_version {
         board.violation(|| {
             format!(
-                "{ask:?} of key {key} returned version {}, but {noted} was already acknowledged",
+                "{ask:?} of key {key} returned version {}, but {min_version} was already acknowledged",
                 row.version
             )
         });

@@ -1,4 +1,4 @@
-//! [`Ledger`]: the key version table: versions that only nested calls need.
+//! [`KeyVersionTable`]: the key version table: versions that only nested calls need.
 
 use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -71,7 +71,7 @@ const ANYTHING: &str = ":anything";
 const SELF_INVALIDATIONS: u64 = 3;
 
 #[derive(Debug)]
-pub(crate) struct Ledger {
+pub(crate) struct KeyVersionTable {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) lease: Option<Weak<dyn ClusterLease>>,
     /// Each nested call needs it, so it is not looked up.
@@ -89,7 +89,7 @@ pub(crate) struct Ledger {
     is_closed: AtomicBool,
 }
 
-impl Ledger {
+impl KeyVersionTable {
     pub(crate) fn new(clock: Arc<dyn Clock>, lease: Option<&Arc<dyn ClusterLease>>) -> Self {
         let key_families = TagTable::new();
         Self {
