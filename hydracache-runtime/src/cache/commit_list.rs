@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{AsOne, Doubt, Engine, Initiator};
+use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::{Arc, Mutex};
@@ -154,7 +154,7 @@ impl CommitList {
     pub fn commit_in_doubt(&self) -> WriteReceipt {
         let items = self.0.lock().all.clone();
         for Item { engine, what, .. } in items {
-            engine.doubt(&what, Doubt::Abandoned);
+            engine.mark_unconfirmed(&what, UnconfirmedWrite::Abandoned);
         }
         self.commit()
     }

@@ -3,7 +3,7 @@
 use std::panic::Location;
 
 use crate::cache::HydraCache;
-use crate::engine::{AsOne, Doubt, Engine, Initiator};
+use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
 use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -41,9 +41,9 @@ impl PendingInvalidation {
     }
 
     /// Marks the write as unconfirmed. Call it before [`apply`](Self::apply).
-    pub(crate) fn doubt(&self, doubt: Doubt) {
+    pub(crate) fn mark_unconfirmed(&self, unconfirmed: UnconfirmedWrite) {
         for (engine, what) in self.0.iter().flatten() {
-            engine.doubt(what, doubt);
+            engine.mark_unconfirmed(what, unconfirmed);
         }
     }
 

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
-use crate::engine::{Doubt, Intent};
+use crate::engine::{Intent, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
 use crate::error::CacheResult;
@@ -79,7 +79,7 @@ impl WriteIntent {
 impl Drop for WriteIntent {
     fn drop(&mut self) {
         if let Some(intent) = self.intent.take() {
-            self.cache.engine.give_up_in_doubt(&intent, Doubt::Failed).fire();
+            self.cache.engine.give_up_unconfirmed(&intent, UnconfirmedWrite::Failed).fire();
         }
     }
 }

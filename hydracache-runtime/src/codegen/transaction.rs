@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Doubt, frame};
+use crate::engine::{UnconfirmedWrite, frame};
 use crate::functions::test_failure;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::PlainMutex;
@@ -136,7 +136,7 @@ impl Connections {
         if self.is_any_open
             && !pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true))
         {
-            pending.doubt(Doubt::Abandoned);
+            pending.mark_unconfirmed(UnconfirmedWrite::Abandoned);
             report_open_transaction(place);
         }
         if self.may_be_visible() { pending.apply(place) } else { Vec::new() }

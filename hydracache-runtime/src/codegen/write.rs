@@ -9,7 +9,7 @@ use super::write_body::WriteTargets;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Doubt, Engine, Intent};
+use crate::engine::{Engine, Intent, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::{CacheChoice, CallSite};
@@ -89,7 +89,7 @@ impl Guard {
 
     /// Invalidates after an error, and again later: it may be a timeout of a write that continues.
     pub fn fail(self) -> Published {
-        self.pending.iter().for_each(|pending| pending.doubt(Doubt::Failed));
+        self.pending.iter().for_each(|pending| pending.mark_unconfirmed(UnconfirmedWrite::Failed));
         self.apply([])
     }
 
@@ -116,7 +116,7 @@ impl Drop for Guard {
     fn drop(&mut self) {
         let _as_one = PendingInvalidation::as_one(&self.pending);
         for pending in self.pending.drain(..) {
-            pending.doubt(Doubt::of_drop());
+            pending.mark_unconfirmed(UnconfirmedWrite::of_drop());
             let invalidate = || Published(self.connections.invalidate(pending, self.place)).fire();
             if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
                 tracing::error!("dropping a value that a write invalidated panicked");
@@ -205,7 +205,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 
     /// Removes the key after an error.
     pub fn fail(mut self) -> Published {
-        let mut published = Vec::from_iter(self.give_up(Doubt::Failed));
+        let mut published = Vec::from_iter(self.give_up(UnconfirmedWrite::Failed));
         published.extend(self.instead.take().into_iter().flat_map(|all| all.fail().0));
         Published(published)
     }
@@ -251,14 +251,14 @@ impl<V> Writing<V> {
         WriteTargets::new(key.iter(), &[], &[])
     }
 
-    fn give_up(&mut self, doubt: Doubt) -> Option<WriteReceipt> {
+    fn give_up(&mut self, unconfirmed: UnconfirmedWrite) -> Option<WriteReceipt> {
         let (engine, intent) = self.of.as_mut().ok()?;
-        Some(engine.give_up_in_doubt(&intent.take()?, doubt))
+        Some(engine.give_up_unconfirmed(&intent.take()?, unconfirmed))
     }
 }
 
 impl<V> Drop for Writing<V> {
     fn drop(&mut self) {
-        self.give_up(Doubt::of_drop()).into_iter().for_each(WriteReceipt::fire);
+        self.give_up(UnconfirmedWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
     }
 }

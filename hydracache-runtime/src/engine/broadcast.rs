@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{Doubt, Engine, Initiator, Intent};
+use super::{Engine, Initiator, Intent, UnconfirmedWrite};
 use crate::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
@@ -44,8 +44,8 @@ impl Engine {
     }
 
     /// As [`give_up`](Self::give_up), for a write that may still happen.
-    pub(crate) fn give_up_in_doubt(&self, intent: &Intent, doubt: Doubt) -> WriteReceipt {
-        self.doubt(&CacheInvalidation::Key(intent.key.as_str().to_owned()), doubt);
+    pub(crate) fn give_up_unconfirmed(&self, intent: &Intent, unconfirmed: UnconfirmedWrite) -> WriteReceipt {
+        self.mark_unconfirmed(&CacheInvalidation::Key(intent.key.as_str().to_owned()), unconfirmed);
         self.give_up(intent)
     }
 

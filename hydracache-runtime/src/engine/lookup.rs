@@ -14,7 +14,7 @@ use crate::time::clock::Tick;
 impl Engine {
     /// Whether a new entry is valid, and no abandoned write may change its value.
     pub(super) fn may_store(&self, key: KeyRef<'_>, entry: &Entry) -> bool {
-        self.validity.is_valid(entry) && !self.is_in_doubt(key.as_str(), &entry.tag_versions)
+        self.validity.is_valid(entry) && !self.is_unconfirmed(key.as_str(), &entry.tag_versions)
     }
 
     /// Whether the entry is valid, and fresh at this time.

@@ -23,7 +23,7 @@
 //! | `invalidate.rs` | remove, expire, tag, namespace, prefix, flush |
 //! | `zones.rs` | the entries of a key in other time zones |
 //! | `write_targets.rs` | writes that have not invalidated all their targets yet |
-//! | `doubt.rs` | writes that may still happen after their invalidation |
+//! | `unconfirmed.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
 //! | `unsent.rs` | waits until everything is sent, also when the process exits |
 //! | `second_tier/` | values that several processes share |
@@ -40,7 +40,6 @@ mod commit;
 mod context_hook;
 mod deadlock;
 mod detached_place;
-mod doubt;
 pub(crate) mod flights;
 pub(crate) mod frame;
 mod hedging;
@@ -58,6 +57,7 @@ mod single_flight;
 mod stats;
 mod sweeper;
 mod task_scope;
+mod unconfirmed;
 mod unsent;
 mod write_intent;
 mod write_targets;
@@ -91,7 +91,6 @@ pub(crate) use commit::Ending;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
 pub(crate) use deadlock::{Edge, WouldDeadlock, cycle};
 pub(crate) use detached_place::DetachedPlace;
-pub(crate) use doubt::Doubt;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::Patience;
 pub(crate) use inspection::{EntryState, RunningLoad};
@@ -104,6 +103,7 @@ pub(crate) use second_tier::{FoundInTier, SecondTier, TierAnswer, TierConfig, Ti
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
 pub(crate) use task_scope::InScope;
+pub(crate) use unconfirmed::UnconfirmedWrite;
 pub(crate) use unsent::drain_process;
 pub(crate) use write_intent::Intent;
 pub(crate) use write_targets::{AsOne, Invalidating, Target, Write, Writes};
@@ -157,7 +157,7 @@ pub(crate) struct Engine {
     tally: stats::Tally,
     events: EventHub,
     sweep: sweeper::State,
-    doubts: doubt::Doubts,
+    unconfirmed_writes: unconfirmed::UnconfirmedWrites,
     zones: zones::Zones,
     /// The namespaces of `hydracache-db` in this cache.
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
@@ -310,7 +310,7 @@ impl Engine {
             tally: stats::Tally::default(),
             events,
             sweep: sweeper::State::default(),
-            doubts: doubt::Doubts::default(),
+            unconfirmed_writes: unconfirmed::UnconfirmedWrites::default(),
             zones: zones::Zones::default(),
             db_namespaces: PlainMutex::default(),
             in_a_runtime: OnceLock::new(),

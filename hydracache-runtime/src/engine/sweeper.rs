@@ -81,7 +81,7 @@ impl Engine {
     /// Removes all dead entries and unused tag versions. Returns the number of removed entries. O(entries +
     /// tags).
     pub(crate) fn sweep(&self) -> u64 {
-        self.end_doubts();
+        self.expire_unconfirmed_writes();
         // Reset before the pass: what dies during the pass is found by the next one.
         self.sweep.dead.swap(false, Ordering::AcqRel);
         self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
@@ -189,7 +189,7 @@ fn run() {
 
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
-    engine.end_doubts();
+    engine.expire_unconfirmed_writes();
     engine.judge_suspects();
     let (state, began) = (&engine.sweep, Instant::now());
     if state.is_due(|| engine.now()) && *state.paused_until.lock() <= began {

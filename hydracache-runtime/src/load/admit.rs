@@ -85,7 +85,7 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
 /// those of the load. `may_add_tags`, `may_depend`: its tags, or what it was made of, are not known here.
 pub(super) fn distrusts_remote(own: &Claim, writes: &Writes, may_add_tags: bool, may_depend: bool) -> bool {
     let engine = &own.engine;
-    engine.is_in_doubt(own.key.as_str(), &own.tag_versions)
-        || (may_add_tags && (engine.doubts_any_tag() || writes.reach_any_tag()))
-        || (may_depend && (engine.doubts_anything() || !writes.is_empty()))
+    engine.is_unconfirmed(own.key.as_str(), &own.tag_versions)
+        || (may_add_tags && (engine.has_unconfirmed_tags() || writes.reach_any_tag()))
+        || (may_depend && (engine.has_unconfirmed_writes() || !writes.is_empty()))
 }

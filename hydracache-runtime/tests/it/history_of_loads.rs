@@ -196,7 +196,7 @@ impl Pair {
             assert_eq!(ready(self.cache.get::<u32>(key)).unwrap(), expected, "`{key}`");
             assert_eq!(ready(self.cache.contains_key(key)), expected.is_some(), "`{key}`");
             if self.model.remembers(key) {
-                self.mirror.doubt(key);
+                self.mirror.mark_unconfirmed(key);
             }
             self.mirror.assert_agrees(key, expected.is_some(), swept && !self.model.is_stale(key));
         }

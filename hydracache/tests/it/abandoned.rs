@@ -143,7 +143,7 @@ async fn tagged_by_value(row: u32) -> u32 {
 }
 
 #[tokio::test]
-async fn a_value_in_doubt_does_not_come_from_the_second_tier() {
+async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     let tier = hydracache::testing::InMemoryTier::new();
     let [here, there] =
         [tier.clone(), tier].map(|tier| HydraCache::local().tier(tier).tier_timeout(LIMIT).build());

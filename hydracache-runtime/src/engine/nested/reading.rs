@@ -82,7 +82,7 @@ impl Engine {
     pub(crate) fn note_entry(&self, key: &str, entry: &Entry) {
         note(|all| {
             self.add_entry(all, entry);
-            all.is_incomplete |= self.is_in_doubt(key, &entry.tag_versions);
+            all.is_incomplete |= self.is_unconfirmed(key, &entry.tag_versions);
         });
     }
 
@@ -113,7 +113,7 @@ impl Engine {
     pub(crate) fn note_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
         note(|all| {
             all.of_cache(self.version_table()).add_versions(tag_versions, stamp);
-            all.is_incomplete |= self.is_in_doubt(key, tag_versions);
+            all.is_incomplete |= self.is_unconfirmed(key, tag_versions);
         });
     }
 

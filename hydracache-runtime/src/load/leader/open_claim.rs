@@ -53,7 +53,7 @@ impl OpenClaim {
             self.count(Count::StaleDiscard);
             // Otherwise the next load of the key is stored.
             if entry.dependencies().is_some_and(|all| !all.hold())
-                || self.engine.is_in_doubt(self.key.as_str(), &entry.tag_versions)
+                || self.engine.is_unconfirmed(self.key.as_str(), &entry.tag_versions)
             {
                 self.keep_for_recursion(entry);
             }

@@ -194,7 +194,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             _ if self.is_private(entry) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Waiters,
             Ok(true)
-                if tier_only && is_in_tier() && !engine.is_in_doubt(key.as_str(), &entry.tag_versions) =>
+                if tier_only && is_in_tier() && !engine.is_unconfirmed(key.as_str(), &entry.tag_versions) =>
             {
                 Place::Tier
             }

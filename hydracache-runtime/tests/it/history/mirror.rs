@@ -77,7 +77,7 @@ impl Mirror {
     }
 
     /// Marks a key whose state is unknown until its next event.
-    pub(crate) fn doubt(&mut self, key: &str) {
+    pub(crate) fn mark_unconfirmed(&mut self, key: &str) {
         self.unsure.insert(key.to_owned());
     }
 

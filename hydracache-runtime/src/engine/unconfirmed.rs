@@ -15,7 +15,7 @@ use crate::time::clock::Tick;
 
 /// Why a write may still happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Doubt {
+pub(crate) enum UnconfirmedWrite {
     /// It was running when its caller gave up. Until the limit, reads load from the source and store nothing.
     Abandoned,
     /// It failed or panicked, possibly on a timeout. Most failures are not timeouts, so reads are still
@@ -23,7 +23,7 @@ pub(crate) enum Doubt {
     Failed,
 }
 
-impl Doubt {
+impl UnconfirmedWrite {
     /// For the guard of a write that is dropped without an outcome.
     pub(crate) fn of_drop() -> Self {
         if std::thread::panicking() { Self::Failed } else { Self::Abandoned }
@@ -32,7 +32,7 @@ impl Doubt {
 
 /// The unconfirmed writes of one cache.
 #[derive(Debug, Default)]
-pub(super) struct Doubts {
+pub(super) struct UnconfirmedWrites {
     /// Spares loads the lock.
     has_abandoned: std::sync::atomic::AtomicBool,
     state: PlainMutex<State>,
@@ -53,15 +53,15 @@ struct State {
 impl Engine {
     /// Registers an unconfirmed write. Call it before the invalidation, which catches the loads that missed
     /// it.
-    pub(crate) fn doubt(&self, what: &CacheInvalidation, doubt: Doubt) {
+    pub(crate) fn mark_unconfirmed(&self, what: &CacheInvalidation, unconfirmed: UnconfirmedWrite) {
         if self.config.abandoned_write_timeout == 0 {
             return;
         }
         let until = self.now().plus(self.config.abandoned_write_timeout);
         let what = &what.clone().outgoing();
-        let mut state = self.doubts.state.lock();
+        let mut state = self.unconfirmed_writes.state.lock();
         state.repeats.entry(what.clone()).or_insert((until, until)).1 = until;
-        if doubt == Doubt::Abandoned {
+        if unconfirmed == UnconfirmedWrite::Abandoned {
             match what {
                 CacheInvalidation::Tag(tag) => {
                     state.tags.extend(forms::all(tag).map(|form| (form.into_owned(), until)));
@@ -71,34 +71,35 @@ impl Engine {
                     state.prefixes.insert(prefix.into(), until);
                 }
             }
-            self.doubts.has_abandoned.store(true, Ordering::Release);
+            self.unconfirmed_writes.has_abandoned.store(true, Ordering::Release);
         }
     }
 
     /// Whether an abandoned write may still change the value of an entry.
-    pub(crate) fn is_in_doubt(&self, key: &str, tag_versions: &TagVersions) -> bool {
-        if !self.doubts.has_abandoned.load(Ordering::Acquire) {
+    pub(crate) fn is_unconfirmed(&self, key: &str, tag_versions: &TagVersions) -> bool {
+        if !self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire) {
             return false;
         }
-        let (key, state) = (without_version(key), self.doubts.state.lock());
+        let (key, state) = (without_version(key), self.unconfirmed_writes.state.lock());
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
             || (stored::looks_stored(&key) && state.prefixes.keys().any(|prefix| covers(prefix, &key)))
             || tag_versions.tag_names().any(|tag| state.tags.contains_key(tag))
     }
 
-    pub(crate) fn doubts_anything(&self) -> bool {
-        self.doubts.has_abandoned.load(Ordering::Acquire)
+    pub(crate) fn has_unconfirmed_writes(&self) -> bool {
+        self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire)
     }
 
     /// For entries whose tags are not all known yet.
-    pub(crate) fn doubts_any_tag(&self) -> bool {
-        self.doubts.has_abandoned.load(Ordering::Acquire) && !self.doubts.state.lock().tags.is_empty()
+    pub(crate) fn has_unconfirmed_tags(&self) -> bool {
+        self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire)
+            && !self.unconfirmed_writes.state.lock().tags.is_empty()
     }
 
     /// Repeats the invalidations of all unconfirmed writes, and keeps them.
-    pub(super) fn repeat_doubts_early(&self) {
-        let all = self.doubts.state.lock().repeats.keys().cloned().collect();
+    pub(super) fn repeat_unconfirmed_writes_early(&self) {
+        let all = self.unconfirmed_writes.state.lock().repeats.keys().cloned().collect();
         self.repeat(all);
     }
 
@@ -111,20 +112,20 @@ impl Engine {
     }
 
     /// Repeats the invalidations whose time limit has passed, and forgets their writes.
-    pub(super) fn end_doubts(&self) {
+    pub(super) fn expire_unconfirmed_writes(&self) {
         // In models no write expires, and they cannot schedule a thread that waits for this lock.
-        let _ending = (!cfg!(hydracache_shuttle)).then(|| self.doubts.ending.lock());
-        if self.doubts.state.lock().repeats.is_empty() {
+        let _ending = (!cfg!(hydracache_shuttle)).then(|| self.unconfirmed_writes.ending.lock());
+        if self.unconfirmed_writes.state.lock().repeats.is_empty() {
             return;
         }
         let now = self.now();
-        let due = self.doubts.state.lock().take_due(now);
+        let due = self.unconfirmed_writes.state.lock().take_due(now);
         self.repeat(due);
         // Only now: until the invalidation, the second tier may have an old value.
-        let mut state = self.doubts.state.lock();
+        let mut state = self.unconfirmed_writes.state.lock();
         state.tags.retain(|_, until| *until > now);
         state.prefixes.retain(|_, until| *until > now);
-        self.doubts
+        self.unconfirmed_writes
             .has_abandoned
             .store(!state.tags.is_empty() || !state.prefixes.is_empty(), Ordering::Release);
     }
