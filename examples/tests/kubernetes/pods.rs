@@ -197,12 +197,12 @@ impl Pods {
         let (address, liveness) = (pod.address, &self.container()["livenessProbe"]);
         let passes =
             |probe: &Yaml| request("GET", address, probe["httpGet"]["path"].as_str().unwrap()).is_some();
-        let patience =
+        let timeout =
             liveness["periodSeconds"].as_i64().unwrap() * liveness["failureThreshold"].as_i64().unwrap();
         pod.is_ready = passes(&self.container()["readinessProbe"]);
         if passes(liveness) {
             pod.alive_at = Some(Instant::now());
-        } else if pod.alive_at.take_if(|at| at.elapsed().as_secs() >= patience.unsigned_abs()).is_some() {
+        } else if pod.alive_at.take_if(|at| at.elapsed().as_secs() >= timeout.unsigned_abs()).is_some() {
             pod.signal("TERM");
         }
         Some(pod)

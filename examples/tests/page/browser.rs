@@ -10,7 +10,7 @@ use thirtyfour::extensions::query::ElementQueryable;
 use thirtyfour::{By, ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
 
 /// How long something on the page may take. Servers with little time for us are slow.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The pause between two looks at the page.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -120,7 +120,7 @@ impl Browser {
         let started = Instant::now();
         let is_true = format!("try {{ return !!({expression}) }} catch {{ return false }}");
         while self.run(&is_true).await != true {
-            if started.elapsed() > PATIENCE {
+            if started.elapsed() > TIMEOUT {
                 let text = self.value("document.body.innerText").await;
                 panic!("`{expression}` did not become true on this page:\n{}", text.as_str().unwrap());
             }
@@ -142,28 +142,20 @@ impl Browser {
         loop {
             self.click(text).await;
             let clicked = Instant::now();
-            while clicked.elapsed() < PATIENCE / 10 {
+            while clicked.elapsed() < TIMEOUT / 10 {
                 if self.value(&format!("!!({expression})")).await == true {
                     return;
                 }
                 tokio::time::sleep(PAUSE).await;
             }
-            assert!(started.elapsed() < PATIENCE, "clicks on `{text}` do not lead to `{expression}`");
+            assert!(started.elapsed() < TIMEOUT, "clicks on `{text}` do not lead to `{expression}`");
         }
     }
 
     /// Clicks on the button, link or heading with this text.
     pub(crate) async fn click(&self, text: &str) {
         let path = format!("//*[self::button or self::a][normalize-space()='{text}']");
-        self.driver
-            .query(By::XPath(path))
-            .wait(PATIENCE, PAUSE)
-            .first()
-            .await
-            .unwrap()
-            .click()
-            .await
-            .unwrap();
+        self.driver.query(By::XPath(path)).wait(TIMEOUT, PAUSE).first().await.unwrap().click().await.unwrap();
     }
 
     /// Types into a field.

@@ -8,7 +8,7 @@ use hydracache_runtime::HydraCache;
 use tokio::time::{Instant, sleep};
 
 /// Longer than an election and the end of all leases, also on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node and its cache.
 pub(crate) struct Node {
@@ -33,7 +33,7 @@ impl Node {
     pub(crate) async fn until(&self, what: &str, is_so: impl Fn(&NodeStatus) -> bool) {
         let begin = Instant::now();
         while !is_so(&self.cluster.status()) {
-            assert!(begin.elapsed() < PATIENCE, "{what}: {:?}", self.cluster.status());
+            assert!(begin.elapsed() < TIMEOUT, "{what}: {:?}", self.cluster.status());
             sleep(Duration::from_millis(5)).await;
         }
     }
@@ -42,7 +42,7 @@ impl Node {
     pub(crate) async fn until_it_answers(&self) {
         let begin = Instant::now();
         while !self.cluster.has_lease() {
-            assert!(begin.elapsed() < PATIENCE, "no lease: {:?}", self.cluster.status());
+            assert!(begin.elapsed() < TIMEOUT, "no lease: {:?}", self.cluster.status());
             sleep(Duration::from_millis(5)).await;
         }
     }

@@ -9,7 +9,7 @@ use std::sync::{OnceLock, Weak};
 use once_cell::race::OnceBox;
 
 use super::{Engine, EntrySettings};
-use crate::engine::flights::{Dismissal, Flight, Progress};
+use crate::engine::flights::{Cancellation, Flight, Progress};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
@@ -53,7 +53,7 @@ pub(crate) struct Claim {
     pub(super) epoch: u64,
     /// How many other loads of the key were running when this one began. Its waiters take their value if they
     /// return first.
-    pub(crate) rivals: u32,
+    pub(crate) concurrent_loads: u32,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,
     /// The load whose loader has made the call.
@@ -63,7 +63,7 @@ pub(crate) struct Claim {
     /// Created under the lock of the key.
     pub(super) flight: OnceBox<Flight>,
     /// Set when the load no longer has a caller.
-    pub(super) dismissal: OnceLock<Arc<Dismissal>>,
+    pub(super) cancellation: OnceLock<Arc<Cancellation>>,
     /// In the youngest claim of a bulk load, which stands for its loader: the ids and keys of the others.
     batch: OnceBox<Vec<(u64, StoreKey)>>,
     /// Set if the caller polls the load.
@@ -99,12 +99,12 @@ impl Claim {
             type_id: TypeId::of::<T>(),
             asks_owner,
             epoch: 0,
-            rivals: 0,
+            concurrent_loads: 0,
             is_hedge: false,
             parent: parent.map(Arc::downgrade),
             write,
             flight: OnceBox::new(),
-            dismissal: OnceLock::new(),
+            cancellation: OnceLock::new(),
             batch: OnceBox::new(),
             progress: OnceLock::new(),
             is_queued: AtomicBool::new(false),
@@ -172,7 +172,7 @@ impl Claim {
 
     /// The load that waits for this one, because it leads it.
     pub(super) fn parent(&self) -> Option<Arc<Self>> {
-        self.parent.as_ref().filter(|_| self.dismissal.get().is_none())?.upgrade()
+        self.parent.as_ref().filter(|_| self.cancellation.get().is_none())?.upgrade()
     }
 
     /// Separates a background refresh from the call that starts it.
@@ -201,7 +201,7 @@ impl Claim {
 
     /// `None` if the load has a task or a thread of its own.
     pub(crate) fn progress(&self) -> Option<&Progress> {
-        self.progress.get().filter(|_| self.dismissal.get().is_none()).map(|progress| &**progress)
+        self.progress.get().filter(|_| self.cancellation.get().is_none()).map(|progress| &**progress)
     }
 
     /// See [`Engine::report_obstacle`].

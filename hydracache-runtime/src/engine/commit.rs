@@ -15,14 +15,14 @@ pub(crate) struct Ending<'a> {
     /// `None` after the waiters were woken.
     result: Option<FlightResult>,
     /// Another load of the key, whose waiters can take the stored value.
-    rival: Option<Arc<Claim>>,
+    concurrent_load: Option<Arc<Claim>>,
     displaced: Displaced,
 }
 
 impl<'a> Ending<'a> {
     #[inline]
     pub(crate) fn new(claim: &'a Arc<Claim>, result: FlightResult) -> Self {
-        Self { claim, result: Some(result), rival: None, displaced: Displaced::default() }
+        Self { claim, result: Some(result), concurrent_load: None, displaced: Displaced::default() }
     }
 
     /// Gives up the claim, and changes the store. Returns whether an entry was stored. It is not if:
@@ -65,7 +65,7 @@ impl<'a> Ending<'a> {
             }
             let owned = freed.unwrap_or_else(|| {
                 shard.note_load(key);
-                self.rival = shard.slot(key).and_then(|slot| slot.current.clone());
+                self.concurrent_load = shard.slot(key).and_then(|slot| slot.current.clone());
                 claim.key.clone()
             });
             entry.note_stored_by(by);
@@ -84,8 +84,10 @@ impl<'a> Ending<'a> {
         if let (Some(result), Some(flight)) = (self.result.take(), self.claim.flight.get()) {
             flight.finish(result);
         }
-        if let Some(rival) = self.rival.take().filter(|_| !planted(PlantedBug::SilentRival)) {
-            rival.wake_waiters();
+        if let Some(concurrent_load) =
+            self.concurrent_load.take().filter(|_| !planted(PlantedBug::SilentConcurrentLoad))
+        {
+            concurrent_load.wake_waiters();
         }
     }
 

@@ -100,7 +100,7 @@ impl Graph {
 /// at least one row of each load is needed by no other.
 #[inline]
 pub(crate) fn cycle(claims: &[Arc<Claim>]) -> Option<Error> {
-    claims.iter().any(|claim| claim.rivals >= 2).then(|| find_cycle(claims))?
+    claims.iter().any(|claim| claim.concurrent_loads >= 2).then(|| find_cycle(claims))?
 }
 
 #[cold]

@@ -11,7 +11,7 @@
 use super::Engine;
 use super::Slot;
 use super::claim::Claim;
-use crate::engine::flights::{Dismissal, Progress};
+use crate::engine::flights::{Cancellation, Progress};
 use crate::entry::load_policy::GRACE;
 use crate::event::{Counters, LoadTimes};
 use crate::sync::Arc;
@@ -31,13 +31,13 @@ const LEAST_IF_CALLER_LEFT: u64 = 20_000_000;
 
 /// The hedge delay: how long a call waits for another load of its key, in nanoseconds since its start.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Patience {
+pub(crate) struct HedgeDelay {
     usual: u64,
     /// For a load whose caller was cancelled.
     caller_left: u64,
 }
 
-impl Patience {
+impl HedgeDelay {
     /// `usual` is the usual time of a load, if it is known. Nobody waits for a load that is older than
     /// `wait_timeout`.
     ///
@@ -58,21 +58,21 @@ impl Patience {
 
 impl Claim {
     /// Records that the load no longer has a caller. Waiters are woken, because they now wait less long.
-    pub(crate) fn detach(&self, dismissal: &Arc<Dismissal>) {
-        if self.dismissal.set(Arc::clone(dismissal)).is_ok() {
+    pub(crate) fn detach(&self, cancellation: &Arc<Cancellation>) {
+        if self.cancellation.set(Arc::clone(cancellation)).is_ok() {
             self.wake_waiters();
         }
     }
 
     /// `None` as long as the load has a caller.
-    pub(crate) fn dismissal(&self) -> Option<&Arc<Dismissal>> {
-        self.dismissal.get()
+    pub(crate) fn cancellation(&self) -> Option<&Arc<Cancellation>> {
+        self.cancellation.get()
     }
 
     /// Cancels the load if it has no caller. Do not call it under a lock, because it wakes a task.
-    pub(super) fn dismiss(&self) {
-        if let Some(dismissal) = self.dismissal() {
-            dismissal.dismiss();
+    pub(super) fn cancel(&self) {
+        if let Some(cancellation) = self.cancellation() {
+            cancellation.cancel();
         }
     }
 
@@ -84,12 +84,12 @@ impl Claim {
     ///
     /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a
     /// second load at the moment in which the first one fails.
-    pub(crate) fn overdue_at(&self, patience: Patience) -> Tick {
+    pub(crate) fn overdue_at(&self, hedge_delay: HedgeDelay) -> Tick {
         if self.is_parked() {
             return self.read_stamp.at;
         }
-        let caller_left = self.dismissal().is_some_and(|dismissal| dismissal.caller_left);
-        let limit = if caller_left { patience.caller_left } else { patience.usual };
+        let caller_left = self.cancellation().is_some_and(|cancellation| cancellation.caller_left);
+        let limit = if caller_left { hedge_delay.caller_left } else { hedge_delay.usual };
         let overdue = self.read_stamp.at.plus(limit);
         if self.deadline() <= overdue { overdue.max(self.deadline().plus(GRACE)) } else { overdue }
     }
@@ -98,12 +98,12 @@ impl Claim {
 impl Slot {
     /// Whether a load may be started beside `claim`, which is overdue.
     pub(super) fn has_room_beside(&self, claim: &Claim) -> bool {
-        self.loads() < MAX_LOADS || claim.dismissal().is_some() || claim.is_parked()
+        self.loads() < MAX_LOADS || claim.cancellation().is_some() || claim.is_parked()
     }
 
     /// The current claim, if callers no longer wait for it.
-    pub(super) fn overdue(&self, now: Tick, patience: Patience) -> Option<Arc<Claim>> {
-        self.current.as_ref().filter(|current| now >= current.overdue_at(patience)).map(Arc::clone)
+    pub(super) fn overdue(&self, now: Tick, hedge_delay: HedgeDelay) -> Option<Arc<Claim>> {
+        self.current.as_ref().filter(|current| now >= current.overdue_at(hedge_delay)).map(Arc::clone)
     }
 
     /// Whether the key has more loads than hedging allows.

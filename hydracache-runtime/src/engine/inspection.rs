@@ -54,7 +54,7 @@ impl Engine {
                     key: claim.key.clone(),
                     since: claim.read_stamp.at,
                     waiting: claim.flight.get().map_or(0, |flight| flight.waiting()),
-                    caller_left: claim.dismissal().is_some_and(|dismissal| dismissal.caller_left),
+                    caller_left: claim.cancellation().is_some_and(|cancellation| cancellation.caller_left),
                 });
             }
         }

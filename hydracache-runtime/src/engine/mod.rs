@@ -92,7 +92,7 @@ pub(crate) use context_hook::{CarriedContext, ContextHook};
 pub(crate) use deadlock::{Edge, WouldDeadlock, cycle};
 pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
-pub(crate) use hedging::Patience;
+pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use nested::{note_stale, noted_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};

@@ -23,9 +23,9 @@ impl Waiter {
 impl Drop for Waiter {
     fn drop(&mut self) {
         let was_last = self.0.flight().waiters.fetch_sub(1, Ordering::SeqCst) == 1;
-        if was_last && let Some(dismissal) = self.0.dismissal() {
+        if was_last && let Some(cancellation) = self.0.cancellation() {
             // The load checks whether it is still needed.
-            dismissal.wake();
+            cancellation.wake();
         }
     }
 }

@@ -7,7 +7,7 @@ use std::mem;
 
 use super::claim::Claim;
 use super::commit::Ending;
-use super::hedging::Patience;
+use super::hedging::HedgeDelay;
 use super::key_lock::lock;
 use super::{Engine, ReadStamp, Shard, Slot, next_id};
 use crate::engine::flights::FlightResult;
@@ -29,7 +29,7 @@ pub(crate) struct FlightRequest {
     pub(crate) rejected: Option<Arc<Entry>>,
     /// A claim that the caller does not join again, because it has waited for it long enough.
     pub(crate) timed_out: Option<Arc<Claim>>,
-    pub(crate) patience: Patience,
+    pub(crate) hedge_delay: HedgeDelay,
     /// The caller answers another node of the cluster. It does not join a load that asks other nodes, because
     /// that node may be waiting for this answer.
     pub(crate) answers_peer: bool,
@@ -88,7 +88,7 @@ impl Claim {
     fn begin(&mut self, slot: &Slot, now: Tick, is_hedge: bool) {
         self.read_stamp = ReadStamp { stamp: self.engine.validity.seq(), reading: next_id(), at: now };
         self.epoch = slot.epoch;
-        self.rivals = slot.loads() - 1;
+        self.concurrent_loads = slot.loads() - 1;
         self.is_hedge = is_hedge;
     }
 }
@@ -125,7 +125,7 @@ impl Engine {
                 return FlightStart::Found(entry);
             }
             let slot = shard.enter(&own.key);
-            let overdue = slot.overdue(now, request.patience).filter(|_| request.mode == LoadMode::Shared);
+            let overdue = slot.overdue(now, request.hedge_delay).filter(|_| request.mode == LoadMode::Shared);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
             claim.begin(slot, now, overdue.is_some());
             surplus = overdue.filter(|_| slot.is_crowded());
@@ -140,7 +140,7 @@ impl Engine {
         self.release(displaced);
         mem::forget(without_leader);
         if let Some(surplus) = surplus {
-            surplus.dismiss();
+            surplus.cancel();
         }
         start
     }
@@ -166,12 +166,16 @@ impl Engine {
             && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
             && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
             && own.tag_versions.hold_since(claim.read_stamp.stamp)
-            && (now < claim.overdue_at(request.patience) || !slot.has_room_beside(claim));
+            && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
         joinable.then(|| Arc::clone(claim))
     }
 
     /// The value that a concurrent load has stored, for a caller that waits for another one.
-    pub(crate) fn stored_by_rival(&self, own: &Claim, request: &FlightRequest) -> Option<Arc<Entry>> {
+    pub(crate) fn stored_by_concurrent_load(
+        &self,
+        own: &Claim,
+        request: &FlightRequest,
+    ) -> Option<Arc<Entry>> {
         let now = self.now();
         self.locked(own.key.as_ref(), |_, displaced| self.just_stored(own, request, now, displaced))
     }

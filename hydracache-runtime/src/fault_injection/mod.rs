@@ -28,7 +28,7 @@ crate::__planted_bugs! {
     /// A bulk call accepts from an older load that a row does not exist.
     OutdatedAbsence,
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
-    SilentRival,
+    SilentConcurrentLoad,
     /// A write bumps the version of its key only before it changes the store.
     VersionRaisedOnlyBefore,
     /// A write bumps the version of its key only after it has changed the store.

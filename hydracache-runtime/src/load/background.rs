@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use super::limits::queues_for_nobody;
 use super::request::SameKey;
 use super::{Answer, Call, Leader, Loading, Split};
-use crate::engine::flights::Dismissal;
+use crate::engine::flights::Cancellation;
 use crate::engine::{CarriedContext, Claim, DetachedPlace, Engine, Frame, TaskScope};
 use crate::entry::Entry;
 use crate::entry::value::MemoryValue;
@@ -191,7 +191,7 @@ impl<F: Future + Send + 'static> Drop for Adoptable<F> {
 fn detach(claims: &[Arc<Claim>]) -> Option<DetachedPlace> {
     let first = &claims[0];
     // If it is already detached, its caller has returned a stale value, and the load is a refresh.
-    if first.dismissal().is_none() && queues_for_nobody(claims) {
+    if first.cancellation().is_none() && queues_for_nobody(claims) {
         first.count(Count::AdoptedEnded);
         return None;
     }
@@ -200,9 +200,9 @@ fn detach(claims: &[Arc<Claim>]) -> Option<DetachedPlace> {
         return None;
     };
     first.count(Count::Adopted);
-    let dismissal = Dismissal::new(true);
+    let cancellation = Cancellation::new(true);
     for claim in claims {
-        claim.detach(&dismissal);
+        claim.detach(&cancellation);
     }
     Some(place)
 }

@@ -8,7 +8,7 @@ use event_listener::EventListener;
 
 use super::loader::Loading;
 use crate::engine::Claim;
-use crate::engine::flights::Dismissal;
+use crate::engine::flights::Cancellation;
 use crate::error::{Error, ErrorKind, preview};
 use crate::event::Count;
 use crate::sync::Arc;
@@ -43,16 +43,16 @@ pub(super) fn within_limits<F: Future>(
         if timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready()) {
             return Poll::Ready(Err(Stopped::AtLoadTimeout));
         }
-        let Some(dismissal) = claims[0].dismissal() else { return Poll::Pending };
+        let Some(cancellation) = claims[0].cancellation() else { return Poll::Pending };
         let detached = detached.get_or_insert_with(|| {
             // A load with a timeout of its own needs no other one.
             let until = engine.now().plus(engine.config().detached_load_timeout);
             Box::new(Detached {
-                woken: dismissal.listen(),
+                woken: cancellation.listen(),
                 timer: timer.is_none().then(|| engine.sleep_until(until)),
             })
         });
-        detached.poll(dismissal, claims, context).map(|()| {
+        detached.poll(cancellation, claims, context).map(|()| {
             claims[0].count(Count::AdoptedEnded);
             let key = preview(claims[0].key.as_str());
             let message = format!("loading `{key}` was ended, because nobody waited for it");
@@ -67,13 +67,18 @@ struct Detached {
 }
 
 impl Detached {
-    fn poll(&mut self, dismissal: &Dismissal, claims: &[Arc<Claim>], context: &mut Context<'_>) -> Poll<()> {
+    fn poll(
+        &mut self,
+        cancellation: &Cancellation,
+        claims: &[Arc<Claim>],
+        context: &mut Context<'_>,
+    ) -> Poll<()> {
         // A load whose caller left with a stale value, or never had one, is a refresh. It needs no waiters.
-        while !(dismissal.is_dismissed() || (dismissal.caller_left && queues_for_nobody(claims))) {
+        while !(cancellation.is_cancelled() || (cancellation.caller_left && queues_for_nobody(claims))) {
             if Pin::new(&mut self.woken).poll(context).is_pending() {
                 return self.timer.as_mut().map_or(Poll::Pending, |timer| Pin::new(timer).poll(context));
             }
-            self.woken = dismissal.listen();
+            self.woken = cancellation.listen();
         }
         Poll::Ready(())
     }

@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 
-use crate::engine::flights::Dismissal;
+use crate::engine::flights::Cancellation;
 use crate::engine::note_stale;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
@@ -28,7 +28,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             let expired = timer.take_if(|timer| Pin::new(timer).poll(context).is_ready()).is_some();
             let Some(stale) = self.stale_after_soft_timeout(expired) else { return Poll::Pending };
             // The caller has a value and does not give up, so others wait for the load as long as usual.
-            self.own.detach(&Dismissal::new(false));
+            self.own.detach(&Cancellation::new(false));
             Poll::Ready(Ok(stale))
         })
         .await

@@ -92,5 +92,5 @@ hold! {
 
 notice! {
     a_slow_load_that_undoes_a_later_one_is_noticed: NoFence, stalled_leader;
-    a_waiter_that_is_not_woken_is_noticed: SilentRival, first_of_two_loads;
+    a_waiter_that_is_not_woken_is_noticed: SilentConcurrentLoad, first_of_two_loads;
 }

@@ -70,7 +70,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             PlantedBug::MarkedBeforeVersion
-            | PlantedBug::SilentRival
+            | PlantedBug::SilentConcurrentLoad
             | PlantedBug::RecordedBeforeChange
             | PlantedBug::StampAfterLook
             | PlantedBug::OtherCachesNotTold

@@ -27,7 +27,7 @@ const REPORTS: usize = 64;
 const STREAMS: usize = 64;
 
 /// How long a request waits for its turn.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What is in use.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl Default for Limits {
 impl Limits {
     /// Waits for a moment until fewer reports are created.
     pub(super) async fn report(&self) -> Result<OwnedSemaphorePermit, Problem> {
-        let turn = tokio::time::timeout(PATIENCE, Arc::clone(&self.reports).acquire_owned());
+        let turn = tokio::time::timeout(TIMEOUT, Arc::clone(&self.reports).acquire_owned());
         turn.await.ok().and_then(Result::ok).ok_or_else(Problem::busy)
     }
 

@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 
 use crate::support::runtime_over;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Accepts one invalidation for each permit, and fails once the permits are closed.
 #[derive(Debug, Clone)]
@@ -126,7 +126,7 @@ fn a_thread_that_the_bus_needs_does_not_wait_for_it() {
     let error = cache.invalidate_tag("plans").wait_blocking().unwrap_err();
     assert!(error.to_string().contains("`spawn_blocking`"), "{error}");
     bus.permits.add_permits(1);
-    cache.drain_blocking(PATIENCE).unwrap();
+    cache.drain_blocking(TIMEOUT).unwrap();
     assert_eq!(bus.accepted.load(SeqCst), 1);
 }
 
@@ -146,15 +146,15 @@ fn a_drain_sends_the_invalidation_of_a_failed_write_again() {
     let (bus, cache) = Gated::new(None);
     bus.permits.add_permits(2);
     runtime_over(cache.clone()).sync_scope(|| write(true)).unwrap_err();
-    cache.drain_blocking(PATIENCE).unwrap();
+    cache.drain_blocking(TIMEOUT).unwrap();
     assert_eq!(bus.accepted.load(SeqCst), 2);
 }
 
 #[tokio::test]
 async fn a_drain_waits_for_the_values_of_a_second_tier() {
-    let cache = HydraCache::local().tier(InMemoryTier::new()).tier_timeout(PATIENCE).build();
+    let cache = HydraCache::local().tier(InMemoryTier::new()).tier_timeout(TIMEOUT).build();
     runtime_over(cache.clone()).sync_scope(|| (0..200).for_each(|id| _ = plan(id, 1)));
-    cache.drain(PATIENCE).await.unwrap();
+    cache.drain(TIMEOUT).await.unwrap();
     assert_eq!(cache.tier_status().unwrap().stores, 200);
     HydraCache::local().build().drain(Duration::ZERO).await.unwrap();
 }

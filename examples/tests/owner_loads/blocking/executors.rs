@@ -7,7 +7,7 @@ use hydracache_cluster::RedisBus;
 use tokio::runtime::Builder;
 use tokio::task::{LocalSet, spawn_blocking, spawn_local};
 
-use super::{PATIENCE, on_redis, unique};
+use super::{TIMEOUT, on_redis, unique};
 use crate::cluster::runtimes;
 use crate::nodes::three;
 use crate::shared::redis;
@@ -60,7 +60,7 @@ fn a_healthy_tier_never_times_out() {
                     assert_eq!((status.failures, status.skipped, status.waiting_invalidations), (0, 0, 0));
                 }
             });
-            cache.drain_blocking(PATIENCE).unwrap();
+            cache.drain_blocking(TIMEOUT).unwrap();
         })
     });
 }

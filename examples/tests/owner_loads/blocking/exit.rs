@@ -4,7 +4,7 @@ use std::process::Command;
 
 use hydracache::prelude::*;
 
-use super::{PATIENCE, on_redis, unique};
+use super::{TIMEOUT, on_redis, unique};
 use crate::shared::redis;
 
 /// The prefix and what to do. It marks the process that the test has started.
@@ -69,5 +69,5 @@ fn a_program_that_ends_loses_neither_values_nor_invalidations() {
         assert_eq!(read(), 2 * ROWS, "{job}");
     }
     // Also for caches that were dropped.
-    hydracache::drain_blocking(PATIENCE).unwrap();
+    hydracache::drain_blocking(TIMEOUT).unwrap();
 }

@@ -11,7 +11,7 @@ use hydracache::{HydraCache, LocalBuilder, Marker};
 use hydracache_cluster::RedisTier;
 
 /// A timeout that only a broken server reaches.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A name for a database or a prefix.
 fn unique() -> String {
@@ -19,5 +19,5 @@ fn unique() -> String {
 }
 
 fn on_redis(url: &str, prefix: &str) -> LocalBuilder {
-    HydraCache::local().tier(RedisTier::connect(url).prefix(prefix)).tier_timeout(PATIENCE)
+    HydraCache::local().tier(RedisTier::connect(url).prefix(prefix)).tier_timeout(TIMEOUT)
 }

@@ -9,7 +9,7 @@ use hydracache::testing::InMemoryTier;
 use hydracache::{CacheOptions, HydraCache, LocalBuilder, Runtime, Source, cached};
 
 /// A time that only a broken test reaches.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A range of rows. No two tests use the same ones.
 type Rows = (u64, u64);
@@ -79,7 +79,7 @@ async fn page(rows: Rows, is_bulk: bool, has_value_tags: bool) -> usize {
 
 /// Waits until the tier has all that the process has loaded.
 async fn drain(process: &Runtime) {
-    process.default_cache().drain(PATIENCE).await.unwrap();
+    process.default_cache().drain(TIMEOUT).await.unwrap();
 }
 
 /// Checks lists of `count` rows in each way. Their ids begin at `first`.
@@ -137,7 +137,7 @@ async fn check_one([here, there]: [&Runtime; 2], rows: Rows, is_bulk: bool, has_
         assert_eq!(there.sync_scope(|| page::peek(rows, is_bulk, has_value_tags)), None, "{way}");
         let begin = Instant::now();
         while here.sync_scope(|| page::peek(rows, is_bulk, has_value_tags)).is_some() {
-            assert!(begin.elapsed() < PATIENCE, "the page outlives its row: {way}");
+            assert!(begin.elapsed() < TIMEOUT, "the page outlives its row: {way}");
             tokio::task::yield_now().await;
         }
     }
@@ -146,7 +146,7 @@ async fn check_one([here, there]: [&Runtime; 2], rows: Rows, is_bulk: bool, has_
 
 /// A process whose copies end only by invalidations.
 pub(super) fn process(cache: LocalBuilder) -> Runtime {
-    let cache = cache.max_capacity(100_000).tier_timeout(PATIENCE).near_lease(2 * PATIENCE);
+    let cache = cache.max_capacity(100_000).tier_timeout(TIMEOUT).near_lease(2 * TIMEOUT);
     Runtime::builder().cache(cache.build()).build().unwrap()
 }
 

@@ -21,7 +21,7 @@ const READS: &str = "HYDRACACHE_NESTED_TIER_READS";
 const LEASE: Duration = Duration::from_secs(1);
 
 /// A timeout that only a broken server reaches.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn tier(url: &str, folder: &str) -> RedisTier {
     RedisTier::connect(url).prefix(folder.replace(|one: char| !one.is_ascii_alphanumeric(), ""))
@@ -29,7 +29,7 @@ fn tier(url: &str, folder: &str) -> RedisTier {
 
 fn runtime(url: &str, folder: &str, audit: Audit) -> Runtime {
     let tier = tier(url, folder);
-    let cache = HydraCache::local().tier(tier).tier_timeout(PATIENCE).near_lease(LEASE).audit(audit);
+    let cache = HydraCache::local().tier(tier).tier_timeout(TIMEOUT).near_lease(LEASE).audit(audit);
     Runtime::builder().cache(cache.build()).build().unwrap()
 }
 
@@ -60,7 +60,7 @@ async fn the_audit_checks_a_value_of_the_tier() {
         loader.scope(even_row(folder.to_owned(), row)).await;
     }
     while loader.default_cache().tier_status().unwrap().stores < 2 {
-        assert!(begin.elapsed() < PATIENCE, "the rows do not reach the tier");
+        assert!(begin.elapsed() < TIMEOUT, "the rows do not reach the tier");
         tokio::task::yield_now().await;
     }
     let message = finding(&reader, folder, rows, Source::Tier).await;

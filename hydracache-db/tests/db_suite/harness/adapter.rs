@@ -29,8 +29,8 @@ pub(crate) trait Adapter: Clone + Send + Sync + 'static {
     /// A connection from the pool. Dropping it returns it.
     type Held: Send;
 
-    /// Creates a pool with `connections` connections and the timeout `patience`.
-    fn connect(url: &str, connections: u32, patience: Duration) -> impl Future<Output = Self> + Send;
+    /// Creates a pool with `connections` connections and the timeout `acquire_timeout`.
+    fn connect(url: &str, connections: u32, acquire_timeout: Duration) -> impl Future<Output = Self> + Send;
 
     /// Takes a connection from the pool.
     fn take_connection(&self) -> impl Future<Output = Self::Held> + Send;

@@ -49,15 +49,17 @@ macro_rules! adapter {
             const LEAVES_THE_QUEUE: bool = false;
             type Held = PooledConnection<ConnectionManager<$connection>>;
 
-            async fn connect(url: &str, connections: u32, patience: Duration) -> Self {
+            async fn connect(url: &str, connections: u32, acquire_timeout: Duration) -> Self {
                 // Diesel takes the path of the file.
                 let url = url
                     .strip_prefix("sqlite://")
                     .and_then(|url| url.strip_suffix("?mode=rwc"))
                     .unwrap_or(url);
                 let manager = ConnectionManager::<$connection>::new(url);
-                let pool =
-                    Pool::builder().max_size(connections).min_idle(Some(0)).connection_timeout(patience);
+                let pool = Pool::builder()
+                    .max_size(connections)
+                    .min_idle(Some(0))
+                    .connection_timeout(acquire_timeout);
                 let pool = pool.connection_customizer(Box::new(Begun($begun)));
                 Self { pool: pool.build_unchecked(manager), rows: Rows::new() }
             }

@@ -88,10 +88,10 @@ macro_rules! adapter {
             const STORES_AT_COMMIT: bool = false;
             type Held = Object<$connection>;
 
-            async fn connect(url: &str, connections: u32, patience: Duration) -> Self {
+            async fn connect(url: &str, connections: u32, acquire_timeout: Duration) -> Self {
                 let manager = AsyncDieselConnectionManager::<$connection>::new(url);
                 let pool = Pool::builder(manager).max_size(connections.try_into().unwrap());
-                let pool = pool.wait_timeout(Some(patience)).runtime(Runtime::Tokio1);
+                let pool = pool.wait_timeout(Some(acquire_timeout)).runtime(Runtime::Tokio1);
                 Self { pool: pool.build().unwrap(), rows: Rows::new() }
             }
 

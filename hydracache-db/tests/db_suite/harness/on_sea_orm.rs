@@ -133,9 +133,9 @@ impl<K: Of> Adapter for OnSeaOrm<K> {
     const READS_ON_CONNECTIONS: bool = false;
     type Held = Box<dyn Send>;
 
-    async fn connect(url: &str, connections: u32, patience: Duration) -> Self {
+    async fn connect(url: &str, connections: u32, acquire_timeout: Duration) -> Self {
         let mut options = ConnectOptions::new(url);
-        options.max_connections(connections).acquire_timeout(patience).sqlx_logging(false);
+        options.max_connections(connections).acquire_timeout(acquire_timeout).sqlx_logging(false);
         let db = Database::connect(options).await.unwrap();
         Self { db, rows: Arc::default(), of: PhantomData }
     }

@@ -72,10 +72,10 @@ macro_rules! adapter {
             const KIND: Kind = Kind::$kind;
             type Held = PoolConnection<$database>;
 
-            async fn connect(url: &str, connections: u32, patience: Duration) -> Self {
+            async fn connect(url: &str, connections: u32, acquire_timeout: Duration) -> Self {
                 let options =
                     <<$database as Database>::Connection as Connection>::Options::from_str(url).unwrap();
-                let pool = PoolOptions::new().max_connections(connections).acquire_timeout(patience);
+                let pool = PoolOptions::new().max_connections(connections).acquire_timeout(acquire_timeout);
                 Self { pool: pool.connect_with(options).await.unwrap(), rows: Arc::default() }
             }
 

@@ -10,7 +10,7 @@ use super::database::{OtherProgram, TestDatabase};
 use super::user::{EVERYBODY, User, by_id};
 
 /// A pool timeout that no test reaches.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Suite<A> {
     database: TestDatabase,
@@ -31,7 +31,7 @@ impl<A: Adapter> Suite<A> {
     }
 
     async fn on(database: TestDatabase) -> Self {
-        let adapter = A::connect(&database.url, 8, PATIENCE).await;
+        let adapter = A::connect(&database.url, 8, TIMEOUT).await;
         Self { database, adapter, users: Self::cache() }
     }
 
@@ -41,8 +41,8 @@ impl<A: Adapter> Suite<A> {
     }
 
     /// Connects to the same database with a pool of one connection.
-    pub(crate) async fn with_one_connection(&self, patience: Option<Duration>) -> A {
-        A::connect(&self.database.url, 1, patience.unwrap_or(PATIENCE)).await
+    pub(crate) async fn with_one_connection(&self, acquire_timeout: Option<Duration>) -> A {
+        A::connect(&self.database.url, 1, acquire_timeout.unwrap_or(TIMEOUT)).await
     }
 
     pub(crate) fn other_program(&self) -> &OtherProgram {

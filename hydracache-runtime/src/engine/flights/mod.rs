@@ -1,11 +1,11 @@
 //! The running loads of one cache: who has claimed a key, who waits for it, and whether it was written since.
 
-mod dismissal;
+mod cancellation;
 mod flight;
 mod progress;
 mod table;
 
-pub(crate) use dismissal::Dismissal;
+pub(crate) use cancellation::Cancellation;
 pub(crate) use flight::{Flight, FlightResult, Outcome};
 pub(crate) use progress::{Progress, Watcher, poll_delay};
 pub(crate) use table::{Flights, Shard, Slot};

@@ -29,7 +29,7 @@ use crate::sync::Arc;
 use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a sample waits for a source that is usually fast. Its caller could have the answer already.
-const PATIENCE: Duration = Duration::from_secs(1);
+const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Whether the next hit of a cache may be checked, for paths that cannot load.
 #[inline]
@@ -147,7 +147,9 @@ impl<T: MemoryValue> Check<T> {
             if is_sample { catch_unwind(AssertUnwindSafe(poll)).unwrap_or(Poll::Ready(None)) } else { poll() }
         });
         let result = if is_sample {
-            first_of(load, system_sleep(self.patience().saturating_sub(self.began.elapsed()))).await.flatten()
+            first_of(load, system_sleep(self.time_limit().saturating_sub(self.began.elapsed())))
+                .await
+                .flatten()
         } else {
             load.await
         };
@@ -155,12 +157,12 @@ impl<T: MemoryValue> Check<T> {
     }
 
     /// How long all runs of a sample may take together.
-    fn patience(&self) -> Duration {
+    fn time_limit(&self) -> Duration {
         let claim = &self.answer.claim;
         let usual = claim.engine.load_times(claim.counters.as_ref()).usual().unwrap_or(0);
         let timeouts = [claim.policy.soft_timeout, claim.policy.load_timeout];
         let timeouts = timeouts.into_iter().filter(|&timeout| timeout != 0).map(Duration::from_nanos);
-        timeouts.fold(PATIENCE.max(3 * Duration::from_nanos(usual)), Duration::min)
+        timeouts.fold(MIN_TIMEOUT.max(3 * Duration::from_nanos(usual)), Duration::min)
     }
 
     fn compare_with(&self, now: Option<&T>) -> Option<Comparison> {

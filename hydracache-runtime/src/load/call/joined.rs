@@ -68,7 +68,9 @@ impl<T: MemoryValue, E> Call<T, E> {
             let claim = Arc::clone(&joined.claim);
             let step = match claim.flight().result_or_wait() {
                 Ok(result) => self.on_result(&claim, result),
-                Err(news) => self.stored_by_rival(&claim).or_else(|| self.keep_waiting(&claim, news)),
+                Err(news) => {
+                    self.stored_by_concurrent_load(&claim).or_else(|| self.keep_waiting(&claim, news))
+                }
             };
             if step.is_some() {
                 return Poll::Ready(step);
@@ -78,9 +80,9 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// The value of a concurrent load of the key that has returned before `claim`.
-    fn stored_by_rival(&mut self, claim: &Claim) -> Option<Step<T, E>> {
-        let request = (claim.rivals > 0).then(|| self.flight_request(self.patience()))?;
-        self.on_found(self.own.engine.stored_by_rival(&self.own, &request)?)
+    fn stored_by_concurrent_load(&mut self, claim: &Claim) -> Option<Step<T, E>> {
+        let request = (claim.concurrent_loads > 0).then(|| self.flight_request(self.hedge_delay()))?;
+        self.on_found(self.own.engine.stored_by_concurrent_load(&self.own, &request)?)
     }
 
     /// Sets the next timeout, or leaves a flight that takes too long. Returns a stale value after the soft
@@ -95,7 +97,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         // Otherwise all waiters would load at the moment in which the flight reports its timeout.
         let (own, theirs) = (self.wait_deadline, claim.deadline());
         let deadline = if theirs <= own { own.max(theirs.plus(GRACE)) } else { own };
-        let overdue_at = claim.overdue_at(self.patience());
+        let overdue_at = claim.overdue_at(self.hedge_delay());
         if now >= deadline {
             self.count(Count::WaitTimeout);
             self.end_wait();

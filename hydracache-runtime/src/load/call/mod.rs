@@ -10,7 +10,7 @@ use super::audit::Check;
 use super::request::Extras;
 use super::{Answer, Failure, Leader, Loaded, Miss, Request, admit};
 use crate::engine::{
-    Claim, Engine, FlightRequest, FlightStart, LoadMode, Missing, Patience, TaskScope, Writes, cycle, frame,
+    Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, Missing, TaskScope, Writes, cycle, frame,
 };
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -154,7 +154,7 @@ impl<T: MemoryValue, E> Call<T, E> {
     pub(in crate::load) fn refresh_leader(mut self, entry: Arc<Entry>) -> Option<Leader<T, E>> {
         Arc::get_mut(&mut self.own)?.leave_caller();
         self.rejected = Some(Arc::clone(&entry));
-        let FlightStart::Leads = self.request_flight(Patience::of_refresh(self.own.policy.wait_timeout))
+        let FlightStart::Leads = self.request_flight(HedgeDelay::of_refresh(self.own.policy.wait_timeout))
         else {
             return None;
         };
@@ -172,7 +172,7 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on.
     fn join_or_lead(&mut self) -> Option<Step<T, E>> {
-        match self.request_flight(self.patience()) {
+        match self.request_flight(self.hedge_delay()) {
             FlightStart::Found(entry) => self.on_found(entry),
             FlightStart::Joined(claim) => {
                 self.join(claim);
@@ -189,12 +189,12 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// How long the call waits for one load.
-    fn patience(&self) -> Patience {
+    fn hedge_delay(&self) -> HedgeDelay {
         let usual = self.own.engine.load_times(self.own.counters.as_ref()).usual();
-        Patience::new(usual, self.own.policy.wait_timeout)
+        HedgeDelay::new(usual, self.own.policy.wait_timeout)
     }
 
-    fn flight_request(&self, patience: Patience) -> FlightRequest {
+    fn flight_request(&self, hedge_delay: HedgeDelay) -> FlightRequest {
         let mode = if self.own.policy.alone { LoadMode::Unshared } else { self.request.mode };
         // A recursion gets private values of its own loads. Without them it would take exponential time.
         let is_shared = mode == LoadMode::Shared || (mode == LoadMode::InWrite && self.own.is_in_recursion());
@@ -204,13 +204,13 @@ impl<T: MemoryValue, E> Call<T, E> {
             mode,
             rejected: self.rejected.clone(),
             timed_out: self.left.clone(),
-            patience,
+            hedge_delay,
             answers_peer: TaskScope::answers_peer(),
         }
     }
 
-    fn request_flight(&mut self, patience: Patience) -> FlightStart {
-        let (engine, request) = (Arc::clone(&self.own.engine), self.flight_request(patience));
+    fn request_flight(&mut self, hedge_delay: HedgeDelay) -> FlightStart {
+        let (engine, request) = (Arc::clone(&self.own.engine), self.flight_request(hedge_delay));
         engine.begin(&mut self.own, &request)
     }
 

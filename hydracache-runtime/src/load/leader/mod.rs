@@ -13,7 +13,7 @@ pub(super) use self::record::{Found, Place, Record, entry_without_value};
 use super::limits::{Stopped, within_limits};
 use super::request::Extras;
 use super::{Answer, Failure, Loaded, LoaderFrame, Loading, Request, Split, commit};
-use crate::engine::flights::{Dismissal, Outcome};
+use crate::engine::flights::{Cancellation, Outcome};
 use crate::engine::{Claim, Frame, TierWrite, Writes, frame};
 use crate::entry::Entry;
 use crate::entry::value::MemoryValue;
@@ -89,7 +89,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
         if self.claim.refreshes.is_some() {
             // The callers already have a value, so the cache must stop a refresh that hangs. It cannot stop
             // blocking ones.
-            self.claim.detach(&Dismissal::new(false));
+            self.claim.detach(&Cancellation::new(false));
         }
         let claims = std::slice::from_ref(&*self.claim);
         match within_limits(&mut loading, claims, self.claim.deadline()).await {

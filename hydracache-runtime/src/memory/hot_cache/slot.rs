@@ -34,7 +34,7 @@ pub(super) struct Slot {
     /// How many hits remain until a call asks the store. Also contains [`RECENT`].
     left: Cell<u8>,
     /// A part of the hash of the last other key that wanted the slot.
-    rival: u8,
+    contender: u8,
     head: KeyHead,
     version: u64,
     entry: Option<Arc<Entry>>,
@@ -48,7 +48,7 @@ impl Slot {
             space: KeySpace::NONE,
             index: Cell::new(0),
             left: Cell::new(0),
-            rival: 0,
+            contender: 0,
             head: KeyHead::EMPTY,
             version: 0,
             entry: None,
@@ -137,13 +137,13 @@ impl Slot {
 
     /// Whether another key may take the slot: if it wants it for the second time, and there was no hit in
     /// between.
-    pub(super) fn gives_way_to(&self, rival: u8) -> bool {
-        self.rival == rival && self.left.get() & RECENT == 0
+    pub(super) fn gives_way_to(&self, contender: u8) -> bool {
+        self.contender == contender && self.left.get() & RECENT == 0
     }
 
     /// Records that another key wants the slot.
-    pub(super) fn note_rival(&mut self, rival: u8) {
-        self.rival = rival;
+    pub(super) fn note_contender(&mut self, contender: u8) {
+        self.contender = contender;
         self.left.set(self.left.get() & !RECENT);
     }
 }

@@ -265,7 +265,7 @@ impl HotCache {
     ) -> Result<Option<Arc<Entry>>, Refused> {
         let (first, second) = self.positions(room, space, key.hash());
         #[allow(clippy::cast_possible_truncation, reason = "a part of the hash is enough")]
-        let rival = (key.hash() >> 32) as u8;
+        let contender = (key.hash() >> 32) as u8;
         let find = |suits: &dyn Fn(usize, &Slot) -> bool| {
             [first, second].into_iter().find(|&at| self.slots.get(at).is_some_and(|slot| suits(at, slot)))
         };
@@ -274,11 +274,11 @@ impl HotCache {
         };
         let at = find(&has_key)
             .or_else(|| find(&|_, slot| slot.is_empty()))
-            .or_else(|| find(&|_, slot| slot.gives_way_to(rival)));
+            .or_else(|| find(&|_, slot| slot.gives_way_to(contender)));
         let Some(at) = at.filter(|_| self.has_place(room)) else {
             for at in [first, second] {
                 if let Some(slot) = self.slots.get_mut(at) {
-                    slot.note_rival(rival);
+                    slot.note_contender(contender);
                 }
             }
             return Err(Refused);

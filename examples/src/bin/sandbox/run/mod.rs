@@ -23,7 +23,7 @@ use crate::world::{Plan, World};
 pub(crate) use report::{Latency, Report};
 
 /// For the start of a world, and for a scenario in real time.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Runs a scenario in a new world: its own, or else one like that of the profile.
 pub(crate) async fn alone(scenario: Scenario, profile: &Setup, servers: &Arc<Servers>) -> Result<Report> {
@@ -46,7 +46,7 @@ pub(crate) async fn alone(scenario: Scenario, profile: &Setup, servers: &Arc<Ser
 fn inside<T>(plan: Plan, work: impl AsyncFnOnce(Arc<World>) -> Result<T>) -> Result<T> {
     let runtime = Builder::new_current_thread().enable_all().start_paused(!plan.is_real_time).build()?;
     LocalSet::new().block_on(&runtime, async {
-        let started = tokio::time::timeout(PATIENCE, World::start(plan)).await;
+        let started = tokio::time::timeout(TIMEOUT, World::start(plan)).await;
         work(started.context("the nodes did not find each other")??).await
     })
 }

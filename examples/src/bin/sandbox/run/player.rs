@@ -10,7 +10,7 @@ use anyhow::{Result, ensure};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::PATIENCE;
+use super::TIMEOUT;
 use super::listeners::Listener;
 use super::report::{Answer, Report, StepReport};
 use super::wakeups::Wakeups;
@@ -19,7 +19,7 @@ use crate::kit::{lock, settle};
 use crate::world::{Event, Lane, Node, PAUSE, Transaction, World};
 
 /// How long a step may take on the manual clock.
-const VIRTUAL_PATIENCE: Duration = Duration::from_secs(10 * 60);
+const VIRTUAL_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// How long a step in real time waits for a hung load that nothing would cancel.
 const HOPELESS: Duration = Duration::from_millis(500);
@@ -135,9 +135,9 @@ impl Player {
         let is_hopeless = hangs && !self.has_timeouts && matches!(step.action, Action::Read | Action::Wait);
         let limit = match (step.action, self.world.plan.is_real_time) {
             (Action::Advance, _) => Duration::MAX,
-            _ if is_hopeless => HOPELESS + self.world.source.state().load_time.min(PATIENCE),
-            (_, true) => PATIENCE.saturating_sub(self.began.elapsed()),
-            (_, false) => VIRTUAL_PATIENCE,
+            _ if is_hopeless => HOPELESS + self.world.source.state().load_time.min(TIMEOUT),
+            (_, true) => TIMEOUT.saturating_sub(self.began.elapsed()),
+            (_, false) => VIRTUAL_TIMEOUT,
         };
         let mistake = |text: &str| Mistake { line: step.line, text: text.to_owned() };
         tokio::select! {

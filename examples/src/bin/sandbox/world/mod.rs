@@ -38,7 +38,7 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(20);
 const CACHE: &str = "main";
 
 /// In place of the defaults of the tier, which a busy machine exceeds.
-const REDIS_PATIENCE: Duration = Duration::from_secs(10);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What a world is made from.
 pub(crate) struct Plan {
@@ -172,7 +172,7 @@ impl World {
             Network::Redis(url) => {
                 let tier = RedisTier::connect(url.as_str()).prefix(&self.id);
                 let cache =
-                    local().tier(tier).tier_timeout(REDIS_PATIENCE).near_lease(REDIS_PATIENCE).try_build()?;
+                    local().tier(tier).tier_timeout(REDIS_TIMEOUT).near_lease(REDIS_TIMEOUT).try_build()?;
                 // A cache hides an unreachable tier from its readers, but not from its writers.
                 cache.invalidate_key("greeting").await.context("Redis does not answer; check --redis-url")?;
                 cache

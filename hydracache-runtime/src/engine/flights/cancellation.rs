@@ -7,27 +7,27 @@ use event_listener::EventListener;
 use crate::sync::{Arc, AtomicBool, Event, Ordering};
 
 /// Cancels a load without a caller. All claims of a bulk load share one.
-pub(crate) struct Dismissal {
+pub(crate) struct Cancellation {
     /// The load had a caller, which was cancelled. A background refresh never had one.
     pub(crate) caller_left: bool,
-    dismissed: AtomicBool,
+    cancelled: AtomicBool,
     event: Event,
 }
 
-impl fmt::Debug for Dismissal {
+impl fmt::Debug for Cancellation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Dismissal").finish_non_exhaustive()
+        f.debug_struct("Cancellation").finish_non_exhaustive()
     }
 }
 
-impl Dismissal {
+impl Cancellation {
     pub(crate) fn new(caller_left: bool) -> Arc<Self> {
-        Arc::new(Self { caller_left, dismissed: AtomicBool::new(false), event: Event::new() })
+        Arc::new(Self { caller_left, cancelled: AtomicBool::new(false), event: Event::new() })
     }
 
     /// Cancels the load. Do not call it under a lock, because it wakes a task.
-    pub(crate) fn dismiss(&self) {
-        self.dismissed.store(true, Ordering::Release);
+    pub(crate) fn cancel(&self) {
+        self.cancelled.store(true, Ordering::Release);
         self.wake();
     }
 
@@ -36,8 +36,8 @@ impl Dismissal {
         self.event.notify(usize::MAX);
     }
 
-    pub(crate) fn is_dismissed(&self) -> bool {
-        self.dismissed.load(Ordering::Acquire)
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.cancelled.load(Ordering::Acquire)
     }
 
     /// Wakes when the load is cancelled or no longer has waiters. Check both after this call.
