@@ -44,7 +44,7 @@ pub(crate) struct Suspect {
     pub(crate) key: StoreKey,
     pub(crate) entry: Arc<Entry>,
     /// The value is from another process, so it need not be in the store.
-    pub(crate) is_from_elsewhere: bool,
+    pub(crate) is_remote: bool,
     pub(crate) noticed: Tick,
     /// Tells the values of two runs apart.
     pub(crate) difference: String,

@@ -20,7 +20,7 @@ use crate::functions::call_site::CallSite;
 use crate::key::{KeyBuf, StoreKey};
 use crate::load::bulk::{self, Batch};
 use crate::load::error_sharing::Sharing;
-use crate::load::{LoaderFrame, Miss, Verdict, decide, look_up};
+use crate::load::{LoaderFrame, Miss, ReadAction, decide, look_up};
 use crate::sync::block_on;
 
 /// The entry of one key in a bulk call: its value, or what a load of it needs. `Mode` is [`Awaited`] or
@@ -74,11 +74,11 @@ impl Miss {
     /// The fresh value, if there is one.
     fn look<V: Clone + Send + Sync + 'static>(&mut self, values: &Values<V>) -> Option<V> {
         let (ops, key) = (ops_of(&self.missing, values.site), self.missing.key.as_ref());
-        let looked = look_up(&ops, key, None);
-        match decide(&ops, key, &looked, &values.format, None, |_| true, || false) {
-            Verdict::Value { value, .. } => return Some(value.clone()),
-            Verdict::Check(entry) => self.extras().checked = Some(entry.clone()),
-            _ => self.missing.absent_since = looked.absent_since(),
+        let lookup = look_up(&ops, key, None);
+        match decide(&ops, key, &lookup, &values.format, None, |_| true, || false) {
+            ReadAction::Value { value, .. } => return Some(value.clone()),
+            ReadAction::Check(entry) => self.extras().checked = Some(entry.clone()),
+            _ => self.missing.absent_since = lookup.absent_since(),
         }
         None
     }

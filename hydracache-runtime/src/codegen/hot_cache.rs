@@ -15,7 +15,7 @@ use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::{Runtime, installed_state, with_function};
 use crate::key::{CompactKey, KeyBuf, KeyHead, KeyParts, KeyRef};
-use crate::load::Looked;
+use crate::load::Lookup;
 use crate::memory::{HotCache, Quota, ThisThread};
 
 /// The thread-local cache, for one look-up. A hit borrows its value from it.
@@ -165,10 +165,10 @@ pub(super) fn offer<V: 'static>(
     located: &Located<'_>,
     key: KeyRef<'_>,
     written: &KeyBuf,
-    looked: &Looked,
+    lookup: &Lookup,
     values: &Values<V>,
 ) {
-    if let Some(entry) = looked.for_hot_cache(located.space, key, &values.format)
+    if let Some(entry) = lookup.for_hot_cache(located.space, key, &values.format)
         && !located.state.is_bypassed()
         && entry.tag_versions.have_namespace()
         && entry.stored.value_in_entry(&values.format).is_some()
@@ -176,7 +176,7 @@ pub(super) fn offer<V: 'static>(
         located.engine.memory.offer_to_hot_cache(
             (located.space, Quota::Usual),
             written.compact(),
-            looked.snapshot,
+            lookup.snapshot,
             entry,
         );
     }

@@ -9,7 +9,7 @@ use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::key::KeyBuf;
-use crate::load::{Bypass, Verdict, decide, look_up};
+use crate::load::{Bypass, ReadAction, decide, look_up};
 use crate::sync::Arc;
 
 /// The result of a look-up.
@@ -138,12 +138,12 @@ impl<F: CachedFn> Entries<'_, F> {
                     age: ops.age(entry),
                 })
             };
-            let looked = look_up(&ops, key, policy);
-            let missed = || missed(&located, key, &written, looked.absent_since());
+            let lookup = look_up(&ops, key, policy);
+            let missed = || missed(&located, key, &written, lookup.absent_since());
             let background = || !values.site.is_async() || Handle::try_current().is_ok();
-            match decide(&ops, key, &looked, &values.format, policy, |_| true, background) {
-                Verdict::Value { value, entry, source, refreshes } => {
-                    offer(&located, key, &written, &looked, &values);
+            match decide(&ops, key, &lookup, &values.format, policy, |_| true, background) {
+                ReadAction::Value { value, entry, source, refreshes } => {
+                    offer(&located, key, &written, &lookup, &values);
                     let refresh = (A::WINDOWS && refreshes).then(|| Refresh {
                         function,
                         miss: missed(),
@@ -151,16 +151,16 @@ impl<F: CachedFn> Entries<'_, F> {
                     });
                     return A::hit(output(Ok(value.clone()), entry, source), refresh);
                 }
-                Verdict::Error(shared, entry) => {
+                ReadAction::Error(shared, entry) => {
                     if let Some(error) = (sharing.unshare)(&shared) {
                         ops.hit(key, entry);
                         return A::hit(output(Err(error), entry, Source::Hit), None);
                     }
                 }
-                Verdict::Check(entry) => {
+                ReadAction::Check(entry) => {
                     return A::miss(Load::new(function, Ok(missed().checking(entry)), request));
                 }
-                Verdict::Rejected(_) | Verdict::Load => {}
+                ReadAction::Rejected(_) | ReadAction::Load => {}
             }
             A::miss(Load::new(function, Ok(missed()), request))
         })

@@ -26,8 +26,8 @@ impl Engine {
     }
 
     /// Whether a call could still get this answer.
-    pub(crate) fn is_served(&self, Suspect { key, entry, is_from_elsewhere, .. }: &Suspect) -> bool {
-        if *is_from_elsewhere {
+    pub(crate) fn is_served(&self, Suspect { key, entry, is_remote, .. }: &Suspect) -> bool {
+        if *is_remote {
             let written =
                 self.version_table().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
             return self.may_answer()

@@ -10,7 +10,7 @@ use crate::memory::store::Displaced;
 use crate::sync::Arc;
 
 /// Completes a claim. Call [`store`](Self::store), then [`notify`](Self::notify).
-pub(crate) struct Ending<'a> {
+pub(crate) struct Completion<'a> {
     claim: &'a Arc<Claim>,
     /// `None` after the waiters were woken.
     result: Option<FlightResult>,
@@ -19,7 +19,7 @@ pub(crate) struct Ending<'a> {
     displaced: Displaced,
 }
 
-impl<'a> Ending<'a> {
+impl<'a> Completion<'a> {
     #[inline]
     pub(crate) fn new(claim: &'a Arc<Claim>, result: FlightResult) -> Self {
         Self { claim, result: Some(result), concurrent_load: None, displaced: Displaced::default() }
@@ -100,7 +100,7 @@ impl<'a> Ending<'a> {
     }
 }
 
-impl Drop for Ending<'_> {
+impl Drop for Completion<'_> {
     /// For a store that panics.
     #[inline]
     fn drop(&mut self) {

@@ -87,7 +87,7 @@ use crate::time::clock::{Clock, Tick};
 use crate::time::sleep::Sleep;
 
 pub(crate) use claim::{Claim, Missing};
-pub(crate) use commit::Ending;
+pub(crate) use commit::Completion;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
 pub(crate) use deadlock::{Edge, WouldDeadlock, cycle};
 pub(crate) use detached_place::DetachedPlace;

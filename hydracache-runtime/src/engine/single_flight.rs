@@ -6,7 +6,7 @@
 use std::mem;
 
 use super::claim::Claim;
-use super::commit::Ending;
+use super::commit::Completion;
 use super::hedging::HedgeDelay;
 use super::key_lock::lock;
 use super::{Engine, ReadStamp, Shard, Slot, next_id};
@@ -69,7 +69,7 @@ pub(crate) enum FlightStart {
     Found(Arc<Entry>),
     /// The key is being loaded. The caller waits.
     Joined(Arc<Claim>),
-    /// The caller is the leader of its own claim. It must complete it with an [`Ending`].
+    /// The caller is the leader of its own claim. It must complete it with an [`Completion`].
     Leads,
 }
 
@@ -79,7 +79,7 @@ struct WithoutLeader<'a>(&'a Arc<Claim>);
 
 impl Drop for WithoutLeader<'_> {
     fn drop(&mut self) {
-        Ending::new(self.0, FlightResult::Abandoned).store(None, false, StoredBy::Load);
+        Completion::new(self.0, FlightResult::Abandoned).store(None, false, StoredBy::Load);
     }
 }
 

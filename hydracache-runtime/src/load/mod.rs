@@ -28,7 +28,7 @@ mod leader;
 mod limits;
 mod loaded;
 mod loader;
-mod looked;
+mod lookup;
 mod request;
 pub(crate) mod spawn;
 mod stale_fallback;
@@ -43,7 +43,7 @@ use self::key_ops::HitAction;
 use self::leader::{Place, Record};
 use self::loader::Watched;
 use crate::engine::flights::{FlightResult, Outcome};
-use crate::engine::{Ending, LoadMode, frame};
+use crate::engine::{Completion, LoadMode, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -61,13 +61,13 @@ pub(crate) use key_ops::{Function, KeyOps, Namespace};
 pub(crate) use leader::Leader;
 pub(crate) use loaded::Loaded;
 pub(crate) use loader::{LoaderFrame, Loading};
-pub(crate) use looked::{Looked, Verdict};
+pub(crate) use lookup::{Lookup, ReadAction};
 pub(crate) use request::{Answer, Body, Failure, Miss, Request, Split};
 
 /// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows
 /// others.
 #[inline]
-pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Looked {
+pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Lookup {
     let engine = ops.engine;
     let early = planted(PlantedBug::WatchedBeforeSnapshot).then(|| engine.events().watched());
     // Read the key version first, so that a subscriber who cleared the thread-local caches is visible below.
@@ -82,7 +82,7 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     if let (Some(stamp), Some((entry, _))) = (in_loader, &found) {
         ops.note_read(stamp, key, entry);
     }
-    Looked { found, snapshot, watched, in_loader }
+    Lookup { found, snapshot, watched, in_loader }
 }
 
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is
@@ -91,36 +91,36 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
 pub(crate) fn decide<'e, T: MemoryValue>(
     ops: &KeyOps<'_>,
     key: KeyRef<'_>,
-    looked: &'e Looked,
+    lookup: &'e Lookup,
     format: &ValueFormat<T>,
     policy: Option<&LoadPolicy>,
     accepts: impl FnOnce(&T) -> bool,
     background: impl FnOnce() -> bool,
-) -> Verdict<'e, T> {
-    let Some((entry, decision)) = &looked.found else { return Verdict::Load };
+) -> ReadAction<'e, T> {
+    let Some((entry, decision)) = &lookup.found else { return ReadAction::Load };
     if !admit::may_take(ops.engine, key.as_str(), entry, *decision == Decision::Hit) {
-        return Verdict::Load;
+        return ReadAction::Load;
     }
     let value = match entry.stored.read(format, ops.engine.codec(), ops.version) {
         Ok(value) => value,
-        Err(ReadError::Failure(error)) => return Verdict::Error(error, entry),
+        Err(ReadError::Failure(error)) => return ReadAction::Error(error, entry),
         // An unreadable value is loaded again. It is counted when that load starts.
-        Err(_) => return Verdict::Load,
+        Err(_) => return ReadAction::Load,
     };
     if !accepts(value) {
-        return Verdict::Rejected(entry);
+        return ReadAction::Rejected(entry);
     }
     let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
         ops.hit(key, entry);
         if audit::is_due(ops.engine, ops.function(), key) {
-            return Verdict::Check(entry);
+            return ReadAction::Check(entry);
         }
-        return Verdict::Value { value, entry, source: Source::Hit, refreshes: false };
+        return ReadAction::Value { value, entry, source: Source::Hit, refreshes: false };
     };
     match ops.serve_expiring(key, entry, *decision, policy, background()) {
-        HitAction::Serve(source) => Verdict::Value { value, entry, source, refreshes: false },
-        HitAction::ServeAndRefresh(source) => Verdict::Value { value, entry, source, refreshes: true },
-        HitAction::Load => Verdict::Load,
+        HitAction::Serve(source) => ReadAction::Value { value, entry, source, refreshes: false },
+        HitAction::ServeAndRefresh(source) => ReadAction::Value { value, entry, source, refreshes: true },
+        HitAction::Load => ReadAction::Load,
     }
 }
 
@@ -257,13 +257,13 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     } else {
         FlightResult::Done(outcome, Arc::clone(&entry))
     };
-    let mut ending = Ending::new(claim, result);
-    let stored = ending.store((place == Place::Memory).then_some(&entry), is_answer, by);
+    let mut completion = Completion::new(claim, result);
+    let stored = completion.store((place == Place::Memory).then_some(&entry), is_answer, by);
     if place == Place::Caller {
         // Before the waiters look again, because those in the same recursion may take it.
         claim.keep_for_recursion(&entry);
     }
-    ending.notify();
+    completion.notify();
     engine.note_entry(key, &entry);
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {

@@ -9,7 +9,7 @@ use crate::entry::value::ValueFormat;
 use crate::event::Count;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CompactKey, KeyHead, KeyParts, KeyRef};
-use crate::load::Looked;
+use crate::load::Lookup;
 use crate::memory::{FoundInHotCache, HotCache, Quota, ThisThread};
 
 impl KeyOps<'_> {
@@ -78,13 +78,13 @@ impl KeyOps<'_> {
 
     /// Offers the entry of a hit in the store to the thread-local cache.
     #[inline]
-    pub(super) fn offer<T>(&self, key: KeyRef<'_>, looked: &Looked, format: &ValueFormat<T>) {
+    pub(super) fn offer<T>(&self, key: KeyRef<'_>, lookup: &Lookup, format: &ValueFormat<T>) {
         let memory = &self.engine.memory;
-        if let Some(entry) = looked.for_hot_cache(memory.texts, key, format) {
+        if let Some(entry) = lookup.for_hot_cache(memory.texts, key, format) {
             let mut compact = CompactKey::default();
             compact.push_text(key.as_str());
             entry.note_in_hot_cache_by_text();
-            memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, looked.snapshot, entry);
+            memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, lookup.snapshot, entry);
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::error::{CacheResult, Error};
 use crate::key::{KeyRoom, StoreKey};
 use crate::load::error_sharing::Sharing;
 use crate::load::value_hook::ValueHook;
-use crate::load::{self, Answer, Call, Failure, Miss, Request, Verdict, decide, look_up};
+use crate::load::{self, Answer, Call, Failure, Miss, ReadAction, Request, decide, look_up};
 use crate::sync::{Arc, Handle};
 use crate::tag::Tag;
 
@@ -80,29 +80,29 @@ impl KeyOps<'_> {
             Some(refresh) => LoadPolicy::new(refresh, self.engine.resolve_ttl(request.options.ttl)?)
                 .map_err(|error| error.about(text))?,
         };
-        let looked = look_up(self, key, Some(&policy));
+        let lookup = look_up(self, key, Some(&policy));
         let background = || !request.in_place && Handle::try_current().is_ok();
-        let miss = || Miss::new(self, key, self.namespace_version(), looked.absent_since());
+        let miss = || Miss::new(self, key, self.namespace_version(), lookup.absent_since());
         let call = |miss| self.call(miss, format, request, &policy);
         Ok(ReadThrough(
-            match decide(self, key, &looked, &format, Some(&policy), request.accepts, background) {
-                Verdict::Value { value, refreshes: false, .. } => {
-                    self.offer(key, &looked, &format);
+            match decide(self, key, &lookup, &format, Some(&policy), request.accepts, background) {
+                ReadAction::Value { value, refreshes: false, .. } => {
+                    self.offer(key, &lookup, &format);
                     Started::Hit(value.clone(), None)
                 }
-                Verdict::Value { value, entry, .. } => {
+                ReadAction::Value { value, entry, .. } => {
                     Started::Hit(value.clone(), Some(Box::new((call(miss())?, Arc::clone(entry)))))
                 }
-                Verdict::Error(shared, entry) => match (Sharing::OWN.unshare)(&shared) {
+                ReadAction::Error(shared, entry) => match (Sharing::OWN.unshare)(&shared) {
                     Some(error) => {
                         self.hit(key, entry);
                         return Err(error);
                     }
                     None => Started::Miss(call(miss())?),
                 },
-                Verdict::Rejected(entry) => Started::Miss(call(miss())?.rejecting(entry)),
-                Verdict::Check(entry) => Started::Miss(call(miss().checking(entry))?),
-                Verdict::Load => Started::Miss(call(miss())?),
+                ReadAction::Rejected(entry) => Started::Miss(call(miss())?.rejecting(entry)),
+                ReadAction::Check(entry) => Started::Miss(call(miss().checking(entry))?),
+                ReadAction::Load => Started::Miss(call(miss())?),
             },
         ))
     }

@@ -14,7 +14,7 @@ use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::{Count, Obstacle};
 use crate::key::{KeyRef, KeyRoom};
-use crate::load::{Looked, admit, look_up, may_be_due};
+use crate::load::{Lookup, admit, look_up, may_be_due};
 use crate::memory::ThisThread;
 use crate::sync::Arc;
 
@@ -72,9 +72,9 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         take: impl FnOnce(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        self.counted(text, |key, entry, looked| {
+        self.counted(text, |key, entry, lookup| {
             self.read(key, entry, format, |entry, value| {
-                self.offer(key, looked, format);
+                self.offer(key, lookup, format);
                 take(entry, value)
             })
         })
@@ -122,16 +122,16 @@ impl KeyOps<'_> {
     fn counted<R>(
         &self,
         text: &str,
-        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>, &Looked) -> CacheResult<Option<R>>,
+        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>, &Lookup) -> CacheResult<Option<R>>,
     ) -> CacheResult<Option<R>> {
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room)?;
-        let looked = look_up(self, key, None);
-        let found = looked.found.as_ref().map_or(Ok(None), |(entry, _)| read(key, entry, &looked));
-        if let (Ok(Some(_)), Some((entry, _))) = (&found, &looked.found) {
+        let lookup = look_up(self, key, None);
+        let found = lookup.found.as_ref().map_or(Ok(None), |(entry, _)| read(key, entry, &lookup));
+        if let (Ok(Some(_)), Some((entry, _))) = (&found, &lookup.found) {
             self.hit(key, entry);
         } else {
-            looked.in_loader.inspect(|&stamp| self.engine.note_absent(stamp, key.as_str()));
+            lookup.in_loader.inspect(|&stamp| self.engine.note_absent(stamp, key.as_str()));
             self.miss(key);
         }
         found
@@ -154,13 +154,13 @@ impl KeyOps<'_> {
         }
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room).ok().filter(|_| !may_be_due(self.engine))?;
-        let looked = look_up(self, key, Some(policy));
-        let Some((entry, Decision::Hit)) = &looked.found else { return None };
+        let lookup = look_up(self, key, Some(policy));
+        let Some((entry, Decision::Hit)) = &lookup.found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
         let value = (accepts(value) && admit::may_take(self.engine, key.as_str(), entry, true))
             .then(|| value.clone())?;
         self.hit(key, entry);
-        self.offer(key, &looked, format);
+        self.offer(key, &lookup, format);
         Some(value)
     }
 

@@ -51,7 +51,7 @@ struct Wakers {
     task: Option<Task>,
     waiters: Vec<Waker>,
     /// How often the waiters were woken.
-    round: u64,
+    audit_scope: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,7 +104,7 @@ impl Progress {
     fn tell_waiters(&self) {
         let mut wakers = self.wakers.lock();
         let waiters = std::mem::take(&mut wakers.waiters);
-        wakers.round += 1;
+        wakers.audit_scope += 1;
         drop(wakers);
         waiters.into_iter().for_each(Waker::wake);
     }
@@ -134,7 +134,7 @@ pub(crate) struct Watcher {
     /// How often in a row it has seen the same unpolled state.
     repeats: u8,
     /// The round in which it has asked to be woken.
-    round: Option<u64>,
+    audit_scope: Option<u64>,
     pause: Option<Sleep>,
 }
 
@@ -154,7 +154,8 @@ impl Watcher {
             let mut wakers = load.wakers.lock();
             let before = std::mem::replace(&mut self.seen, load.unpolled());
             self.repeats = if self.seen.is_some() && before == self.seen { self.repeats + 1 } else { 0 };
-            let was_woken = self.round.take_if(|round| *round != wakers.round).is_some();
+            let was_woken =
+                self.audit_scope.take_if(|audit_scope| *audit_scope != wakers.audit_scope).is_some();
             let is_same_task = wakers.task == Some(Task::current());
             match self.seen {
                 Some(_) if self.repeats >= if is_same_task { POLLS } else { delays_until_parked() } => break,
@@ -164,7 +165,7 @@ impl Watcher {
                     return Poll::Pending;
                 }
                 None if is_same_task || !was_woken => {
-                    if wakers.caller.is_some() && self.round.replace(wakers.round).is_none() {
+                    if wakers.caller.is_some() && self.audit_scope.replace(wakers.audit_scope).is_none() {
                         wakers.waiters.push(context.waker().clone());
                     }
                     return Poll::Pending;

@@ -31,7 +31,7 @@ pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &
 pub(super) struct Answer {
     pub(super) claim: Arc<Claim>,
     pub(super) entry: Arc<Entry>,
-    pub(super) round: Arc<AuditScope>,
+    pub(super) audit_scope: Arc<AuditScope>,
     /// What the loader reads of caches. Only a test of an independent function needs it.
     pub(super) reads: Option<Arc<Reads>>,
     source: Source,
@@ -47,14 +47,14 @@ impl Answer {
         source: Source,
         function: Option<&'static dyn Function>,
     ) -> Self {
-        let round = audit_scope().unwrap_or_default();
+        let audit_scope = audit_scope().unwrap_or_default();
         let is_test = claim.engine.auditor().is_some_and(|auditor| auditor.settings.mode == Mode::Test);
         let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));
         Self {
             claim: Arc::clone(claim),
             entry,
-            differences: round.differences(),
-            round,
+            differences: audit_scope.differences(),
+            audit_scope,
             reads,
             source,
             function,
@@ -83,13 +83,13 @@ impl Answer {
             _ => return self.note_not_repeatable(name),
         };
         // Only in a dry run does an inner call return something else than its cached value.
-        let is_innermost = !auditor.is_dry_run() || self.round.differences() == self.differences;
-        self.round.note_difference();
+        let is_innermost = !auditor.is_dry_run() || self.audit_scope.differences() == self.differences;
+        self.audit_scope.note_difference();
         let suspect = Suspect {
             function: name.to_owned(),
             key: self.claim.key.clone(),
             entry: Arc::clone(&self.entry),
-            is_from_elsewhere: self.source != Source::Hit,
+            is_remote: self.source != Source::Hit,
             noticed: engine.now(),
             difference: parts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n    "),
             // A finding searches the journal, which is too much for each answer of a dry run.

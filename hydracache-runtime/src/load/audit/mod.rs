@@ -47,7 +47,7 @@ pub(super) fn is_due(engine: &Engine, function: Option<&dyn Function>, key: KeyR
 fn is_due_for(auditor: &Auditor, engine: &Engine, function: Option<&dyn Function>, key: KeyRef<'_>) -> bool {
     // In a dry run, each call runs its loader anyway.
     auditor.is_dry_run()
-        || (audit_scope().map_or_else(|| auditor.is_due(), |round| round.is_new(key.hash()))
+        || (audit_scope().map_or_else(|| auditor.is_due(), |audit_scope| audit_scope.is_new(key.hash()))
             && auditor.admits(name_of(function, key.as_str()), engine.now())
             && function.is_none_or(Function::is_audited))
 }
@@ -104,9 +104,10 @@ impl<T: MemoryValue> Check<T> {
         mut checks: Vec<(K, Self)>,
         load: impl Future<Output = Result<M, E>>,
     ) -> Result<Vec<(K, T)>, Failure<E>> {
-        let (round, reads) = (Arc::clone(&checks[0].1.answer.round), checks[0].1.answer.reads.clone());
+        let (audit_scope, reads) =
+            (Arc::clone(&checks[0].1.answer.audit_scope), checks[0].1.answer.reads.clone());
         for (_, check) in &mut checks {
-            check.answer.round = Arc::clone(&round);
+            check.answer.audit_scope = Arc::clone(&audit_scope);
             check.answer.reads.clone_from(&reads);
         }
         let first = &checks[0].1;
@@ -136,10 +137,10 @@ impl<T: MemoryValue> Check<T> {
 
     /// `None` if the loader fails, except in a dry run. A sample also survives a loader that hangs or panics.
     async fn load<V, E>(&self, load: impl Future<Output = Result<V, E>>) -> Result<Option<V>, Failure<E>> {
-        let Answer { claim, round, reads, .. } = &self.answer;
+        let Answer { claim, audit_scope, reads, .. } = &self.answer;
         // No entry depends on what this loader reads.
-        let mut load =
-            LoaderFrame::new(Frame::current().for_audit(round).tracking_in(reads.as_ref())).begin(|| load);
+        let mut load = LoaderFrame::new(Frame::current().for_audit(audit_scope).tracking_in(reads.as_ref()))
+            .begin(|| load);
         let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
         claim.count(Count::AuditLoad);
         let load = poll_fn(|context| {

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 
 use crate::engine::flights::FlightResult;
-use crate::engine::{Claim, Ending};
+use crate::engine::{Claim, Completion};
 use crate::entry::{Entry, StoredBy};
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
 use crate::sync::Arc;
@@ -64,9 +64,9 @@ impl OpenClaim {
     /// Gives up the claim without an outcome.
     pub(in crate::load) fn abandon(&mut self, result: FlightResult) {
         let by = self.close();
-        let mut ending = Ending::new(&self.claim, result);
-        ending.store(None, false, by);
-        ending.notify();
+        let mut completion = Completion::new(&self.claim, result);
+        completion.store(None, false, by);
+        completion.notify();
     }
 
     #[inline]

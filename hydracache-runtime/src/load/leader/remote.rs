@@ -60,7 +60,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             return Some(Loaded::new(entry, Source::Joined, age));
         }
         let mut value = None;
-        let looked = {
+        let store_lookup = {
             let (claim, format): (&Claim, _) = (&self.claim, self.request.format);
             let fingerprint = format.fingerprint(claim.settings.version);
             if fingerprint.is_some() && is_private(claim.key.as_str()) {
@@ -82,7 +82,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             };
             tier.look(&engine, lookup, &mut decodes).await
         };
-        match looked {
+        match store_lookup {
             TierAnswer::Load(write) => self.tier_write = write,
             // What it was made of may still change.
             TierAnswer::Found(found) if !found.inner.is_empty() && self.needs_source(true) => {}

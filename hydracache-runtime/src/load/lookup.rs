@@ -14,7 +14,7 @@ use crate::sync::Arc;
 
 /// What the store holds for a call.
 #[derive(Debug)]
-pub(crate) struct Looked {
+pub(crate) struct Lookup {
     /// A valid entry that is young enough.
     pub(crate) found: Option<(Arc<Entry>, Decision)>,
     /// The version of the key before the store was asked.
@@ -24,7 +24,7 @@ pub(crate) struct Looked {
     pub(crate) in_loader: Option<u64>,
 }
 
-impl Looked {
+impl Lookup {
     /// See [`Missing::absent_since`](crate::engine::Missing::absent_since).
     #[inline]
     pub(crate) fn absent_since(&self) -> Option<VersionSnapshot> {
@@ -55,7 +55,7 @@ impl Looked {
 }
 
 /// What a call does with the result of its look-up.
-pub(crate) enum Verdict<'e, T> {
+pub(crate) enum ReadAction<'e, T> {
     /// Return the value. It is counted. With `refreshes`, the caller must start a refresh in the background.
     Value {
         value: &'e T,
