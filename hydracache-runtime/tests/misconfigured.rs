@@ -122,9 +122,9 @@ fn all_problems_are_listed_at_once() {
 #[test]
 fn a_function_without_its_cache_runs_its_body_each_time() {
     assert!(Runtime::builder().cache(in_entries()).install().is_err());
-    let sharing = (&&&&ErrorProbe::<std::convert::Infallible>::new()).sharing();
+    let error_cloner = (&&&&ErrorProbe::<std::convert::Infallible>::new()).error_cloner();
     let entries =
-        codegen::entries(Description::<Plain<u64>>::new(&NO_CACHE, ValueFormat::encodable(), sharing));
+        codegen::entries(Description::<Plain<u64>>::new(&NO_CACHE, ValueFormat::encodable(), error_cloner));
     let key = |(), key: &mut KeyBuf| {
         key.push_raw(NO_CACHE.prefix());
         key.push_segment(&7);

@@ -124,8 +124,9 @@ fn ways(runtime: &Runtime, key: &str, options: &CacheOptions) -> Vec<(&'static s
     cache.put(&number, 7_u64, options.clone()).local().unwrap();
     cache.put(&text, Shared("text".into()), options.clone()).local().unwrap();
     view.put(key, 7, options.clone()).local().unwrap();
-    let sharing = (&&&&ErrorProbe::<Infallible>::new()).sharing();
-    let function = codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), sharing));
+    let error_cloner = (&&&&ErrorProbe::<Infallible>::new()).error_cloner();
+    let function =
+        codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), error_cloner));
     let write_key = |(), to: &mut KeyBuf| {
         to.push_raw(SITE.prefix());
         to.push_segment(key);

@@ -54,8 +54,8 @@ hundred!(4);
 
 /// Calls a function for the first time.
 fn call(site: &'static CallSite) {
-    let sharing = ErrorProbe::<Infallible>::new().sharing();
-    let entries = entries(Description::<Plain<u64>>::new(site, ValueFormat::encodable(), sharing));
+    let error_cloner = ErrorProbe::<Infallible>::new().error_cloner();
+    let entries = entries(Description::<Plain<u64>>::new(site, ValueFormat::encodable(), error_cloner));
     let write_key = |(), key: &mut KeyBuf| {
         key.push_raw(site.prefix());
         key.push_segment(&7);

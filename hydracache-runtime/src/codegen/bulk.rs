@@ -6,7 +6,7 @@ use std::hash::{BuildHasher, Hash};
 use std::marker::PhantomData;
 
 use super::function::Values;
-use super::load::surfaced;
+use super::load::into_user_error;
 use super::locate::{Missed, bypass_key, no_cache, ops_of};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
@@ -19,7 +19,7 @@ use crate::error::CacheResult;
 use crate::functions::call_site::CallSite;
 use crate::key::{KeyBuf, StoreKey};
 use crate::load::bulk::{self, Batch};
-use crate::load::error_sharing::Sharing;
+use crate::load::error_sharing::ErrorCloner;
 use crate::load::{LoaderFrame, Miss, ReadAction, decide, look_up};
 use crate::sync::block_on;
 
@@ -248,7 +248,7 @@ pub struct Bulk<K, Entry, E> {
     /// Finds the entry of a key. The second argument tells whether to look for its value.
     pub entry: Entry,
     /// How errors are shared.
-    pub sharing: Sharing<E>,
+    pub error_cloner: ErrorCloner<E>,
     /// The function.
     pub site: &'static CallSite,
 }
@@ -295,7 +295,7 @@ where
     V: Clone + Send + Sync + 'static,
     Fut: Future<Output = R::Output>,
 {
-    let Bulk { keys, entry, sharing, site } = bulk;
+    let Bulk { keys, entry, error_cloner, site } = bulk;
     let (entry, reloads) = (&entry, Request::take(site) == Some(Request::Refresh));
     let mode = if reloads { LoadMode::ForceReload } else { LoadMode::Shared };
     let params = distinct(keys);
@@ -307,7 +307,7 @@ where
             found.insert(key.clone(), value);
             continue;
         }
-        match entry.values.call(entry.at, entry.options, sharing, mode) {
+        match entry.values.call(entry.at, entry.options, error_cloner, mode) {
             Ok(call) => pending.push((key.clone(), call)),
             Err(bypass) => uncached.push((key.clone(), bypass)),
         }
@@ -316,7 +316,7 @@ where
     let store_extra = |key: K, value, read_stamp| entry(&key, false).fill(value, read_stamp);
     let keep = |batch: Batch<K, V, R::Error>, loading| batch.run(loading, store_extra);
     let loading = bulk::load_many(pending, |_: &StoreKey, keys| load(keys), keep);
-    found.extend(loading.await.map_err(|failure| surfaced(failure, sharing))?);
+    found.extend(loading.await.map_err(|failure| into_user_error(failure, error_cloner))?);
     if !uncached.is_empty() {
         let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
         found.extend(LoaderFrame::new(Frame::current()).begin(|| load(keys)).await?);

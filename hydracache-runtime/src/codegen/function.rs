@@ -10,7 +10,7 @@ use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
-use crate::load::error_sharing::Sharing;
+use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 
 /// How the values of a function are stored.
@@ -62,7 +62,7 @@ impl<V> Copy for Values<V> {}
 #[derive(Debug)]
 pub struct Description<R: Returned> {
     pub(super) values: Values<R::Value>,
-    pub(super) sharing: Sharing<R::Error>,
+    pub(super) error_cloner: ErrorCloner<R::Error>,
 }
 
 impl<R: Returned> Clone for Description<R> {
@@ -76,8 +76,12 @@ impl<R: Returned> Copy for Description<R> {}
 impl<R: Returned> Description<R> {
     /// The parts that every attribute has.
     #[inline]
-    pub fn new(site: &'static CallSite, format: ValueFormat<R::Value>, sharing: Sharing<R::Error>) -> Self {
-        Self { values: Values { site, format, value_hook: None, compare: None }, sharing }
+    pub fn new(
+        site: &'static CallSite,
+        format: ValueFormat<R::Value>,
+        error_cloner: ErrorCloner<R::Error>,
+    ) -> Self {
+        Self { values: Values { site, format, value_hook: None, compare: None }, error_cloner }
     }
 
     /// Sets how the audit compares values, instead of by their encoded bytes.

@@ -21,7 +21,7 @@ use crate::error::{Error, LoadError};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::key::{KeyBuf, StoreKey};
-use crate::load::error_sharing::Sharing;
+use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::ValueHook;
 use crate::load::{self, Answer, Bypass, Call, Failure, KeyOps, Leader, Loaded, LoaderFrame, Loading};
 use crate::tag::Tag;
@@ -60,7 +60,7 @@ impl<V: MemoryValue> Values<V> {
         &self,
         miss: Missed,
         mut options: CacheOptions,
-        sharing: Sharing<E>,
+        error_cloner: ErrorCloner<E>,
         mode: LoadMode,
     ) -> Result<Call<V, E>, Bypassed<V>> {
         let miss = match miss {
@@ -77,7 +77,7 @@ impl<V: MemoryValue> Values<V> {
         let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);
         let (version, value_hook) = (site.version(), self.value_hook(&options));
         let request =
-            load::Request { function: Some(site), version, format, value_hook, compare, sharing, mode };
+            load::Request { function: Some(site), version, format, value_hook, compare, error_cloner, mode };
         Call::new(miss, (&options, &[]), &policy, request)
             .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), &options))
     }
@@ -133,11 +133,11 @@ pub(super) fn split<R: Returned>(_: &StoreKey, output: R::Output) -> Result<R::V
 ///
 /// If the error type cannot hold it. This happens only for a load that waits for itself, which would recurse
 /// forever without the cache.
-pub(super) fn surfaced<E>(failure: Failure<E>, sharing: Sharing<E>) -> E {
+pub(super) fn into_user_error<E>(failure: Failure<E>, error_cloner: ErrorCloner<E>) -> E {
     match failure {
         Failure::Loader(error) => error,
-        Failure::Cache(error) => match sharing.carry {
-            Some(carry) => carry(LoadError::from(error)),
+        Failure::Cache(error) => match error_cloner.convert {
+            Some(convert) => convert(LoadError::from(error)),
             None => panic!(
                 "{error} (an error type with `From<hydracache::LoadError>` would be returned instead of this panic)"
             ),
@@ -227,15 +227,15 @@ impl<F: CachedFn, R> Load<F, R> {
     where
         R: Runs<L>,
     {
-        let (request, Description { values, sharing }) = (self.request, self.function.describe());
-        let result = match &mut values.call(self.miss, options, sharing, mode(request)) {
+        let (request, Description { values, error_cloner }) = (self.request, self.function.describe());
+        let result = match &mut values.call(self.miss, options, error_cloner, mode(request)) {
             Ok(call) => load::run_blocking(call, (loader, R::COPY), F::Returned::split),
             Err(bypassed) => {
                 let result = F::Returned::split(LoaderFrame::new(Frame::current()).call(loader));
                 Bypassed(bypassed.0.take()).answer(result)
             }
         };
-        finish::<F>(request, sharing, result)
+        finish::<F>(request, error_cloner, result)
     }
 
     /// Begins an async load. `run` runs the loader if this call is the leader.
@@ -251,15 +251,15 @@ impl<F: CachedFn, R> Load<F, R> {
         Fut: Future<Output = OutputOf<F>>,
         Run: Future<Output = Answer<ValueOf<F>, ErrorOf<F>>>,
     {
-        let (request, Description { values, sharing }) = (self.request, self.function.describe());
-        let loading = match values.call(self.miss, options, sharing, mode(request)) {
+        let (request, Description { values, error_cloner }) = (self.request, self.function.describe());
+        let loading = match values.call(self.miss, options, error_cloner, mode(request)) {
             Ok(call) => Either::Left(load::run(call, (loader, R::COPY), split::<F::Returned>, run)),
             Err(bypassed) => {
                 let loading = LoaderFrame::new(Frame::current()).begin(loader);
                 Either::Right(loading.map(|output| bypassed.answer(F::Returned::split(output))))
             }
         };
-        loading.map(move |result| finish::<F>(request, sharing, result))
+        loading.map(move |result| finish::<F>(request, error_cloner, result))
     }
 }
 
@@ -307,10 +307,10 @@ fn log_lost_load(site: &CallSite) {
 #[inline]
 fn finish<F: CachedFn>(
     request: Option<Request>,
-    sharing: Sharing<ErrorOf<F>>,
+    error_cloner: ErrorCloner<ErrorOf<F>>,
     result: Answer<ValueOf<F>, ErrorOf<F>>,
 ) -> OutputOf<F> {
     let origin = result.as_ref().map_or(Origin::LOADED, Loaded::origin);
-    let result = result.map(Loaded::into_value).map_err(|failure| surfaced(failure, sharing));
+    let result = result.map(Loaded::into_value).map_err(|failure| into_user_error(failure, error_cloner));
     Request::finish::<F::Returned>(request, result, None, || origin)
 }

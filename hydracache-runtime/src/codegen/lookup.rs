@@ -126,7 +126,7 @@ impl<F: CachedFn> Entries<'_, F> {
         let function = self.function;
         with(site, self.cache, |located| {
             // Calls `describe` again in the closure, so that the compiler sees constants.
-            let Description { values, sharing } = function.describe();
+            let Description { values, error_cloner } = function.describe();
             let (located, key) = match reach(values.site, located, &written) {
                 Ok(reached) => reached,
                 Err(bypass) => return A::miss(Load::new(function, Err(bypass), request)),
@@ -152,7 +152,7 @@ impl<F: CachedFn> Entries<'_, F> {
                     return A::hit(output(Ok(value.clone()), entry, source), refresh);
                 }
                 ReadAction::Error(shared, entry) => {
-                    if let Some(error) = (sharing.unshare)(&shared) {
+                    if let Some(error) = (error_cloner.clone_out)(&shared) {
                         ops.hit(key, entry);
                         return A::hit(output(Err(error), entry, Source::Hit), None);
                     }

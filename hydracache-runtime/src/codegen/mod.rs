@@ -132,7 +132,7 @@ pub use crate::functions::runtime::Runtime;
 pub use crate::functions::submitted::Submitted;
 pub use crate::invalidation::receipt::WriteReceipt;
 pub use crate::key::{CacheKey, KeyBuf, KeySegment, SegmentWriter};
-pub use crate::load::error_sharing::{ErrorProbe, Sharing, shared, unshared};
+pub use crate::load::error_sharing::{ErrorCloner, ErrorProbe, shared, unshared};
 pub use crate::load::value_hook::EntryOverrides;
 pub use crate::tag::TagList;
 pub use crate::tag::{Tag, TagSet};

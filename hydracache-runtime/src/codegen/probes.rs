@@ -8,6 +8,6 @@ pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};
 pub use super::return_type::PlainShape as _;
 pub use crate::load::error_sharing::{
-    CarryLoadError as _, PrintError as _, PrintNothing as _, ShareClone as _, ShareCloneAndCarry as _,
+    ConvertLoadError as _, PrintError as _, PrintNothing as _, ShareClone as _, ShareCloneAndConvert as _,
     ShareNothing as _,
 };

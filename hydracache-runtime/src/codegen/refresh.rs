@@ -44,8 +44,8 @@ impl<F: CachedFn> Refresh<F> {
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
         Fut: Future<Output = OutputOf<F>> + Send + 'static,
     {
-        let Description { values, sharing } = self.function.describe();
-        if let Ok(call) = values.call(Ok(self.miss), options, sharing, LoadMode::Shared) {
+        let Description { values, error_cloner } = self.function.describe();
+        if let Ok(call) = values.call(Ok(self.miss), options, error_cloner, LoadMode::Shared) {
             call.refresh(self.entry, loader, split::<F::Returned>);
         }
     }
@@ -55,8 +55,8 @@ impl<F: CachedFn> Refresh<F> {
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
     {
-        let Description { values, sharing } = self.function.describe();
-        if let Ok(call) = values.call(Ok(self.miss), options, sharing, LoadMode::Shared) {
+        let Description { values, error_cloner } = self.function.describe();
+        if let Ok(call) = values.call(Ok(self.miss), options, error_cloner, LoadMode::Shared) {
             call.refresh_blocking(self.entry, || F::Returned::split(loader()));
         }
     }

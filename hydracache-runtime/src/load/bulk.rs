@@ -50,8 +50,8 @@ where
     R: Future<Output = Result<Vec<(K, T)>, Failure<E>>>,
 {
     let Some((_, first)) = calls.first() else { return Ok(Vec::new()) };
-    let (unanswered, unshare, watched) =
-        (Unanswered::new(&first.own), first.request.sharing.unshare, Watched::new());
+    let (unanswered, clone_out, watched) =
+        (Unanswered::new(&first.own), first.request.error_cloner.clone_out, Watched::new());
     let mut keys = Keys::new(calls, watched.share());
     let mut all = pin!(async move {
         while !keys.waiting.is_empty() || !keys.checks.is_empty() {
@@ -72,9 +72,9 @@ where
         match keys.failure {
             None => Ok(keys.found),
             Some(Failure::Cache(error)) => Err(Failure::Cache(error)),
-            Some(Failure::Loader(shared)) => {
-                Err(Failure::Loader(shared.as_ref().and_then(unshare).expect("the error was copied before")))
-            }
+            Some(Failure::Loader(shared)) => Err(Failure::Loader(
+                shared.as_ref().and_then(clone_out).expect("the error was copied before"),
+            )),
         }
     });
     unanswered.answer(poll_fn(|context| watched.poll(context, |context| all.as_mut().poll(context))).await)
@@ -137,7 +137,7 @@ impl<K, T: MemoryValue, E> Keys<K, T, E> {
             Step::Done(Ok(loaded)) => self.found.push((key, loaded.into_value())),
             Step::Done(Err(failure)) => {
                 self.failure.get_or_insert_with(|| match failure {
-                    Failure::Loader(error) => Failure::Loader((call.request.sharing.share)(&error)),
+                    Failure::Loader(error) => Failure::Loader((call.request.error_cloner.share)(&error)),
                     Failure::Cache(error) => Failure::Cache(error),
                 });
             }

@@ -9,7 +9,7 @@
 //! for errors of the cache itself: a load timeout, or a load that waits for itself.
 //!
 //! The macro does not know the type, so the compiler selects the case by method resolution ("autoref
-//! specialization"): `(&&&probe).sharing(..)` tries the implementation for `&&ErrorProbe` first and skips
+//! specialization"): `(&&&probe).error_cloner(..)` tries the implementation for `&&ErrorProbe` first and skips
 //! those whose bounds do not hold.
 
 use std::fmt::Display;
@@ -21,33 +21,35 @@ use crate::error::{Error, LoadError};
 
 /// How errors of type `E` are copied for waiters, whether `E` can hold an error of the cache, and how it is
 /// printed.
-pub struct Sharing<E> {
+pub struct ErrorCloner<E> {
     pub(crate) share: fn(&E) -> Option<SharedError>,
-    pub(crate) unshare: fn(&SharedError) -> Option<E>,
-    pub(crate) carry: Option<fn(LoadError) -> E>,
+    pub(crate) clone_out: fn(&SharedError) -> Option<E>,
+    pub(crate) convert: Option<fn(LoadError) -> E>,
     /// The error message, for operators. `None` if `E` cannot be printed.
     pub(crate) print: Option<fn(&E) -> String>,
     /// Which errors allow a stale value. `None`: all.
     pub(crate) stale_if: Option<fn(&E) -> bool>,
 }
 
-impl<E> Clone for Sharing<E> {
+impl<E> Clone for ErrorCloner<E> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<E> Copy for Sharing<E> {}
+impl<E> Copy for ErrorCloner<E> {}
 
-impl<E> std::fmt::Debug for Sharing<E> {
+impl<E> std::fmt::Debug for ErrorCloner<E> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Sharing").field("carries_cache_errors", &self.carry.is_some()).finish_non_exhaustive()
+        f.debug_struct("ErrorCloner")
+            .field("carries_cache_errors", &self.convert.is_some())
+            .finish_non_exhaustive()
     }
 }
 
-impl<E> Sharing<E> {
+impl<E> ErrorCloner<E> {
     const NOTHING: Self =
-        Self { share: |_| None, unshare: |_| None, carry: None, print: None, stale_if: None };
+        Self { share: |_| None, clone_out: |_| None, convert: None, print: None, stale_if: None };
 
     /// The same with the errors that allow a stale value (`stale_if`).
     #[must_use]
@@ -64,9 +66,9 @@ impl<E> Sharing<E> {
     pub fn by_copy(
         self,
         share: fn(&E) -> Option<SharedError>,
-        unshare: fn(&SharedError) -> Option<E>,
+        clone_out: fn(&SharedError) -> Option<E>,
     ) -> Self {
-        Self { share, unshare, ..self }
+        Self { share, clone_out, ..self }
     }
 }
 
@@ -81,11 +83,11 @@ pub fn unshared<E: Send + Sync + 'static>(shared: &SharedError) -> Option<&E> {
     shared.downcast_ref()
 }
 
-impl Sharing<Error> {
-    /// For [`Error`] itself: cloned. It already holds errors of the cache, so `carry` is not needed.
+impl ErrorCloner<Error> {
+    /// For [`Error`] itself: cloned. It already holds errors of the cache, so `convert` is not needed.
     pub(crate) const OWN: Self = Self {
         share: share_clone::<Error>,
-        unshare: unshare_clone::<Error>,
+        clone_out: downcast_clone::<Error>,
         print: Some(print::<Error>),
         ..Self::NOTHING
     };
@@ -98,10 +100,10 @@ fn print<E: Display>(error: &E) -> String {
 /// Selected if `E` can be printed.
 pub trait PrintError<E> {
     /// The same, with error messages.
-    fn printed(self) -> Sharing<E>;
+    fn printed(self) -> ErrorCloner<E>;
 }
 
-impl<E: Display> PrintError<E> for Sharing<E> {
+impl<E: Display> PrintError<E> for ErrorCloner<E> {
     fn printed(self) -> Self {
         Self { print: Some(print::<E>), ..self }
     }
@@ -110,16 +112,16 @@ impl<E: Display> PrintError<E> for Sharing<E> {
 /// Selected if `E` cannot be printed.
 pub trait PrintNothing<E> {
     /// The same.
-    fn printed(self) -> Sharing<E>;
+    fn printed(self) -> ErrorCloner<E>;
 }
 
-impl<E> PrintNothing<E> for &Sharing<E> {
-    fn printed(self) -> Sharing<E> {
+impl<E> PrintNothing<E> for &ErrorCloner<E> {
+    fn printed(self) -> ErrorCloner<E> {
         *self
     }
 }
 
-/// Selects the [`Sharing`] of `E`. See the module documentation.
+/// Selects the [`ErrorCloner`] of `E`. See the module documentation.
 #[derive(Debug)]
 pub struct ErrorProbe<E>(PhantomData<fn() -> E>);
 
@@ -136,54 +138,59 @@ fn share_clone<E: Clone + Send + Sync + 'static>(error: &E) -> Option<SharedErro
     Some(Arc::new(error.clone()))
 }
 
-fn unshare_clone<E: Clone + Send + Sync + 'static>(shared: &SharedError) -> Option<E> {
+fn downcast_clone<E: Clone + Send + Sync + 'static>(shared: &SharedError) -> Option<E> {
     shared.downcast_ref::<E>().cloned()
 }
 
 /// Selected if `E` can be cloned and can hold an error of the cache.
-pub trait ShareCloneAndCarry<E> {
+pub trait ShareCloneAndConvert<E> {
     /// How errors of type `E` are shared.
-    fn sharing(&self) -> Sharing<E>;
+    fn error_cloner(&self) -> ErrorCloner<E>;
 }
 
-impl<E: Clone + From<LoadError> + Send + Sync + 'static> ShareCloneAndCarry<E> for &&&&ErrorProbe<E> {
-    fn sharing(&self) -> Sharing<E> {
-        Sharing { share: share_clone, unshare: unshare_clone, carry: Some(E::from), ..Sharing::NOTHING }
+impl<E: Clone + From<LoadError> + Send + Sync + 'static> ShareCloneAndConvert<E> for &&&&ErrorProbe<E> {
+    fn error_cloner(&self) -> ErrorCloner<E> {
+        ErrorCloner {
+            share: share_clone,
+            clone_out: downcast_clone,
+            convert: Some(E::from),
+            ..ErrorCloner::NOTHING
+        }
     }
 }
 
 /// Selected if `E` can be cloned.
 pub trait ShareClone<E> {
     /// How errors of type `E` are shared.
-    fn sharing(&self) -> Sharing<E>;
+    fn error_cloner(&self) -> ErrorCloner<E>;
 }
 
 impl<E: Clone + Send + Sync + 'static> ShareClone<E> for &&&ErrorProbe<E> {
-    fn sharing(&self) -> Sharing<E> {
-        Sharing { share: share_clone, unshare: unshare_clone, ..Sharing::NOTHING }
+    fn error_cloner(&self) -> ErrorCloner<E> {
+        ErrorCloner { share: share_clone, clone_out: downcast_clone, ..ErrorCloner::NOTHING }
     }
 }
 
 /// Selected if `E` can hold an error of the cache, but cannot be cloned.
-pub trait CarryLoadError<E> {
+pub trait ConvertLoadError<E> {
     /// How errors of type `E` are shared.
-    fn sharing(&self) -> Sharing<E>;
+    fn error_cloner(&self) -> ErrorCloner<E>;
 }
 
-impl<E: From<LoadError>> CarryLoadError<E> for &&ErrorProbe<E> {
-    fn sharing(&self) -> Sharing<E> {
-        Sharing { carry: Some(E::from), ..Sharing::NOTHING }
+impl<E: From<LoadError>> ConvertLoadError<E> for &&ErrorProbe<E> {
+    fn error_cloner(&self) -> ErrorCloner<E> {
+        ErrorCloner { convert: Some(E::from), ..ErrorCloner::NOTHING }
     }
 }
 
 /// Selected if errors of type `E` cannot be shared.
 pub trait ShareNothing<E> {
     /// How errors of type `E` are shared.
-    fn sharing(&self) -> Sharing<E>;
+    fn error_cloner(&self) -> ErrorCloner<E>;
 }
 
 impl<E> ShareNothing<E> for ErrorProbe<E> {
-    fn sharing(&self) -> Sharing<E> {
-        Sharing::NOTHING
+    fn error_cloner(&self) -> ErrorCloner<E> {
+        ErrorCloner::NOTHING
     }
 }

@@ -1,6 +1,6 @@
 //! The one description of a call that missed: of an attribute, the manual API, a bulk call or `hydracache-db`.
 
-use super::error_sharing::Sharing;
+use super::error_sharing::ErrorCloner;
 use super::key_ops::{Function, KeyOps};
 use super::loaded::Loaded;
 use super::value_hook::ValueHook;
@@ -82,7 +82,7 @@ pub(crate) struct Request<T, E> {
     pub(crate) format: ValueFormat<T>,
     pub(crate) value_hook: Option<ValueHook<T>>,
     pub(crate) compare: Option<Compare<T>>,
-    pub(crate) sharing: Sharing<E>,
+    pub(crate) error_cloner: ErrorCloner<E>,
     pub(crate) mode: LoadMode,
 }
 

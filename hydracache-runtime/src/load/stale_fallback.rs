@@ -38,7 +38,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     #[inline]
     pub(super) fn or_stale(&self, answer: Answer<T, E>) -> Answer<T, E> {
         answer.or_else(|failure| match &failure {
-            Failure::Loader(error) if !self.request.sharing.allows_stale(error) => Err(failure),
+            Failure::Loader(error) if !self.request.error_cloner.allows_stale(error) => Err(failure),
             _ => self.stale_fallback().ok_or(failure),
         })
     }

@@ -67,8 +67,9 @@ fn current() -> String {
 
 /// The cached value of a call.
 fn call() -> Option<u64> {
-    let sharing = ErrorProbe::<Infallible>::new().sharing();
-    let entries = codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), sharing));
+    let error_cloner = ErrorProbe::<Infallible>::new().error_cloner();
+    let entries =
+        codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), error_cloner));
     let write_key = |(), key: &mut KeyBuf| {
         key.push_raw(SITE.prefix());
         key.push_segment(&7);

@@ -44,11 +44,11 @@ fn runtime(cache: &HydraCache) -> Runtime {
 
 /// Caches a value of both versions for the ids 7 and 8, and of other functions and keys.
 async fn fill(cache: &HydraCache) {
-    let sharing = ErrorProbe::<String>::new().sharing();
+    let error_cloner = ErrorProbe::<String>::new().error_cloner();
     let all = async {
         for site in [&USERS, &USERS_1, &ODD] {
             for id in ["7", "8"] {
-                call(site, id, sharing, ready(Ok(1))).await.unwrap();
+                call(site, id, error_cloner, ready(Ok(1))).await.unwrap();
             }
         }
     };
@@ -105,13 +105,13 @@ async fn an_invalidation_reaches_the_entries_of_other_versions_in_the_same_cache
 async fn a_load_of_another_version_that_began_earlier_is_not_stored(eviction: Eviction) {
     for (name, invalidate) in INVALIDATIONS {
         let cache = cache(eviction);
-        let sharing = ErrorProbe::<String>::new().sharing();
+        let error_cloner = ErrorProbe::<String>::new().error_cloner();
         let during = cache.clone();
         let load = async move {
             invalidate(&during);
             Ok(1)
         };
-        assert_eq!(runtime(&cache).scope(call(&USERS, "7", sharing, load)).await, Ok(1));
+        assert_eq!(runtime(&cache).scope(call(&USERS, "7", error_cloner, load)).await, Ok(1));
         assert_eq!(runtime(&cache).sync_scope(|| look(&USERS, "7")), None, "after {name}");
     }
 }

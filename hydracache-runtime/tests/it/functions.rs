@@ -4,7 +4,7 @@ use std::future::Future;
 
 use hydracache_runtime::codegen::probes::*;
 use hydracache_runtime::codegen::{
-    self, Description, Facts, Fallible, KeyBuf, Lookup, Sharing, Submitted, ValueFormat, inventory,
+    self, Description, ErrorCloner, Facts, Fallible, KeyBuf, Lookup, Submitted, ValueFormat, inventory,
 };
 use hydracache_runtime::{CacheOptions, CallSite};
 
@@ -42,9 +42,12 @@ pub(crate) fn write_key((site, id): (&'static CallSite, &str), key: &mut KeyBuf)
 
 /// The cached value of a call.
 pub(crate) fn look(site: &'static CallSite, id: &str) -> Option<u32> {
-    let sharing = codegen::ErrorProbe::<std::convert::Infallible>::new().sharing();
-    let entries =
-        codegen::entries(Description::<codegen::Plain<u32>>::new(site, ValueFormat::encodable(), sharing));
+    let error_cloner = codegen::ErrorProbe::<std::convert::Infallible>::new().error_cloner();
+    let entries = codegen::entries(Description::<codegen::Plain<u32>>::new(
+        site,
+        ValueFormat::encodable(),
+        error_cloner,
+    ));
     match entries.look(write_key, (site, id)) {
         Lookup::Hit(value) => Some(value),
         Lookup::Miss(_) => None,
@@ -55,13 +58,13 @@ pub(crate) fn look(site: &'static CallSite, id: &str) -> Option<u32> {
 pub(crate) async fn call<E: 'static>(
     site: &'static CallSite,
     id: &str,
-    sharing: Sharing<E>,
+    error_cloner: ErrorCloner<E>,
     load: impl Future<Output = Result<u32, E>> + Send + 'static,
 ) -> Result<u32, E> {
     let entries = codegen::entries(Description::<Fallible<Result<u32, E>>>::new(
         site,
         ValueFormat::encodable(),
-        sharing,
+        error_cloner,
     ));
     match entries.look(write_key, (site, id)) {
         Lookup::Hit(result) => result,

@@ -34,14 +34,14 @@ const KEY: &str = "it.users@0:7";
 
 /// An annotated function with `unless = |text| text.starts_with("secret")`.
 async fn call(runtime: &Runtime, load: impl Future<Output = String> + Send + 'static) -> String {
-    let sharing = ErrorProbe::<Infallible>::new().sharing();
+    let error_cloner = ErrorProbe::<Infallible>::new().error_cloner();
     let skip_secrets = |text: &String, overrides: &mut EntryOverrides| {
         if text.starts_with("secret") {
             overrides.skip();
         }
     };
-    let function =
-        Description::<Plain<String>>::new(&USERS, ValueFormat::encodable(), sharing).with_value(skip_secrets);
+    let function = Description::<Plain<String>>::new(&USERS, ValueFormat::encodable(), error_cloner)
+        .with_value(skip_secrets);
     let found = runtime.sync_scope(|| codegen::entries(function).look(write_key, (&USERS, "7")));
     match found {
         Lookup::Hit(text) => text,

@@ -3,7 +3,7 @@
 use std::future::{Future, ready};
 
 use hydracache_runtime::codegen::probes::*;
-use hydracache_runtime::codegen::{self, ErrorProbe, Sharing};
+use hydracache_runtime::codegen::{self, ErrorCloner, ErrorProbe};
 use hydracache_runtime::{Eviction, Runtime};
 
 use crate::functions::{ODD, USERS, call};
@@ -18,12 +18,12 @@ over_all_stores! {
 
 type Never = std::convert::Infallible;
 
-fn sharing() -> Sharing<Never> {
-    (&&&&ErrorProbe::<Never>::new()).sharing()
+fn error_cloner() -> ErrorCloner<Never> {
+    (&&&&ErrorProbe::<Never>::new()).error_cloner()
 }
 
 async fn get(value: u32) -> u32 {
-    call(&USERS, "7", sharing(), ready(Ok(value))).await.unwrap()
+    call(&USERS, "7", error_cloner(), ready(Ok(value))).await.unwrap()
 }
 
 async fn in_runtime(eviction: Eviction, work: impl Future<Output = ()>) {
@@ -54,7 +54,7 @@ async fn a_request_waits_for_the_look_up(eviction: Eviction) {
 
 async fn a_request_is_not_taken_by_another_function(eviction: Eviction) {
     in_runtime(eviction, async {
-        let odd = |value| async move { call(&ODD, "7", sharing(), ready(Ok(value))).await.unwrap() };
+        let odd = |value| async move { call(&ODD, "7", error_cloner(), ready(Ok(value))).await.unwrap() };
         assert_eq!((get(1).await, odd(1).await), (1, 1));
         let both = async { (odd(2).await, get(2).await) };
         assert_eq!(codegen::refresh(&USERS, both).await, (1, 2), "only the second call is refreshed");

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::FutureExt;
 use futures_util::future::join;
 use hydracache_runtime::codegen::probes::*;
-use hydracache_runtime::codegen::{ErrorProbe, Sharing};
+use hydracache_runtime::codegen::{ErrorCloner, ErrorProbe};
 use hydracache_runtime::{Error, ErrorKind, HydraCache, Runtime};
 
 use crate::functions::{USERS, call, look};
@@ -26,9 +26,9 @@ fn current() -> String {
     Runtime::current().default_cache().name().to_owned()
 }
 
-fn sharing() -> Sharing<Error> {
+fn error_cloner() -> ErrorCloner<Error> {
     let probe = ErrorProbe::<Error>::new();
-    (&&&&probe).sharing()
+    (&&&&probe).error_cloner()
 }
 
 #[test]
@@ -106,7 +106,7 @@ async fn threads_and_spawned_tasks_are_outside_of_a_scope() {
 async fn functions_in_different_scopes_share_nothing() {
     let (one, other) = (runtime("one"), runtime("other"));
     for (runtime, value) in [(&one, 1), (&other, 2)] {
-        let loaded = runtime.scope(call(&USERS, "7", sharing(), ready(Ok(value)))).await;
+        let loaded = runtime.scope(call(&USERS, "7", error_cloner(), ready(Ok(value)))).await;
         assert_eq!(loaded.unwrap(), value);
     }
     for (runtime, value) in [(&one, 1), (&other, 2)] {
@@ -129,7 +129,7 @@ async fn a_load_that_outlives_its_caller_keeps_the_scope() {
         report.send(current()).unwrap();
         Ok(1)
     };
-    assert!(scoped.scope(call(&USERS, "7", sharing(), load)).now_or_never().is_none());
+    assert!(scoped.scope(call(&USERS, "7", error_cloner(), load)).now_or_never().is_none());
     tell.send(()).unwrap();
     assert_eq!(reported.await.unwrap(), "scoped");
 }

@@ -4,7 +4,7 @@ use std::future::{Future, ready};
 
 use futures_util::future::join3;
 use hydracache_runtime::codegen::probes::*;
-use hydracache_runtime::codegen::{ErrorProbe, Sharing, stats};
+use hydracache_runtime::codegen::{ErrorCloner, ErrorProbe, stats};
 use hydracache_runtime::{CacheStats, Eviction, HydraCache, Runtime};
 
 use crate::functions::{ODD, UNKNOWN, USERS, USERS_1, call, look};
@@ -24,9 +24,9 @@ over_all_stores! {
 #[derive(Debug, PartialEq)]
 struct Own(&'static str);
 
-fn sharing() -> Sharing<Own> {
+fn error_cloner() -> ErrorCloner<Own> {
     let probe = ErrorProbe::<Own>::new();
-    probe.sharing()
+    probe.error_cloner()
 }
 
 async fn in_runtime<F: Future>(eviction: Eviction, work: impl FnOnce(HydraCache) -> F) -> F::Output {
@@ -37,9 +37,9 @@ async fn in_runtime<F: Future>(eviction: Eviction, work: impl FnOnce(HydraCache)
 async fn a_call_is_counted_for_its_function_and_its_cache(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
         for _ in 0..3 {
-            assert_eq!(call(&USERS, "7", sharing(), ready(Ok(70))).await, Ok(70));
+            assert_eq!(call(&USERS, "7", error_cloner(), ready(Ok(70))).await, Ok(70));
         }
-        assert_eq!(call(&USERS, "8", sharing(), ready(Err(Own("down")))).await, Err(Own("down")));
+        assert_eq!(call(&USERS, "8", error_cloner(), ready(Err(Own("down")))).await, Err(Own("down")));
         let mut expected = CacheStats::default();
         (expected.hits, expected.misses, expected.loads, expected.load_failures) = (2, 2, 2, 1);
         assert_eq!(stats(&USERS), expected);
@@ -52,9 +52,9 @@ async fn a_call_is_counted_for_its_function_and_its_cache(eviction: Eviction) {
 
 async fn functions_are_counted_apart(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
-        call(&USERS, "7", sharing(), ready(Ok(1))).await.unwrap();
-        call(&USERS_1, "7", sharing(), ready(Ok(2))).await.unwrap();
-        assert_eq!(call(&ODD, "7", sharing(), ready(Ok(3))).await, Ok(3), "each has entries of its own");
+        call(&USERS, "7", error_cloner(), ready(Ok(1))).await.unwrap();
+        call(&USERS_1, "7", error_cloner(), ready(Ok(2))).await.unwrap();
+        assert_eq!(call(&ODD, "7", error_cloner(), ready(Ok(3))).await, Ok(3), "each has entries of its own");
         for site in [&USERS, &USERS_1, &ODD] {
             assert_eq!((stats(site).misses, stats(site).loads, stats(site).hits), (1, 1, 0), "{site}");
         }
@@ -70,7 +70,7 @@ async fn a_call_with_too_long_a_key_runs_without_the_cache_and_is_counted(evicti
     in_runtime(eviction, |cache| async move {
         let long = "x".repeat(2 << 20);
         for value in [1, 2] {
-            assert_eq!(call(&USERS, &long, sharing(), ready(Ok(value))).await, Ok(value));
+            assert_eq!(call(&USERS, &long, error_cloner(), ready(Ok(value))).await, Ok(value));
         }
         let mut expected = CacheStats::default();
         expected.bypassed = 2;
@@ -84,7 +84,7 @@ async fn a_function_the_registry_does_not_know_runs_without_the_cache(eviction: 
     in_runtime(eviction, |cache| async move {
         assert_eq!(look(&UNKNOWN, "7"), None);
         for value in [1, 2] {
-            assert_eq!(call(&UNKNOWN, "7", sharing(), ready(Ok(value))).await, Ok(value));
+            assert_eq!(call(&UNKNOWN, "7", error_cloner(), ready(Ok(value))).await, Ok(value));
         }
         assert_eq!(cache.diagnostics().await.estimated_entries, 0);
     })
@@ -98,7 +98,7 @@ async fn those_whose_failures_cannot_be_shared_load_for_themselves_at_last(evict
             tokio::task::yield_now().await;
             Err(Own(error))
         };
-        let call = |error| call(&USERS, "7", sharing(), failing(error));
+        let call = |error| call(&USERS, "7", error_cloner(), failing(error));
         let (first, second, third) = join3(call("first"), call("second"), call("third")).await;
         assert_eq!(first, Err(Own("first")));
         assert_eq!(second, Err(Own("second")), "each caller gets the error of its own loader");
@@ -113,12 +113,16 @@ async fn those_whose_failures_cannot_be_shared_load_for_themselves_at_last(evict
 
 async fn bytes_of_another_version_are_a_miss(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
-        call(&USERS_1, "7", sharing(), ready(Ok(1))).await.unwrap();
+        call(&USERS_1, "7", error_cloner(), ready(Ok(1))).await.unwrap();
         let bytes = cache.get_encoded("it.users@1:7").await.unwrap().unwrap();
         cache.put_encoded("it.users@1:8", bytes.clone(), plain()).await.unwrap();
-        assert_eq!(call(&USERS_1, "8", sharing(), ready(Ok(9))).await, Ok(1), "the same version reads them");
+        assert_eq!(
+            call(&USERS_1, "8", error_cloner(), ready(Ok(9))).await,
+            Ok(1),
+            "the same version reads them"
+        );
         cache.put_encoded("it.users@0:7", bytes.clone(), plain()).await.unwrap();
-        assert_eq!(call(&USERS, "7", sharing(), ready(Ok(2))).await, Ok(2), "another version does not");
+        assert_eq!(call(&USERS, "7", error_cloner(), ready(Ok(2))).await, Ok(2), "another version does not");
         let counted = stats(&USERS);
         assert_eq!((counted.decode_failures, counted.misses, counted.loads, counted.hits), (1, 1, 1, 0));
         cache.put_encoded("raw", bytes, plain()).await.unwrap();
@@ -130,7 +134,7 @@ async fn bytes_of_another_version_are_a_miss(eviction: Eviction) {
 async fn clearing_a_function_ends_its_entries_in_all_versions(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
         for site in [&USERS, &USERS_1, &ODD] {
-            call(site, "7", sharing(), ready(Ok(1))).await.unwrap();
+            call(site, "7", error_cloner(), ready(Ok(1))).await.unwrap();
         }
         cache.put("it.users", 5_u32, plain()).await.unwrap();
         hydracache_runtime::codegen::clear(&USERS, None).await.unwrap();

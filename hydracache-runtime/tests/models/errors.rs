@@ -67,13 +67,13 @@ fn opaque() {
     join((0..CALLERS).map(|number| {
         let (function, waiting) = (function.clone(), Arc::clone(&waiting));
         thread::spawn(move || {
-            let sharing = ErrorProbe::<Opaque>::new().sharing();
+            let error_cloner = ErrorProbe::<Opaque>::new().error_cloner();
             let load = || async {
                 waiting.fetch_add(1, Ordering::Relaxed);
                 yield_now().await;
                 Err::<Row, _>(Opaque(number))
             };
-            assert_eq!(block_on(function.try_call(1, sharing, load)), Err(Opaque(number)));
+            assert_eq!(block_on(function.try_call(1, error_cloner, load)), Err(Opaque(number)));
         })
     }));
     let stats = cache.stats();

@@ -8,8 +8,8 @@ use std::future::Future;
 
 use hydracache_runtime::codegen::probes::*;
 use hydracache_runtime::codegen::{
-    self, CallSite, Description, Entries, EntryOverrides, EntryRef, ErrorProbe, Facts, Fallible, KeyBuf,
-    Lookup, Outlives, Plain, Returned, Sharing, Submitted, ValueFormat, inventory,
+    self, CallSite, Description, Entries, EntryOverrides, EntryRef, ErrorCloner, ErrorProbe, Facts, Fallible,
+    KeyBuf, Lookup, Outlives, Plain, Returned, Submitted, ValueFormat, inventory,
 };
 use hydracache_runtime::{CacheOptions, HydraCache, Runtime, WriteReceipt};
 
@@ -60,9 +60,9 @@ impl Function {
     fn lookup<R: Returned<Value = Row>>(
         &self,
         key: u64,
-        sharing: Sharing<R::Error>,
+        error_cloner: ErrorCloner<R::Error>,
     ) -> Lookup<Description<R>> {
-        self.runtime.sync_scope(|| entries::<R>(sharing).look(write, key))
+        self.runtime.sync_scope(|| entries::<R>(error_cloner).look(write, key))
     }
 
     /// The cached row, without a load.
@@ -107,13 +107,13 @@ impl Function {
     pub(crate) async fn try_call<E, Fut>(
         &self,
         key: u64,
-        sharing: Sharing<E>,
+        error_cloner: ErrorCloner<E>,
         loader: impl FnOnce() -> Fut,
     ) -> Result<Row, E>
     where
         Fut: Future<Output = Result<Row, E>>,
     {
-        match self.lookup::<Fallible<Result<Row, E>>>(key, sharing) {
+        match self.lookup::<Fallible<Result<Row, E>>>(key, error_cloner) {
             Lookup::Hit(result) => result,
             Lookup::Miss(miss) => miss.run(options(key), loader).await,
         }
@@ -144,8 +144,10 @@ impl Function {
     }
 }
 
-fn entries<R: Returned<Value = Row>>(sharing: Sharing<R::Error>) -> Entries<'static, Description<R>> {
-    codegen::entries(Description::<R>::new(&SITE, ValueFormat::encodable(), sharing).with_value(finish))
+fn entries<R: Returned<Value = Row>>(
+    error_cloner: ErrorCloner<R::Error>,
+) -> Entries<'static, Description<R>> {
+    codegen::entries(Description::<R>::new(&SITE, ValueFormat::encodable(), error_cloner).with_value(finish))
 }
 
 fn entry(key: u64) -> EntryRef<Description<Plain<Row>>> {
@@ -161,6 +163,6 @@ fn options(key: u64) -> CacheOptions {
     CacheOptions::new().tag(declared_tag(key))
 }
 
-fn never_fails() -> Sharing<Infallible> {
-    (&&&&ErrorProbe::<Infallible>::new()).sharing()
+fn never_fails() -> ErrorCloner<Infallible> {
+    (&&&&ErrorProbe::<Infallible>::new()).error_cloner()
 }

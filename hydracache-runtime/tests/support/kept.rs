@@ -56,8 +56,8 @@ impl<V: MemoryValue> Reader<V> {
             text.push_raw(SITE.prefix());
             text.push_segment(&key);
         };
-        let sharing = (&&&&ErrorProbe::<Infallible>::new()).sharing();
-        let described = Description::<Plain<V>>::new(&SITE, self.format, sharing);
+        let error_cloner = (&&&&ErrorProbe::<Infallible>::new()).error_cloner();
+        let described = Description::<Plain<V>>::new(&SITE, self.format, error_cloner);
         self.runtime.sync_scope(|| match entries(described).look(write, key) {
             Lookup::Hit(found) => found,
             Lookup::Miss(miss) => miss.run_blocking(CacheOptions::new(), load),

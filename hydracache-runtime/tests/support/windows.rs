@@ -51,8 +51,8 @@ fn call() -> Done {
         text.push_raw(SITE.prefix());
         text.push_segment(&key);
     };
-    let sharing = (&&&&ErrorProbe::<Infallible>::new()).sharing();
-    let described = Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), sharing);
+    let error_cloner = (&&&&ErrorProbe::<Infallible>::new()).error_cloner();
+    let described = Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), error_cloner);
     match entries(described).look_in_windows(write, 1_u64) {
         LookupInWindows::Hit(_) => Done::Hit,
         LookupInWindows::HitAndRefresh(..) => Done::HitAndRefresh,

@@ -51,7 +51,8 @@ impl Expansion<'_> {
         let span = self.output_span();
         let (runtime, returned) = (runtime_at(span), &self.returned);
         let Bulk { name, key, borrowed } = bulk;
-        let (entry, sharing, form, site) = (self.entry_of_one(), self.sharing(), self.form(key), self.site());
+        let (entry, error_cloner, form, site) =
+            (self.entry_of_one(), self.error_cloner(), self.form(key), self.site());
         let (holds, entry) = self.unless_in_transaction(entry);
         let Passing { before, for_each_load, in_load } = self.passing_to_loads(name);
         let names = self.signature.arguments.iter().map(|argument| &argument.name);
@@ -79,7 +80,7 @@ impl Expansion<'_> {
             let __bulk = #runtime::Bulk {
                 keys: __keys,
                 entry: |#name: &#key, __looks: bool| { let _ = #name; #entry },
-                sharing: { use #runtime::probes::*; #sharing },
+                error_cloner: { use #runtime::probes::*; #error_cloner },
                 site: #site,
             };
         };

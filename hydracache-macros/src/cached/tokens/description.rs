@@ -24,7 +24,7 @@ impl Expansion<'_> {
     /// is its type argument, where the compiler cannot infer it.
     fn description(&self, format: &TokenStream, described: Option<&TokenStream>) -> TokenStream {
         let span = self.output_span();
-        let (runtime, site, sharing) = (runtime_at(span), self.site(), self.sharing());
+        let (runtime, site, error_cloner) = (runtime_at(span), self.site(), self.error_cloner());
         let (hook, checks) = (&self.settings.value_hook, self.checks());
         let compared = self.comparison().map(|compare| quote_spanned!(span=> .compared(#compare)));
         let types = described.map(|described| quote_spanned!(span=> ::<#described>));
@@ -36,7 +36,7 @@ impl Expansion<'_> {
         quote_spanned! {span=> {
             use #runtime::probes::*;
             #checks
-            #runtime::Description #types::new(#site, #format #checked, #sharing) #hook #compared
+            #runtime::Description #types::new(#site, #format #checked, #error_cloner) #hook #compared
         }}
     }
 
@@ -127,10 +127,11 @@ impl Expansion<'_> {
     }
 
     /// How the error is shared with waiting callers, and cached. The probes must be in scope.
-    pub(crate) fn sharing(&self) -> TokenStream {
+    pub(crate) fn error_cloner(&self) -> TokenStream {
         let span = self.output_span();
         let (runtime, error) = (runtime_at(span), self.error_type());
-        let sharing = quote_spanned!(span=> (&&&&&#runtime::ErrorProbe::<#error>::new()).sharing().printed());
+        let error_cloner =
+            quote_spanned!(span=> (&&&&&#runtime::ErrorProbe::<#error>::new()).error_cloner().printed());
         let by_copy = self.args.share_error.as_ref().map(|copy| {
             let span = generated(copy.span());
             // The same tokens in both places, so that the compiler reports a mistake once.
@@ -144,6 +145,6 @@ impl Expansion<'_> {
         });
         let stale_if = self.args.stale_if.as_ref();
         let stale_if = stale_if.map(|allows| quote_spanned!(generated(allows.span())=> .stale_if(#allows)));
-        quote!(#sharing #by_copy #stale_if)
+        quote!(#error_cloner #by_copy #stale_if)
     }
 }

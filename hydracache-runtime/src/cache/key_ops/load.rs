@@ -12,7 +12,7 @@ use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::error::{CacheResult, Error};
 use crate::key::{KeyRoom, StoreKey};
-use crate::load::error_sharing::Sharing;
+use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::ValueHook;
 use crate::load::{self, Answer, Call, Failure, Miss, ReadAction, Request, decide, look_up};
 use crate::sync::{Arc, Handle};
@@ -93,7 +93,7 @@ impl KeyOps<'_> {
                 ReadAction::Value { value, entry, .. } => {
                     Started::Hit(value.clone(), Some(Box::new((call(miss())?, Arc::clone(entry)))))
                 }
-                ReadAction::Error(shared, entry) => match (Sharing::OWN.unshare)(&shared) {
+                ReadAction::Error(shared, entry) => match (ErrorCloner::OWN.clone_out)(&shared) {
                     Some(error) => {
                         self.hit(key, entry);
                         return Err(error);
@@ -121,7 +121,7 @@ impl KeyOps<'_> {
             format,
             value_hook: given.value_hook.cloned(),
             compare: None,
-            sharing: Sharing { stale_if, ..Sharing::OWN },
+            error_cloner: ErrorCloner { stale_if, ..ErrorCloner::OWN },
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
         let tags = given.tags.map(|tags| tags()).unwrap_or_default();

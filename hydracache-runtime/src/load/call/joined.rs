@@ -152,7 +152,7 @@ impl<T: MemoryValue, E> Call<T, E> {
             Outcome::Absent => Step::Absent,
             Outcome::TimedOut(error) => Step::Done(self.or_stale(Err(Failure::Cache(error.clone())))),
             Outcome::Failed(shared) => {
-                Step::Done(match shared.as_ref().and_then(self.request.sharing.unshare) {
+                Step::Done(match shared.as_ref().and_then(self.request.error_cloner.clone_out) {
                     Some(error) => self.or_stale(Err(Failure::Loader(error))),
                     None => Ok(self.stale_fallback()?),
                 })

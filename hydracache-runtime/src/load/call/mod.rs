@@ -232,7 +232,7 @@ impl<T: MemoryValue, E> Call<T, E> {
     fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
         let answer = match self.read(&entry) {
             Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
-            Err(ReadError::Failure(shared)) => (self.request.sharing.unshare)(&shared).map(|error| {
+            Err(ReadError::Failure(shared)) => (self.request.error_cloner.clone_out)(&shared).map(|error| {
                 self.own.engine.note_entry(self.own.key.as_str(), &entry);
                 Err(Failure::Loader(error))
             }),

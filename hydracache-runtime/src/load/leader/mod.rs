@@ -142,10 +142,10 @@ impl<T: MemoryValue, E> Leader<T, E> {
     #[cold]
     pub(super) fn examine(&self, span: &Span, error: &E) -> Failed {
         mark_failed(span);
-        let sharing = &self.request.sharing;
+        let error_cloner = &self.request.error_cloner;
         self.user_code(|| {
-            self.claim.record_failure(|| sharing.print.map(|print| print(error)));
-            Failed { shared: (sharing.share)(error), allows_stale: sharing.allows_stale(error) }
+            self.claim.record_failure(|| error_cloner.print.map(|print| print(error)));
+            Failed { shared: (error_cloner.share)(error), allows_stale: error_cloner.allows_stale(error) }
         })
     }
 

@@ -20,9 +20,10 @@ static SITE: CallSite = CallSite::new(Facts {
 inventory::submit!(Submitted(&SITE));
 
 async fn call(cache: &HydraCache) -> u64 {
-    let sharing = (&&&&ErrorProbe::<Infallible>::new()).sharing();
-    let entries = codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), sharing))
-        .within(cache);
+    let error_cloner = (&&&&ErrorProbe::<Infallible>::new()).error_cloner();
+    let entries =
+        codegen::entries(Description::<Plain<u64>>::new(&SITE, ValueFormat::encodable(), error_cloner))
+            .within(cache);
     let write_key = |(), key: &mut KeyBuf| key.push_raw("k");
     match entries.look(write_key, ()) {
         Lookup::Hit(value) => value,

@@ -19,9 +19,9 @@ use crate::support::{EVICTIONS, advance, roomy, within};
 const CALLERS: usize = 100;
 
 /// What can be done with an error, found as generated code finds it.
-macro_rules! sharing {
+macro_rules! error_cloner {
     ($error:ty) => {
-        (&&&&&ErrorProbe::<$error>::new()).sharing()
+        (&&&&&ErrorProbe::<$error>::new()).error_cloner()
     };
 }
 
@@ -101,10 +101,10 @@ async fn the_error_of_one_load_reaches_all_who_waited() {
 async fn an_error_that_can_be_cloned_is_cloned_for_all_who_waited() {
     for eviction in EVICTIONS {
         let function = Function::new(roomy(eviction));
-        let sharing = sharing!(Copied);
+        let error_cloner = error_cloner!(Copied);
         let loads = AtomicU64::new(0);
         let calls = (0..CALLERS).map(|_| {
-            function.try_call(1, sharing, || async {
+            function.try_call(1, error_cloner, || async {
                 let load = loads.fetch_add(1, Ordering::SeqCst);
                 yield_now().await;
                 Err(Copied(load))
@@ -122,9 +122,9 @@ async fn an_error_that_can_be_cloned_is_cloned_for_all_who_waited() {
 async fn all_callers_of_a_failed_load_get_the_same_variant() {
     for eviction in EVICTIONS {
         let function = Function::new(roomy(eviction));
-        let (sharing, running) = (sharing!(Status), Running::default());
+        let (error_cloner, running) = (error_cloner!(Status), Running::default());
         let calls = (0..CALLERS).map(|_| {
-            function.try_call(1, sharing, || async {
+            function.try_call(1, error_cloner, || async {
                 running.load().await;
                 Err(Status::NotFound)
             })
@@ -140,10 +140,10 @@ async fn all_callers_of_a_failed_load_get_the_same_variant() {
 async fn an_error_of_the_cache_itself_is_converted() {
     for eviction in EVICTIONS {
         let function = Function::new(roomy(eviction));
-        let sharing = sharing!(Status);
-        let again = || function.try_call(1, sharing, || async { Err(Status::NotFound) });
-        let twice = || function.try_call(1, sharing, again);
-        let result = within("a load that requests itself", function.try_call(1, sharing, twice)).await;
+        let error_cloner = error_cloner!(Status);
+        let again = || function.try_call(1, error_cloner, || async { Err(Status::NotFound) });
+        let twice = || function.try_call(1, error_cloner, again);
+        let result = within("a load that requests itself", function.try_call(1, error_cloner, twice)).await;
         let Err(Status::Unavailable(error)) = result else { panic!("{eviction:?}: {result:?}") };
         assert_eq!(error.kind(), ErrorKind::LoadCycle);
     }
@@ -153,7 +153,7 @@ async fn an_error_of_the_cache_itself_is_converted() {
 async fn callers_get_the_own_type_of_a_boxed_error() {
     type Boxed = Box<dyn std::error::Error + Send + Sync>;
     let function = Function::new(roomy(EVICTIONS[0]));
-    let anyhow = sharing!(anyhow::Error);
+    let anyhow = error_cloner!(anyhow::Error);
     let failure = || std::io::Error::from(std::io::ErrorKind::NotFound);
     let calls = (0..3).map(|_| {
         function.try_call(1, anyhow, || async {
@@ -164,7 +164,7 @@ async fn callers_get_the_own_type_of_a_boxed_error() {
     for result in within("callers", join_all(calls)).await {
         assert!(result.unwrap_err().downcast_ref::<std::io::Error>().is_some());
     }
-    let boxed = sharing!(Boxed);
+    let boxed = error_cloner!(Boxed);
     let calls = (0..3).map(|_| {
         function.try_call(2, boxed, || async {
             yield_now().await;
@@ -181,11 +181,11 @@ async fn callers_get_the_own_type_of_a_boxed_error() {
 async fn after_two_errors_that_cannot_be_shared_callers_load_side_by_side() {
     for eviction in EVICTIONS {
         let function = Function::new(roomy(eviction));
-        let sharing = sharing!(Opaque);
+        let error_cloner = error_cloner!(Opaque);
         let loads = AtomicU64::new(0);
         let open = Arc::new(Semaphore::new(0));
         let calls = (0..CALLERS).map(|_| {
-            function.try_call(1, sharing, || async {
+            function.try_call(1, error_cloner, || async {
                 let load = loads.fetch_add(1, Ordering::SeqCst);
                 open.acquire().await.unwrap().forget();
                 Err(Opaque(load))
@@ -219,10 +219,10 @@ async fn after_two_errors_that_cannot_be_shared_callers_load_side_by_side() {
 async fn a_load_for_oneself_that_succeeds_is_stored() {
     for eviction in EVICTIONS {
         let (function, source) = (Function::new(roomy(eviction)), Source::new(1));
-        let sharing = sharing!(Opaque);
+        let error_cloner = error_cloner!(Opaque);
         let loads = AtomicU64::new(0);
         let calls = (0..10).map(|_| {
-            function.try_call(1, sharing, || async {
+            function.try_call(1, error_cloner, || async {
                 let load = loads.fetch_add(1, Ordering::SeqCst);
                 yield_now().await;
                 if load < 2 { Err(Opaque(load)) } else { Ok(source.read()) }
