@@ -11,7 +11,7 @@ use tracing::Span;
 use crate::engine::flights::Progress;
 use crate::engine::{Claim, Frame};
 use crate::sync::Arc;
-use crate::sync::stack::with_room;
+use crate::sync::stack::grow_stack;
 
 /// Everything around one run of a loader.
 pub(crate) struct LoaderFrame {
@@ -54,7 +54,7 @@ impl LoaderFrame {
     #[inline]
     pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
         let _in_span = (!self.span.is_none()).then(|| self.span.enter());
-        self.frame.enter(|| with_room(loader))
+        self.frame.enter(|| grow_stack(loader))
     }
 
     /// Calls the closure that creates the future of a loader.

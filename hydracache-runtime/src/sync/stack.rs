@@ -6,16 +6,16 @@ use std::cell::Cell;
 const ON_THREAD: usize = 192 << 10;
 
 /// How much of each stack segment they use. The innermost loader has as much again, like a new thread.
-const ON_FURTHER: usize = 2 << 20;
+const ON_SEGMENT: usize = 2 << 20;
 
 /// An endless recursion overflows the last stack instead of taking all memory.
-const MAX_FURTHER: usize = 512;
+const MAX_SEGMENTS: usize = 512;
 
 #[derive(Clone, Copy)]
 struct Nesting {
     /// A load below this address needs a new segment.
     limit: usize,
-    further: usize,
+    segments: usize,
 }
 
 thread_local! {
@@ -33,16 +33,16 @@ impl Drop for Restore {
 
 /// Runs a loader: on a new stack segment if the enclosing loaders have used their share of this one.
 #[inline]
-pub(crate) fn with_room<R>(loader: impl FnOnce() -> R) -> R {
+pub(crate) fn grow_stack<R>(loader: impl FnOnce() -> R) -> R {
     let outer = NESTING.get();
     // The tasks of a model are coroutines of one thread.
     let is_full = |outer: &Nesting| {
-        !cfg!(any(hydracache_shuttle, miri)) && here() < outer.limit && outer.further < MAX_FURTHER
+        !cfg!(any(hydracache_shuttle, miri)) && here() < outer.limit && outer.segments < MAX_SEGMENTS
     };
-    if let Some(Nesting { further, .. }) = outer.filter(is_full) {
+    if let Some(Nesting { segments, .. }) = outer.filter(is_full) {
         let (mut loader, mut result) = (Some(loader), None);
-        on_further_stack(&mut || {
-            let _restore = nest(ON_FURTHER, further + 1);
+        on_new_segment(&mut || {
+            let _restore = nest(ON_SEGMENT, segments + 1);
             result = loader.take().map(|loader| loader());
         });
         return result.expect("the loader has run");
@@ -52,8 +52,8 @@ pub(crate) fn with_room<R>(loader: impl FnOnce() -> R) -> R {
 }
 
 #[inline]
-fn nest(room: usize, further: usize) -> Restore {
-    Restore(NESTING.replace(Some(Nesting { limit: here().saturating_sub(room), further })))
+fn nest(budget: usize, segments: usize) -> Restore {
+    Restore(NESTING.replace(Some(Nesting { limit: here().saturating_sub(budget), segments })))
 }
 
 #[inline]
@@ -63,13 +63,13 @@ fn here() -> usize {
 }
 
 #[cold]
-fn on_further_stack(work: &mut dyn FnMut()) {
+fn on_new_segment(work: &mut dyn FnMut()) {
     #[cfg(any(
         all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")),
         target_os = "macos",
         all(windows, target_arch = "x86_64")
     ))]
-    if let Ok(stack) = corosensei::stack::DefaultStack::new(2 * ON_FURTHER) {
+    if let Ok(stack) = corosensei::stack::DefaultStack::new(2 * ON_SEGMENT) {
         return corosensei::on_stack(stack, work);
     }
     work();

@@ -11,7 +11,7 @@ use std::thread::ThreadId;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
-use crate::sync::stack::with_room;
+use crate::sync::stack::grow_stack;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::sleep::Sleep;
 
@@ -120,7 +120,7 @@ impl Wake for Progress {
         self.state.fetch_or(WOKEN, Ordering::SeqCst);
         let caller = self.wakers.lock().caller.clone();
         // The caller may be a load too, so this is as deep as the recursion.
-        with_room(|| {
+        grow_stack(|| {
             caller.into_iter().for_each(Waker::wake);
             self.tell_waiters();
         });
