@@ -132,7 +132,7 @@ fn written(record: &OutboxRecord) -> Written {
     let by_table = record.collection.as_ref().zip(id).map(|(collection, id)| format!("{collection}:{id}"));
     let names = std::iter::once(record.name.clone()).chain(by_table);
     Written {
-        tags: names.flat_map(|name| Tag::from(name).with_spellings()).collect(),
+        tags: names.flat_map(|name| Tag::from(name).with_case_variants()).collect(),
         collection: record.collection.clone(),
     }
 }

@@ -132,7 +132,7 @@ where
         let Self { prepared, ids } = self;
         prepared.check_entity(operation)?;
         let context = prepared.bulk_context(operation);
-        let has_spellings = ids.first().is_some_and(|id| prepared.ignores_case(id));
+        let has_case_variants = ids.first().is_some_and(|id| prepared.ignores_case(id));
         let keys: Vec<_> = ids.into_iter().map(|id| IdWithKey::new(&prepared, id)).collect();
         let tags_of = {
             let prepared = prepared.clone();
@@ -148,7 +148,7 @@ where
                     let Some(id) = id_of(&row) else { return Err(missing_id::<T>(context).into()) };
                     rows.push((IdWithKey::new(&prepared, id), Some(row)));
                 }
-                let mut found = without_own_row(missing, if has_spellings { &rows } else { &[] });
+                let mut found = without_own_row(missing, if has_case_variants { &rows } else { &[] });
                 // For a key that is in the list twice, the last row counts.
                 found.append(&mut rows);
                 Ok::<_, BoxError>(found)
@@ -156,11 +156,11 @@ where
         };
         let (view, options) = (prepared.view(), prepared.options());
         let failed = |error| DbError::from_cache(context.clone(), error);
-        let asked = if has_spellings { keys.clone() } else { Vec::new() };
+        let asked = if has_case_variants { keys.clone() } else { Vec::new() };
         let found = get_many_or_load(view, keys, options.clone(), per_entry.clone(), &mut load)
             .await
             .map_err(failed)?;
-        if !has_spellings {
+        if !has_case_variants {
             return Ok(found.into_iter().filter_map(|(key, row)| Some((key.id, row?))).collect());
         }
         let mut found: HashMap<_, _> = found.into_iter().collect();
@@ -183,12 +183,13 @@ fn without_own_row<I, T: Clone>(
     missing: Vec<IdWithKey<I>>,
     rows: &[(IdWithKey<I>, Option<T>)],
 ) -> Vec<(IdWithKey<I>, Option<T>)> {
-    let spellings = |key: &IdWithKey<I>| Tag::from(key.as_ref()).with_spellings().into_iter();
+    let case_variants = |key: &IdWithKey<I>| Tag::from(key.as_ref()).with_case_variants().into_iter();
     let similar: HashMap<_, _> =
-        rows.iter().flat_map(|(key, row)| spellings(key).map(move |tag| (tag, row))).collect();
+        rows.iter().flat_map(|(key, row)| case_variants(key).map(move |tag| (tag, row))).collect();
     let is_alone = missing.len() == 1;
     let with_row = |key| {
-        let row = if similar.is_empty() { None } else { spellings(&key).find_map(|tag| similar.get(&tag)) };
+        let row =
+            if similar.is_empty() { None } else { case_variants(&key).find_map(|tag| similar.get(&tag)) };
         (row.is_none() || is_alone).then(|| (key, row.and_then(|row| (*row).clone())))
     };
     missing.into_iter().filter_map(with_row).collect()

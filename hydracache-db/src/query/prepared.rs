@@ -239,7 +239,7 @@ impl<T: CacheValue> PreparedQuery<T> {
 
     /// Whether an id may have case variants, with other keys.
     pub(super) fn ignores_case(&self, id: &impl KeySegment) -> bool {
-        self.0.key(id).has_spellings()
+        self.0.key(id).has_case_variants()
     }
 
     /// The context of an operation on many ids.

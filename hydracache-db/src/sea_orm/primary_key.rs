@@ -42,7 +42,7 @@ fn written<E: EntityTrait>(id: impl Into<IdOf<E>>) -> Written {
     let id: Vec<Value> = id.into().into_value_tuple().into_iter().collect();
     let table = E::default();
     Written {
-        tags: row_tag(table.table_name(), &id).with_spellings(),
+        tags: row_tag(table.table_name(), &id).with_case_variants(),
         collection: Some(table.table_name().to_owned()),
     }
 }

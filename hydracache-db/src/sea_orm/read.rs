@@ -106,7 +106,7 @@ where
             .map(|EntityNames { entity, collection }| (entity, collection.map(Tag::from)));
         for (name, collection) in of_tables.chain(of_entities) {
             policy = match &id {
-                Some(id) => policy.tags(row_tag(name, id).with_spellings()),
+                Some(id) => policy.tags(row_tag(name, id).with_case_variants()),
                 None => policy.tags(collection.as_ref().map(|collection| list_tag(collection.as_str()))),
             };
             policy = policy.tags(collection);

@@ -100,7 +100,7 @@ async fn with_citext() -> Option<PgPool> {
 }
 
 #[tokio::test]
-async fn triggers_reach_each_spelling() {
+async fn triggers_reach_each_case_variant() {
     let Some(pool) = with_citext().await else { return };
     outbox::migrate(&pool).await.unwrap();
     postgres::install_triggers::<Account>(&pool).await.unwrap();
@@ -153,7 +153,7 @@ mod accounts {
 }
 
 #[tokio::test]
-async fn a_row_of_sea_orm_is_invalidated_in_each_spelling() {
+async fn a_row_of_sea_orm_is_invalidated_in_each_case_variant() {
     use hydracache_db::sea_orm::SeaOrmSelect as _;
     use sea_orm::EntityTrait as _;
 

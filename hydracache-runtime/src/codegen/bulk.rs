@@ -90,8 +90,11 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
         let Some(at) = self.at.as_ref().ok().filter(|_| !holds) else { return self };
-        let bypass =
-            bypass_key(&ops_of(&at.missing, self.values.site), Some(at.missing.key.as_str()), at.spellings());
+        let bypass = bypass_key(
+            &ops_of(&at.missing, self.values.site),
+            Some(at.missing.key.as_str()),
+            at.case_variants(),
+        );
         Self { at: Err(bypass), ..self }
     }
 
@@ -99,7 +102,7 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
         let site = self.values.site;
         let Ok(at) = &self.at else { return Err(no_cache(site)) };
-        let Some(options) = self.values.with_value(self.options.tags(at.spellings()), &value) else {
+        let Some(options) = self.values.with_value(self.options.tags(at.case_variants()), &value) else {
             return ops_of(&at.missing, site).refuse_found(at.missing.key.as_str(), read_stamp);
         };
         ops_of(&at.missing, site).fill_found(

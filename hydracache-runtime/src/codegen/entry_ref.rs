@@ -23,7 +23,7 @@ pub struct EntryRef<F> {
     cache: Option<HydraCache>,
     key: CacheKey,
     /// The tag that the key shares with its case variants. Each change of the entry invalidates it.
-    spellings: Option<Box<str>>,
+    case_variants: Option<Box<str>>,
 }
 
 impl<F: CachedFn> Entries<'_, F> {
@@ -35,7 +35,7 @@ impl<F: CachedFn> Entries<'_, F> {
             function: self.function,
             cache: self.cache.cloned(),
             key: key.to_key(),
-            spellings: key.tag_of_spellings(),
+            case_variants: key.tag_of_case_variants(),
         }
     }
 }
@@ -56,7 +56,7 @@ impl<F: CachedFn> EntryRef<F> {
     /// Stores a value as the result of the call.
     pub fn put(self, options: CacheOptions, value: ValueOf<F>) -> WriteReceipt {
         let values = self.function.describe().values;
-        let options = values.with_value(options.tags(self.spellings.as_deref()), &value);
+        let options = values.with_value(options.tags(self.case_variants.as_deref()), &value);
         self.write(|ops, key| match options {
             Some(options) => ops.put(key, value, &values.format, &options),
             // The new value must not be stored, but it makes the stored one outdated.
@@ -81,22 +81,22 @@ impl<F: CachedFn> EntryRef<F> {
     /// As [`write`](Self::write), for work that returns whether there was an entry.
     fn end(self, work: impl FnOnce(&KeyOps<'_>, &str) -> WriteReceipt<bool>) -> WriteReceipt<bool> {
         // The tag of the case variants invalidates this entry too, before `work` can find it.
-        let existed = self.spellings.is_some()
+        let existed = self.case_variants.is_some()
             && with(self.site(), self.cache.as_ref(), |function| {
                 function.is_some_and(|it| it.ops().contains(self.key.as_str()))
             });
         self.write(work).map(|found| found || existed)
     }
 
-    fn other_spellings(&self) -> Option<CacheInvalidation> {
-        self.spellings.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
+    fn other_case_variants(&self) -> Option<CacheInvalidation> {
+        self.case_variants.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
     }
 
     fn write<T>(self, work: impl FnOnce(&KeyOps<'_>, &str) -> WriteReceipt<T>) -> WriteReceipt<T> {
         let site = self.site();
         with(site, self.cache.as_ref(), |function| match function {
             Some(function) => {
-                if let Some(others) = self.other_spellings() {
+                if let Some(others) = self.other_case_variants() {
                     function.engine.request(others, Initiator::Caller).fire();
                 }
                 work(&function.ops(), self.key.as_str())
@@ -108,7 +108,7 @@ impl<F: CachedFn> EntryRef<F> {
     /// The invalidation of the entry, to be applied later.
     pub fn pending(self) -> PendingInvalidation {
         let own = || CacheInvalidation::Key(self.key.as_str().to_owned());
-        pending_of(self.site(), self.cache.as_ref(), own).and(|_| self.other_spellings())
+        pending_of(self.site(), self.cache.as_ref(), own).and(|_| self.other_case_variants())
     }
 
     /// Opens a write intent. Call it before the source is written.
@@ -119,8 +119,8 @@ impl<F: CachedFn> EntryRef<F> {
             let key = located.ops().owned_key(self.key.as_str())?;
             Ok((Arc::clone(located.engine), Some(located.engine.open_intent(key))))
         });
-        let all_spellings = self.spellings.is_some().then(|| Guard::new([self.pending()]));
-        Writing::new(of, values, options, all_spellings)
+        let all_case_variants = self.case_variants.is_some().then(|| Guard::new([self.pending()]));
+        Writing::new(of, values, options, all_case_variants)
     }
 
     fn site(&self) -> &'static CallSite {

@@ -71,7 +71,7 @@ impl<V: MemoryValue> Values<V> {
                 return Err(self.bypassed(bypass, &options));
             }
         };
-        if let Some(tag) = miss.spellings() {
+        if let Some(tag) = miss.case_variants() {
             options.tags.push(Tag::from(tag));
         }
         let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);

@@ -25,7 +25,7 @@ impl Miss {
     pub(super) fn find_owner(&mut self, site: &'static CallSite, write: impl FnOnce(&mut ArgumentsToSend)) {
         let Missing { engine, key, .. } = &self.missing;
         let Some(loads) = engine.session().and_then(Session::loads) else { return };
-        if engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_namesake() {
+        if engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_name_collision() {
             return;
         }
         let Some(owner) = loads.owner(key.as_str(), site.name()) else { return };
@@ -131,8 +131,8 @@ pub(super) fn missed(
 ) -> Miss {
     let namespace = function.state.namespace(function.engine, function.site);
     let mut miss = Miss::new(&function.ops(), key, Some(namespace), absent_since);
-    if let Some(tag) = written.tag_of_spellings() {
-        miss.extras().spellings = Some(tag);
+    if let Some(tag) = written.tag_of_case_variants() {
+        miss.extras().case_variants = Some(tag);
     }
     miss
 }
@@ -142,7 +142,7 @@ pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box
     bypass_key(
         &function.ops(),
         key.and_then(|key| key.stored().ok()),
-        key.and_then(KeyBuf::tag_of_spellings).as_deref(),
+        key.and_then(KeyBuf::tag_of_case_variants).as_deref(),
     )
 }
 
@@ -150,11 +150,11 @@ pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box
 pub(super) fn bypass_key(
     ops: &KeyOps<'_>,
     key: Option<&str>,
-    spellings: Option<&str>,
+    case_variants: Option<&str>,
 ) -> Option<Box<Bypass>> {
     ops.count(Count::Bypassed);
     let mut bypass = Bypass::begin(ops, key, None)?;
-    bypass.add_tags(spellings.map(Into::into).as_slice());
+    bypass.add_tags(case_variants.map(Into::into).as_slice());
     Some(bypass)
 }
 

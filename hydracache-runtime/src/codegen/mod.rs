@@ -117,9 +117,9 @@ pub use crate::codegen::bounds::{
     tag_of, tags_of, value_for,
 };
 pub use crate::entry::cached::Cached;
-pub use crate::entry::lingering::measure_values;
 pub use crate::entry::options::TtlValue;
 pub use crate::entry::options::{CacheOptions, RefreshOptions};
+pub use crate::entry::retention::measure_values;
 pub use crate::entry::value::ValueFormat;
 pub use crate::error::Error;
 pub use crate::event::CacheStats;

@@ -18,7 +18,7 @@ use std::{panic, thread};
 
 use super::Engine;
 use super::invalidate::drop_each;
-use crate::entry::lingering;
+use crate::entry::retention;
 use crate::key::StoreKey;
 use crate::memory::clear_hot_caches;
 use crate::memory::store::Displaced;
@@ -170,7 +170,7 @@ fn run() {
     loop {
         thread::park_timeout(TICK);
         suspend::measure();
-        lingering::measure_in_background();
+        retention::measure_in_background();
         {
             let mut caches = CACHES.lock();
             caches.retain(|engine| engine.strong_count() > 0);

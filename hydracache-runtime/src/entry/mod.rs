@@ -3,10 +3,10 @@
 pub(crate) mod cached;
 pub(crate) mod content;
 pub(crate) mod encoding;
-pub(crate) mod lingering;
 pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
+pub(crate) mod retention;
 mod type_info;
 pub(crate) mod validity;
 pub(crate) mod value;
@@ -51,8 +51,8 @@ pub struct Entry<C: ?Sized = dyn Content> {
     pub(crate) version: u32,
     /// A [`StoredBy`].
     stored_by: AtomicU8,
-    /// See [`lingering`].
-    lingers: AtomicU8,
+    /// See [`retention`].
+    retention: AtomicU8,
     is_in_hot_cache_by_text: std::sync::atomic::AtomicBool,
     is_expired_by_hand: std::sync::atomic::AtomicBool,
     pub(crate) tag_versions: TagVersions,
@@ -97,7 +97,7 @@ struct Rare {
     expiry_reported: AtomicBool,
     /// The encoded bytes of the value, if any.
     bytes: OnceLock<Bytes>,
-    loan: OnceLock<lingering::Loan>,
+    loan: OnceLock<retention::Loan>,
 }
 
 /// What stored an entry.
@@ -149,7 +149,7 @@ impl Unfinished {
             weight: 0,
             hits: AtomicU32::new(0),
             stored_by: AtomicU8::new(StoredBy::Put as u8),
-            lingers: AtomicU8::new(lingering::NOT_MEASURED),
+            retention: AtomicU8::new(retention::NOT_MEASURED),
             is_in_hot_cache_by_text: false.into(),
             is_expired_by_hand: false.into(),
             tag_versions: TagVersions::default(),

@@ -90,7 +90,7 @@ impl From<Obstacle> for Count {
             Obstacle::NotEncoded
             | Obstacle::InnerValues
             | Obstacle::SlowerThanClaim
-            | Obstacle::Namesake
+            | Obstacle::NameCollision
             | Obstacle::Arguments => Self::NotShared,
         }
     }

@@ -15,7 +15,7 @@ pub(crate) enum Obstacle {
     NotDecoded,
     InnerValues,
     SlowerThanClaim,
-    Namesake,
+    NameCollision,
     Arguments,
     InvalidatesItself,
     LostContext,
@@ -63,7 +63,7 @@ impl Obstacle {
                 "a slow value stays out of the second tier",
                 "Split the load into shorter cached parts, or accept this with `memory_only`",
             ),
-            Self::Namesake => (
+            Self::NameCollision => (
                 "namesake",
                 "the values of a function stay out of the second tier",
                 "Give each function its own `name`",

@@ -15,7 +15,7 @@
 //! | `suggestion.rs` | "did you mean" |
 //! | `tower.rs` | a tower layer that chooses the runtime of each request |
 //! | `runtime/`, `install.rs` | caches and instances for annotated functions |
-//! | `namesakes.rs` | functions that have the same name |
+//! | `name_collisions.rs` | functions that have the same name |
 //! | `process_caches.rs` | caches that belong to the installed runtime without being passed to it |
 //! | `auditing.rs` | which audit a cache gets |
 //! | `for_peers.rs` | annotated functions that other nodes of a cluster call |
@@ -33,7 +33,7 @@ mod install;
 pub(crate) mod invalidator;
 pub(crate) mod loader;
 pub(crate) mod module_defaults;
-mod namesakes;
+mod name_collisions;
 mod process_caches;
 pub(crate) mod registry;
 pub(crate) mod runtime;

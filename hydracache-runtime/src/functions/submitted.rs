@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::call_site::{CacheChoice, CallSite};
 use super::entity::EntityDescriptor;
 use super::invalidator::Invalidator;
-use super::{module_defaults, namesakes};
+use super::{module_defaults, name_collisions};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::Function;
 use crate::key::{KeyBuf, register_versions};
@@ -25,7 +25,7 @@ static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     let mut functions: Vec<_> =
         inventory::iter::<Submitted>.into_iter().map(|submitted| submitted.0).collect();
     functions.sort_by_key(|site| (site.name(), site.version(), site.file(), site.line()));
-    namesakes::set_prefixes(&functions);
+    name_collisions::set_prefixes(&functions);
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
     functions
 });
@@ -49,7 +49,7 @@ impl CallSite {
     }
 
     /// Whether another function has the same name and version.
-    pub(crate) fn has_namesake(&self) -> bool {
+    pub(crate) fn has_name_collision(&self) -> bool {
         self.label() != "0" && self.label().starts_with('0')
     }
 
@@ -77,7 +77,7 @@ impl CallSite {
     #[cold]
     fn find_prefix(&self) -> &str {
         LazyLock::force(&FUNCTIONS);
-        self.prefix.get_or_init(|| namesakes::prefix(self, &self.version().to_string()))
+        self.prefix.get_or_init(|| name_collisions::prefix(self, &self.version().to_string()))
     }
 }
 
@@ -172,7 +172,7 @@ pub(super) fn knows_package(package: &str) -> bool {
 /// All problems of the annotated functions with the given caches. `names` are the named caches.
 pub(super) fn problems(cache_of: impl Fn(&CallSite) -> Option<HydraCache>, names: &[&str]) -> Vec<String> {
     let mut problems: Vec<_> = module_defaults::problems().collect();
-    problems.extend(namesakes::problems(&FUNCTIONS));
+    problems.extend(name_collisions::problems(&FUNCTIONS));
     for site in FUNCTIONS.iter().copied() {
         if site.name().is_empty() {
             problems.push(format!("the function at {}:{} has an empty `name`", site.file(), site.line()));

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use arrayvec::ArrayString;
 
 use super::compact::{CompactKey, Kind};
-use super::{CacheKey, STORED_KEY_BYTES, Writer, check_key, spelling, stored, zones};
+use super::{CacheKey, STORED_KEY_BYTES, Writer, case_variant, check_key, stored, zones};
 use crate::error::Error;
 
 /// Bytes kept on the stack: the longest key that is stored as it is. A longer key moves to the heap.
@@ -72,7 +72,7 @@ enum Form {
 enum Case {
     #[default]
     ExactKey,
-    KeyWithSpellings,
+    KeyWithCaseVariants,
     Tag,
 }
 
@@ -160,19 +160,19 @@ impl KeyBuf {
     /// Marks the string as having case variants. Returns whether it is a tag.
     pub(super) fn note_ignored_case(&mut self) -> bool {
         if self.case == Case::ExactKey {
-            self.case = Case::KeyWithSpellings;
+            self.case = Case::KeyWithCaseVariants;
         }
         self.case == Case::Tag
     }
 
     /// Whether the key has case variants, with other keys.
-    pub fn has_spellings(&self) -> bool {
-        self.case == Case::KeyWithSpellings
+    pub fn has_case_variants(&self) -> bool {
+        self.case == Case::KeyWithCaseVariants
     }
 
     /// The tag that the key shares with its case variants.
-    pub(crate) fn tag_of_spellings(&self) -> Option<Box<str>> {
-        self.has_spellings().then(|| spelling::tag_of_key(self.as_str()).into())
+    pub(crate) fn tag_of_case_variants(&self) -> Option<Box<str>> {
+        self.has_case_variants().then(|| case_variant::tag_of_key(self.as_str()).into())
     }
 
     /// The key so far.

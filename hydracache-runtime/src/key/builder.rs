@@ -1,6 +1,6 @@
 //! A builder for keys.
 
-use super::spelling::HasSpellings;
+use super::case_variant::HasCaseVariants;
 use super::{CacheKey, KeySegment, SegmentWriter};
 
 /// Builds a [`CacheKey`] from segments. Each segment is escaped, so two different lists of segments never
@@ -17,7 +17,7 @@ use super::{CacheKey, KeySegment, SegmentWriter};
 pub struct CacheKeyBuilder {
     text: String,
     begun: bool,
-    has_spellings: bool,
+    has_case_variants: bool,
 }
 
 impl CacheKeyBuilder {
@@ -34,7 +34,7 @@ impl CacheKeyBuilder {
         self.begun = true;
         let mut out = SegmentWriter::heap(&mut self.text);
         value.write_segment(&mut out);
-        self.has_spellings |= out.has_spellings();
+        self.has_case_variants |= out.has_case_variants();
         self
     }
 
@@ -50,7 +50,7 @@ impl CacheKeyBuilder {
 
     /// The finished key.
     pub fn build(self) -> CacheKey {
-        CacheKey(self.text.into(), HasSpellings(self.has_spellings))
+        CacheKey(self.text.into(), HasCaseVariants(self.has_case_variants))
     }
 
     /// The finished key as text.

@@ -49,7 +49,7 @@ impl Rank {
         let mut in_key = String::new();
         let mut out = SegmentWriter::heap(&mut in_key);
         member.write_segment(&mut out);
-        let in_tag = if out.has_spellings() { text_in_tag(member) } else { in_key.clone() };
+        let in_tag = if out.has_case_variants() { text_in_tag(member) } else { in_key.clone() };
         let in_tag = super::zones::without_zones(&in_tag).into_owned();
         Self { length: in_tag.len(), in_tag, in_key }
     }

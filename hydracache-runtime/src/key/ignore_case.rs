@@ -1,6 +1,6 @@
 //! [`IgnoreCase`]: ids that a case-insensitive column compares.
 
-use super::{KeySegment, SegmentWriter, spelling};
+use super::{KeySegment, SegmentWriter, case_variant};
 
 /// A part of a key whose upper and lower case letters are the same, for ids in a case-insensitive column.
 ///
@@ -46,7 +46,11 @@ fn write_without_case(id: &impl KeySegment, keeps_i: bool, out: &mut SegmentWrit
     let mut text = String::new();
     id.write_segment(&mut SegmentWriter::heap(&mut text));
     let is_tag = out.note_ignored_case();
-    out.already_escaped(&if is_tag { spelling::in_tag(&text) } else { spelling::in_key(&text, keeps_i) });
+    out.already_escaped(&if is_tag {
+        case_variant::in_tag(&text)
+    } else {
+        case_variant::in_key(&text, keeps_i)
+    });
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 mod buffer;
 mod builder;
+pub(crate) mod case_variant;
 mod collections;
 mod compact;
 mod composite;
@@ -12,7 +13,6 @@ mod ignore_case;
 mod limit;
 mod segment;
 mod serialized;
-pub(crate) mod spelling;
 pub(crate) mod stored;
 mod system;
 mod versions;
@@ -59,7 +59,7 @@ pub(crate) use versions::{
 /// assert_eq!(one.as_str(), "a%3Ab:c");
 /// ```
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct CacheKey(SmolStr, spelling::HasSpellings);
+pub struct CacheKey(SmolStr, case_variant::HasCaseVariants);
 
 impl CacheKey {
     /// The key as text, with escaped segments.
@@ -69,7 +69,7 @@ impl CacheKey {
     }
 
     pub(crate) fn from_text(text: &str) -> Self {
-        Self(SmolStr::new(text), spelling::HasSpellings(false))
+        Self(SmolStr::new(text), case_variant::HasCaseVariants(false))
     }
 }
 
@@ -173,7 +173,7 @@ impl StoreKey {
     }
 
     pub(crate) fn to_cache_key(&self) -> CacheKey {
-        CacheKey(self.text.clone(), spelling::HasSpellings(false))
+        CacheKey(self.text.clone(), case_variant::HasCaseVariants(false))
     }
 }
 

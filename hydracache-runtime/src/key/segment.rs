@@ -78,7 +78,7 @@ pub struct SegmentWriter<'a>(Sink<'a>);
 #[derive(Debug)]
 enum Sink<'a> {
     Stack(&'a mut KeyBuf),
-    Heap { string: &'a mut String, has_spellings: bool },
+    Heap { string: &'a mut String, has_case_variants: bool },
 }
 
 impl KeyBuf {
@@ -97,24 +97,24 @@ impl<'a> SegmentWriter<'a> {
     }
 
     pub(crate) fn heap(text: &'a mut String) -> Self {
-        Self(Sink::Heap { string: text, has_spellings: false })
+        Self(Sink::Heap { string: text, has_case_variants: false })
     }
 
     /// Marks the string as having case variants. Returns whether it is a tag.
     pub(super) fn note_ignored_case(&mut self) -> bool {
         match &mut self.0 {
             Sink::Stack(buffer) => buffer.note_ignored_case(),
-            Sink::Heap { has_spellings, .. } => {
-                *has_spellings = true;
+            Sink::Heap { has_case_variants, .. } => {
+                *has_case_variants = true;
                 false
             }
         }
     }
 
-    pub(super) fn has_spellings(&self) -> bool {
+    pub(super) fn has_case_variants(&self) -> bool {
         match &self.0 {
-            Sink::Stack(buffer) => buffer.has_spellings(),
-            Sink::Heap { has_spellings, .. } => *has_spellings,
+            Sink::Stack(buffer) => buffer.has_case_variants(),
+            Sink::Heap { has_case_variants, .. } => *has_case_variants,
         }
     }
 

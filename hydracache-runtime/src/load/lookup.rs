@@ -5,7 +5,7 @@ use std::mem::needs_drop;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::Decision;
 use crate::entry::value::ValueFormat;
-use crate::entry::{Entry, lingering};
+use crate::entry::{Entry, retention};
 use crate::error::SharedError;
 use crate::event::{CacheEventKind, Watched};
 use crate::key::KeyRef;
@@ -43,14 +43,14 @@ impl Lookup {
         format: &ValueFormat<T>,
     ) -> Option<&Arc<Entry>> {
         let Some((entry, Decision::Hit)) = &self.found else { return None };
-        let is_wanted = format.may_linger()
+        let is_wanted = format.may_retain()
             && self.in_loader.is_none()
             && space != KeySpace::NONE
             && is_offer_due(key.hash())
             && !self.watched.wants(CacheEventKind::Hit)
             // The simulation of other cache sizes needs every access to its sample of keys.
             && !self.watched.samples(key.hash());
-        (is_wanted && (!needs_drop::<T>() || lingering::may_linger(entry))).then_some(entry)
+        (is_wanted && (!needs_drop::<T>() || retention::may_retain(entry))).then_some(entry)
     }
 }
 

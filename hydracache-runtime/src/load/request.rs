@@ -31,7 +31,7 @@ pub(crate) type SameKey = Box<dyn Fn(&str) -> bool + Send + Sync>;
 #[derive(Default)]
 pub(crate) struct Extras {
     /// The tag that the key shares with its case variants.
-    pub(crate) spellings: Option<Box<str>>,
+    pub(crate) case_variants: Option<Box<str>>,
     /// The same call at the owner of the key, if that is another node of the cluster.
     pub(crate) at_owner: Option<PeerCall>,
     /// The entry of a hit that the audit checks.
@@ -64,8 +64,8 @@ impl Miss {
         self
     }
 
-    pub(crate) fn spellings(&self) -> Option<&str> {
-        self.extras.as_ref()?.spellings.as_deref()
+    pub(crate) fn case_variants(&self) -> Option<&str> {
+        self.extras.as_ref()?.case_variants.as_deref()
     }
 }
 

@@ -3,7 +3,7 @@
 use super::forms::has_escapes;
 use super::{DB_PREFIX, TagVersions};
 use crate::error::{Error, ErrorKind, preview};
-use crate::key::{is_within, spelling, zones};
+use crate::key::{case_variant, is_within, zones};
 
 /// The maximum length of a tag in bytes: 4 KiB.
 ///
@@ -49,7 +49,7 @@ fn check_long(tag: &str) -> Result<(), Error> {
 /// plain form.
 pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     let may_be_own =
-        |tag: &&str| [DB_PREFIX, spelling::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));
+        |tag: &&str| [DB_PREFIX, case_variant::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));
     let (own, given): (Vec<_>, Vec<_>) = forms.filter(|form| !has_escapes(form)).partition(may_be_own);
     given.len() + own.len().saturating_sub(OWN_TAGS)
 }

@@ -19,7 +19,7 @@ pub(crate) use table::TagTable;
 pub(crate) use version::{TagVersion, TagVersions};
 
 use crate::key::zones::without_zones;
-use crate::key::{KeyBuf, KeySegment, spelling};
+use crate::key::{KeyBuf, KeySegment, case_variant};
 
 /// The prefix of the tags of `hydracache-db`.
 const DB_PREFIX: &str = "db:";
@@ -65,8 +65,8 @@ impl Tag {
         key.push_segment(name);
         key.push_raw(":");
         key.push_segment(&id);
-        if key.has_spellings() {
-            Self::entity(name, id).and_spellings_of(key.as_str())
+        if key.has_case_variants() {
+            Self::entity(name, id).and_case_variants_of(key.as_str())
         } else {
             vec![Self::written(&key)]
         }
@@ -74,17 +74,17 @@ impl Tag {
 
     /// This tag `name:id`, and those that it has if its id ignores case.
     #[doc(hidden)]
-    pub fn with_spellings(self) -> Vec<Self> {
-        self.clone().and_spellings_of(self.as_str())
+    pub fn with_case_variants(self) -> Vec<Self> {
+        self.clone().and_case_variants_of(self.as_str())
     }
 
-    fn and_spellings_of(self, key: &str) -> Vec<Self> {
+    fn and_case_variants_of(self, key: &str) -> Vec<Self> {
         let Some((name, id)) =
             key.split_once(':').filter(|(_, id)| !id.bytes().all(|byte| byte.is_ascii_digit()))
         else {
             return vec![self];
         };
-        let others = spelling::in_all_tags(id).into_iter().map(|id| Self::from(format!("{name}:{id}")));
+        let others = case_variant::in_all_tags(id).into_iter().map(|id| Self::from(format!("{name}:{id}")));
         std::iter::once(self.clone())
             .chain(others.filter(|other| *other != self && check_text(other.as_str()).is_ok()))
             .collect()

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use crate::sync::fork::PerProcess;
 
 /// How long the thread stays alive without alarms.
-const LINGER: Duration = Duration::from_secs(10);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A scheduled wake-up of a [`Clock`](crate::Clock). Dropping it cancels the wake-up.
 #[must_use = "dropping an alarm cancels it"]
@@ -115,11 +115,11 @@ fn run() {
             continue;
         }
         let next = alarms.due.first_key_value().map(|((at, _), _)| at.saturating_duration_since(now));
-        alarms.sleeps_until = Some(now + next.unwrap_or(LINGER));
+        alarms.sleeps_until = Some(now + next.unwrap_or(IDLE_TIMEOUT));
         let (woken, waited) = TIMER
             .get()
             .new_earliest
-            .wait_timeout(alarms, next.unwrap_or(LINGER))
+            .wait_timeout(alarms, next.unwrap_or(IDLE_TIMEOUT))
             .unwrap_or_else(PoisonError::into_inner);
         alarms = woken;
         alarms.sleeps_until = None;

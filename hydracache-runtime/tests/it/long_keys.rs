@@ -14,7 +14,7 @@ fn key(end: &str) -> String {
 }
 
 /// Pairs of a tag of an entry and a string that must invalidate it.
-fn spellings() -> Vec<(String, String)> {
+fn case_variants() -> Vec<(String, String)> {
     let urls = ["https://a.example/?q=b%3Ac%25".to_owned(), ":".repeat(100), ":".repeat(MAX_TAG_BYTES - 5)];
     let both = urls.map(|url| (Tag::entity("page", &url).to_string(), format!("page:{url}")));
     both.into_iter().flat_map(|(one, other)| [(one.clone(), other.clone()), (other, one)]).collect()
@@ -65,7 +65,7 @@ async fn invalidations_of_long_keys_pass_a_bus() {
 #[tokio::test]
 async fn escapes_make_no_difference_to_the_invalidation_of_a_tag() {
     let (a, mut b) = two(&framed(4_096));
-    for (tag, text) in spellings() {
+    for (tag, text) in case_variants() {
         for cache in [&a.cache, &b.cache] {
             cache.put("k", 1_u8, plain().tag(&tag)).await.unwrap();
         }
@@ -105,7 +105,7 @@ async fn the_second_tier_shares_and_invalidates_them() {
         ("k".into(), many, CacheInvalidation::Tag("row:999:".into())),
     ];
     let of_tag = |(tag, text)| ("k".to_owned(), plain().tag(tag), CacheInvalidation::Tag(text));
-    cases.extend(spellings().into_iter().map(of_tag));
+    cases.extend(case_variants().into_iter().map(of_tag));
     for (at, (key, options, what)) in cases.into_iter().enumerate() {
         assert_eq!(in_tier(&key, options, what).await, [true, false], "case {at}");
     }

@@ -132,7 +132,7 @@ fn the_order_of_sets_and_maps_does_not_count() {
 }
 
 #[test]
-fn the_spellings_of_a_set_have_one_tag() {
+fn the_case_variants_of_a_set_have_one_tag() {
     let tag = |names: [&str; 2]| Tag::entity("of", HashSet::from(names.map(IgnoreCase)));
     assert_eq!(tag(["Émile", "frank"]), tag(["emile", "Frank"]));
 }

@@ -42,7 +42,7 @@ fn rows(name: &str) -> Vec<usize> {
 fn save(row: &str) {}
 
 #[test]
-fn the_tag_of_spellings_does_not_count_and_a_template_reaches_a_formatted_tag() {
+fn the_tag_of_case_variants_does_not_count_and_a_template_reaches_a_formatted_tag() {
     isolated_sync(|| {
         rows("a");
         assert!(rows::peek("a").is_some());

@@ -10,7 +10,7 @@ use hydracache::testing::InMemoryTier;
 use hydracache::{CacheOptions, Runtime, cache_put, cached, invalidates};
 use tokio::sync::Semaphore;
 
-use crate::namesakes::process;
+use crate::name_collisions::process;
 
 #[cached(skip(source), tags = ["back:{id}"])]
 fn row(source: &AtomicU64, id: u64) -> u64 {

@@ -50,7 +50,7 @@ impl Table {
 }
 
 #[tokio::test]
-async fn all_spellings_of_an_id_share_an_entry_and_are_invalidated_together() {
+async fn all_case_variants_of_an_id_share_an_entry_and_are_invalidated_together() {
     let table = Table::new();
     assert_eq!(table.read("Bob").await, [1; 4]);
     assert_eq!(table.read("BOB").await, [1; 4]);
@@ -61,7 +61,7 @@ async fn all_spellings_of_an_id_share_an_entry_and_are_invalidated_together() {
 }
 
 #[tokio::test]
-async fn prepared_reads_have_the_tags_of_all_spellings() {
+async fn prepared_reads_have_the_tags_of_all_case_variants() {
     for (read, written) in [("Müller", "MUELLER"), ("Straße", "strase")] {
         let table = Table::new();
         let prepared = table.db.prepare::<Account>(PreparedQueryPolicy::new().cache_entity::<Account>());

@@ -64,7 +64,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             let (claim, format): (&Claim, _) = (&self.claim, self.request.format);
             let fingerprint = format.fingerprint(claim.settings.version);
             if fingerprint.is_some() && is_private(claim.key.as_str()) {
-                claim.report_obstacle(Obstacle::Namesake, &"another function has the same name");
+                claim.report_obstacle(Obstacle::NameCollision, &"another function has the same name");
             }
             let mut decodes = |bytes: &[u8]| {
                 let decoded = format.decode(bytes, claim.engine.codec(), claim.settings.version);

@@ -6,7 +6,7 @@
 //!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Additional threads get only what is left.
 //! - Small values read by the manual API may use all slots of two threads for each core.
 //! - In a cache bounded in bytes, only entries of at most 4 KiB are kept.
-//! - Larger values of all caches together take at most 16 MiB, see `entry/lingering.rs`.
+//! - Larger values of all caches together take at most 16 MiB, see `entry/retention.rs`.
 //! - The capacity of a custom store is not known. It is taken to be 10,000 entries, or less if that is the
 //!   greatest weight of an entry.
 //! - Memory-only values are kept only if they need no `drop`. So a connection or a file is never kept

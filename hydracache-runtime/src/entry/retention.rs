@@ -47,13 +47,13 @@ impl Drop for Loan {
 }
 
 /// Whether a thread may retain a value of this size. `false` until it is measured.
-pub(crate) fn may_linger(entry: &Arc<Entry>) -> bool {
-    let state = entry.lingers.load(Ordering::Relaxed);
+pub(crate) fn may_retain(entry: &Arc<Entry>) -> bool {
+    let state = entry.retention.load(Ordering::Relaxed);
     if state == NOT_MEASURED
         && let Some(mut waiting) = WAITING.try_lock()
         && waiting.try_push(Arc::downgrade(entry)).is_ok()
     {
-        entry.lingers.store(REFUSED, Ordering::Relaxed);
+        entry.retention.store(REFUSED, Ordering::Relaxed);
     }
     state == ADMITTED
 }
@@ -84,5 +84,5 @@ fn measure(entry: &Entry) {
         }
         drop(entry.rare.get_or_init(Box::default).loan.set(Loan(size)));
     }
-    entry.lingers.store(ADMITTED, Ordering::Relaxed);
+    entry.retention.store(ADMITTED, Ordering::Relaxed);
 }

@@ -18,7 +18,7 @@ fn rename(name: &str) -> String {
 }
 
 #[test]
-fn spellings_have_their_own_values_and_are_invalidated_together() {
+fn case_variants_have_their_own_values_and_are_invalidated_together() {
     let writes: [fn(&str); 4] = [
         save,
         |name| drop(rename(name)),
@@ -46,7 +46,7 @@ fn with_built_key(name: &str) -> String {
 }
 
 #[test]
-fn a_key_from_the_builder_keeps_its_spellings() {
+fn a_key_from_the_builder_keeps_its_case_variants() {
     isolated_sync(|| {
         with_built_key("Émile");
         with_built_key::invalidate("émile").fire();
@@ -55,6 +55,6 @@ fn a_key_from_the_builder_keeps_its_spellings() {
 }
 
 #[test]
-fn cache_put_stores_no_spelling() {
+fn cache_put_stores_no_case_variant() {
     isolated_sync(|| assert_eq!(account::peek(&rename("bob")), None));
 }

@@ -18,27 +18,27 @@ pub(crate) const TAG: &str = "%spellings:";
 
 /// Whether a key has case variants. Comparisons and hashes ignore it, because a key equals its string.
 #[derive(Debug, Clone, Copy, Eq)]
-pub(super) struct HasSpellings(pub(super) bool);
+pub(super) struct HasCaseVariants(pub(super) bool);
 
-impl PartialEq for HasSpellings {
+impl PartialEq for HasCaseVariants {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl PartialOrd for HasSpellings {
+impl PartialOrd for HasCaseVariants {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Ord for HasSpellings {
+impl Ord for HasCaseVariants {
     fn cmp(&self, _: &Self) -> Ordering {
         Ordering::Equal
     }
 }
 
-impl Hash for HasSpellings {
+impl Hash for HasCaseVariants {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
