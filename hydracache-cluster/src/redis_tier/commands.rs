@@ -18,7 +18,7 @@ return 1";
 
 /// Extends the TTL of each marker to its argument if less than half is left. 0 removes the one that
 /// an earlier release has set. `SET` needs no extra permission, unlike `PEXPIRE`.
-const PROLONG: &str = "\
+const EXTEND_TTL: &str = "\
 for at, name in ipairs(KEYS) do
   local left = redis.call('PTTL', name)
   if left > 0 and ARGV[at] == '0' then redis.call('SET', name, redis.call('GET', name)) end
@@ -72,13 +72,13 @@ impl Commands {
         set
     }
 
-    pub(super) fn prolong(&self, names: &[String], ttl: Duration) -> Cmd {
-        let mut prolong = cmd("EVAL");
+    pub(super) fn extend_ttl(&self, names: &[String], ttl: Duration) -> Cmd {
+        let mut extend_ttl = cmd("EVAL");
         let ttls: Vec<u64> =
             names.iter().map(|name| if self.near.is_lasting(name) { 0 } else { millis(ttl) }).collect();
         let names: Vec<String> = names.iter().map(|name| self.name(name)).collect();
-        prolong.arg(PROLONG).arg(names.len()).arg(names).arg(ttls);
-        prolong
+        extend_ttl.arg(EXTEND_TTL).arg(names.len()).arg(names).arg(ttls);
+        extend_ttl
     }
 
     pub(super) fn replace(&self, name: &str, expected: &[u8], new: Option<(Bytes, Duration)>) -> Cmd {

@@ -28,7 +28,7 @@ const MAX_RETRY_DELAY: Duration = Duration::from_millis(500);
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 
 /// The longest pause between two looks at the time to live of popular markers.
-const PROLONG_EVERY: Duration = Duration::from_secs(60);
+const EXTEND_TTL_EVERY: Duration = Duration::from_secs(60);
 
 const NO_TRACKING: &str = "the Redis server reports no changes, so copies in memory are used for one `near_lease` only; \
     use a server and a user with `CLIENT TRACKING` to keep them longer";
@@ -169,7 +169,7 @@ impl Keeper {
 
     /// Renews the lease as long as the server answers, and a sample shows no change that it has not reported.
     async fn renew_lease(&self, session: &Session) -> Result<Infallible, String> {
-        let mut prolonged_at = Instant::now();
+        let mut extended_at = Instant::now();
         loop {
             let renewal = session.lease.renewal();
             let sample = if self.has_noloop { Vec::new() } else { session.tracking.reports().sample() };
@@ -179,16 +179,16 @@ impl Keeper {
             }
             within(PROBE_TIMEOUT, session.link.identify()).await?;
             let ttl = *session.marker_ttl.borrow();
-            if prolonged_at.elapsed() >= PROLONG_EVERY.min(ttl / 16) {
+            if extended_at.elapsed() >= EXTEND_TTL_EVERY.min(ttl / 16) {
                 // When a marker expires, all its values are lost at once. A refusal, as by a full server, costs only
                 // that.
                 let popular = session.tracking.reports().rank();
                 within(
                     PROBE_TIMEOUT,
-                    session.link.send(Pipeline::new().add_command(self.commands.prolong(&popular, ttl))),
+                    session.link.send(Pipeline::new().add_command(self.commands.extend_ttl(&popular, ttl))),
                 )
                 .await?;
-                prolonged_at = Instant::now();
+                extended_at = Instant::now();
             }
             self.pause().await;
         }

@@ -20,14 +20,14 @@ const ATTEMPTS: usize = 5;
 const PREFIX: &str = "HYDRACACHE_FLEET";
 
 /// Increments a counter on the server, and returns its new value.
-async fn raise(connection: &mut redis::aio::MultiplexedConnection, counter: &str) -> usize {
+async fn increment(connection: &mut redis::aio::MultiplexedConnection, counter: &str) -> usize {
     redis::cmd("INCR").arg(counter).query_async(connection).await.unwrap()
 }
 
 /// Waits until all processes have come here.
 async fn meet(connection: &mut redis::aio::MultiplexedConnection, counter: &str) {
     let others = async {
-        let mut present = raise(connection, counter).await;
+        let mut present = increment(connection, counter).await;
         while present < PROCESSES {
             present = redis::cmd("GET").arg(counter).query_async(connection).await.unwrap();
         }
@@ -49,7 +49,7 @@ async fn process() {
         let (cache, mut connection, loads) = (cache.clone(), connection.clone(), format!("{prefix}:loads"));
         async move {
             let load = || async move {
-                let number = raise(&mut connection, &loads).await;
+                let number = increment(&mut connection, &loads).await;
                 // The other processes ask while this load runs.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 Ok::<_, io::Error>(number)

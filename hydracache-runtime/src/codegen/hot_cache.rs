@@ -153,7 +153,7 @@ fn find<'t, const WINDOWS: bool>(
         return None;
     }
     // The cache includes the counters of its functions.
-    state.counters().raise(Count::Hit);
+    state.counters().increment(Count::Hit);
     found.note_hit();
     Some(found.entry)
 }

@@ -162,7 +162,7 @@ pub(super) fn bypass_key(
 fn bypass_without_cache(site: &'static CallSite) {
     with_function(site, |state| {
         if let Some(state) = state {
-            state.counters().raise(Count::Bypassed);
+            state.counters().increment(Count::Bypassed);
         }
     });
     if site.complains_first() {

@@ -23,7 +23,7 @@ impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.
     pub(crate) fn remove(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let _writing = self.writing(Written::Key(key.as_str()));
-        self.tally.direct.raise(Count::KeyInvalidation);
+        self.tally.direct.increment(Count::KeyInvalidation);
         let removed = self.remove_one(key, by);
         self.remove_other_versions(key.as_str(), by);
         let removed = removed.filter(|entry| self.is_usable(entry, || self.now()));
@@ -96,7 +96,7 @@ impl Engine {
     /// fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let _writing = self.writing(Written::Key(key.as_str()));
-        self.tally.direct.raise(Count::KeyInvalidation);
+        self.tally.direct.increment(Count::KeyInvalidation);
         let expired = self.expire_one(key, by);
         for other in in_other_versions(key.as_str()) {
             self.expire_one(self.key(&other), by);
@@ -142,7 +142,7 @@ impl Engine {
             is_carried |= self.validity.invalidate_tag(&form);
         }
         self.sweep.note_dead();
-        self.tally.direct.raise(Count::TagInvalidation);
+        self.tally.direct.increment(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
@@ -156,7 +156,7 @@ impl Engine {
             self.validity.invalidate_namespace(namespace);
         }
         self.sweep.note_dead();
-        self.tally.direct.raise(Count::NamespaceInvalidation);
+        self.tally.direct.increment(Count::NamespaceInvalidation);
         self.record_invalidation(Scope::Namespace, namespace, None, by);
         for namespace in &all {
             self.publish_now(CacheEventKind::NamespaceInvalidated, by, || Parts::namespace(namespace));
@@ -174,7 +174,7 @@ impl Engine {
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
         let _writing = self.writing(Written::Prefix(prefix));
-        self.tally.direct.raise(Count::PrefixInvalidation);
+        self.tally.direct.increment(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
             + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
         self.record_invalidation(Scope::Prefix, prefix, Some(removed), by);
@@ -217,7 +217,7 @@ impl Engine {
         let _writing = self.writing(Written::Flush);
         self.validity.flush();
         self.sweep.note_dead();
-        self.tally.direct.raise(Count::Flush);
+        self.tally.direct.increment(Count::Flush);
         self.record_invalidation(Scope::Everything, "", None, by);
         self.publish_now(CacheEventKind::Flushed, by, Parts::everything);
     }

@@ -34,7 +34,7 @@ impl Engine {
         self.note_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             shard.note_write(key.as_ref(), self.validity.next_seq());
-            self.tally.direct.raise(Count::Put);
+            self.tally.direct.increment(Count::Put);
             if self.validity.is_off() {
                 displaced.take(entry);
             } else {
@@ -92,7 +92,7 @@ impl Engine {
             let quiet = shard.last_write <= entry.stamp && !shard.is_busy(key.as_ref());
             let allowed = planted(PlantedBug::FillWithoutToken)
                 || (quiet && !superseded && self.may_store(key.as_ref(), &entry));
-            self.tally.direct.raise(if allowed { Count::Put } else { Count::RefusedFill });
+            self.tally.direct.increment(if allowed { Count::Put } else { Count::RefusedFill });
             if allowed {
                 self.store_key(key.clone(), entry, Change::STORED, displaced);
             } else {

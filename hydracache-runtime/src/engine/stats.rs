@@ -26,18 +26,18 @@ impl Engine {
     #[inline]
     pub(crate) fn count(&self, function: Option<&Arc<Counters>>, count: Count) {
         match function {
-            None => self.tally.direct.raise(count),
+            None => self.tally.direct.increment(count),
             Some(function) => {
-                function.raise(count);
+                function.increment(count);
                 if !function.is_part_of_a_cache() {
-                    self.tally.other_functions.raise(count);
+                    self.tally.other_functions.increment(count);
                 }
             }
         }
     }
 
     pub(crate) fn count_by(&self, count: Count, by: u64) {
-        self.tally.direct.raise_by(count, by);
+        self.tally.direct.increment_by(count, by);
     }
 
     /// The counts of calls without an annotated function.

@@ -52,13 +52,13 @@ impl Engine {
             shard.note_write(key, self.validity.next_seq());
             if let Some(entry) = outcome {
                 if alone && self.may_store(key, &entry) && !self.is_superseded(key, &entry, displaced) {
-                    self.tally.direct.raise(Count::Put);
+                    self.tally.direct.increment(Count::Put);
                     self.store_key(intent.key.clone(), entry, Change::STORED, displaced);
                     return true;
                 }
                 displaced.take(entry);
             }
-            self.tally.direct.raise(Count::KeyInvalidation);
+            self.tally.direct.increment(Count::KeyInvalidation);
             if let Some(there) = self.take_out(key, Initiator::Caller, displaced) {
                 // This may be the last reference, if the entry is evicted right now. It must not be dropped
                 // under the lock.

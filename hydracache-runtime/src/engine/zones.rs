@@ -28,7 +28,7 @@ impl Engine {
             let tag = tag_of_instants(key);
             let (version, mut state) = (self.validity.tag_version(&tag), self.zones.0.lock());
             state.are_in_use = true;
-            version.raise(state.last_spared);
+            version.bump(state.last_spared);
             tag_versions.add(&tag, || version);
         }
     }

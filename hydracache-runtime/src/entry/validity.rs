@@ -156,7 +156,7 @@ impl Validity {
             return self.tags.invalidate(tag, || self.next_seq());
         }
         let is_carried = self.tags.invalidate(tag, || self.number());
-        self.any_tag.raise(self.seq());
+        self.any_tag.bump(self.seq());
         self.check_again();
         is_carried
     }

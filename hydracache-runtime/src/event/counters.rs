@@ -134,7 +134,7 @@ impl Stripe {
     /// Call it only for the stripe of this thread. No other thread writes to it, so no update is lost.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
-    fn raise(&self, count: Count, by: u64) {
+    fn increment(&self, count: Count, by: u64) {
         let total = &self.0[count as usize];
         total.store(total.load(Ordering::Relaxed) + by, Ordering::Relaxed);
     }
@@ -196,25 +196,25 @@ impl Counters {
 
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
-    pub(crate) fn raise(&self, count: Count) {
-        self.raise_by(count, 1);
+    pub(crate) fn increment(&self, count: Count) {
+        self.increment_by(count, 1);
     }
 
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
-    pub(crate) fn raise_by(&self, count: Count, by: u64) {
+    pub(crate) fn increment_by(&self, count: Count, by: u64) {
         match self.own.own.get(number::known()).and_then(OnceBox::get) {
-            Some(own) => own.raise(count, by),
-            None => self.raise_further(count, by),
+            Some(own) => own.increment(count, by),
+            None => self.increment_slow(count, by),
         }
     }
 
     /// For the first count of a thread, and for threads with high numbers.
     #[cold]
-    fn raise_further(&self, count: Count, by: u64) {
+    fn increment_slow(&self, count: Count, by: u64) {
         match number::of_this_thread() {
             number::NONE => _ = self.shared().0[count as usize].fetch_add(by, Ordering::Relaxed),
-            number => self.own.of(number).raise(count, by),
+            number => self.own.of(number).increment(count, by),
         }
     }
 
@@ -258,7 +258,7 @@ mod tests {
         assert_eq!(counters.stripes().count(), 0);
         thread::scope(|scope| {
             for _ in 0..40 {
-                scope.spawn(|| (counters.raise(Count::Hit), all_counted.wait()));
+                scope.spawn(|| (counters.increment(Count::Hit), all_counted.wait()));
             }
         });
         let hits = counters.stripes().map(|stripe| stripe.0[Count::Hit as usize].load(Ordering::Relaxed));
@@ -275,8 +275,8 @@ mod tests {
                 for _ in 0..threads {
                     scope.spawn(|| {
                         for _ in 0..ROUNDS {
-                            counters.raise(Count::Hit);
-                            more.raise_by(Count::Miss, 2);
+                            counters.increment(Count::Hit);
+                            more.increment_by(Count::Miss, 2);
                         }
                     });
                 }

@@ -30,9 +30,9 @@ crate::__planted_bugs! {
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
     SilentConcurrentLoad,
     /// A write bumps the version of its key only before it changes the store.
-    VersionRaisedOnlyBefore,
+    VersionBumpedOnlyBefore,
     /// A write bumps the version of its key only after it has changed the store.
-    VersionRaisedOnlyAfter,
+    VersionBumpedOnlyAfter,
     /// Thread-local caches may keep any number of entries.
     HotCachesWithoutLimit,
     /// A thread-local hit checks neither the time to live nor the refresh windows.

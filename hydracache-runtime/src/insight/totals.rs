@@ -96,14 +96,14 @@ mod tests {
             (Count::Bypassed, 4),
             (Count::Load, 3),
         ] {
-            counters.raise_by(count, times);
+            counters.increment_by(count, times);
         }
         counters.recorded_profile().missed(MissReason::Expired, Some(70));
         let totals = Totals::of(&counters);
         assert_eq!((totals.calls, totals.hits, totals.misses, totals.loads), (15, 6, 9, 7));
         assert_eq!(totals.missed_because(MissReason::Bypassed), 4);
         assert_eq!((totals.missed_because(MissReason::Expired), totals.unused), (1, 70));
-        counters.raise(Count::Hit);
+        counters.increment(Count::Hit);
         let later = Totals::of(&counters);
         assert_eq!(later.since(&totals), Totals { calls: 1, hits: 1, ..Totals::default() });
         assert_eq!(later.since(&totals).plus(&totals), later);

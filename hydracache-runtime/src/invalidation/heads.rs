@@ -16,7 +16,7 @@ pub(super) const MAX_HEADS: usize = 4_096;
 #[derive(Debug, Default)]
 pub(super) struct Heads {
     known: HashMap<(SmolStr, u64), Head>,
-    raised: u64,
+    advanced: u64,
     some_are_forgotten: bool,
 }
 
@@ -24,28 +24,28 @@ pub(super) struct Heads {
 struct Head {
     sequence: u64,
     /// The value of the counter when this was last updated.
-    raised: u64,
+    advanced: u64,
 }
 
 impl Heads {
     /// Records a position. A lower number changes nothing.
-    pub(super) fn raise(&mut self, position: &CachePosition) {
-        self.raised += 1;
+    pub(super) fn advance(&mut self, position: &CachePosition) {
+        self.advanced += 1;
         let key = (position.publisher_name().clone(), position.generation());
-        let raised = self.raised;
+        let advanced = self.advanced;
         if let Some(head) = self.known.get_mut(&key) {
             head.sequence = head.sequence.max(position.sequence());
-            head.raised = raised;
+            head.advanced = advanced;
             return;
         }
         if self.known.len() >= MAX_HEADS {
             self.forget_one();
         }
-        self.known.insert(key, Head { sequence: position.sequence(), raised });
+        self.known.insert(key, Head { sequence: position.sequence(), advanced });
     }
 
     fn forget_one(&mut self) {
-        let oldest = self.known.iter().min_by_key(|(_, head)| head.raised).map(|(key, _)| key.clone());
+        let oldest = self.known.iter().min_by_key(|(_, head)| head.advanced).map(|(key, _)| key.clone());
         if let Some(oldest) = oldest {
             self.known.remove(&oldest);
             self.some_are_forgotten = true;

@@ -67,7 +67,7 @@ impl<F: Clone> Log<F> {
         let mut state = self.0.state.lock();
         if let Some(position) = position {
             // A position message counts too: it announces a publisher that has not published anything yet.
-            state.heads.raise(position);
+            state.heads.advance(position);
         }
         let position = message.filter(|message| message.is_numbered()).and(position).cloned();
         state.records.push_back(Record { position, form });

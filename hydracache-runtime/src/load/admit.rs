@@ -63,7 +63,7 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
 pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
     let stamp = joined.read_stamp.stamp;
     if planted(PlantedBug::JoinerChecksArrival) {
-        return !record.tag_versions.last_raised_within(stamp, arrival);
+        return !record.tag_versions.last_bumped_within(stamp, arrival);
     }
     let validity = &own.engine.validity;
     // Without a value, any tag may have been about the row.

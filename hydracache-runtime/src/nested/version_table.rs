@@ -132,27 +132,27 @@ impl KeyVersionTable {
         match written {
             Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
                 let key = without_version(key);
-                matters = self.keys.raise(&key, number);
+                matters = self.keys.bump(&key, number);
                 if !matches!(written, Written::Rewritten(_)) {
-                    matters |= self.rewritten_keys.raise(&key, number);
+                    matters |= self.rewritten_keys.bump(&key, number);
                 }
-                matters |= self.key_families.raise(family(&key), number);
+                matters |= self.key_families.bump(family(&key), number);
             }
             Written::Prefix(prefix) => {
                 let prefix = without_version(prefix);
-                self.keys.raise_all(|key| covers(&prefix, key), number);
-                self.rewritten_keys.raise_all(|key| covers(&prefix, key), number);
-                self.key_families.raise(family(&prefix), number);
-                self.key_families.raise(&prefix, number);
+                self.keys.bump_all(|key| covers(&prefix, key), number);
+                self.rewritten_keys.bump_all(|key| covers(&prefix, key), number);
+                self.key_families.bump(family(&prefix), number);
+                self.key_families.bump(&prefix, number);
                 if let Some(cut) = stored::cut_first_segment(&prefix) {
-                    self.key_families.raise(cut, number);
+                    self.key_families.bump(cut, number);
                 }
             }
-            Written::Tag(tag) => _ = self.tag_families.raise(family(tag), number),
+            Written::Tag(tag) => _ = self.tag_families.bump(family(tag), number),
             Written::Namespace => {}
-            Written::Flush => _ = self.key_families.raise(FLUSH, number),
+            Written::Flush => _ = self.key_families.bump(FLUSH, number),
         }
-        self.key_families.raise(ANYTHING, number) || matters
+        self.key_families.bump(ANYTHING, number) || matters
     }
 
     /// Adds a cache that must learn of changes. Call it before its entry is checked for the first time.

@@ -40,7 +40,7 @@ impl TagVersion {
         self.last_invalidated.load(Ordering::Acquire)
     }
 
-    pub(crate) fn raise(&self, seq: u64) {
+    pub(crate) fn bump(&self, seq: u64) {
         self.last_invalidated.fetch_max(seq, Ordering::Release);
     }
 
@@ -124,7 +124,7 @@ impl TagVersions {
     }
 
     /// Whether a tag was invalidated in this range of numbers. Only for [`PlantedBug::JoinerChecksArrival`].
-    pub(crate) fn last_raised_within(&self, after: u64, until: u64) -> bool {
+    pub(crate) fn last_bumped_within(&self, after: u64, until: u64) -> bool {
         self.tags.iter().any(|version| (after + 1..=until).contains(&version.last_invalidated()))
     }
 

@@ -65,7 +65,7 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    pub(crate) fn raise(count: &AtomicU64) {
+    pub(crate) fn increment(count: &AtomicU64) {
         count.fetch_add(1, Ordering::Relaxed);
     }
 

@@ -56,7 +56,7 @@ async fn hits_of_annotated_functions_need_the_lease_however_often_they_are_read(
     }
     lease.set(false);
     assert_eq!(function.get(1), None);
-    source.raise();
+    source.bump();
     assert_eq!(function.call(1, || source.load()).await, Row { key: 1, version: 1 });
 }
 

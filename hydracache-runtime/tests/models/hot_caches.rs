@@ -92,9 +92,9 @@ hold! {
 
 notice! {
     a_hot_cache_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeSnapshot, watch;
-    a_version_that_is_raised_only_before_a_put_is_noticed: VersionRaisedOnlyBefore, write(Upset::Put);
-    a_version_that_is_raised_only_before_a_remove_is_noticed: VersionRaisedOnlyBefore, write(Upset::Remove);
-    a_version_that_is_raised_only_after_a_put_is_noticed: VersionRaisedOnlyAfter, tell;
+    a_version_that_is_bumped_only_before_a_put_is_noticed: VersionBumpedOnlyBefore, write(Upset::Put);
+    a_version_that_is_bumped_only_before_a_remove_is_noticed: VersionBumpedOnlyBefore, write(Upset::Remove);
+    a_version_that_is_bumped_only_after_a_put_is_noticed: VersionBumpedOnlyAfter, tell;
     a_hot_cache_without_the_comparison_of_stamps_is_noticed: NoStampCheck, write(Upset::Tag);
     a_hot_cache_that_checks_too_early_is_noticed: MarkedBeforeVersion, write(Upset::Tag);
 }

@@ -10,7 +10,7 @@ use crate::world::{Entrance, Upset, World, join};
 /// replaced must not be stored even for a moment.
 fn write(world: &Arc<World>) {
     let intent = world.cache.write_intent(world.key()).unwrap();
-    let row = world.raise();
+    let row = world.bump();
     let source = world.read();
     let stored = intent.put(row, World::tags()).local().unwrap();
     assert!(!stored || source == row, "{row:?} was stored, but the source already had {source:?}");
@@ -21,7 +21,7 @@ fn write(world: &Arc<World>) {
 /// Writes the source with an intent, while others write without one.
 fn write_beside_others(world: &Arc<World>) {
     let intent = world.cache.write_intent(world.key()).unwrap();
-    let row = world.raise();
+    let row = world.bump();
     intent.put(row, World::tags()).local().unwrap();
     world.acknowledge(row);
     world.ask(World::get);
@@ -30,7 +30,7 @@ fn write_beside_others(world: &Arc<World>) {
 /// Writes the source with an intent, and drops the intent without a put.
 fn write_and_drop(world: &Arc<World>) {
     let intent = world.cache.write_intent(world.key()).unwrap();
-    let row = world.raise();
+    let row = world.bump();
     drop(intent);
     world.acknowledge(row);
 }

@@ -12,7 +12,7 @@ fn put_beside_a_sweep(eviction: Eviction) -> impl Fn() + Send + Sync + 'static {
         let tasks = [
             world.spawn(|world| {
                 world.change(Upset::Tag);
-                let row = world.raise();
+                let row = world.bump();
                 world.upset(Upset::Put, row);
                 assert_eq!(world.get(), Some(row), "no later write");
             }),

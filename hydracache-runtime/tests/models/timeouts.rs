@@ -56,7 +56,7 @@ fn stalled_leader() {
             seen.fetch_max(row.version, Ordering::SeqCst);
         })
     });
-    join(callers.chain([world.spawn(|world| _ = world.raise())]));
+    join(callers.chain([world.spawn(|world| _ = world.bump())]));
     assert_eq!(block_on(leader).version, 0, "the leader gets the value that it read first");
     let (seen, cached) = (seen.load(Ordering::SeqCst), world.get());
     assert!(

@@ -100,7 +100,7 @@ impl World {
     }
 
     /// Changes the source.
-    pub(crate) fn raise(&self) -> Row {
+    pub(crate) fn bump(&self) -> Row {
         Row { key: KEY, version: self.version.fetch_add(1, Ordering::SeqCst) + 1 }
     }
 
@@ -186,7 +186,7 @@ impl World {
 
     /// Changes the source and informs the cache. Later calls must not return an older row.
     pub(crate) fn change(&self, upset: Upset) {
-        let row = self.raise();
+        let row = self.bump();
         self.upset(upset, row);
         self.acknowledge(row);
     }

@@ -78,8 +78,8 @@ fn every_bug_has_a_test() {
             | PlantedBug::FlightBeforeEnd
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeVersion
-            | PlantedBug::VersionRaisedOnlyBefore
-            | PlantedBug::VersionRaisedOnlyAfter
+            | PlantedBug::VersionBumpedOnlyBefore
+            | PlantedBug::VersionBumpedOnlyAfter
             | PlantedBug::WatchedBeforeSnapshot => true,
             _ => nested::COVERED.contains(&bug),
         };

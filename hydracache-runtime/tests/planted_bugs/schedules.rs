@@ -36,7 +36,7 @@ async fn overtaken(cache: HydraCache, meanwhile: impl AsyncFnOnce(&Function)) ->
     let (gate, load) = source.gated();
     let mut call = pin!(function.call(1, || load));
     assert!(poll!(call.as_mut()).is_pending());
-    source.raise();
+    source.bump();
     meanwhile(&function).await;
     gate.open();
     call.await;
@@ -63,7 +63,7 @@ fn a_commit_without_the_fence_overwrites_what_was_put() {
 }
 
 #[test]
-fn an_expiry_that_does_not_raise_the_epoch_lets_a_stale_load_commit() {
+fn an_expiry_that_does_not_bump_the_epoch_lets_a_stale_load_commit() {
     must_go_red(PlantedBug::ExpireDoesNotBump, || {
         stale(async |cache| {
             overtaken(cache, async |function| function.expire(1).await.map(drop).unwrap()).await

@@ -49,7 +49,7 @@ impl Processes {
 
     /// Writes the source and invalidates it in the other process.
     async fn write(&self, tag: String) -> u64 {
-        let version = self.source.raise();
+        let version = self.source.bump();
         self.there.cache.invalidate_tag(tag).await.expect("the tier accepts it");
         version
     }
@@ -94,7 +94,7 @@ fn reads_of_the_tier_before_it_has_accepted_an_invalidation() {
             for round in 1..=200 {
                 all.read(&all.here).await;
                 all.settle(&all.here, round).await;
-                let version = all.source.raise();
+                let version = all.source.bump();
                 all.here.cache.invalidate_tag(declared_tag(KEY)).fire();
                 stale += u64::from(all.read(&all.here).await < version);
                 all.here.cache.invalidate_tag(declared_tag(KEY)).await.expect("the tier accepts it");

@@ -60,7 +60,7 @@ fn fills_without_their_token() {
 }
 
 #[test]
-fn expiries_that_do_not_raise_the_epoch() {
+fn expiries_that_do_not_bump_the_epoch() {
     must_go_red(PlantedBug::ExpireDoesNotBump, || {
         violations(Entrance::Typed, &[Upset::Expire], &[Ask::Get, Ask::Load])
     });

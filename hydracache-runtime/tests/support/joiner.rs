@@ -30,7 +30,7 @@ pub(crate) async fn masked_invalidation(cache: &HydraCache) -> Masked {
     let (gate, load) = source.gated();
     let mut leader = pin!(function.call(1, || load));
     assert!(poll!(leader.as_mut()).is_pending(), "the leader waits at its gate");
-    let acknowledged = source.raise();
+    let acknowledged = source.bump();
     cache.invalidate_tag(late_tag(1)).await.expect("the invalidation succeeds");
 
     let mut joiner = pin!(function.call(1, || source.load()));

@@ -120,7 +120,7 @@ pub(crate) async fn load_of_a_node_without_a_lease(eviction: Eviction) -> bool {
     let mut leader = pin!(function.call(1, || load));
     assert!(poll!(leader.as_mut()).is_pending());
     lease.set(false);
-    let acknowledged = source.raise();
+    let acknowledged = source.bump();
     let mut call = pin!(function.call(1, || source.load()));
     let row = poll!(call.as_mut());
     gate.open();
@@ -140,7 +140,7 @@ pub(crate) async fn lease_begins_while_a_call_arrives(eviction: Eviction) -> boo
     let (gate, load) = source.gated();
     let mut leader = pin!(function.call(1, || load));
     assert!(poll!(leader.as_mut()).is_pending());
-    let acknowledged = source.raise();
+    let acknowledged = source.bump();
     // The look-up checks the lease first, and then the arrival does.
     lease.begins_after(1, move || cache.invalidate_tag(late_tag(1)).fire());
     let mut call = pin!(function.call(1, || source.load()));

@@ -28,7 +28,7 @@ impl Source {
     }
 
     /// Writes the row and returns its new version.
-    pub(crate) fn raise(&self) -> u64 {
+    pub(crate) fn bump(&self) -> u64 {
         self.version.fetch_add(1, Ordering::SeqCst) + 1
     }
 

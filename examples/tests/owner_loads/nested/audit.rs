@@ -13,7 +13,7 @@ pub(super) async fn finding(reader: &Runtime, folder: &str, rows: [u64; 2], else
     let counts = || reader.default_cache().audit_report().map(|report| (report.checked, report.outdated));
     assert_eq!(read(rows[0]).await.unwrap(), elsewhere);
     assert_eq!(counts(), Some((1, 0)));
-    version(folder, rows[1]).raise();
+    version(folder, rows[1]).bump();
     let message: String = *read(rows[1]).await.unwrap_err().into_panic().downcast().unwrap();
     assert_eq!(counts(), Some((2, 1)));
     assert!(message.contains("value.1: cached 0, source 1"), "{message}");

@@ -18,7 +18,7 @@ impl Counter {
         }
     }
 
-    pub(super) fn raise(&self) {
+    pub(super) fn bump(&self) {
         File::options().create(true).append(true).open(&self.0).unwrap().write_all(b".").unwrap();
     }
 }

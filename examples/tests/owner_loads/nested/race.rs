@@ -32,7 +32,7 @@ impl Race {
     /// Runs the tasks of one member, as soon as all members are there.
     pub(super) async fn take_part(self, runtime: Runtime, member: u64, members: u64) {
         let (present, begin) = (self.counter("present"), Instant::now());
-        present.raise();
+        present.bump();
         while present.get() < members {
             assert!(begin.elapsed() < Duration::from_mins(1), "another member has not started");
             tokio::task::yield_now().await;
@@ -46,9 +46,9 @@ impl Race {
         let (mut random, reads) = (Random::new(row), self.counter("reads"));
         while reads.get() < self.reads && self.counter("stale").get() == 0 {
             if self.is_stale(random.range(0, PAGES), &own).await {
-                self.counter("stale").raise();
+                self.counter("stale").bump();
             }
-            reads.raise();
+            reads.bump();
             // Another write would invalidate the old page, and so hide a lost invalidation.
             let nobody_waits = || self.counter("waits ended").get() == self.counter("waits").get();
             if random.chance(WRITES_IN_1000_READS) && nobody_waits() {
@@ -63,16 +63,16 @@ impl Race {
         let floors = rows_of_page(id).map(|row| self.confirmed(row).get());
         let noted = Instant::now();
         let (source, mut old) = self.old_rows(id, floors).await;
-        self.answers(source).raise();
+        self.answers(source).bump();
         if !old.is_empty() && !self.lag.is_zero() && old.iter().all(|row| !own.contains(row)) {
-            self.counter("waits").raise();
+            self.counter("waits").bump();
             let mut is_over = false;
             while !old.is_empty() && !is_over {
                 tokio::task::yield_now().await;
                 is_over = noted.elapsed() > self.lag;
                 old = self.old_rows(id, floors).await.1;
             }
-            self.counter("waits ended").raise();
+            self.counter("waits ended").bump();
         }
         if !old.is_empty() {
             eprintln!("the writer of {own:?} got page {id} with the old rows {old:?}, as {source:?}");
@@ -87,13 +87,13 @@ impl Race {
     }
 
     async fn write(&self, row: u64, by_tag: bool) {
-        version(&self.folder, row).raise();
+        version(&self.folder, row).bump();
         let (runtime, begin) = (Runtime::current(), Instant::now());
         // A busy machine can cause an election.
         while !invalidate(runtime.default_cache(), &self.folder, row, by_tag).await {
             assert!(begin.elapsed() < Duration::from_mins(1), "no invalidation is confirmed");
         }
-        self.confirmed(row).raise();
+        self.confirmed(row).bump();
     }
 
     /// Prints the counts of all members and checks them. Some pages must have come from `elsewhere`.

@@ -92,7 +92,7 @@ impl SecondTier {
                 }
             };
         if !up_to_date {
-            Counts::raise(&self.counts.skipped);
+            Counts::increment(&self.counts.skipped);
         }
         up_to_date
     }
@@ -134,7 +134,7 @@ impl SecondTier {
                     let remaining = present.map_or(Duration::ZERO, |(_, remaining)| remaining);
                     if let Some(found) = self.check(value, remaining, &markers, &read).await {
                         if decodes(&found.payload) {
-                            Counts::raise(&self.counts.hits);
+                            Counts::increment(&self.counts.hits);
                             return Some(TierAnswer::Found(found));
                         }
                         self.note_unreadable();
@@ -143,25 +143,25 @@ impl SecondTier {
                 // A load that began before the latest invalidation is of no use to this caller.
                 Some(Some(Record::Claim(claim))) if !lookup.reloads && claim == Claim::new(&read.markers) => {
                     if !lookup.waits || waited >= LONGEST_WAIT {
-                        Counts::raise(&self.counts.misses);
+                        Counts::increment(&self.counts.misses);
                         return Some(TierAnswer::Load(TierWrite::unclaimed(&markers, &read)));
                     }
                     if waited.is_zero() {
-                        Counts::raise(&self.counts.waits);
+                        Counts::increment(&self.counts.waits);
                     }
                     system_sleep(pause).await;
                     waited += pause;
                     pause = (2 * pause).min(LONGEST_PAUSE);
                     continue;
                 }
-                Some(None) => Counts::raise(&self.counts.unreadable),
+                Some(None) => Counts::increment(&self.counts.unreadable),
                 _ => {}
             }
             let unclaimed = TierWrite::unclaimed(&markers, &read);
             let write = self.begin_load(name.as_ref(), &markers, read, replaces, lookup).await?;
             attempts += 1;
             if write.is_some() || attempts == CLAIM_ATTEMPTS {
-                Counts::raise(&self.counts.misses);
+                Counts::increment(&self.counts.misses);
                 return Some(TierAnswer::Load(write.unwrap_or(unclaimed)));
             }
         }
@@ -275,17 +275,17 @@ impl SecondTier {
                 Some(Record::Value(value)) => self.check(value, remaining, &markers, &read).await,
                 Some(Record::Claim(_)) => None,
                 None => {
-                    Counts::raise(&self.counts.unreadable);
+                    Counts::increment(&self.counts.unreadable);
                     None
                 }
             },
             None => None,
         };
-        Counts::raise(if found.is_some() { &self.counts.hits } else { &self.counts.misses });
+        Counts::increment(if found.is_some() { &self.counts.hits } else { &self.counts.misses });
         found
     }
 
     pub(crate) fn note_unreadable(&self) {
-        Counts::raise(&self.counts.unreadable);
+        Counts::increment(&self.counts.unreadable);
     }
 }

@@ -164,7 +164,7 @@ impl SecondTier {
     async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let begin = Tick::of(&self.clock);
         if !self.breaker.lock().lets_pass(begin) {
-            Counts::raise(&self.counts.skipped);
+            Counts::increment(&self.counts.skipped);
             return Err(Error::Backend("the second tier is not asked for a while, because it has failed"));
         }
         self.observe(begin, call).await
@@ -185,7 +185,7 @@ impl SecondTier {
             }
             Err(error) => {
                 self.breaker.lock().failed(now);
-                Counts::raise(&self.counts.failures);
+                Counts::increment(&self.counts.failures);
                 tracing::debug!(%error, "a call of the second tier failed");
                 *self.last_error.lock() = Some(error.clone());
             }

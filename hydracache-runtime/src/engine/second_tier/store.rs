@@ -136,9 +136,9 @@ impl TierWrite {
             let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
             match target.store(&entry, shared, copy_use, ttl).await {
                 _ if target.name.is_none() => {}
-                Ok(true) => Counts::raise(&target.tier.counts.stores),
+                Ok(true) => Counts::increment(&target.tier.counts.stores),
                 // The claim, if there still is one, expires by itself.
-                Ok(false) | Err(_) => Counts::raise(&target.tier.counts.refused_stores),
+                Ok(false) | Err(_) => Counts::increment(&target.tier.counts.refused_stores),
             }
         }));
     }
@@ -343,7 +343,7 @@ impl SecondTier {
         let record = value.write(self.config.compress_from);
         let stored =
             self.call(self.config.tier.replace(&name, replaces.as_bytes(), Some((record, ttl)))).await?;
-        Counts::raise(if stored { &self.counts.stores } else { &self.counts.refused_stores });
+        Counts::increment(if stored { &self.counts.stores } else { &self.counts.refused_stores });
         Ok(())
     }
 

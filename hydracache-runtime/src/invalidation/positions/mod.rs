@@ -133,7 +133,7 @@ impl Positions {
             self.forget_one();
         }
         let publisher = self.touch(position);
-        if !publisher.raise(position) {
+        if !publisher.advance(position) {
             if !publisher.forgotten.contains(&position.generation()) {
                 for stream in &mut publisher.streams {
                     stream.ended = true;
@@ -172,7 +172,7 @@ impl Positions {
                 continue;
             }
             let publisher = self.touch(position);
-            if !publisher.raise(position) {
+            if !publisher.advance(position) {
                 // Positions do not tell which generation is still running, so none is marked as ended.
                 publisher.begin(position);
             }
@@ -233,7 +233,7 @@ impl Positions {
 
 impl Publisher {
     /// Moves a known stream forward, never back. Returns `false` if the stream is unknown.
-    fn raise(&mut self, position: &CachePosition) -> bool {
+    fn advance(&mut self, position: &CachePosition) -> bool {
         let Some(at) = self.streams.iter().position(|stream| stream.generation == position.generation())
         else {
             return false;

@@ -53,7 +53,7 @@ impl KeyVersions {
     /// Begins a write of `key`. It lasts until the guard is dropped, even by a panic.
     pub(crate) fn changing(&self, key: KeyRef<'_>) -> Changing<'_> {
         let version = &self.0[usize::from(index_of(key)) % VERSIONS];
-        let by = steps(PlantedBug::VersionRaisedOnlyAfter, PlantedBug::VersionRaisedOnlyBefore);
+        let by = steps(PlantedBug::VersionBumpedOnlyAfter, PlantedBug::VersionBumpedOnlyBefore);
         version.fetch_add(by, Ordering::AcqRel);
         Changing(version)
     }
@@ -78,7 +78,7 @@ impl KeyVersions {
 
 impl Drop for Changing<'_> {
     fn drop(&mut self) {
-        let by = steps(PlantedBug::VersionRaisedOnlyBefore, PlantedBug::VersionRaisedOnlyAfter);
+        let by = steps(PlantedBug::VersionBumpedOnlyBefore, PlantedBug::VersionBumpedOnlyAfter);
         self.0.fetch_add(by, Ordering::AcqRel);
     }
 }

@@ -69,26 +69,26 @@ impl TagTable {
     }
 
     /// As [`invalidate`](Self::invalidate), for a change that has already happened.
-    pub(crate) fn raise(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
+    pub(crate) fn bump(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
         let hash = self.hasher.hash_one(text);
         let mut shard = self.shard(hash).lock();
         let seq = number();
         shard
             .find(hash, text)
-            .map(|version| version.raise(seq))
+            .map(|version| version.bump(seq))
             .ok_or_else(|| shard.remember(hash, seq))
             .is_ok()
     }
 
     /// Bumps the versions of covered tags, and of all tags created later. O(tags).
-    pub(crate) fn raise_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
+    pub(crate) fn bump_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
         for mut shard in self.shards.iter().map(Mutex::lock) {
             shard.floor = number();
             shard
                 .tag_versions
                 .iter()
                 .filter(|(_, version)| covers(version.text()))
-                .for_each(|(_, version)| version.raise(shard.floor));
+                .for_each(|(_, version)| version.bump(shard.floor));
         }
     }
 

@@ -44,7 +44,7 @@ async fn a_load_after_an_expiry_returns_a_fresh_value() {
         cache.put("k", source.row(), CacheOptions::new()).await.unwrap();
         assert!(cache.expire_key("k").await.unwrap(), "the entry was readable");
         assert!(!cache.expire_key("k").await.unwrap(), "the entry has already expired");
-        source.raise();
+        source.bump();
         let row = cache.get_or_insert_with("k", CacheOptions::new(), || source.load()).await.unwrap();
         assert_eq!(row.version, 1, "{eviction:?}");
         assert_eq!(cache.sweep(), 0, "{eviction:?}: the expired entry was replaced");
@@ -60,7 +60,7 @@ async fn a_sweep_during_a_load_does_not_remove_the_loaded_value() {
         let options = || CacheOptions::new().ttl(SECOND);
         cache.put("k", source.row(), options()).await.unwrap();
         clock.advance(SECOND);
-        source.raise();
+        source.bump();
         let (gate, load) = source.gated();
         let mut call = pin!(cache.get_or_insert_with("k", options(), || load));
         assert!(poll!(call.as_mut()).is_pending());

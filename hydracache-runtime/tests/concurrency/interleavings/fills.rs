@@ -94,7 +94,7 @@ async fn a_fill_does_not_replace_the_value_of_a_later_load() {
         let (cache, source) = (roomy(eviction), Source::new(1));
         let token = cache.fill_token("k").unwrap();
         let read = source.row();
-        source.raise();
+        source.bump();
         // Invalidations of other tags increase the sequence number between the token and the load.
         cache.invalidate_tag("others").await.unwrap();
         let loaded = cache.get_or_insert_with("k", tagged(), || source.load()).await.unwrap();

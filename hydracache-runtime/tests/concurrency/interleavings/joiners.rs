@@ -37,7 +37,7 @@ async fn a_joiner_loads_again_if_a_late_tag_was_invalidated_before_its_call() {
         let (gate, load) = source.gated();
         let mut leader = pin!(function.call(1, || load));
         assert!(poll!(leader.as_mut()).is_pending());
-        let current = source.raise();
+        let current = source.bump();
         function.cache.invalidate_tag(late_tag(1)).await.unwrap();
         let mut joiner = pin!(function.call(1, || source.load()));
         assert!(poll!(joiner.as_mut()).is_pending());
@@ -66,7 +66,7 @@ async fn a_joiner_waits_for_at_most_one_more_load() {
         let (first_gate, load) = source.gated();
         let mut first = pin!(function.call(1, || load));
         assert!(poll!(first.as_mut()).is_pending());
-        let acknowledged = source.raise();
+        let acknowledged = source.bump();
         function.cache.invalidate_tag(late_tag(1)).await.unwrap();
         let mut joiner = pin!(function.call(1, || source.load()));
         assert!(poll!(joiner.as_mut()).is_pending());
@@ -78,7 +78,7 @@ async fn a_joiner_waits_for_at_most_one_more_load() {
         let mut second = pin!(function.call(1, || load));
         assert!(poll!(second.as_mut()).is_pending());
         assert!(poll!(joiner.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         function.cache.invalidate_tag(late_tag(1)).await.unwrap();
         second_gate.open();
         second.await;
@@ -105,7 +105,7 @@ async fn all_callers_that_load_again_share_one_load() {
         let (gate, load) = source.gated();
         let mut leader = pin!(function.call(1, || load));
         assert!(poll!(leader.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         function.cache.invalidate_tag(late_tag(1)).await.unwrap();
         let calls: Vec<_> = (0..100).map(|_| Box::pin(function.call(1, || source.load()))).collect();
         let mut joiners = pin!(futures_util::future::join_all(calls));
@@ -136,7 +136,7 @@ async fn a_joiner_is_not_affected_by_invalidations_after_its_call() {
             assert!(poll!(leader.as_mut()).is_pending());
             let mut joiner = pin!(bench.call(source.load()));
             assert!(poll!(joiner.as_mut()).is_pending());
-            source.raise();
+            source.bump();
             bench.upset(upset, source.row()).await;
             gate.open();
             assert_eq!(leader.await.unwrap().version, 0, "{upset:?}");

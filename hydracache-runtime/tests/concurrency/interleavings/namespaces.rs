@@ -15,7 +15,7 @@ async fn clear_hides_a_raw_entry_from_the_typed_cache() {
         let (bench, source) = (Bench::new(eviction), Source::new(1));
         bench.cache.put("rows:k", source.row(), tagged()).await.unwrap();
         assert!(bench.get().await.is_some(), "both keys name the same entry");
-        source.raise();
+        source.bump();
         bench.rows.clear().await.unwrap();
         assert_eq!(bench.get().await, None, "{eviction:?}");
         assert_eq!(bench.call(source.load()).await.unwrap().version, 1, "{eviction:?}");
@@ -30,7 +30,7 @@ async fn after_clear_the_typed_cache_does_not_join_an_earlier_raw_load() {
         let (gate, load) = source.gated();
         let mut raw = pin!(bench.cache.get_or_insert_with("rows:k", tagged(), || load));
         assert!(poll!(raw.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         bench.rows.clear().await.unwrap();
         let (view_gate, load) = source.gated();
         let mut call = pin!(bench.call(load));
@@ -50,7 +50,7 @@ async fn a_raw_load_that_ends_after_clear_is_hidden_from_the_typed_cache() {
         let (gate, load) = source.gated();
         let mut raw = pin!(bench.cache.get_or_insert_with("rows:k", tagged(), || load));
         assert!(poll!(raw.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         bench.rows.clear().await.unwrap();
         gate.open();
         raw.await.unwrap();

@@ -21,7 +21,7 @@ async fn returns_the_loaded_row_only_to_its_own_caller(upset: Upset) {
         let (gate, load) = source.gated();
         let mut overtaken = pin!(bench.call(load));
         assert!(poll!(overtaken.as_mut()).is_pending());
-        let current = source.raise();
+        let current = source.bump();
         bench.upset(upset, source.row()).await;
         gate.open();
         assert_eq!(overtaken.await.unwrap().version, 0, "the caller gets the row that it loaded");
@@ -41,7 +41,7 @@ async fn a_later_caller_gets_the_new_version(upset: Upset) {
             let (old_gate, load) = source.gated();
             let mut overtaken = pin!(bench.call(load));
             assert!(poll!(overtaken.as_mut()).is_pending());
-            let current = source.raise();
+            let current = source.bump();
             bench.upset(upset, source.row()).await;
 
             let (new_gate, load) = source.gated();
@@ -79,7 +79,7 @@ async fn does_not_affect_a_later_load(upset: Upset) {
     for eviction in EVICTIONS {
         let (bench, source) = (Bench::new(eviction), Source::new(1));
         bench.call(source.load()).await.unwrap();
-        let current = source.raise();
+        let current = source.bump();
         bench.upset(upset, source.row()).await;
         assert_eq!(bench.call(source.load()).await.unwrap().version, current, "{eviction:?}");
         assert_eq!(bench.get().await.unwrap().version, current, "{eviction:?}");
@@ -127,7 +127,7 @@ async fn a_fill_does_not_replace_a_running_load_of_its_key() {
         let (bench, source) = (Bench::new(eviction), Source::new(1));
         let token = bench.cache.fill_token("rows:k").unwrap();
         let read = source.row();
-        source.raise();
+        source.bump();
         let (gate, load) = source.gated();
         let mut loading = pin!(bench.call(load));
         assert!(poll!(loading.as_mut()).is_pending());
@@ -147,7 +147,7 @@ async fn a_put_is_not_replaced_by_earlier_loads() {
         assert!(poll!(leader.as_mut()).is_pending());
         let mut joiner = pin!(bench.call(source.load()));
         assert!(poll!(joiner.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         bench.upset(upset, source.row()).await;
         gate.open();
         leader.await.unwrap();
@@ -163,7 +163,7 @@ async fn an_invalidated_entry_is_not_served_while_its_successor_loads() {
         for eviction in EVICTIONS {
             let (bench, source) = (Bench::new(eviction), Source::new(1));
             bench.call(source.load()).await.unwrap();
-            source.raise();
+            source.bump();
             bench.upset(upset, source.row()).await;
             let (gate, load) = source.gated();
             let mut loading = pin!(bench.call(load));

@@ -67,7 +67,7 @@ async fn a_write_discards_earlier_loads_and_no_later_ones() {
         let (second_gate, load) = source.gated();
         let mut second = pin!(function.refresh(1, || load));
         assert!(poll!(second.as_mut()).is_pending());
-        let current = source.raise();
+        let current = source.bump();
         function.invalidate(1).await.unwrap();
         let (third_gate, load) = source.gated();
         let mut third = pin!(function.call(1, || load));
@@ -94,7 +94,7 @@ async fn a_write_is_remembered_until_all_earlier_loads_have_ended() {
         let (slow_gate, load) = source.gated();
         let mut slow = pin!(function.call(1, || load));
         assert!(poll!(slow.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         function.invalidate(1).await.unwrap();
         // Other loads of the key start and finish while the slow one is running.
         for _ in 0..10 {

@@ -59,7 +59,7 @@ async fn a_detached_load_is_discarded_after_an_invalidation() {
             let mut leader = Box::pin(function.call(1, || load));
             assert!(poll!(leader.as_mut()).is_pending());
             drop(leader);
-            source.raise();
+            source.bump();
             function.cache.invalidate_tag(tag).await.unwrap();
             gate.open();
             yield_now().await;
@@ -104,7 +104,7 @@ async fn a_load_with_borrowed_data_ends_with_its_caller_and_a_waiter_loads() {
         let waiters = (0..10).map(|_| function.call_in_place(1, || async { borrowed.read() }));
         let mut waiters = pin!(join_all(waiters));
         assert!(poll!(waiters.as_mut()).is_pending());
-        source.raise();
+        source.bump();
         drop(leader);
         for row in within("waiters of a cancelled load", waiters).await {
             assert_eq!(row.version, 1, "{eviction:?}: the new leader reads the source again");
