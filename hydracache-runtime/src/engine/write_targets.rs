@@ -17,7 +17,7 @@ use smallvec::{SmallVec, smallvec};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
 use crate::key::{begins_with, covers, stored, without_version};
-use crate::nested::{Dependencies, Kind, family};
+use crate::nested::{Dependencies, Kind, name_prefix};
 use crate::sync::{Arc, PlainMutex};
 use crate::tag::{TagVersions, forms, in_db};
 
@@ -45,19 +45,19 @@ impl Target {
     fn reaches(&self, kind: Kind, text: &str) -> bool {
         match (self, kind) {
             (Self::Keys(start), Kind::Key | Kind::RewrittenKey) => covers(start, text),
-            (Self::Keys(start), Kind::KeyFamily) => {
-                start == text || family(start) == text || stored::cut_first_segment(start) == Some(text)
+            (Self::Keys(start), Kind::KeyPrefix) => {
+                start == text || name_prefix(start) == text || stored::cut_first_segment(start) == Some(text)
             }
             (Self::Tag(tag), Kind::Tag) => tag == text,
-            (Self::Tag(tag), Kind::TagFamily) => family(tag) == text,
+            (Self::Tag(tag), Kind::TagPrefix) => name_prefix(tag) == text,
             (Self::Tags(start), Kind::Tag) => {
                 // A `DbCache` prefixes tags with its namespace, and a row's tag also invalidates its lists.
                 forms::may_start_with(text, start)
                     || in_db(text)
                         .is_some_and(|tag| forms::may_start_with(tag, start) || tag.starts_with("%list:"))
             }
-            (Self::Tags(start), Kind::TagFamily) => {
-                !start.contains(':') || [family(start), "db"].contains(&text)
+            (Self::Tags(start), Kind::TagPrefix) => {
+                !start.contains(':') || [name_prefix(start), "db"].contains(&text)
             }
             (Self::Tag(_) | Self::Tags(_), Kind::AnyTag) => true,
             _ => kind == Kind::Anything,

@@ -78,7 +78,7 @@ crate::__planted_bugs! {
     /// A waiter takes the value of an older load whose dependency is broken.
     WaiterIgnoresDependencies,
     /// A prefix replaces dependencies that are already broken.
-    FamilyForgetsChanges,
+    PrefixForgetsChanges,
     /// An entry is used without the leases of the other caches that it has read.
     OutlastsInnerLease,
     /// A value enters the second tier without the markers of what it was made of.

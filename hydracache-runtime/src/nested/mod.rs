@@ -28,4 +28,4 @@ mod version_table;
 pub(crate) use dependencies::Dependencies;
 pub(crate) use reads::Reads;
 pub(crate) use recursion::Recursions;
-pub(crate) use version_table::{Dependent, KeyVersionTable, Kind, Name, Written, family};
+pub(crate) use version_table::{Dependent, KeyVersionTable, Kind, Name, Written, name_prefix};

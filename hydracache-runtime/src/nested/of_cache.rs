@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::version_table::{KeyVersionTable, Kind, Name, family};
+use super::version_table::{KeyVersionTable, Kind, Name, name_prefix};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, PlainMutex};
 use crate::tag::{TagVersion, TagVersions};
@@ -45,10 +45,10 @@ impl Dependency {
         Name { kind: self.kind, text: self.version.text().to_owned() }
     }
 
-    fn family(&self) -> Option<(Kind, &str)> {
+    fn name_prefix(&self) -> Option<(Kind, &str)> {
         match self.kind {
-            Kind::Key | Kind::RewrittenKey => Some((Kind::KeyFamily, family(self.version.text()))),
-            Kind::Tag => Some((Kind::TagFamily, family(self.version.text()))),
+            Kind::Key | Kind::RewrittenKey => Some((Kind::KeyPrefix, name_prefix(self.version.text()))),
+            Kind::Tag => Some((Kind::TagPrefix, name_prefix(self.version.text()))),
             _ => None,
         }
     }
@@ -56,7 +56,8 @@ impl Dependency {
     /// Whether each change that breaks `self` breaks `wider` too.
     fn is_part_of(&self, wider: &Self) -> bool {
         self.kind != wider.kind
-            && (wider.kind == Kind::Anything || self.family() == Some((wider.kind, wider.version.text())))
+            && (wider.kind == Kind::Anything
+                || self.name_prefix() == Some((wider.kind, wider.version.text())))
     }
 }
 
@@ -199,7 +200,7 @@ impl OfCache {
         }
         self.remove_duplicates();
         while self.tag_versions.len() > FEW {
-            let (kind, text) = self.largest_family().unwrap_or((Kind::Anything, ""));
+            let (kind, text) = self.largest_prefix().unwrap_or((Kind::Anything, ""));
             self.widen(Dependency::from_now(&self.version_table, kind, text));
         }
         if self.copies.len() > FEW {
@@ -211,7 +212,7 @@ impl OfCache {
     fn remove_duplicates(&mut self) {
         self.copies.sort_unstable_by_key(Arc::as_ptr);
         self.copies.dedup_by_key(|near| Arc::as_ptr(near));
-        let is_wide = |one: &Dependency| one.kind >= Kind::KeyFamily;
+        let is_wide = |one: &Dependency| one.kind >= Kind::KeyPrefix;
         if self.tag_versions.len() <= FEW / 2 && !self.tag_versions.iter().any(is_wide) {
             return;
         }
@@ -223,23 +224,23 @@ impl OfCache {
     }
 
     /// The largest prefix group that is worth replacing.
-    fn largest_family(&self) -> Option<(Kind, &str)> {
+    fn largest_prefix(&self) -> Option<(Kind, &str)> {
         let mut sizes = BTreeMap::<_, usize>::new();
         self.tag_versions
             .iter()
-            .filter_map(Dependency::family)
-            .for_each(|family| *sizes.entry(family).or_default() += 1);
+            .filter_map(Dependency::name_prefix)
+            .for_each(|name_prefix| *sizes.entry(name_prefix).or_default() += 1);
         sizes
             .into_iter()
             .filter(|&(_, size)| size > 2)
             .min_by_key(|&(_, size)| Reverse(size))
-            .map(|(family, _)| family)
+            .map(|(name_prefix, _)| name_prefix)
     }
 
     /// Replaces the parts of `wider` by it. It does not know of changes before its stamp, so one broken part
     /// stays.
     fn widen(&mut self, wider: Dependency) {
-        let mut has_broken = planted(PlantedBug::FamilyForgetsChanges);
+        let mut has_broken = planted(PlantedBug::PrefixForgetsChanges);
         self.tag_versions.retain(|one| {
             !one.is_part_of(&wider) || !(one.holds() || std::mem::replace(&mut has_broken, true))
         });

@@ -36,10 +36,10 @@ struct Kept<V> {
 }
 
 impl<V: Clone> Recursions<V> {
-    /// Those of a load of `family` in `cache`, inside of the load `outer`.
-    pub(crate) fn new(outer: Option<&Self>, cache: u64, family: &str) -> Self {
+    /// Those of a load of `name_prefix` in `cache`, inside of the load `outer`.
+    pub(crate) fn new(outer: Option<&Self>, cache: u64, name_prefix: &str) -> Self {
         let (mut levels, function) =
-            (outer.map(|outer| outer.0.clone()).unwrap_or_default(), (cache, family.into()));
+            (outer.map(|outer| outer.0.clone()).unwrap_or_default(), (cache, name_prefix.into()));
         let own = match levels.iter().position(|level| level.function == function).map(|at| levels.remove(at))
         {
             Some(level) => Level { around: level.around.saturating_add(1), ..level },

@@ -22,8 +22,8 @@ pub(crate) enum Kind {
     /// A key that the loader has found absent and then stored itself. Other loaders that do the same do not
     /// change its version.
     RewrittenKey,
-    KeyFamily,
-    TagFamily,
+    KeyPrefix,
+    TagPrefix,
     /// Every change of the cache.
     Anything,
     /// Every tag invalidation of the cache, for an outcome that lacks the value from which its tags come.
@@ -59,7 +59,7 @@ pub(crate) trait Dependent: Send + Sync {
 }
 
 /// The first segment of a key or tag. All that have only one segment share the empty prefix.
-pub(crate) fn family(text: &str) -> &str {
+pub(crate) fn name_prefix(text: &str) -> &str {
     text.split_once(':').map_or("", |(first, _)| first)
 }
 
@@ -78,8 +78,8 @@ pub(crate) struct KeyVersionTable {
     pub(super) flush: Arc<TagVersion>,
     keys: TagTable,
     rewritten_keys: TagTable,
-    key_families: TagTable,
-    tag_families: TagTable,
+    key_prefixes: TagTable,
+    tag_prefixes: TagTable,
     dependents: PlainMutex<Vec<Weak<dyn Dependent>>>,
     /// The id of the cache that was last added to them. It spares loads the lock.
     last_dependent: AtomicU64,
@@ -91,15 +91,15 @@ pub(crate) struct KeyVersionTable {
 
 impl KeyVersionTable {
     pub(crate) fn new(clock: Arc<dyn Clock>, lease: Option<&Arc<dyn ClusterLease>>) -> Self {
-        let key_families = TagTable::new();
+        let key_prefixes = TagTable::new();
         Self {
             clock,
             lease: lease.map(Arc::downgrade),
-            flush: key_families.take(FLUSH),
+            flush: key_prefixes.take(FLUSH),
             keys: TagTable::new(),
             rewritten_keys: TagTable::new(),
-            key_families,
-            tag_families: TagTable::new(),
+            key_prefixes,
+            tag_prefixes: TagTable::new(),
             dependents: PlainMutex::default(),
             last_dependent: AtomicU64::new(u64::MAX),
             self_invalidated: Default::default(),
@@ -117,9 +117,9 @@ impl KeyVersionTable {
             Kind::Flush => Arc::clone(&self.flush),
             Kind::Key => self.keys.take(text),
             Kind::RewrittenKey => self.rewritten_keys.take(text),
-            Kind::KeyFamily => self.key_families.take(text),
-            Kind::TagFamily => self.tag_families.take(text),
-            Kind::Anything | Kind::AnyTag | Kind::Tag | Kind::Namespace => self.key_families.take(ANYTHING),
+            Kind::KeyPrefix => self.key_prefixes.take(text),
+            Kind::TagPrefix => self.tag_prefixes.take(text),
+            Kind::Anything | Kind::AnyTag | Kind::Tag | Kind::Namespace => self.key_prefixes.take(ANYTHING),
         }
     }
 
@@ -136,23 +136,23 @@ impl KeyVersionTable {
                 if !matches!(written, Written::Rewritten(_)) {
                     matters |= self.rewritten_keys.bump(&key, number);
                 }
-                matters |= self.key_families.bump(family(&key), number);
+                matters |= self.key_prefixes.bump(name_prefix(&key), number);
             }
             Written::Prefix(prefix) => {
                 let prefix = without_version(prefix);
                 self.keys.bump_all(|key| covers(&prefix, key), number);
                 self.rewritten_keys.bump_all(|key| covers(&prefix, key), number);
-                self.key_families.bump(family(&prefix), number);
-                self.key_families.bump(&prefix, number);
+                self.key_prefixes.bump(name_prefix(&prefix), number);
+                self.key_prefixes.bump(&prefix, number);
                 if let Some(cut) = stored::cut_first_segment(&prefix) {
-                    self.key_families.bump(cut, number);
+                    self.key_prefixes.bump(cut, number);
                 }
             }
-            Written::Tag(tag) => _ = self.tag_families.bump(family(tag), number),
+            Written::Tag(tag) => _ = self.tag_prefixes.bump(name_prefix(tag), number),
             Written::Namespace => {}
-            Written::Flush => _ = self.key_families.bump(FLUSH, number),
+            Written::Flush => _ = self.key_prefixes.bump(FLUSH, number),
         }
-        self.key_families.bump(ANYTHING, number) || matters
+        self.key_prefixes.bump(ANYTHING, number) || matters
     }
 
     /// Adds a cache that must learn of changes. Call it before its entry is checked for the first time.
@@ -194,7 +194,7 @@ impl KeyVersionTable {
 
     /// Removes the versions on which nothing depends.
     pub(crate) fn prune(&self) {
-        [&self.keys, &self.rewritten_keys, &self.key_families, &self.tag_families]
+        [&self.keys, &self.rewritten_keys, &self.key_prefixes, &self.tag_prefixes]
             .into_iter()
             .for_each(TagTable::prune);
     }

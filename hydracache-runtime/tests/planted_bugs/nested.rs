@@ -11,7 +11,7 @@ use crate::support::lease::leased;
 /// The bugs that the tests in this file detect.
 pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::LoaderSeesHotCache,
-    PlantedBug::FamilyForgetsChanges,
+    PlantedBug::PrefixForgetsChanges,
     PlantedBug::OutlastsInnerLease,
     PlantedBug::RecordWithoutDependencies,
     PlantedBug::CopyWithoutDependencies,
@@ -46,8 +46,8 @@ fn a_hit_in_the_hot_cache_is_not_noted() {
 }
 
 #[test]
-fn a_family_that_forgets_a_change_keeps_the_page() {
-    red(PlantedBug::FamilyForgetsChanges, async || {
+fn a_prefix_that_forgets_a_change_keeps_the_page() {
+    red(PlantedBug::PrefixForgetsChanges, async || {
         let cache = HydraCache::local().build();
         let same = cache.clone();
         let load = async move {

@@ -4,7 +4,7 @@ use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
 use crate::entry::Entry;
 use crate::event::Obstacle;
-use crate::nested::{Dependencies, Recursions, family};
+use crate::nested::{Dependencies, Recursions, name_prefix};
 use crate::sync::Arc;
 
 /// The number of values that a recursion may keep in a small cache that is bounded in entries.
@@ -51,8 +51,9 @@ impl Claim {
     }
 
     fn recursions_in(&self, outer: Option<&Recursions<Arc<Entry>>>) -> &Recursions<Arc<Entry>> {
-        self.recursions
-            .get_or_init(|| Box::new(Recursions::new(outer, self.engine.id(), family(self.key.as_str()))))
+        self.recursions.get_or_init(|| {
+            Box::new(Recursions::new(outer, self.engine.id(), name_prefix(self.key.as_str())))
+        })
     }
 
     #[inline]

@@ -70,8 +70,8 @@ impl Engine {
         note(|all| {
             all.of_cache(version_table).add_flush(stamp);
             all.of_cache(version_table).add(
-                Kind::KeyFamily,
-                &version_table.version(Kind::KeyFamily, &name),
+                Kind::KeyPrefix,
+                &version_table.version(Kind::KeyPrefix, &name),
                 stamp,
             );
         });

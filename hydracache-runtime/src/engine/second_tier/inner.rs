@@ -29,7 +29,7 @@ impl SecondTier {
                 // Each key has their markers.
                 Kind::Flush | Kind::Namespace => {}
                 Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
-                Kind::KeyFamily | Kind::TagFamily | Kind::Anything => {
+                Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => {
                     return Err("its loader reads too many keys and tags");
                 }
             }

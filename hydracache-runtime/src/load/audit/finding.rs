@@ -8,7 +8,7 @@ use crate::engine::frame::audit_scope;
 use crate::entry::cached::Source;
 use crate::entry::{Entry, StoredBy};
 use crate::load::key_ops::Function;
-use crate::nested::{Reads, family};
+use crate::nested::{Reads, name_prefix};
 use crate::observe::journal::{self, Author, Happened, Scope};
 use crate::sync::Arc;
 use crate::time::sleep::system_sleep;
@@ -22,7 +22,7 @@ const MAX_WRITES: usize = 8;
 /// The name under which the answers for a key are counted.
 pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &'a str {
     function.map_or_else(
-        || Some(family(key)).filter(|first| !first.is_empty()).unwrap_or("direct calls"),
+        || Some(name_prefix(key)).filter(|first| !first.is_empty()).unwrap_or("direct calls"),
         Function::name,
     )
 }
