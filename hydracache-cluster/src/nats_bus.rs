@@ -196,7 +196,7 @@ impl Shared {
         };
         match added.await {
             Ok(added) => {
-                self.seen.note(Place { stream: Some(stream), number: added.sequence });
+                self.seen.record(Place { stream: Some(stream), number: added.sequence });
                 Ok(())
             }
             Err(error) => {

@@ -37,7 +37,7 @@ pub(crate) struct Place {
 pub(crate) struct Seen(Mutex<Place>);
 
 impl Seen {
-    pub(crate) fn note(&self, place: Place) {
+    pub(crate) fn record(&self, place: Place) {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if seen.stream != place.stream || seen.number < place.number {
             *seen = place;
@@ -117,7 +117,7 @@ impl Reader {
         self.skip_to(number.saturating_sub(1)).await;
         self.last.number = number;
         self.last_frame = Some(xxh3_64(frame));
-        source.seen().note(self.last);
+        source.seen().record(self.last);
         let message = CacheInvalidationFrame::decode_for(source.name(), frame);
         let message =
             message.map_or_else(CacheInvalidationReceive::Undecodable, CacheInvalidationReceive::Message);

@@ -181,7 +181,7 @@ impl Shared {
         let published = within(PUBLISH_TIMEOUT, self.add(&mut connection, frame)).await;
         let problem = match published {
             Ok(place) => {
-                self.seen.note(place);
+                self.seen.record(place);
                 return Ok(());
             }
             Err(problem) => problem,

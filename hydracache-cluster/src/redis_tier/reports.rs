@@ -104,7 +104,7 @@ impl Reports {
     }
 
     /// Records the answer to a read that was sent at `sent_at`.
-    pub(super) fn note(&mut self, name: &str, marker: Marker, sent_at: u64) {
+    pub(super) fn record(&mut self, name: &str, marker: Marker, sent_at: u64) {
         if let Some(known) = self.known.get_mut(name) {
             known.reads += 1;
         } else if self.outdated_at[stripe(name)] <= sent_at {
@@ -184,7 +184,7 @@ impl Reports {
         if let Some(after) = finding.after {
             match self.known.get_mut(name) {
                 Some(known) => known.marker = after,
-                None => self.note(name, after, self.time),
+                None => self.record(name, after, self.time),
             }
         }
         // The report may have come after the last read of the round.
@@ -238,7 +238,7 @@ mod tests {
     fn after_reads(marker: Marker, reads: u64) -> Reports {
         let mut reports = Reports::new(|_| false);
         for _ in 0..reads {
-            reports.note("a", marker, 0);
+            reports.record("a", marker, 0);
         }
         reports
     }
@@ -262,7 +262,7 @@ mod tests {
         for (now, verdict) in [(old, Verdict::Keep), (Marker::random(), Verdict::Changed)] {
             let mut reports = after_reads(old, POPULAR_FROM);
             assert_eq!(reports.reported("a"), Verdict::Keep);
-            reports.note("a", now, reports.now());
+            reports.record("a", now, reports.now());
             assert_eq!(reports.hold([].iter()), ["a"]);
             assert_eq!(reports.release("a", found(now, now)), verdict);
         }
@@ -277,7 +277,7 @@ mod tests {
         assert_eq!(reports.release("a", found(new, new)), Verdict::ChangedSilently);
         let sent_at = reports.now();
         reports.reported("a");
-        reports.note("a", old, sent_at);
+        reports.record("a", old, sent_at);
         assert!(reports.sample().is_empty());
     }
 
@@ -285,7 +285,7 @@ mod tests {
     fn only_lasting_markers_are_checked_without_end() {
         for (is_lasting, verdict) in [(true, Verdict::Keep), (false, Verdict::Changed)] {
             let mut reports = Reports::new(move |_| is_lasting);
-            (0..10).for_each(|_| reports.note("a", Marker::from_bytes([1; 16]), 0));
+            (0..10).for_each(|_| reports.record("a", Marker::from_bytes([1; 16]), 0));
             (0..10).for_each(|_| _ = reports.reported("a"));
             assert_eq!(reports.reported("a"), verdict);
         }
@@ -295,7 +295,7 @@ mod tests {
     fn memory_is_bounded_and_keeps_the_popular_markers() {
         let mut reports = after_reads(Marker::random(), POPULAR_FROM);
         for number in 0..3 * KNOWN {
-            reports.note(&number.to_string(), Marker::random(), 0);
+            reports.record(&number.to_string(), Marker::random(), 0);
         }
         assert!(reports.known.len() <= KNOWN);
         assert_eq!(reports.rank(), ["a"]);

@@ -66,7 +66,7 @@ impl Session {
         // What is left is the answer to `CLIENT CACHING`.
         let is_tracked = answers.next() == Some(Value::Okay);
         if is_tracked {
-            self.note(names, &markers, sent_at);
+            self.record(names, &markers, sent_at);
             self.await_reports().await;
         }
         let markers = mixed(markers, self.link.identity().data);
@@ -111,7 +111,7 @@ impl Session {
         self.marker_ttl.send_replace(ttl);
         let sent_at = self.tracking.reports().now();
         if let Some(markers) = self.in_round(Work::Create(ttl), names).await {
-            self.note(names, &markers, sent_at);
+            self.record(names, &markers, sent_at);
             self.await_reports().await;
             let markers = mixed(markers, self.link.identity().data);
             return Ok(TierRead { value: None, markers, lease: Some(self.lease.clone()) });
@@ -186,11 +186,11 @@ impl Session {
         }
     }
 
-    fn note(&self, names: &[String], markers: &[Option<Marker>], sent_at: u64) {
+    fn record(&self, names: &[String], markers: &[Option<Marker>], sent_at: u64) {
         let mut reports = self.tracking.reports();
         for (name, marker) in names.iter().zip(markers) {
             if let Some(marker) = marker {
-                reports.note(name, *marker, sent_at);
+                reports.record(name, *marker, sent_at);
             }
         }
     }

@@ -88,7 +88,7 @@ pub(crate) use dialect::MIGRATION_LOCK;
 pub use follower::{FollowerHandle, FollowerStatus, OutboxFollower};
 #[cfg(feature = "sqlx")]
 pub use migrate::migrate;
-pub(crate) use origin::note_unknown_commit;
+pub(crate) use origin::record_unknown_commit;
 #[cfg(feature = "sqlx-postgres")]
 pub(crate) use own_pool::own_pool;
 pub use record::{OutboxKind, OutboxRecord};

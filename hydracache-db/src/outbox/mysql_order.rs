@@ -19,7 +19,7 @@ const NEEDS_ROW_LOGGING: u16 = 1665;
 
 /// A trim of format 1 deletes rows that have no number yet, and records an id instead. One number that counts
 /// as trimmed stands for these rows, so each reader invalidates everything once.
-const NOTE_GAP: &str = "update hydracache_outbox_head set trimmed = position + 1, position = position + 1 where one = 1 and trimmed > position";
+const RECORD_GAP: &str = "update hydracache_outbox_head set trimmed = position + 1, position = position + 1 where one = 1 and trimmed > position";
 
 /// Moves and numbers all rows with an id above `floor` that were committed before this call. Returns the
 /// highest of their ids, or `floor`.
@@ -32,7 +32,7 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
         let new = ::sqlx::query_scalar(AssertSqlSafe(new)).bind(floor).bind(ids_of_format_1_below(floor));
         let ids: Vec<i64> = new.fetch_all(&mut *connection).await?;
         let Some(last) = ids.last() else {
-            ::sqlx::raw_sql(NOTE_GAP).execute(&mut *connection).await?;
+            ::sqlx::raw_sql(RECORD_GAP).execute(&mut *connection).await?;
             return Ok(highest);
         };
         highest = highest.max(*last);
@@ -65,8 +65,8 @@ async fn move_rows(connection: &mut MySqlConnection, isolation: &str, ids: &[i64
         .join("; ");
     // A write comes first, so that a server which refuses it does so before the lock.
     let transaction = format!(
-        "set transaction isolation level {isolation}; start transaction; {NOTE_GAP}; \
-         select position from hydracache_outbox_head where one = 1 for update; {NOTE_GAP}; \
+        "set transaction isolation level {isolation}; start transaction; {RECORD_GAP}; \
+         select position from hydracache_outbox_head where one = 1 for update; {RECORD_GAP}; \
          insert into hydracache_outbox_log (position, kind, cache, name, collection, origin, created_at) \
          select (select position from hydracache_outbox_head where one = 1) + row_number() over (order by id), \
          kind, cache, name, collection, origin, created_at from {rows}; \

@@ -21,7 +21,7 @@ pub(super) fn origin(cache_id: u64) -> String {
 static HAS_UNKNOWN_COMMIT: AtomicBool = AtomicBool::new(false);
 
 /// Records that the outcome of a commit is unknown.
-pub(crate) fn note_unknown_commit() {
+pub(crate) fn record_unknown_commit() {
     HAS_UNKNOWN_COMMIT.store(true, Ordering::Release);
 }
 

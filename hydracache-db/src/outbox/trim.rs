@@ -52,7 +52,7 @@ async fn trim_rows<DB: OutboxDatabase>(
             let ids = list(trimmed.iter().map(|(_, id, _)| *id));
             // Recorded first, so that followers which have not read the rows notice it. One transaction for
             // both would make others wait for this process, however long it is frozen.
-            DB::execute(pool, vec![DB::DIALECT.note_trimmed(*last)]).await?;
+            DB::execute(pool, vec![DB::DIALECT.record_trimmed(*last)]).await?;
             deleted += DB::execute(pool, vec![DB::DIALECT.delete(*first, *last, &ids)]).await?;
         }
         match rows.last() {
@@ -104,7 +104,7 @@ impl Dialect {
     }
 
     /// Records the last position that is deleted.
-    fn note_trimmed(self, last: i64) -> Statement {
+    fn record_trimmed(self, last: i64) -> Statement {
         let is_restored =
             if self == Self::Postgres { " or trimmed >= pg_current_xact_id()::text::bigint" } else { "" };
         Statement::once(format!(

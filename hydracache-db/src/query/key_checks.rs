@@ -37,7 +37,7 @@ static DATABASES: LazyLock<Mutex<Databases>> = LazyLock::new(Mutex::default);
 
 impl Statements {
     /// Records a statement. Returns a warning if the key was used for another one.
-    fn note(&mut self, cache: u64, key: &str, sql: &str, at: Place) -> Option<String> {
+    fn record(&mut self, cache: u64, key: &str, sql: &str, at: Place) -> Option<String> {
         if self.first.len() >= REMEMBERED {
             self.first.clear();
         }
@@ -63,7 +63,7 @@ impl<V: CacheValue> CacheRead<V> {
         }
         let (Some(sql), Some(key)) = (sql, &self.context.key) else { return };
         let mut statements = STATEMENTS.lock().unwrap_or_else(PoisonError::into_inner);
-        let warning = statements.note(cache_id(self.view.cache()), key, sql, at);
+        let warning = statements.record(cache_id(self.view.cache()), key, sql, at);
         drop(statements);
         if let Some(warning) = warning {
             tracing::warn!("{warning}");
@@ -117,25 +117,25 @@ mod tests {
         let mut statements = Statements::default();
         let here = Location::caller();
         let there = Location::caller();
-        assert_eq!(statements.note(1, "user:1", "select name from users", here), None);
+        assert_eq!(statements.record(1, "user:1", "select name from users", here), None);
         assert_eq!(
-            statements.note(1, "user:1", "select  name\n from users", there),
+            statements.record(1, "user:1", "select  name\n from users", there),
             None,
             "only spaces differ"
         );
-        assert_eq!(statements.note(2, "user:1", "select email from users", there), None, "another cache");
-        let warning = statements.note(1, "user:1", "select email from users", there).unwrap();
+        assert_eq!(statements.record(2, "user:1", "select email from users", there), None, "another cache");
+        let warning = statements.record(1, "user:1", "select email from users", there).unwrap();
         for part in ["`user:1`", "select name", "select email", &here.to_string(), &there.to_string()] {
             assert!(warning.contains(part), "{warning}");
         }
-        assert_eq!(statements.note(1, "user:1", "select email from users", there), None, "it was reported");
+        assert_eq!(statements.record(1, "user:1", "select email from users", there), None, "it was reported");
     }
 
     #[test]
     fn the_memory_is_bounded() {
         let mut statements = Statements::default();
         for key in 0..=REMEMBERED {
-            statements.note(1, &key.to_string(), "select 1", Location::caller());
+            statements.record(1, &key.to_string(), "select 1", Location::caller());
         }
         assert_eq!(statements.first.len(), 1);
     }

@@ -4,7 +4,7 @@ use hydracache_runtime::{CacheResult, CommitList, WriteReceipt};
 
 use crate::error::{DbError, DbErrorKind, Result};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::outbox::note_unknown_commit;
+use crate::outbox::record_unknown_commit;
 
 /// The invalidations of a commit that has been sent.
 ///
@@ -52,7 +52,7 @@ fn may_have_succeeded(error: &DbError) -> bool {
 }
 
 fn apply_unconfirmed(list: &CommitList) {
-    note_unknown_commit();
+    record_unknown_commit();
     list.commit_in_doubt().fire();
 }
 

@@ -93,11 +93,11 @@ impl Auditor {
         })
     }
 
-    pub(crate) fn note_checked(&self, function: &str) {
+    pub(crate) fn record_checked(&self, function: &str) {
         self.tally(function, |tally| tally.found.checked += 1);
     }
 
-    pub(crate) fn note_not_repeatable(&self, function: &str, answers: u32) {
+    pub(crate) fn record_not_repeatable(&self, function: &str, answers: u32) {
         self.tally(function, |tally| tally.found.not_repeatable += u64::from(answers));
     }
 
@@ -115,7 +115,7 @@ impl Auditor {
                 *answers += 1;
             }
             Some((known, answers)) => {
-                self.note_not_repeatable(&suspect.function, std::mem::take(answers) + 1);
+                self.record_not_repeatable(&suspect.function, std::mem::take(answers) + 1);
                 known.difference.clone_from(&suspect.difference);
             }
             None if has_room => _ = suspects.insert(id, (suspect, 1)),
@@ -130,12 +130,12 @@ impl Auditor {
         let due: Vec<_> = self.suspects.lock().extract_if(|_, (suspect, _)| is_due(suspect)).collect();
         for (_, (suspect, answers)) in due {
             if answers > 0 && is_served(&suspect) {
-                self.note_outdated(&suspect, answers);
+                self.record_outdated(&suspect, answers);
             }
         }
     }
 
-    pub(crate) fn note_outdated(&self, suspect: &Suspect, answers: u32) {
+    pub(crate) fn record_outdated(&self, suspect: &Suspect, answers: u32) {
         let is_first = self.tally(&suspect.function, |Tally { found, .. }| {
             found.add_outdated(answers, suspect.noticed.since(suspect.entry.created));
             suspect.finding.clone().is_some_and(|finding| found.latest.replace(finding).is_none())

@@ -21,7 +21,7 @@ impl AuditScope {
         self.differences.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_difference(&self) {
+    pub(crate) fn record_difference(&self) {
         self.differences.fetch_add(1, Ordering::Relaxed);
     }
 }

@@ -154,7 +154,7 @@ fn find<'t, const WINDOWS: bool>(
     }
     // The cache includes the counters of its functions.
     state.counters().increment(Count::Hit);
-    found.note_hit();
+    found.record_hit();
     Some(found.entry)
 }
 

@@ -165,7 +165,7 @@ fn bypass_without_cache(site: &'static CallSite) {
             state.counters().increment(Count::Bypassed);
         }
     });
-    if site.complains_first() {
+    if site.should_log_once() {
         let error = no_cache(site);
         tracing::error!(%error, "calls of this function bypass the cache; further ones are counted, but not logged");
     }

@@ -15,7 +15,7 @@ use crate::cluster::PeerValue;
 use crate::codegen::bounds::GivenSent;
 use crate::engine::TaskScope;
 use crate::engine::frame::with_reads;
-use crate::engine::{Engine, Frame, noted_in};
+use crate::engine::{Engine, Frame, tracked_in};
 use crate::entry::encoding::{self, PostcardCodec};
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Obstacle;
@@ -102,7 +102,7 @@ where
 {
     Box::pin(async move {
         let asked = Asked::of(site);
-        let (output, report) = noted_in(asked.reads.clone(), with_origin(site, call)).await;
+        let (output, report) = tracked_in(asked.reads.clone(), with_origin(site, call)).await;
         finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
     })
 }

@@ -44,14 +44,14 @@ impl<'a> Completion<'a> {
         }
         let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
             if is_answer && (entry.is_none() || !has_value) {
-                shard.note_load(key);
+                shard.record_load(key);
                 engine.take_out_older(shard, key, claim.read_stamp, displaced);
             }
             let mut allowed = false;
             let freed = shard.leave(key, |slot| {
                 allowed = slot.allows(claim.epoch, claim.id());
                 if is_answer {
-                    slot.note_answer(claim.id());
+                    slot.record_answer(claim.id());
                 }
                 slot.current.take_if(|current| Arc::ptr_eq(current, claim));
             });
@@ -64,11 +64,11 @@ impl<'a> Completion<'a> {
                 return false;
             }
             let owned = freed.unwrap_or_else(|| {
-                shard.note_load(key);
+                shard.record_load(key);
                 self.concurrent_load = shard.slot(key).and_then(|slot| slot.current.clone());
                 claim.key.clone()
             });
-            entry.note_stored_by(by);
+            entry.record_stored_by(by);
             let change = if by == StoredBy::Refresh { Change::REFRESHED } else { Change::STORED };
             engine.store_key(owned, Arc::clone(entry), change, displaced);
             true
@@ -96,7 +96,7 @@ impl<'a> Completion<'a> {
     #[inline]
     pub(crate) fn notify(&mut self) {
         self.wake_waiters();
-        self.claim.engine.note_evictions(&mut self.displaced);
+        self.claim.engine.record_evictions(&mut self.displaced);
     }
 }
 

@@ -248,7 +248,7 @@ pub(super) fn reads_so_far() -> Option<Arc<Reads>> {
 /// Records that this call returns something that only its caller may see. So does the load around it, even
 /// if it does not track the call.
 pub(crate) fn keep_private() {
-    with_own_frame(IS_SET, |frame| frame.record()?.note(|all| all.is_private = true));
+    with_own_frame(IS_SET, |frame| frame.record()?.track(|all| all.is_private = true));
 }
 
 /// Calls `work` with the annotated writes around this call, if there are any. It must not call user code.

@@ -41,7 +41,7 @@ impl Engine {
 
     pub(super) fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let removed = self.locked(key, |shard, displaced| {
-            shard.note_write(key, self.validity.next_seq());
+            shard.record_write(key, self.validity.next_seq());
             self.take_out(key, by, displaced)
         });
         if let Some(removed) = &removed {
@@ -102,7 +102,7 @@ impl Engine {
             self.expire_one(self.key(&other), by);
         }
         self.remove_other_zones(key.as_str(), by);
-        self.sweep.note_dead();
+        self.sweep.record_dead();
         self.record_invalidation(Scope::Key, key.as_str(), Some(expired.iter().len() as u64), by);
         expired
     }
@@ -111,7 +111,7 @@ impl Engine {
         let now = self.now();
         let (there, usable) = self.locked(key, |shard, displaced| {
             if !planted(PlantedBug::ExpireDoesNotBump) {
-                shard.note_write(key, self.validity.next_seq());
+                shard.record_write(key, self.validity.next_seq());
             }
             let there = self.memory.store().peek(key);
             // A thread-local cache may still hold an evicted entry.
@@ -141,7 +141,7 @@ impl Engine {
             let _writing = self.writing(Written::Tag(&form));
             is_carried |= self.validity.invalidate_tag(&form);
         }
-        self.sweep.note_dead();
+        self.sweep.record_dead();
         self.tally.direct.increment(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
@@ -155,7 +155,7 @@ impl Engine {
         for namespace in &all {
             self.validity.invalidate_namespace(namespace);
         }
-        self.sweep.note_dead();
+        self.sweep.record_dead();
         self.tally.direct.increment(Count::NamespaceInvalidation);
         self.record_invalidation(Scope::Namespace, namespace, None, by);
         for namespace in &all {
@@ -188,7 +188,7 @@ impl Engine {
         }
         let covers = |key: &str| covers(prefix, key);
         for shard in self.flights.all() {
-            shard.lock().note_writes(covers, seq);
+            shard.lock().record_writes(covers, seq);
         }
         // Dropped after the search: if the drop of one value panics, the other entries must still be removed.
         let mut removed = Vec::new();
@@ -216,7 +216,7 @@ impl Engine {
     pub(crate) fn flush(&self, by: Initiator<'_>) {
         let _writing = self.writing(Written::Flush);
         self.validity.flush();
-        self.sweep.note_dead();
+        self.sweep.record_dead();
         self.tally.direct.increment(Count::Flush);
         self.record_invalidation(Scope::Everything, "", None, by);
         self.publish_now(CacheEventKind::Flushed, by, Parts::everything);
@@ -226,7 +226,7 @@ impl Engine {
     pub(crate) fn switch_off(&self) {
         let _writing = self.writing(Written::Flush);
         self.validity.switch_off();
-        self.sweep.note_dead();
+        self.sweep.record_dead();
     }
 
     /// Removes `entry`, unless the key holds another one by now. Returns whether it was removed.

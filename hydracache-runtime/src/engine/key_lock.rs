@@ -42,11 +42,11 @@ impl Engine {
 
     /// Records evictions, wakes subscribers, and drops the displaced entries.
     pub(super) fn release(&self, mut displaced: Displaced) {
-        self.note_evictions(&mut displaced);
+        self.record_evictions(&mut displaced);
     }
 
     /// Counts evictions, emits their events, and forgets the tags that no other entry has.
-    pub(super) fn note_evictions(&self, displaced: &mut Displaced) {
+    pub(super) fn record_evictions(&self, displaced: &mut Displaced) {
         if displaced.evicted() == 0 {
             return;
         }

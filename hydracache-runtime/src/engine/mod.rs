@@ -94,7 +94,7 @@ pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
-pub(crate) use nested::{note_stale, noted_in};
+pub(crate) use nested::{track_stale, tracked_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
 pub use put::FillToken;

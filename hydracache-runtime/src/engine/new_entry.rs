@@ -161,7 +161,7 @@ impl Engine {
         // The time to idle starts now and not at the start of the load, which may have taken long.
         let now = if parts.idle == 0 { at } else { self.now() };
         let entry = new.finish(parts, now);
-        self.sweep.note_expiring(self.kept_until(&entry));
+        self.sweep.record_expiring(self.kept_until(&entry));
         match weight {
             Ok(_) => Ok(entry),
             Err(error) => Err((entry, error)),

@@ -138,7 +138,7 @@ impl Engine {
         self.profile(function).missed(reason, loaded.map(|loaded| now.nanos_since(loaded)));
         let is_invalidated = matches!(reason, MissReason::Invalidated | MissReason::Overtaken);
         let broken = is_invalidated.then(|| self.broken_dependency(key)).flatten();
-        recorder.broken.note(key.hash(), broken.clone());
+        recorder.broken.record(key.hash(), broken.clone());
         if broken.is_some() {
             self.profile(function).inner_invalidations.fetch_add(1, Ordering::Relaxed);
         }
@@ -160,13 +160,13 @@ impl Engine {
     /// Records that the value of a load was not stored.
     pub(crate) fn record_discard(&self, key: KeyRef<'_>, entry: &Entry) {
         if let Some(recorder) = self.recorder() {
-            recorder.broken.note(key.hash(), self.broken_of(entry));
+            recorder.broken.record(key.hash(), self.broken_of(entry));
         }
     }
 
     /// Records that a loader has read a key, in any cache.
     pub(super) fn record_read(&self, function: Option<&Arc<Counters>>, key: &str) {
-        self.profile(function).note_read(key.split(':').next().unwrap_or_default());
+        self.profile(function).record_read(key.split(':').next().unwrap_or_default());
     }
 
     /// Counts a lasting reason why a value is not stored or not shared. Its first case in a function, or in a
@@ -227,8 +227,8 @@ impl Engine {
         let now = self.now();
         let reason = reason.or_else(|| self.why_unusable(entry, now)).unwrap_or(MissReason::Evicted);
         let at = if reason == MissReason::Expired { entry.created } else { now };
-        recorder.absences.note(key.hash(), Absence { reason, at });
-        recorder.broken.note(key.hash(), self.broken_of(entry));
+        recorder.absences.record(key.hash(), Absence { reason, at });
+        recorder.broken.record(key.hash(), self.broken_of(entry));
         recorder.removed.push(|| Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() });
     }
 
@@ -244,7 +244,7 @@ impl Engine {
     /// Records that a load stored nothing.
     pub(super) fn record_outcome(&self, key: KeyRef<'_>, outcome: Option<MissReason>) {
         if let (Some(recorder), Some(reason)) = (self.recorder(), outcome) {
-            recorder.absences.note(key.hash(), Absence { reason, at: self.now() });
+            recorder.absences.record(key.hash(), Absence { reason, at: self.now() });
         }
     }
 
@@ -278,7 +278,7 @@ impl Engine {
             return;
         }
         let error = error().map(|error| error.chars().take(MAX_ERROR_CHARS).collect::<String>());
-        self.profile(function).note_failure(LoadFailure { at: SystemTime::now(), error: error.clone() });
+        self.profile(function).record_failure(LoadFailure { at: SystemTime::now(), error: error.clone() });
         journal::add(self.id, self.now(), Happened::LoadFailed { key: key.as_str().into(), error });
     }
 

@@ -31,9 +31,9 @@ impl Engine {
     /// Stores a value now. Loads of the key that are still running will not overwrite it.
     pub(crate) fn put(&self, key: &StoreKey, entry: Arc<Entry>) {
         let _writing = self.writing(Written::Value(key.as_str()));
-        self.note_own_entry(key.as_str(), &entry);
+        self.track_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
-            shard.note_write(key.as_ref(), self.validity.next_seq());
+            shard.record_write(key.as_ref(), self.validity.next_seq());
             self.tally.direct.increment(Count::Put);
             if self.validity.is_off() {
                 displaced.take(entry);
@@ -86,7 +86,7 @@ impl Engine {
     /// Writes are recorded per shard and not per key. So a write to another key of the shard can refuse a
     /// valid fill.
     pub(crate) fn fill(&self, key: &StoreKey, entry: Arc<Entry>) -> bool {
-        self.note_own_entry(key.as_str(), &entry);
+        self.track_own_entry(key.as_str(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             let superseded = self.is_superseded(key.as_ref(), &entry, displaced);
             let quiet = shard.last_write <= entry.stamp && !shard.is_busy(key.as_ref());

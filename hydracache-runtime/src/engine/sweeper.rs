@@ -54,14 +54,14 @@ impl Default for State {
 }
 
 impl State {
-    pub(super) fn note_dead(&self) {
+    pub(super) fn record_dead(&self) {
         continue_after_fork();
         self.dead.store(true, Ordering::Release);
     }
 
     /// Records when an entry expires. Loads the value before writing it, so that concurrent writers rarely
     /// compete for the cache line.
-    pub(super) fn note_expiring(&self, end: Tick) {
+    pub(super) fn record_expiring(&self, end: Tick) {
         continue_after_fork();
         if end.raw() < self.first_end.load(Ordering::Relaxed) {
             self.first_end.fetch_min(end.raw(), Ordering::Release);
@@ -90,7 +90,7 @@ impl Engine {
         let (mut removed, mut dead) = (0, Vec::new());
         self.memory.store().visit(&mut |key, entry| {
             if self.is_kept(entry, now) {
-                self.sweep.note_expiring(self.kept_until(entry));
+                self.sweep.record_expiring(self.kept_until(entry));
             } else {
                 let owned: StoreKey = key.to_owned();
                 removed += u64::from(self.remove_expired(owned.as_ref(), entry));
@@ -207,13 +207,13 @@ mod tests {
         let state = State::default();
         let at = |raw| move || Tick::from_raw(raw);
         assert!(!state.is_due(|| unreachable!("without expiring entries the clock is not read")));
-        state.note_expiring(Tick::from_raw(50));
-        state.note_expiring(Tick::from_raw(90));
-        state.note_expiring(Tick::NEVER);
+        state.record_expiring(Tick::from_raw(50));
+        state.record_expiring(Tick::from_raw(90));
+        state.record_expiring(Tick::NEVER);
         assert!(!state.is_due(at(49)));
         assert!(state.is_due(at(50)));
         let state = State::default();
-        state.note_dead();
+        state.record_dead();
         assert!(state.is_due(at(0)));
     }
 }

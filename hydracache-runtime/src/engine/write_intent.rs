@@ -44,12 +44,12 @@ impl Engine {
         let _writing =
             self.writing(if outcome.is_some() { Written::Value } else { Written::Key }(key.as_str()));
         if let Some(entry) = &outcome {
-            self.note_own_entry(key.as_str(), entry);
+            self.track_own_entry(key.as_str(), entry);
         }
         self.remove_other_zones(key.as_str(), Initiator::Caller);
         let stored = self.locked(key, |shard, displaced| {
             let alone = shard.close_intent(key, intent.epoch);
-            shard.note_write(key, self.validity.next_seq());
+            shard.record_write(key, self.validity.next_seq());
             if let Some(entry) = outcome {
                 if alone && self.may_store(key, &entry) && !self.is_superseded(key, &entry, displaced) {
                     self.tally.direct.increment(Count::Put);

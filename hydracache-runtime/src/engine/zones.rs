@@ -43,7 +43,7 @@ impl Engine {
         }
         if may_have_time(&in_utc) && self.needs_zone_tags() {
             self.validity.invalidate_tag(&tag_of_instants(key));
-            self.sweep.note_dead();
+            self.sweep.record_dead();
         }
     }
 

@@ -203,7 +203,7 @@ impl Entry {
         self.is_in_hot_cache_by_text.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_in_hot_cache_by_text(&self) {
+    pub(crate) fn record_in_hot_cache_by_text(&self) {
         self.is_in_hot_cache_by_text.store(true, Ordering::Relaxed);
     }
 
@@ -220,13 +220,13 @@ impl Entry {
 
     /// Counts hits. Thread-local caches report theirs in batches.
     #[inline]
-    pub(crate) fn note_hits(&self, count: u32) {
+    pub(crate) fn record_hits(&self, count: u32) {
         // Not an atomic addition, which would cost more than the rest of a hit if many threads read the
         // entry.
         self.hits.store(self.hits.load(Ordering::Relaxed).wrapping_add(count), Ordering::Relaxed);
     }
 
-    pub(crate) fn note_stored_by(&self, by: StoredBy) {
+    pub(crate) fn record_stored_by(&self, by: StoredBy) {
         self.stored_by.store(by as u8, Ordering::Relaxed);
     }
 
@@ -298,7 +298,7 @@ impl Entry {
     }
 
     #[inline]
-    pub(crate) fn note_verified(&self, marked: u64) {
+    pub(crate) fn record_verified(&self, marked: u64) {
         self.verified.store(marked, Ordering::Relaxed);
     }
 
@@ -430,7 +430,7 @@ impl Entry {
     }
 
     /// Records a failed load. Until the back-off expires, callers that accept a stale value do not load.
-    pub(crate) fn note_failure(&self, now: Tick, pause: u64) {
+    pub(crate) fn record_failure(&self, now: Tick, pause: u64) {
         let until = &self.rare.get_or_init(Box::default).pause;
         until.store(now.plus(pause).raw() | 1, Ordering::Release);
     }

@@ -76,7 +76,7 @@ impl Validity {
         let holds = self.hold_since(&entry.tag_versions, entry.stamp)
             && entry.dependencies().is_none_or(|all| all.hold());
         if holds {
-            entry.note_verified(invalidations);
+            entry.record_verified(invalidations);
         }
         holds
     }

@@ -66,7 +66,7 @@ impl EventHub {
     pub(crate) fn sample_below(&self, threshold: u32) {
         let mut state = self.shared.state.lock();
         state.threshold = threshold;
-        self.shared.note_watched(&state);
+        self.shared.record_watched(&state);
     }
 
     /// Publishes an event. `build` is called only if a subscriber wants this kind.
@@ -92,7 +92,7 @@ impl EventHub {
         let inbox = Arc::new(Inbox::new(filter.limited_to(self.allowed), self.capacity));
         let mut state = self.shared.state.lock();
         state.inboxes.push(Arc::clone(&inbox));
-        self.shared.note_watched(&state);
+        self.shared.record_watched(&state);
         drop(state);
         Subscription { shared: Arc::clone(&self.shared), inbox }
     }
@@ -112,7 +112,7 @@ impl Drop for EventHub {
     fn drop(&mut self) {
         let mut state = self.shared.state.lock();
         let inboxes = mem::take(&mut state.inboxes);
-        self.shared.note_watched(&state);
+        self.shared.record_watched(&state);
         drop(state);
         let mut wakes = Wakes::default();
         for inbox in inboxes {
@@ -122,7 +122,7 @@ impl Drop for EventHub {
 }
 
 impl Shared {
-    fn note_watched(&self, state: &State) {
+    fn record_watched(&self, state: &State) {
         let wanted =
             state.inboxes.iter().fold(Kinds::NONE, |wanted, inbox| wanted.or(inbox.filter().kinds()));
         self.watch.set(wanted, state.threshold);
@@ -149,7 +149,7 @@ impl Shared {
         let mut state = self.state.lock();
         if let Some(at) = state.inboxes.iter().position(|known| Arc::ptr_eq(known, inbox)) {
             state.inboxes.swap_remove(at);
-            self.note_watched(&state);
+            self.record_watched(&state);
         }
         drop(state);
         inbox.close(&mut Wakes::default());

@@ -67,7 +67,7 @@ impl Profile {
     }
 
     /// Takes no lock for a segment that is known.
-    pub(crate) fn note_read(&self, segment: &str) {
+    pub(crate) fn record_read(&self, segment: &str) {
         _ = self.reads.iter().any(|known| **known.get_or_init(|| segment.into()) == *segment);
     }
 
@@ -75,7 +75,7 @@ impl Profile {
         self.reads.iter().map_while(|known| known.get().map(|segment| &**segment))
     }
 
-    pub(crate) fn note_failure(&self, failure: LoadFailure) {
+    pub(crate) fn record_failure(&self, failure: LoadFailure) {
         *self.last_failure.lock() = Some(Arc::new(failure));
     }
 

@@ -101,7 +101,7 @@ pub struct CallSite {
     pub(super) installed: OnceLock<Option<&'static FunctionState>>,
     /// See [`prefix`](Self::prefix).
     pub(super) prefix: OnceLock<Box<str>>,
-    complained: AtomicBool,
+    has_logged: AtomicBool,
     has_lost_a_load: AtomicBool,
 }
 
@@ -116,7 +116,7 @@ impl CallSite {
             position: OnceLock::new(),
             installed: OnceLock::new(),
             prefix: OnceLock::new(),
-            complained: AtomicBool::new(false),
+            has_logged: AtomicBool::new(false),
             has_lost_a_load: AtomicBool::new(false),
         }
     }
@@ -236,11 +236,11 @@ impl CallSite {
     source_location!("function", "attribute");
 
     /// Returns `true` on the first call. Used to log a problem of the function only once.
-    pub(crate) fn complains_first(&self) -> bool {
-        !self.complained.swap(true, Ordering::Relaxed)
+    pub(crate) fn should_log_once(&self) -> bool {
+        !self.has_logged.swap(true, Ordering::Relaxed)
     }
 
-    /// As [`complains_first`](Self::complains_first), for loads cancelled with their caller.
+    /// As [`should_log_once`](Self::should_log_once), for loads cancelled with their caller.
     pub(crate) fn loses_first_load(&self) -> bool {
         !self.has_lost_a_load.swap(true, Ordering::Relaxed)
     }

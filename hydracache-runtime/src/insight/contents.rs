@@ -123,7 +123,7 @@ impl Contents {
             let bytes = engine.size_of(key.as_str(), entry);
             share.measured += 1;
             share.bytes += bytes;
-            contents.note_size(bytes, || Largest { key: key.to_owned(), bytes, age, entry: facts });
+            contents.record_size(bytes, || Largest { key: key.to_owned(), bytes, age, entry: facts });
         });
         for share in contents.by_namespace.values_mut() {
             let mean = float(share.bytes) / float(share.measured.max(1));
@@ -140,7 +140,7 @@ impl Contents {
     }
 
     /// Adds an entry to the largest ones if it belongs there.
-    fn note_size(&mut self, bytes: u64, entry: impl FnOnce() -> Largest) {
+    fn record_size(&mut self, bytes: u64, entry: impl FnOnce() -> Largest) {
         let smaller = self.largest.partition_point(|known| known.bytes >= bytes);
         if smaller < LARGEST {
             self.largest.truncate(LARGEST - 1);

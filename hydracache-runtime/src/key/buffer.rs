@@ -122,7 +122,7 @@ impl KeyBuf {
 
     /// Adds a value to the compact form. Returns whether its text is wanted too.
     #[inline(always)]
-    pub(super) fn note_value<const N: usize>(&mut self, kind: Kind, words: [u64; N]) -> bool {
+    pub(super) fn add_compact_value<const N: usize>(&mut self, kind: Kind, words: [u64; N]) -> bool {
         if self.form != Form::Text {
             self.compact.push(kind, words);
         }
@@ -131,7 +131,7 @@ impl KeyBuf {
 
     /// Adds a string to the compact form. Returns whether it is wanted as text too.
     #[inline(always)]
-    pub(super) fn note_text(&mut self, text: &str) -> bool {
+    pub(super) fn add_compact_text(&mut self, text: &str) -> bool {
         if self.form != Form::Text {
             self.compact.push_text(text);
         }
@@ -158,7 +158,7 @@ impl KeyBuf {
     }
 
     /// Marks the string as having case variants. Returns whether it is a tag.
-    pub(super) fn note_ignored_case(&mut self) -> bool {
+    pub(super) fn mark_ignored_case(&mut self) -> bool {
         if self.case == Case::ExactKey {
             self.case = Case::KeyWithCaseVariants;
         }

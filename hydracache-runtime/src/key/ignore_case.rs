@@ -45,7 +45,7 @@ impl<T: KeySegment> KeySegment for EntityId<T> {
 fn write_without_case(id: &impl KeySegment, keeps_i: bool, out: &mut SegmentWriter<'_>) {
     let mut text = String::new();
     id.write_segment(&mut SegmentWriter::heap(&mut text));
-    let is_tag = out.note_ignored_case();
+    let is_tag = out.mark_ignored_case();
     out.already_escaped(&if is_tag {
         case_variant::in_tag(&text)
     } else {

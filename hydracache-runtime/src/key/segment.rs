@@ -101,9 +101,9 @@ impl<'a> SegmentWriter<'a> {
     }
 
     /// Marks the string as having case variants. Returns whether it is a tag.
-    pub(super) fn note_ignored_case(&mut self) -> bool {
+    pub(super) fn mark_ignored_case(&mut self) -> bool {
         match &mut self.0 {
-            Sink::Stack(buffer) => buffer.note_ignored_case(),
+            Sink::Stack(buffer) => buffer.mark_ignored_case(),
             Sink::Heap { has_case_variants, .. } => {
                 *has_case_variants = true;
                 false
@@ -122,7 +122,7 @@ impl<'a> SegmentWriter<'a> {
     #[inline]
     pub fn text(&mut self, text: &str) {
         if let Sink::Stack(buffer) = &mut self.0
-            && !buffer.note_text(text)
+            && !buffer.add_compact_text(text)
         {
             return;
         }
@@ -132,7 +132,7 @@ impl<'a> SegmentWriter<'a> {
     /// Writes text that is escaped already.
     pub(super) fn already_escaped(&mut self, text: &str) {
         if let Sink::Stack(buffer) = &mut self.0
-            && !buffer.note_text(text)
+            && !buffer.add_compact_text(text)
         {
             return;
         }
@@ -149,7 +149,7 @@ impl<'a> SegmentWriter<'a> {
         text: impl FnOnce(&mut Self),
     ) {
         if let Sink::Stack(buffer) = &mut self.0
-            && !buffer.note_value(kind, words)
+            && !buffer.add_compact_value(kind, words)
         {
             return;
         }
@@ -354,7 +354,7 @@ impl KeySegment for super::CacheKey {
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
         if self.1.0 {
-            out.note_ignored_case();
+            out.mark_ignored_case();
         }
         // Escaping would hide the marks of time zones, so one mark follows instead.
         let instants = zones::without_zones(self.as_str());

@@ -39,8 +39,8 @@ impl Bypass {
             EntrySpec { tag_versions: TagVersions::new(ops.namespace_version()), ..EntrySpec::default() };
         match key {
             _ if !is_tracked => {}
-            Some(key) => engine.note_key(read_stamp.stamp, key, None),
-            None => engine.note_any_key(read_stamp.stamp, spec.tag_versions.namespace_name()),
+            Some(key) => engine.track_key(read_stamp.stamp, key, None),
+            None => engine.track_any_key(read_stamp.stamp, spec.tag_versions.namespace_name()),
         }
         let key = key.map(str::to_owned);
         Some(Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false }))
@@ -77,7 +77,7 @@ impl Drop for Bypass {
         let key = self.key.clone().unwrap_or_else(|| spec.tag_versions.namespace_name().to_owned());
         let (Ok(record) | Err(record)) =
             entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, self.lacks_tags);
-        self.engine.note_entry(&key, &record);
+        self.engine.track_entry(&key, &record);
         if is_outdated_by_own_write(&key, &record)
             || (self.key.is_none() && frame::with_writes(|_| ()).is_some())
         {

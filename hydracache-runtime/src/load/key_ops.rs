@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::{Engine, note_stale};
+use crate::engine::{Engine, track_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -71,7 +71,7 @@ impl<'a> KeyOps<'a> {
     #[inline]
     pub(crate) fn hit(&self, key: KeyRef<'_>, entry: &Entry) {
         self.count(Count::Hit);
-        entry.note_hits(1);
+        entry.record_hits(1);
         self.engine.report_read(CacheEventKind::Hit, key, Some(entry));
     }
 
@@ -112,21 +112,21 @@ impl<'a> KeyOps<'a> {
         let in_loader = self.engine.begin_read();
         let entry = self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry));
         match (in_loader, &entry) {
-            (Some(stamp), Some(entry)) => self.note_read(stamp, key, entry),
-            (Some(stamp), None) => self.engine.note_absent(stamp, key.as_str()),
+            (Some(stamp), Some(entry)) => self.track_read(stamp, key, entry),
+            (Some(stamp), None) => self.engine.record_absent(stamp, key.as_str()),
             (None, _) => {}
         }
         entry
     }
 
     /// Tracks a read for the enclosing loader.
-    pub(super) fn note_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
-        self.engine.note_key(stamp, key.as_str(), Some(entry));
+    pub(super) fn track_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
+        self.engine.track_key(stamp, key.as_str(), Some(entry));
         // For the reason given at `is_cleared`.
         if !entry.tag_versions.have_namespace()
             && let Some(version) = self.namespace_version()
         {
-            self.engine.note_versions(entry.stamp, key.as_str(), &TagVersions::new(Some(version)));
+            self.engine.track_versions(entry.stamp, key.as_str(), &TagVersions::new(Some(version)));
         }
     }
 
@@ -157,12 +157,12 @@ impl<'a> KeyOps<'a> {
         if source == Source::Hit {
             self.hit(key, entry);
         } else {
-            note_stale(entry);
+            track_stale(entry);
             self.count(Count::StaleServed);
             if decision == Decision::StaleAfterFailure {
                 self.count(Count::StaleOnError);
             }
-            entry.note_hits(1);
+            entry.record_hits(1);
             self.engine.report_read(CacheEventKind::StaleServed, key, Some(entry));
         }
         // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the

@@ -80,7 +80,7 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     };
     let found = found.filter(|(entry, _)| !ops.is_cleared(entry));
     if let (Some(stamp), Some((entry, _))) = (in_loader, &found) {
-        ops.note_read(stamp, key, entry);
+        ops.track_read(stamp, key, entry);
     }
     Lookup { found, snapshot, watched, in_loader }
 }
@@ -264,10 +264,10 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
         claim.keep_for_recursion(&entry);
     }
     completion.notify();
-    engine.note_entry(key, &entry);
+    engine.track_entry(key, &entry);
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
-        Place::Memory if has_value && !stored => claim.note_discard(&entry),
+        Place::Memory if has_value && !stored => claim.record_discard(&entry),
         Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
         _ if is_answer => leader.tier_write.refuse(engine, &entry),
         _ => {}

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::Poll;
 
 use crate::engine::flights::Cancellation;
-use crate::engine::note_stale;
+use crate::engine::track_stale;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
 use crate::load::{Answer, Call, Failure, Loaded, admit};
@@ -77,8 +77,8 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         if entry.is_fresh(|| now) {
             return Some(self.loaded(&entry, Source::Hit));
         }
-        entry.note_failure(now, policy.retry_after);
-        note_stale(&entry);
+        entry.record_failure(now, policy.retry_after);
+        track_stale(&entry);
         self.count(Count::StaleOnError);
         let key = self.own.key.as_str();
         self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key, Some(&entry));

@@ -29,7 +29,7 @@ impl Reads {
 
     /// Does nothing after the loader has returned.
     #[inline]
-    pub(crate) fn note<R>(&self, work: impl FnOnce(&mut Dependencies) -> R) -> Option<R> {
+    pub(crate) fn track<R>(&self, work: impl FnOnce(&mut Dependencies) -> R) -> Option<R> {
         self.0.lock().open.as_mut().map(work)
     }
 
@@ -53,7 +53,7 @@ impl Reads {
     }
 
     /// Tracks a key that had no value at `stamp`.
-    pub(crate) fn note_absent(&self, version_table: &Arc<KeyVersionTable>, key: &str, stamp: u64) {
+    pub(crate) fn record_absent(&self, version_table: &Arc<KeyVersionTable>, key: &str, stamp: u64) {
         let one = Dependency { kind: Kind::Key, version: version_table.version(Kind::Key, key), stamp };
         let State { open: Some(all), absent, .. } = &mut *self.0.lock() else { return };
         all.of_cache(version_table).add_flush(stamp);
@@ -77,7 +77,7 @@ impl Reads {
         true
     }
 
-    pub(crate) fn note_write(&self) {
+    pub(crate) fn record_write(&self) {
         self.0.lock().has_written = true;
     }
 

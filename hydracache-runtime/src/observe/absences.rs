@@ -43,7 +43,7 @@ impl Absences {
         Self { slots: (0..slots).map(|_| AtomicU64::new(0)).collect() }
     }
 
-    pub(crate) fn note(&self, hash: u64, absence: Absence) {
+    pub(crate) fn record(&self, hash: u64, absence: Absence) {
         let seconds = absence.at.raw() / SECOND % (1 << SECOND_BITS);
         let reason = absence.reason as u64 + 1;
         let slot = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
@@ -90,7 +90,7 @@ mod tests {
         let (hash, other) = (0x1234_5678_9abc_def0, 0x1234_0000_9abc_def0);
         assert_eq!(absences.get(hash), None);
         for reason in MissReason::ALL {
-            absences.note(hash, absence(reason, 77));
+            absences.record(hash, absence(reason, 77));
             assert_eq!(absences.get(hash), Some(absence(reason, 77)));
         }
         assert_eq!(absences.get(other), None, "another key of the same slot");

@@ -16,7 +16,7 @@ pub(crate) struct Broken(OnceLock<Box<[Place]>>);
 
 impl Broken {
     /// Records why a value is gone. `None` if no dependency was the reason.
-    pub(crate) fn note(&self, key: u64, name: Option<Name>) {
+    pub(crate) fn record(&self, key: u64, name: Option<Name>) {
         if let Some(name) = name {
             *place(self.0.get_or_init(|| (0..PLACES).map(|_| Place::default()).collect()), key).lock() =
                 Some((key, name));

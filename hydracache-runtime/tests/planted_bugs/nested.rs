@@ -33,7 +33,7 @@ async fn page(cache: &HydraCache, load: impl Future<Output = ()> + Send + 'stati
 }
 
 #[test]
-fn a_hit_in_the_hot_cache_is_not_noted() {
+fn a_hit_in_the_hot_cache_is_not_tracked() {
     red(PlantedBug::LoaderSeesHotCache, async || {
         let cache = HydraCache::local().build();
         for _ in 0..3 {

@@ -93,14 +93,14 @@ impl<DB: OutboxDatabase> FollowerTask<DB> {
         };
         tokio::select! {
             limitation = due => {
-                self.note_limitation(limitation);
+                self.record_limitation(limitation);
                 true
             }
             requested = self.requested.changed() => requested.is_ok(),
         }
     }
 
-    fn note_limitation(&self, now: Option<&'static str>) {
+    fn record_limitation(&self, now: Option<&'static str>) {
         let before = self.shared.update(|status| std::mem::replace(&mut status.limitation, now));
         if let Some(limitation) = now.filter(|_| now != before) {
             tracing::warn!("{limitation}");

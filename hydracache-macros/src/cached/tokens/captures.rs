@@ -22,7 +22,7 @@ pub(crate) struct Captures {
 }
 
 impl Captures {
-    pub(super) fn note(&mut self, closure: &ExprClosure) {
+    pub(super) fn record(&mut self, closure: &ExprClosure) {
         self.variables.extend(free_variables(closure));
     }
 
@@ -48,7 +48,7 @@ impl Captures {
             if !self.variables.contains(&name.unraw().to_string()) {
                 continue;
             }
-            uses.note(&name, signature);
+            uses.record(&name, signature);
             let (span, runtime) = (generated(name.span()), runtime_at(name.span()));
             let original = if passed == Passed::Borrowed { quote!(*#name) } else { name.to_token_stream() };
             let copy = format_ident!("__copy_{}", before.len(), span = span);

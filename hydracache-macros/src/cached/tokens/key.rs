@@ -45,7 +45,7 @@ impl Uses {
     }
 
     /// Records every argument that is mentioned in `tokens`.
-    pub(crate) fn note(&mut self, tokens: impl ToTokens, signature: &Signature) {
+    pub(crate) fn record(&mut self, tokens: impl ToTokens, signature: &Signature) {
         let tokens = tokens.to_token_stream();
         self.receiver |= mentions(&tokens, "self");
         for (used, argument) in self.arguments.iter_mut().zip(&signature.arguments) {
@@ -239,14 +239,14 @@ impl<'a> Segments<'a> {
     }
 
     fn expr(&mut self, expr: &Expr) {
-        self.written.uses.note(expr, self.signature);
+        self.written.uses.record(expr, self.signature);
         self.show(&format!("{{{}}}", expr.to_token_stream()));
         let value = self.reference(expr);
         self.value(value, expr.span());
         // A template needs no such check: its placeholders begin with an argument.
         if reads_context(expr, self.signature) {
             let mut uses = Uses::nothing(self.signature);
-            uses.note(expr, self.signature);
+            uses.record(expr, self.signature);
             self.written.in_context.push((self.written.parts.len() - 1, uses));
         }
     }
@@ -286,7 +286,7 @@ impl<'a> Segments<'a> {
             return errors.at(expr.span(), wrong);
         }
         let expr = self.in_scope_of_function(expr);
-        self.written.uses.note(&expr, self.signature);
+        self.written.uses.record(&expr, self.signature);
         let value = self.reference(&expr);
         self.written.parts.push(Part::Segment(value, expr.span()));
     }

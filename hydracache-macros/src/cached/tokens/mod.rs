@@ -95,11 +95,11 @@ impl<'a> Expansion<'a> {
         let settings = settings(args, signature, errors);
         let mut cache_uses = Uses::nothing(signature);
         if let Some(Cache::Expr(expr)) = &args.cache {
-            cache_uses.note(expr, signature);
+            cache_uses.record(expr, signature);
         }
         let mut condition_uses = Uses::nothing(signature);
         for condition in args.enabled.iter().chain(&args.when) {
-            condition_uses.note(condition, signature);
+            condition_uses.record(condition, signature);
         }
         // Here the type decides and not `returns`, so that a wrong `returns` causes only one error.
         let said = if is_asked_to_fail(args, signature) { None } else { args.returns };

@@ -71,7 +71,7 @@ impl Reading<'_> {
             }
             Some(Ttl::Expr(expr)) => {
                 self.settings.shown_ttl = Some(spelled(expr));
-                self.settings.uses.note(expr, self.signature);
+                self.settings.uses.record(expr, self.signature);
                 let ttl = self.by_reference(expr);
                 self.settings.options.extend(quote_spanned!(generated(expr.span())=> .ttl(#ttl)));
             }
@@ -119,7 +119,7 @@ impl Reading<'_> {
             hook.extend(quote_spanned!(span=> __overrides.none(#runtime::is_none(__value));));
         }
         if let Some(closure) = &args.unless {
-            self.settings.captures.note(closure);
+            self.settings.captures.record(closure);
             let span = generated(closure.span());
             let runtime = runtime_at(span);
             let given = quote_spanned!(span=> __value, #closure);
@@ -238,7 +238,7 @@ impl Reading<'_> {
                 let runtime = runtime_at(expr.span());
                 let tag = call_over(quote!(#runtime::tag_of), self.by_reference(expr), expr);
                 self.settings.options.extend(quote_spanned!(generated(expr.span())=> .tag(#tag)));
-                self.settings.uses.note(expr, self.signature);
+                self.settings.uses.record(expr, self.signature);
                 self.settings.shown_tags.push(format!("{{{}}}", spelled(expr)));
             }
         }
@@ -246,7 +246,7 @@ impl Reading<'_> {
 
     /// Calls a method of `__overrides` with the result of a closure that takes the value.
     fn of_value(&mut self, method: &str, made: &TokenStream, closure: &ExprClosure) {
-        self.settings.captures.note(closure);
+        self.settings.captures.record(closure);
         let span = generated(closure.span());
         let method = Ident::new(method, span);
         let runtime = runtime_at(span);

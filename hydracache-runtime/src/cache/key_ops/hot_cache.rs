@@ -49,7 +49,7 @@ impl KeyOps<'_> {
             return None;
         }
         self.count(Count::Hit);
-        found.note_hit();
+        found.record_hit();
         Some((entry, value))
     }
 
@@ -83,7 +83,7 @@ impl KeyOps<'_> {
         if let Some(entry) = lookup.for_hot_cache(memory.texts, key, format) {
             let mut compact = CompactKey::default();
             compact.push_text(key.as_str());
-            entry.note_in_hot_cache_by_text();
+            entry.record_in_hot_cache_by_text();
             memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, lookup.snapshot, entry);
         }
     }

@@ -109,7 +109,7 @@ impl KeyOps<'_> {
         let value = match format.decode(&found.payload, self.engine.codec(), self.version) {
             Ok(value) => value,
             Err(error) => {
-                tier.note_unreadable();
+                tier.record_unreadable();
                 self.report_obstacle(Obstacle::NotDecoded, &error);
                 return Ok(None);
             }
@@ -131,7 +131,7 @@ impl KeyOps<'_> {
         if let (Ok(Some(_)), Some((entry, _))) = (&found, &lookup.found) {
             self.hit(key, entry);
         } else {
-            lookup.in_loader.inspect(|&stamp| self.engine.note_absent(stamp, key.as_str()));
+            lookup.in_loader.inspect(|&stamp| self.engine.record_absent(stamp, key.as_str()));
             self.miss(key);
         }
         found

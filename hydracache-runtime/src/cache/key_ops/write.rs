@@ -203,12 +203,12 @@ impl KeyOps<'_> {
         );
         found.limit(&mut spec);
         if frame::is_tracked() {
-            self.engine.note_key(read_stamp.stamp, key.as_str(), None);
+            self.engine.track_key(read_stamp.stamp, key.as_str(), None);
         }
         // An entry that the memory does not accept stays in the tier.
         match self.engine.entry(key.as_str(), new, read_stamp, spec) {
             Ok(entry) => _ = self.engine.fill(key, entry),
-            Err((entry, _)) => self.engine.note_entry(key.as_str(), &entry),
+            Err((entry, _)) => self.engine.track_entry(key.as_str(), &entry),
         }
         Ok(())
     }

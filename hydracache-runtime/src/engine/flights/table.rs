@@ -74,7 +74,7 @@ impl<C> Slot<C> {
     }
 
     /// Outdates the loads that began before this one. Its entry cannot do that: it may be evicted first.
-    pub(crate) fn note_answer(&mut self, reading: u64) {
+    pub(crate) fn record_answer(&mut self, reading: u64) {
         self.answered = self.answered.max(reading);
     }
 
@@ -131,7 +131,7 @@ impl<C> Shard<C> {
     }
 
     /// Records a write to `key`. Loads of the key that are running now will not be stored.
-    pub(crate) fn note_write(&mut self, key: KeyRef<'_>, seq: u64) {
+    pub(crate) fn record_write(&mut self, key: KeyRef<'_>, seq: u64) {
         self.last_write = self.last_write.max(seq);
         if let Some(slot) = self.slot(key) {
             slot.epoch += 1;
@@ -139,7 +139,7 @@ impl<C> Shard<C> {
     }
 
     /// Records a write to every key for which `covers` returns `true`.
-    pub(crate) fn note_writes(&mut self, covers: impl Fn(&str) -> bool, seq: u64) {
+    pub(crate) fn record_writes(&mut self, covers: impl Fn(&str) -> bool, seq: u64) {
         self.last_write = self.last_write.max(seq);
         for slot in self.slots.iter_mut().filter(|slot| covers(slot.key.as_str())) {
             slot.epoch += 1;
@@ -148,7 +148,7 @@ impl<C> Shard<C> {
 
     /// Records that a load of `key` has changed the store. If a write intent is open, nobody knows whether the load read
     /// the source before or after that write, so the intent must not store its value.
-    pub(crate) fn note_load(&mut self, key: KeyRef<'_>) {
+    pub(crate) fn record_load(&mut self, key: KeyRef<'_>) {
         if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
             slot.epoch += 1;
         }

@@ -14,7 +14,7 @@ impl Claim {
     /// For a bulk load. Each key is charged for all dependencies, and takes them to the second tier.
     pub(crate) fn divide_dependency_limit(&self, keys: usize) {
         if let Some(reads) = self.reads.get() {
-            reads.note(|all| all.divide_limit(keys));
+            reads.track(|all| all.divide_limit(keys));
         }
     }
 
@@ -30,10 +30,10 @@ impl Claim {
 
     /// Tracks a call that missed, for the loader around it.
     #[inline]
-    pub(crate) fn note_miss(&self, parent: Option<&Arc<Self>>) {
+    pub(crate) fn track_miss(&self, parent: Option<&Arc<Self>>) {
         if let Some(stamp) = self.engine.begin_read() {
-            self.engine.note_key(stamp, self.key.as_str(), None);
-            self.engine.note_versions(self.read_stamp.stamp, self.key.as_str(), &self.tag_versions);
+            self.engine.track_key(stamp, self.key.as_str(), None);
+            self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tag_versions);
         }
         if let Some(parent) = parent {
             self.recursions_in(Some(parent.recursions_in(None)));

@@ -10,8 +10,8 @@ use super::Engine;
 use crate::nested::{Dependent, KeyVersionTable};
 use crate::sync::Arc;
 
-pub(crate) use reading::note_stale;
-pub(crate) use tracking::noted_in;
+pub(crate) use reading::track_stale;
+pub(crate) use tracking::tracked_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 
 impl Engine {
@@ -33,7 +33,7 @@ impl Engine {
 impl Dependent for Engine {
     fn check_again(&self) {
         self.validity.check_again();
-        self.sweep.note_dead();
+        self.sweep.record_dead();
     }
 }
 

@@ -13,13 +13,13 @@ use crate::tag::TagVersions;
 use crate::tier::{CopyUse, SeenMarkers};
 
 #[inline]
-pub(super) fn note(work: impl FnOnce(&mut Dependencies)) {
-    with_reads(|reads| reads.note(work));
+pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
+    with_reads(|reads| reads.track(work));
 }
 
 /// Tracks that the call returns a stale value.
-pub(crate) fn note_stale(entry: &Entry) {
-    note(|all| all.add_stale(entry.is_expired_by_hand()));
+pub(crate) fn track_stale(entry: &Entry) {
+    track(|all| all.add_stale(entry.is_expired_by_hand()));
 }
 
 impl Engine {
@@ -35,11 +35,11 @@ impl Engine {
     }
 
     /// Tracks a key and the entry that it had.
-    pub(crate) fn note_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
+    pub(crate) fn track_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
         let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
         let version_table = self.version_table();
         let version = || version_table.version(Kind::Key, &without_version(key));
-        note(|all| {
+        track(|all| {
             let here = all.of_cache(version_table);
             here.add_flush(stamp);
             let Some(entry) = entry else { return here.add(Kind::Key, &version(), stamp) };
@@ -50,9 +50,9 @@ impl Engine {
     }
 
     /// Tracks a key that a read without a loader has found absent.
-    pub(crate) fn note_absent(&self, stamp: u64, key: &str) {
-        with_reads(|reads| reads.note_absent(self.version_table(), &without_version(key), stamp));
-        self.note_unreported();
+    pub(crate) fn record_absent(&self, stamp: u64, key: &str) {
+        with_reads(|reads| reads.record_absent(self.version_table(), &without_version(key), stamp));
+        self.track_unreported();
         self.record_nested_read(key);
     }
 
@@ -65,9 +65,9 @@ impl Engine {
     }
 
     /// Tracks all keys of a function, for a call whose key is not known.
-    pub(crate) fn note_any_key(&self, stamp: u64, namespace: &str) {
+    pub(crate) fn track_any_key(&self, stamp: u64, namespace: &str) {
         let (version_table, name) = (self.version_table(), without_version(namespace));
-        note(|all| {
+        track(|all| {
             all.of_cache(version_table).add_flush(stamp);
             all.of_cache(version_table).add(
                 Kind::KeyPrefix,
@@ -79,26 +79,26 @@ impl Engine {
 
     /// Tracks the entry of an already tracked key.
     #[inline]
-    pub(crate) fn note_entry(&self, key: &str, entry: &Entry) {
-        note(|all| {
+    pub(crate) fn track_entry(&self, key: &str, entry: &Entry) {
+        track(|all| {
             self.add_entry(all, entry);
             all.is_incomplete |= self.is_unconfirmed(key, &entry.tag_versions);
         });
     }
 
     /// Tracks an entry that the loader stores itself, if it has found the key absent.
-    pub(in crate::engine) fn note_own_entry(&self, key: &str, entry: &Entry) {
+    pub(in crate::engine) fn track_own_entry(&self, key: &str, entry: &Entry) {
         if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get())
             && reads.fills_absent(version_table, &without_version(key))
         {
-            self.note_entry(key, entry);
+            self.track_entry(key, entry);
         }
     }
 
     /// The dependencies of an outcome that lacks the value from which its tags come: `inner`, and every tag.
     pub(crate) fn with_any_tag(&self, inner: Option<&Dependencies>, stamp: u64) -> Arc<Dependencies> {
         let (version_table, reads) = (self.version_table(), Reads::new(self.version_table()));
-        reads.note(|all| {
+        reads.track(|all| {
             if let Some(inner) = inner {
                 all.add_all(inner);
                 all.add_end(version_table, inner.end(true));
@@ -110,16 +110,16 @@ impl Engine {
     }
 
     /// Tracks the tags and the namespace of an already tracked key.
-    pub(crate) fn note_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
-        note(|all| {
+    pub(crate) fn track_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
+        track(|all| {
             all.of_cache(self.version_table()).add_versions(tag_versions, stamp);
             all.is_incomplete |= self.is_unconfirmed(key, tag_versions);
         });
     }
 
     /// Tracks a read that skipped the second tier, which therefore will not report its changes.
-    pub(crate) fn note_unreported(&self) {
-        note(|all| {
+    pub(crate) fn track_unreported(&self) {
+        track(|all| {
             if let Some(near) = self.near(self.now(), &CopyUse::Once, Some(SeenMarkers::default())) {
                 all.of_cache(self.version_table()).add_copy(&near);
             }

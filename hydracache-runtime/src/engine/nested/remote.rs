@@ -53,7 +53,7 @@ impl Engine {
 
     fn add_name(&self, reads: &Reads, Name { kind, text }: &Name, stamp: u64) {
         let version_table = self.version_table();
-        let add = |version| _ = reads.note(|all| all.of_cache(version_table).add(*kind, &version, stamp));
+        let add = |version| _ = reads.track(|all| all.of_cache(version_table).add(*kind, &version, stamp));
         match kind {
             Kind::Tag => add(self.validity.tag_version(text)),
             Kind::AnyTag => add(Arc::clone(&self.validity.any_tag)),
@@ -85,7 +85,7 @@ impl Claim {
             (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;
         match names {
             Some(names) => self.add_names(&names, tag_versions),
-            None => _ = self.reads().note(|all| all.is_incomplete = true),
+            None => _ = self.reads().track(|all| all.is_incomplete = true),
         }
         left.filter(|_| self.has_read())
     }

@@ -19,7 +19,7 @@ use crate::sync::Arc;
 /// # }
 /// ```
 pub fn untracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
-    noted_in(None, calls.into_future())
+    tracked_in(None, calls.into_future())
 }
 
 /// As [`untracked`], for blocking calls.
@@ -66,7 +66,7 @@ pub fn tracked_sync<R>(calls: impl FnOnce() -> R) -> impl FnOnce() -> R {
 }
 
 /// Awaits `calls`, and tracks what they read in `reads`, or nowhere.
-pub(crate) async fn noted_in<F: Future>(reads: Option<Arc<Reads>>, calls: F) -> F::Output {
+pub(crate) async fn tracked_in<F: Future>(reads: Option<Arc<Reads>>, calls: F) -> F::Output {
     let mut calls = pin!(calls);
     poll_fn(|context| Frame::current().tracking_in(reads.as_ref()).enter(|| calls.as_mut().poll(context)))
         .await

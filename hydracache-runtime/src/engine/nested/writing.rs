@@ -22,7 +22,7 @@ impl Engine {
             recursions.forget();
         }
         if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get()) {
-            reads.note_write();
+            reads.record_write();
             if let Written::Value(key) = written
                 && reads.fills_absent(version_table, &without_version(key))
             {

@@ -137,7 +137,7 @@ impl SecondTier {
                             Counts::increment(&self.counts.hits);
                             return Some(TierAnswer::Found(found));
                         }
-                        self.note_unreadable();
+                        self.record_unreadable();
                     }
                 }
                 // A load that began before the latest invalidation is of no use to this caller.
@@ -285,7 +285,7 @@ impl SecondTier {
         found
     }
 
-    pub(crate) fn note_unreadable(&self) {
+    pub(crate) fn record_unreadable(&self) {
         Counts::increment(&self.counts.unreadable);
     }
 }

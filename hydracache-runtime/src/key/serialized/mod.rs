@@ -67,7 +67,7 @@ fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'
              or make the key from its fields"
         );
     }
-    let is_tag = out.note_ignored_case();
+    let is_tag = out.mark_ignored_case();
     out.text("!");
     if !is_tag {
         out.text(&unique_text());

@@ -76,15 +76,15 @@ impl Answer {
         };
         let (auditor, engine, name) =
             (self.auditor(), &self.claim.engine, name_of(self.function, self.claim.key.as_str()));
-        auditor.note_checked(name);
+        auditor.record_checked(name);
         let parts = match comparison {
             Comparison::Same => return,
             Comparison::Differs(parts) if is_repeatable != Some(false) => parts,
-            _ => return self.note_not_repeatable(name),
+            _ => return self.record_not_repeatable(name),
         };
         // Only in a dry run does an inner call return something else than its cached value.
         let is_innermost = !auditor.is_dry_run() || self.audit_scope.differences() == self.differences;
-        self.audit_scope.note_difference();
+        self.audit_scope.record_difference();
         let suspect = Suspect {
             function: name.to_owned(),
             key: self.claim.key.clone(),
@@ -105,8 +105,8 @@ impl Answer {
         auditor.suspect(suspect, is_repeatable.is_some());
     }
 
-    fn note_not_repeatable(&self, name: &str) {
-        self.auditor().note_not_repeatable(name, 1);
+    fn record_not_repeatable(&self, name: &str) {
+        self.auditor().record_not_repeatable(name, 1);
         if self.auditor().settings.mode == Mode::Test {
             eprintln!(
                 "hydracache: `{name}` is not repeatable; say what to compare, as in `audit_by = |user| user.version`"
@@ -137,7 +137,7 @@ impl Answer {
         let (auditor, began) = (self.auditor(), Instant::now());
         while self.claim.engine.is_served(suspect) {
             if began.elapsed() >= auditor.grace {
-                auditor.note_outdated(suspect, 1);
+                auditor.record_outdated(suspect, 1);
                 let message = self.message(suspect);
                 auditor.settings.failure.get_or_init(|| message.clone());
                 panic!("{message}");

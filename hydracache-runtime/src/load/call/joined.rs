@@ -158,7 +158,7 @@ impl<T: MemoryValue, E> Call<T, E> {
                 })
             }
         };
-        self.own.engine.note_entry(self.own.key.as_str(), record);
+        self.own.engine.track_entry(self.own.key.as_str(), record);
         Some(answer)
     }
 

@@ -86,7 +86,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
         let own =
             Claim::new::<T>(missing, tag_versions, settings, policy, asks_owner, (parent.as_ref(), write));
-        own.note_miss(parent.as_ref());
+        own.track_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {
             soft_deadline: (policy.soft_timeout != 0).then(|| own.read_stamp.at.plus(policy.soft_timeout)),
@@ -233,7 +233,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         let answer = match self.read(&entry) {
             Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
             Err(ReadError::Failure(shared)) => (self.request.error_cloner.clone_out)(&shared).map(|error| {
-                self.own.engine.note_entry(self.own.key.as_str(), &entry);
+                self.own.engine.track_entry(self.own.key.as_str(), &entry);
                 Err(Failure::Loader(error))
             }),
             Err(error) => self.count_read_error(&error),
@@ -252,7 +252,7 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     /// The value of an entry. It must have been [read](Self::read) before.
     pub(in crate::load) fn loaded(&self, entry: &Arc<Entry>, source: Source) -> Loaded<T> {
-        self.own.engine.note_entry(self.own.key.as_str(), entry);
+        self.own.engine.track_entry(self.own.key.as_str(), entry);
         Loaded::new(Arc::clone(entry), source, self.own.engine.now().since(entry.created))
     }
 
@@ -266,7 +266,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         self.count(count);
         let (engine, key) = (&self.own.engine, self.own.key.as_ref());
         if let Some(entry) = entry {
-            entry.note_hits(1);
+            entry.record_hits(1);
             return engine.report_read(CacheEventKind::Hit, key, Some(entry));
         }
         // A dry run reports why the cache would have missed.
@@ -307,7 +307,7 @@ impl Unanswered {
 impl Drop for Unanswered {
     fn drop(&mut self) {
         if let Some((engine, end)) = &self.0 {
-            frame::with_reads(|reads| reads.note(|all| all.add_end(engine.version_table(), *end)));
+            frame::with_reads(|reads| reads.track(|all| all.add_end(engine.version_table(), *end)));
         }
     }
 }

@@ -48,7 +48,7 @@ impl OpenClaim {
 
     /// For a value that an invalidation has overtaken.
     #[cold]
-    pub(in crate::load) fn note_discard(&self, entry: &Arc<Entry>) {
+    pub(in crate::load) fn record_discard(&self, entry: &Arc<Entry>) {
         if !self.engine.validity.is_off() {
             self.count(Count::StaleDiscard);
             // Otherwise the next load of the key is stored.
@@ -93,7 +93,7 @@ impl OpenClaim {
             return;
         }
         if let Some(entry) = self.engine.peek_valid(self.key.as_ref()) {
-            entry.note_failure(self.engine.now(), self.policy.retry_after);
+            entry.record_failure(self.engine.now(), self.policy.retry_after);
         }
     }
 }

@@ -55,7 +55,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         if let Some(entry) = self.wait_for_lease(tier).await {
             // The waiters look again, and find the entry too.
             self.claim.abandon(FlightResult::Abandoned);
-            engine.note_entry(self.claim.key.as_str(), &entry);
+            engine.track_entry(self.claim.key.as_str(), &entry);
             let age = engine.now().since(entry.created);
             return Some(Loaded::new(entry, Source::Joined, age));
         }

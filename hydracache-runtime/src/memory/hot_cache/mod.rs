@@ -59,8 +59,8 @@ pub(crate) struct FoundInHotCache<'f> {
 impl FoundInHotCache<'_> {
     /// Call it if the call returns the value.
     #[inline]
-    pub(crate) fn note_hit(&self) {
-        self.slot.note_hit();
+    pub(crate) fn record_hit(&self) {
+        self.slot.record_hit();
     }
 }
 

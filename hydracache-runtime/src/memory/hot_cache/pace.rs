@@ -55,7 +55,7 @@ pub(super) fn make_offer_due() {
 }
 
 /// Records whether an offer got a slot.
-pub(super) fn note_offer(accepted: bool) {
+pub(super) fn record_offer(accepted: bool) {
     PACE.with(|pace| {
         let now = pace.get();
         let balance = if accepted { now.balance.saturating_sub(GAIN) } else { now.balance + 1 };
@@ -74,9 +74,9 @@ mod tests {
     #[test]
     fn a_thread_offers_fewer_keys_while_its_offers_fail() {
         assert_eq!(due(0..640).len(), 640);
-        (0..STEP).for_each(|_| note_offer(false));
+        (0..STEP).for_each(|_| record_offer(false));
         assert_eq!(due(0..640).len(), 320);
-        (0..1_000).for_each(|_| note_offer(false));
+        (0..1_000).for_each(|_| record_offer(false));
         let some = due(0..640);
         assert_eq!(some.len(), 10);
         assert_eq!(due(0..640), some, "a key must be offered twice");
@@ -84,7 +84,7 @@ mod tests {
         assert_ne!(due(0..640), some, "others have their turn");
         make_offer_due();
         assert_eq!(due(1..3).len(), 1);
-        (0..MAX_BALANCE / GAIN).for_each(|_| note_offer(true));
+        (0..MAX_BALANCE / GAIN).for_each(|_| record_offer(true));
         assert_eq!(due(0..640).len(), 640);
     }
 }

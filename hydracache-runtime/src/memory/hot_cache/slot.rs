@@ -76,7 +76,7 @@ impl Slot {
 
     /// Counts a hit. Call it only if there are [hits left](Self::has_hits_left).
     #[inline]
-    pub(super) fn note_hit(&self) {
+    pub(super) fn record_hit(&self) {
         self.left.set(self.left.get().wrapping_sub(1) | RECENT);
     }
 
@@ -97,7 +97,7 @@ impl Slot {
     pub(super) fn restart(&self) {
         if let Some(entry) = &self.entry {
             let of_this_round = HITS - (self.left.get() & !RECENT);
-            entry.note_hits(u32::from(HITS) * u32::from(self.rounds()) + u32::from(of_this_round));
+            entry.record_hits(u32::from(HITS) * u32::from(self.rounds()) + u32::from(of_this_round));
         }
         self.index.set(self.index.get() % (1 << INDEX_BITS));
         self.left.set(HITS | RECENT);
@@ -142,7 +142,7 @@ impl Slot {
     }
 
     /// Records that another key wants the slot.
-    pub(super) fn note_contender(&mut self, contender: u8) {
+    pub(super) fn record_contender(&mut self, contender: u8) {
         self.contender = contender;
         self.left.set(self.left.get() & !RECENT);
     }

@@ -7,7 +7,7 @@ use std::mem::ManuallyDrop;
 
 use arrayvec::ArrayVec;
 
-use super::pace::note_offer;
+use super::pace::record_offer;
 use super::room::{MAX_SLOTS, Place, Room};
 use super::slot::{HITS, Slot};
 use super::{KeySpace, VersionSnapshot};
@@ -142,7 +142,7 @@ pub(super) fn offer(
     let before = change(|hot_cache| {
         let smaller = (hot_cache.slots.len() < room.slots()).then(|| hot_cache.grow(room.slots()));
         let placed = hot_cache.place(room, space, key, snapshot, entry);
-        note_offer(placed.is_ok());
+        record_offer(placed.is_ok());
         (smaller, placed)
     });
     drop(before);
@@ -278,7 +278,7 @@ impl HotCache {
         let Some(at) = at.filter(|_| self.has_place(room)) else {
             for at in [first, second] {
                 if let Some(slot) = self.slots.get_mut(at) {
-                    slot.note_contender(contender);
+                    slot.record_contender(contender);
                 }
             }
             return Err(Refused);

@@ -29,11 +29,11 @@ impl Mirror {
         for event in crate::support::read_all(&mut self.events) {
             assert!(event.sequence() > self.last, "{event:?} was received after {}", self.last);
             self.last = event.sequence();
-            self.note(&event);
+            self.record(&event);
         }
     }
 
-    fn note(&mut self, event: &CacheEvent) {
+    fn record(&mut self, event: &CacheEvent) {
         if let Some(key) = event.key() {
             self.unsure.remove(key);
             match event.kind() {

@@ -90,7 +90,7 @@ impl Model {
         self.kept.insert(key, Kept { value, life, stored_at: self.now, in_view, hidden: false });
     }
 
-    fn note_write(&mut self, key: &str) {
+    fn record_write(&mut self, key: &str) {
         if let Some(token) = &mut self.token {
             token.anything_written = true;
             token.key_written |= token.key == key;
@@ -112,7 +112,7 @@ impl Model {
 
     pub(crate) fn put(&mut self, key: &'static str, value: u32, life: Life, in_view: bool) {
         self.store(key, value, life, in_view);
-        self.note_write(key);
+        self.record_write(key);
     }
 
     pub(crate) fn load(&mut self, key: &'static str, value: u32, life: Life, in_view: bool) -> u32 {
@@ -133,7 +133,7 @@ impl Model {
     pub(crate) fn end(&mut self, key: &'static str) -> bool {
         let found = self.get(key).is_some();
         self.kept.remove(key);
-        self.note_write(key);
+        self.record_write(key);
         found
     }
 

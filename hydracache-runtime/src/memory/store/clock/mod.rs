@@ -71,7 +71,7 @@ impl Store for ClockStore {
     fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let shard = self.shard(key.hash()).read();
         let slot = shard.find(key)?;
-        slot.note_use();
+        slot.record_use();
         slot.entry().cloned()
     }
 

@@ -51,7 +51,7 @@ impl Slot {
 
     /// Not an atomic addition: a lost use does no harm, and a popular entry is not written at all.
     #[inline]
-    pub(super) fn note_use(&self) {
+    pub(super) fn record_use(&self) {
         let uses = self.uses.load(Ordering::Relaxed);
         if uses < MAX_USES {
             self.uses.store(uses + 1, Ordering::Relaxed);
