@@ -32,9 +32,9 @@ const GOALS: &[Goal] = &[
 /// Builds both crates in turns and prints the medians and their ratio.
 pub(crate) fn run() -> anyhow::Result<()> {
     let own = PathBuf::from(workspace::metadata()?.target_directory).join("build-time");
-    let crates = [("annotated", annotated()), ("by_hand", by_hand())];
+    let crates = [("annotated", annotated()), ("by_hand", manual())];
     write_crates(&own, &crates)?;
-    let [annotated, by_hand] = crates.map(|(name, _)| name);
+    let [annotated, manual] = crates.map(|(name, _)| name);
     println!(
         "A library of {FUNCTIONS} functions with compiled dependencies; medians of {ROUNDS} builds. CPU time is the sum over \
          all cores. On a busy machine it is more reliable than the elapsed time.\n"
@@ -47,7 +47,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let mut times = [Vec::new(), Vec::new()];
         // The first round also compiles the dependencies and does not count.
         for round in 0..=ROUNDS {
-            for (name, times) in [annotated, by_hand].into_iter().zip(&mut times) {
+            for (name, times) in [annotated, manual].into_iter().zip(&mut times) {
                 let time = build(&own, name, goal)?;
                 if round > 0 {
                     times.push(time);
@@ -103,18 +103,18 @@ fn read_ticks(stat: &str) -> Option<Duration> {
 }
 
 /// The lines of the table for one command.
-fn lines(goal: &Goal, [annotated, by_hand]: &[Vec<BuildTime>; 2]) -> Vec<String> {
+fn lines(goal: &Goal, [annotated, manual]: &[Vec<BuildTime>; 2]) -> Vec<String> {
     let elapsed = |times: &[BuildTime]| median(times.iter().map(|time| time.elapsed).collect());
     let cpu = |times: &[BuildTime]| median(times.iter().filter_map(|time| time.cpu).collect());
     let lines =
-        [("elapsed", elapsed(annotated).zip(elapsed(by_hand))), ("CPU", cpu(annotated).zip(cpu(by_hand)))];
+        [("elapsed", elapsed(annotated).zip(elapsed(manual))), ("CPU", cpu(annotated).zip(cpu(manual)))];
     let Goal { name, aim, .. } = goal;
     let line = |(time, medians): (_, Option<(f64, f64)>)| {
-        let (annotated, by_hand) = medians?;
-        let ratio = annotated / by_hand;
+        let (annotated, manual) = medians?;
+        let ratio = annotated / manual;
         let outcome = if ratio <= *aim { "met" } else { "**missed**" };
         Some(format!(
-            "| {name} | {time} | {annotated:.2} s | {by_hand:.2} s | {ratio:.2} | at most {aim:.1}: {outcome} |"
+            "| {name} | {time} | {annotated:.2} s | {manual:.2} s | {ratio:.2} | at most {aim:.1}: {outcome} |"
         ))
     };
     lines.into_iter().filter_map(line).collect()
@@ -203,7 +203,7 @@ pub async fn get_user{at}(db: &Db, id: u64) -> Result<User, DbError> {{
 }
 
 /// The same functions, each with a hand-written call of the cache.
-fn by_hand() -> String {
+fn manual() -> String {
     let function = |at: usize| {
         format!(
             r#"
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn both_crates_have_the_same_functions() {
-        for library in [annotated(), by_hand()] {
+        for library in [annotated(), manual()] {
             assert_eq!(library.matches("pub async fn get_user").count(), FUNCTIONS);
             assert!(library.contains("pub async fn get_user199("), "{library}");
         }

@@ -75,7 +75,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
         let loads = loads(&call_cache, runs);
         let (fewest, most) = (loads.iter().min().unwrap_or(&0), loads.iter().max().unwrap_or(&0));
         section.line(vec![name.to_owned(), fewest.to_string(), most.to_string()]);
-        if name == OURS || name == OURS_BY_HAND {
+        if name == OURS || name == OURS_MANUAL {
             own.push((name, (*fewest, *most)));
         }
     }
@@ -95,7 +95,7 @@ fn loads(call_cache: &CacheCall, runs: u64) -> Vec<u64> {
 }
 
 const OURS: &str = "`#[cached]` async";
-const OURS_BY_HAND: &str = "HydraCache `get_or_load`";
+const OURS_MANUAL: &str = "HydraCache `get_or_load`";
 const UNSYNCHRONISED: &str = "`cached`: `concurrent_cached`";
 
 #[cached(crate = ::hydracache, name = "stampede.get", key = "user:{id}")]
@@ -132,7 +132,7 @@ fn boxed<F: Future<Output = Record> + Send + 'static>(
 fn contestants() -> Vec<(&'static str, CacheCall)> {
     const NEVER: &str = "the loader does not fail";
     ours::install();
-    let by_hand = HydraCache::local().build();
+    let manual = HydraCache::local().build();
     let quick: Arc<quick_cache::sync::Cache<String, Record>> =
         Arc::new(quick_cache::sync::Cache::new(10_000));
     let moka: moka::future::Cache<String, Record> = moka::future::Cache::new(10_000);
@@ -141,9 +141,9 @@ fn contestants() -> Vec<(&'static str, CacheCall)> {
     vec![
         (OURS, boxed(async |stampede, id| user(stampede, id).await.expect(NEVER))),
         (
-            OURS_BY_HAND,
+            OURS_MANUAL,
             boxed(move |stampede, id| {
-                let cache = by_hand.clone();
+                let cache = manual.clone();
                 async move {
                     let load = move || async move { Ok::<_, Failure>(stampede.load(id).await) };
                     cache.get_or_load(key(id), CacheOptions::new(), load).await.expect(NEVER)

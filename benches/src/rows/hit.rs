@@ -29,9 +29,9 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let public = named(&figures, contestants::PUBLIC_ATTRIBUTE).ratio(own);
     section.at_least("8 × faster than the attribute of the public hydracache", 8.0, public, "×");
     let quick = named(&figures, contestants::QUICK_CACHE_HIT);
-    for (by_hand, factor) in [(ours::GET, 1.0), (ours::GET_OR_LOAD_WITH, 2.0)] {
-        let ratio = named(&figures, by_hand).ratio(quick);
-        section.at_most(format!("{by_hand}: {factor} × {}", quick.name), factor, ratio, "×");
+    for (manual, factor) in [(ours::GET, 1.0), (ours::GET_OR_LOAD_WITH, 2.0)] {
+        let ratio = named(&figures, manual).ratio(quick);
+        section.at_most(format!("{manual}: {factor} × {}", quick.name), factor, ratio, "×");
     }
     judge_allocations(&mut section);
     section

@@ -26,7 +26,7 @@ type Replay = fn(&Trace, usize) -> u64;
 /// The caches, and how often each replays a trace. The first is HydraCache with its defaults.
 const OURS: [(&str, Replay, usize); 4] = [
     ("**`#[cached]`**", |trace, capacity| annotated(trace, capacity, Eviction::Clock), 1),
-    ("HydraCache `get` and `put`", by_hand, 1),
+    ("HydraCache `get` and `put`", manual, 1),
     ("`#[cached]`, `Eviction::S3Fifo`", |trace, capacity| annotated(trace, capacity, Eviction::S3Fifo), 1),
     (
         "`#[cached]`, `Eviction::TinyLfu`",
@@ -101,7 +101,7 @@ fn annotated(trace: &Trace, capacity: usize, eviction: Eviction) -> u64 {
     cache.stats().hits
 }
 
-fn by_hand(trace: &Trace, capacity: usize) -> u64 {
+fn manual(trace: &Trace, capacity: usize) -> u64 {
     let cache = HydraCache::local().max_capacity(capacity as u64).build();
     block_on(async {
         for &page in &trace.requests {

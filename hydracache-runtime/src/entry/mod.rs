@@ -54,7 +54,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     /// See [`retention`].
     retention: AtomicU8,
     is_in_hot_cache_by_text: std::sync::atomic::AtomicBool,
-    is_expired_by_hand: std::sync::atomic::AtomicBool,
+    is_manually_expired: std::sync::atomic::AtomicBool,
     pub(crate) tag_versions: TagVersions,
     /// This and the next are boxed, because most entries do not need them.
     links: OnceBox<Links>,
@@ -151,7 +151,7 @@ impl Unfinished {
             stored_by: AtomicU8::new(StoredBy::Put as u8),
             retention: AtomicU8::new(retention::NOT_MEASURED),
             is_in_hot_cache_by_text: false.into(),
-            is_expired_by_hand: false.into(),
+            is_manually_expired: false.into(),
             tag_versions: TagVersions::default(),
             links: OnceBox::new(),
             rare: OnceBox::new(),
@@ -398,12 +398,12 @@ impl Entry {
 
     /// Expires the entry for all readers. The windows for stale values start now.
     pub(crate) fn end_freshness(&self, now: Tick) {
-        self.is_expired_by_hand.store(true, Ordering::Relaxed);
+        self.is_manually_expired.store(true, Ordering::Relaxed);
         self.fresh_until.fetch_min(now.raw(), Ordering::AcqRel);
     }
 
-    pub(crate) fn is_expired_by_hand(&self) -> bool {
-        self.is_expired_by_hand.load(Ordering::Relaxed)
+    pub(crate) fn is_manually_expired(&self) -> bool {
+        self.is_manually_expired.load(Ordering::Relaxed)
     }
 
     /// Records that subscribers were notified of the expiry. Returns `false` if they already were.

@@ -5,18 +5,18 @@ use super::submitted;
 use super::suggestion::did_you_mean;
 use super::tag_template::TagTemplate;
 
-/// The problems with tags that `#[invalidates]` names and nothing carries. `by_hand` are tags of code without
+/// The problems with tags that `#[invalidates]` names and nothing carries. `manual` are tags of code without
 /// attributes.
 ///
 /// Only tags that are similar to a known one are reported if others may exist: if an expression creates tags,
 /// or if the tags of other processes are invalidated over a bus (`has_bus`).
-pub(super) fn problems(by_hand: &[String], has_bus: bool) -> Vec<String> {
+pub(super) fn problems(manual: &[String], has_bus: bool) -> Vec<String> {
     let functions = submitted::functions();
     let of_functions =
         functions.iter().flat_map(|site| site.tag_templates().iter().chain(site.module_tags()));
     let of_entities = submitted::entities().into_iter().flat_map(tags_of_entity);
     let written: Vec<String> =
-        of_functions.map(|tag| (*tag).to_owned()).chain(of_entities).chain(by_hand.iter().cloned()).collect();
+        of_functions.map(|tag| (*tag).to_owned()).chain(of_entities).chain(manual.iter().cloned()).collect();
     let carried = written.iter().flat_map(|written| TagTemplate::all_of(written));
     let (unknown, carried): (Vec<_>, Vec<_>) = carried.partition(TagTemplate::is_unknown);
     let may_exist = has_bus || !unknown.is_empty();

@@ -93,10 +93,10 @@ impl Dependencies {
     }
 
     /// Tracks that a stale value was read. Its successor will not invalidate the entry.
-    pub(crate) fn add_stale(&mut self, is_expired_by_hand: bool) {
+    pub(crate) fn add_stale(&mut self, is_manually_expired: bool) {
         let end = self.home().version_table.now().plus(AFTER_STALE);
         self.least_end = Some(end);
-        if is_expired_by_hand {
+        if is_manually_expired {
             self.stale_end = self.stale_end.min(end);
         }
     }

@@ -107,7 +107,7 @@ async fn in_write<R>(body: impl Future<Output = R>) -> R {
 }
 
 #[hydracache::test]
-async fn a_load_by_hand_reads_back_and_stores_nothing() {
+async fn a_manual_load_reads_back_and_stores_nothing() {
     let cache = Runtime::current().default_cache().clone();
     let options = || CacheOptions::new().tag("back:1");
     let read = |now: u8| cache.get_or_load_with("key", options, move || async move { Ok::<_, &str>(now) });

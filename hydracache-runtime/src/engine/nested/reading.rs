@@ -19,7 +19,7 @@ pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
 
 /// Tracks that the call returns a stale value.
 pub(crate) fn track_stale(entry: &Entry) {
-    track(|all| all.add_stale(entry.is_expired_by_hand()));
+    track(|all| all.add_stale(entry.is_manually_expired()));
 }
 
 impl Engine {

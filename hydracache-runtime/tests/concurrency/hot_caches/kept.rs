@@ -15,6 +15,6 @@ fn a_thread_that_has_ended_keeps_nothing() {
 }
 
 #[test]
-fn a_value_that_must_be_dropped_and_has_no_byte_form_is_not_kept() {
+fn a_value_that_must_be_dropped_and_cannot_be_encoded_is_not_kept() {
     assert_eq!(kept_in_memory_only(), 0);
 }

@@ -38,9 +38,9 @@ async fn independent_entries_and_untracked_calls_lag() {
     for version in 0..2 {
         let same = world.clone();
         let load = || async move { member(&same, 1) };
-        let by_hand =
+        let manual =
             cache().get_or_insert_with("report", CacheOptions::new().independent(), load).await.unwrap();
-        assert_eq!([report(&world), lagging::usual(&world), by_hand], [0; 3]);
+        assert_eq!([report(&world), lagging::usual(&world), manual], [0; 3]);
         assert_eq!((partly(&world).await, lagging::exempt(&world)), ([0; 3], version));
         world.write();
         member::invalidate(1).fire();

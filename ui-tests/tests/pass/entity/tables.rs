@@ -36,9 +36,9 @@ struct Tenant(#[hydracache(column = "key", id, tenant)] u8);
 #[hydracache(entity = "bare")]
 struct Bare(#[hydracache(id)] u8);
 
-struct ByHand;
+struct Manual;
 
-impl CacheEntity for ByHand {
+impl CacheEntity for Manual {
     type Id = u8;
     const ENTITY: &'static str = "by hand";
 }
@@ -57,7 +57,7 @@ fn runs() {
         assert_eq!(columns::<Pair>(), [Some("pairs"), Some("left"), Some("right")]);
         assert_eq!(columns::<Tenant>(), [None, Some("key"), Some("key")]);
         assert_eq!(columns::<Bare>(), [None; 3]);
-        assert_eq!(columns::<ByHand>(), [None; 3]);
+        assert_eq!(columns::<Manual>(), [None; 3]);
         let registry = Registry::of_this_program();
         for entity in registry.entities().filter(|entity| entity.to_string().contains(file!())) {
             let known: Columns = match entity.entity() {
@@ -75,7 +75,7 @@ fn runs() {
             Pair(1, 2).cache_id(),
             Tenant(1).0,
             Bare(1).0,
-            ByHand,
+            Manual,
         );
     });
 }

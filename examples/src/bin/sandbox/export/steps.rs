@@ -83,7 +83,7 @@ fn read(step: &Step, setup: &Setup) -> Lines {
     let refresh = calls(&step.options(setup).refresh_calls());
     let trace = "let (answer, from) = traced(&cache, read, drop).await;";
     let read = match step.via() {
-        Via::Hand => by_hand(key),
+        Via::Hand => manual(key),
         _ if refresh.is_empty() => {
             format!("let read = cache.get_or_load_optional({key:?}, options, load);\n{trace}")
         }
@@ -98,7 +98,7 @@ fn read(step: &Step, setup: &Setup) -> Lines {
     [lines_of([&options, &load, &read]), expectations(step)].concat()
 }
 
-fn by_hand(key: &str) -> String {
+fn manual(key: &str) -> String {
     format!(
         r#"let (answer, from) = match cache.get::<Row>({key:?}).await.unwrap() {{
     Some(row) => (Ok(row), "cache"),

@@ -87,7 +87,7 @@ impl Read<'_> {
                 let (typed, refresh) = (cache.typed::<Row>(NAMESPACE), refresh.unwrap_or_default());
                 self.trace(typed.get_or_load_with_refresh(key, entry, refresh, load)).await
             }
-            (Via::Hand, _) => return self.by_hand(entry).await,
+            (Via::Hand, _) => return self.manual(entry).await,
             (Via::Function, _) => {
                 return Ok(found(self.trace(functions.scope(read_row::fetch(loader, key))).await.0?));
             }
@@ -100,7 +100,7 @@ impl Read<'_> {
     }
 
     /// What people write when they have only a map: look, load, store.
-    async fn by_hand(&self, options: CacheOptions) -> Result<Found> {
+    async fn manual(&self, options: CacheOptions) -> Result<Found> {
         if let Some(cached) = self.node.cache.fetch(self.key).await? {
             return Ok(found(cached));
         }

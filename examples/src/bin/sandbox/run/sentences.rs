@@ -40,19 +40,19 @@ pub(super) fn answer(
     other: Option<&str>,
     outdated: bool,
 ) -> String {
-    let is_by_hand = step.via() == Via::Hand;
+    let is_manual = step.via() == Via::Hand;
     let how = match source {
         "cache" => "from the cache (a hit), without asking the source",
         "stale" => "from an expired entry, which the options allow until a new value is there",
         "joined" => "by sharing the load of another caller",
         "tier" => "from Redis, where an earlier load has left it",
         "owner" => "from the node that owns the key",
-        _ if is_by_hand => "from the load, and hand-written code stores it in the cache",
+        _ if is_manual => "from the load, and hand-written code stores it in the cache",
         _ => "from the load",
     };
     let remark = match other {
         Some(other) if outdated => format!(", but the right answer is “{other}”"),
-        Some(other) if is_by_hand => format!(", unaware that the source says “{other}” by now"),
+        Some(other) if is_manual => format!(", unaware that the source says “{other}” by now"),
         Some(_) => ", which is fair: that was the value when the question was asked".to_owned(),
         None => String::new(),
     };
