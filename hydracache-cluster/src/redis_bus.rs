@@ -192,8 +192,8 @@ impl Shared {
 
     /// Appends a message. Returns its place in the stream.
     async fn add(&self, connection: &mut Option<Link>, frame: &[u8]) -> Result<Place, String> {
-        // It may have closed since the last message. Then a new one is used. Subscribers ignore a message that
-        // arrives twice.
+        // It may have closed since the last message. Then a new one is used. Subscribers ignore a message
+        // that arrives twice.
         if let Some(present) = connection
             && let Ok(place) = self.add_over(present, frame).await
         {

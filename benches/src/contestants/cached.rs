@@ -1,7 +1,7 @@
 //! `cached`: its attributes in every form that stores values in memory.
 //!
-//! The fastest form uses the argument itself as the key. The others use the same string key as all contestants,
-//! for a fair comparison.
+//! The fastest form uses the argument itself as the key. The others use the same string key as all
+//! contestants, for a fair comparison.
 
 use cached::macros::{cached, concurrent_cached};
 

@@ -113,8 +113,8 @@ impl HttpClient {
         self.send(to, path, HeaderMap::new(), body, limit).await
     }
 
-    /// Whether a node of this cluster answers at an address. Closes the connection, so that the next request to
-    /// a service may reach another node.
+    /// Whether a node of this cluster answers at an address. Closes the connection, so that the next request
+    /// to a service may reach another node.
     pub(super) async fn knock(&self, to: SocketAddr) -> bool {
         let headers = HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static("close"))]);
         // Each release refuses an empty body like this, after it has checked the token and the name of the

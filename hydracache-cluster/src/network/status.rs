@@ -11,8 +11,8 @@ use crate::raft::MemberId;
 pub struct NodeStatus {
     /// The id of this node in the raft group. It belongs to the log on its disk. A client has 0.
     pub member: MemberId,
-    /// The leader of the raft group, if this node has heard from it in the last three seconds. Without one, no
-    /// invalidation becomes final.
+    /// The leader of the raft group, if this node has heard from it in the last three seconds. Without one,
+    /// no invalidation becomes final.
     pub leader: Option<MemberId>,
     /// The node id of the leader, if this node has found it.
     pub leader_node: Option<String>,

@@ -180,8 +180,8 @@ impl Keeper {
             within(PROBE_TIMEOUT, session.link.identify()).await?;
             let ttl = *session.marker_ttl.borrow();
             if extended_at.elapsed() >= EXTEND_TTL_EVERY.min(ttl / 16) {
-                // When a marker expires, all its values are lost at once. A refusal, as by a full server, costs only
-                // that.
+                // When a marker expires, all its values are lost at once. A refusal, as by a full server,
+                // costs only that.
                 let popular = session.tracking.reports().rank();
                 within(
                     PROBE_TIMEOUT,

@@ -58,8 +58,8 @@ async fn process() {
         }
     });
     join_all(callers).await;
-    // Values are stored in the background, so the process that has loaded must not exit before the others have
-    // theirs.
+    // Values are stored in the background, so the process that has loaded must not exit before the others
+    // have theirs.
     meet(&mut connection, &format!("{prefix}:done")).await;
 }
 

@@ -13,7 +13,8 @@ use crate::support::function::Function;
 use crate::support::source::Source;
 use crate::watched::Watched;
 
-/// Runs a test with two processes. The clock of the first stands still, so only a report invalidates its copies.
+/// Runs a test with two processes. The clock of the first stands still, so only a report invalidates its
+/// copies.
 fn with_two_processes(speed: u32, test: impl AsyncFn(&Server, &Watched, &Process, &Process)) {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };

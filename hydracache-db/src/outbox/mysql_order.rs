@@ -53,8 +53,8 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
 /// Moves those of the rows that no other reader has moved.
 ///
 /// The lock on the head makes other readers wait until the numbers are committed. So the whole transaction is
-/// one message: the server completes it even if this process is frozen or cut off. It deletes row by row, because
-/// for a list of ids the server would scan a small table, and wait for each row that a writer has not
+/// one message: the server completes it even if this process is frozen or cut off. It deletes row by row,
+/// because for a list of ids the server would scan a small table, and wait for each row that a writer has not
 /// committed.
 async fn move_rows(connection: &mut MySqlConnection, isolation: &str, ids: &[i64]) -> Result<()> {
     let rows = format!("hydracache_outbox force index (primary) where id in ({})", list(ids.iter().copied()));

@@ -123,7 +123,8 @@ impl Targets {
     }
 }
 
-/// The row that a trigger reports. PostgreSQL folds case by its own locale, so case variants are derived here.
+/// The row that a trigger reports. PostgreSQL folds case by its own locale, so case variants are derived
+/// here.
 ///
 /// SeaORM names an entity after its table, which usually has the name of the collection: `users:42` and
 /// `user:42` are the same row.

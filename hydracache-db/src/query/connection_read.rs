@@ -33,7 +33,8 @@ impl TransactionState<'_> {
 }
 
 impl<V: CacheValue> CacheRead<V> {
-    /// Returns the cached value, or runs `load` on the caller's connection. The load is cancelled with the caller.
+    /// Returns the cached value, or runs `load` on the caller's connection. The load is cancelled with the
+    /// caller.
     ///
     /// Inside a transaction the read bypasses the cache, because it may see rows that are never committed.
     /// With `cached_in_transaction` it returns cached values, but stores a loaded one only if the transaction

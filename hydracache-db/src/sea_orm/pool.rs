@@ -9,7 +9,8 @@ use hydracache_runtime::db_support::queue;
 
 use crate::pool_address::address_of;
 
-/// Awaits a query in a loader. If all callers of the load give up while the pool is exhausted, it is cancelled.
+/// Awaits a query in a loader. If all callers of the load give up while the pool is exhausted, it is
+/// cancelled.
 ///
 /// It is for closures of [`sea_one`](crate::DbQuery::sea_one); a [`CachedSelect`](super::CachedSelect) does
 /// it itself. See [`queue_for_connection`](crate::queue_for_connection) for the reasons. SeaORM does not say

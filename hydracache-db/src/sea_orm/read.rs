@@ -30,8 +30,8 @@ where
     /// # Cancel safety
     ///
     /// On a `DatabaseConnection`, the load continues when the caller is dropped, unless all connections of
-    /// the pool are in use and no other caller waits for it. In a transaction, it is cancelled, and its result is not
-    /// cached.
+    /// the pool are in use and no other caller waits for it. In a transaction, it is cancelled, and its
+    /// result is not cached.
     #[track_caller]
     pub fn one<'c, D: SeaOrmSource<'c>>(
         self,

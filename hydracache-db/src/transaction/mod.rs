@@ -119,8 +119,9 @@ impl<X: DriverTransaction> DbTransaction<X> {
 
     /// Returns the driver's own transaction and the list of invalidations.
     ///
-    /// The caller then finishes both: call [`CommitList::commit`] after the commit, or [`CommitList::roll_back`].
-    /// The outbox is not written, and rows that were read in the transaction are not cached.
+    /// The caller then finishes both: call [`CommitList::commit`] after the commit, or
+    /// [`CommitList::roll_back`]. The outbox is not written, and rows that were read in the transaction are
+    /// not cached.
     pub fn into_inner(self) -> (X, CommitList) {
         (self.transaction, self.invalidations.list)
     }

@@ -64,8 +64,8 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find_in_hot_cache::<false>(thread, write_key)
     }
 
-    /// Like [`look_in_hot_cache`](Self::look_in_hot_cache), for functions with refresh windows: their load policy
-    /// decides whether a value is a hit.
+    /// Like [`look_in_hot_cache`](Self::look_in_hot_cache), for functions with refresh windows: their load
+    /// policy decides whether a value is a hit.
     #[inline(always)]
     pub fn look_in_hot_cache_and_windows<'t>(
         &self,

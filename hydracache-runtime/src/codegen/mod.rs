@@ -25,8 +25,8 @@
 //! }
 //! ```
 //!
-//! Read `hot_cache.rs` and `lookup.rs` for a hit, `load.rs` for a miss, `request.rs` for `fetch` and `refresh`,
-//! `entry_ref.rs` for the rest of the handle.
+//! Read `hot_cache.rs` and `lookup.rs` for a hit, `load.rs` for a miss, `request.rs` for `fetch` and
+//! `refresh`, `entry_ref.rs` for the rest of the handle.
 
 mod all_entries;
 mod at_commit;

@@ -91,8 +91,8 @@ impl<'a> Completion<'a> {
         }
     }
 
-    /// Wakes the waiters, and counts the evictions. The displaced values are dropped with `self`, so no waiter waits for their
-    /// destructors.
+    /// Wakes the waiters, and counts the evictions. The displaced values are dropped with `self`, so no
+    /// waiter waits for their destructors.
     #[inline]
     pub(crate) fn notify(&mut self) {
         self.wake_waiters();

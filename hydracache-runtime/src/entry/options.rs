@@ -395,8 +395,8 @@ impl RefreshOptions {
         self
     }
 
-    /// Waits at most this long in all for the loads of other callers, and then runs the loader itself. Default: the load
-    /// timeout, or 30 seconds if there is none.
+    /// Waits at most this long in all for the loads of other callers, and then runs the loader itself.
+    /// Default: the load timeout, or 30 seconds if there is none.
     ///
     /// If the other load has a timeout that expires first, the call waits 0.1 seconds longer, to receive its
     /// result.

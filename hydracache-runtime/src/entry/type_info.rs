@@ -25,8 +25,8 @@ impl TypeInfo {
         self.serialize.is_some()
     }
 
-    /// The value as something that can be serialized. An error if the type cannot be encoded; `done` says what
-    /// was tried.
+    /// The value as something that can be serialized. An error if the type cannot be encoded; `done` says
+    /// what was tried.
     pub(super) fn serializable<'a>(
         &self,
         value: &'a (dyn Any + Send + Sync),

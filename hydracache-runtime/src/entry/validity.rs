@@ -63,7 +63,8 @@ impl Validity {
     /// Whether nothing the entry depends on was invalidated since its source was read.
     ///
     /// The result is remembered in the entry, together with the number of invalidations so far. While that
-    /// number stays the same, the tag versions are not reread. This is safe because an invalidation bumps its version first and the number second, and this function reads them in the opposite order.
+    /// number stays the same, the tag versions are not reread. This is safe because an invalidation bumps its
+    /// version first and the number second, and this function reads them in the opposite order.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
@@ -182,7 +183,8 @@ impl Validity {
         self.invalidations.0.fetch_add(1, Ordering::Release);
     }
 
-    /// The number of an invalidation whose tag version is bumped. No load with this stamp finds an entry that it invalidated.
+    /// The number of an invalidation whose tag version is bumped. No load with this stamp finds an entry that
+    /// it invalidated.
     fn number(&self) -> u64 {
         self.check_again();
         self.next_seq()

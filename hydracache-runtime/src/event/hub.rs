@@ -62,7 +62,8 @@ impl EventHub {
         self.shared.watch.get()
     }
 
-    /// Asks for records of the accesses to all keys whose hash has an upper half below `threshold`. 0 turns this off.
+    /// Asks for records of the accesses to all keys whose hash has an upper half below `threshold`. 0 turns
+    /// this off.
     pub(crate) fn sample_below(&self, threshold: u32) {
         let mut state = self.shared.state.lock();
         state.threshold = threshold;

@@ -47,14 +47,15 @@ pub struct CacheStats {
     pub expired_loads: u64,
     /// Callers that waited for a load and rejected its value, because it may be older than their call.
     pub rejoins: u64,
-    /// Callers that loaded themselves after two loads without a result for them, such as an error that is not `Clone`.
+    /// Callers that loaded themselves after two loads without a result for them, such as an error that is not
+    /// `Clone`.
     pub self_loads: u64,
     /// Loads that were cancelled with their caller.
     pub cancelled: u64,
     /// Loads that continued in the background after their caller was cancelled.
     pub adopted: u64,
-    /// Loads without a caller that the cache cancelled: there were too many, they took too long, or they still
-    /// queued for a connection. See [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
+    /// Loads without a caller that the cache cancelled: there were too many, they took too long, or they
+    /// still queued for a connection. See [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
     /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout). They count as `cancelled` too.
     pub adopted_ended: u64,
     /// Loads rejected because they would have waited for themselves.

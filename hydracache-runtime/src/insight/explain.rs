@@ -157,7 +157,8 @@ impl Insight {
             .collect();
         let entry = found.entry.map(|FoundEntry { facts: entry, removed, bytes: weight_bytes }| {
             let stored_at = calendar.unix(entry.created);
-            // The sweeper removes an entry some time after its tag was invalidated, but the invalidation is the cause.
+            // The sweeper removes an entry some time after its tag was invalidated, but the invalidation is
+            // the cause.
             let by_tag = tags.iter().filter_map(|tag| tag.invalidated_at).filter(|at| *at >= stored_at).max();
             let removed_at = match found.reason {
                 Some(MissReason::Invalidated) => {

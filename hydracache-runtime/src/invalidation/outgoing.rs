@@ -8,8 +8,8 @@ use crate::key::{STORED_KEY_BYTES, Writer, check_key, stored, whole_segments};
 use crate::tag;
 
 impl CacheInvalidation {
-    /// The same invalidation with stored forms and without time zones, or a wider one. A string over the limits
-    /// stays as it is, and is refused where it arrives.
+    /// The same invalidation with stored forms and without time zones, or a wider one. A string over the
+    /// limits stays as it is, and is refused where it arrives.
     pub(crate) fn outgoing(self) -> Self {
         self.changed_for_others().unwrap_or(self)
     }

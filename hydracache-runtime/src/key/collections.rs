@@ -38,8 +38,8 @@ fn write_sorted(out: &mut SegmentWriter<'_>, members: impl ExactSizeIterator<Ite
 struct Rank {
     /// Comes first, so that 9 is before 10.
     length: usize,
-    /// The text in a tag. It is the same for all case variants and time zones of the member, so these have the
-    /// same place.
+    /// The text in a tag. It is the same for all case variants and time zones of the member, so these have
+    /// the same place.
     in_tag: String,
     in_key: String,
 }

@@ -278,8 +278,8 @@ impl CompactKey {
     }
 }
 
-/// A string of one to seven bytes in a word. Bytes may be in it twice: strings of one length still give different
-/// words.
+/// A string of one to seven bytes in a word. Bytes may be in it twice: strings of one length still give
+/// different words.
 #[inline]
 fn short_text(bytes: &[u8]) -> u64 {
     if let (Some(first), Some(last)) = (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {

@@ -13,7 +13,8 @@ use super::{KeySegment, SegmentWriter, case_variant};
 /// - In a **tag**, case, accents and spaces at the end do not count at all, so a write reaches every
 ///   case variant.
 ///
-/// Annotated functions and `hydracache-db` invalidate all case variants of such a key. If you build the key manually, give its entry the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
+/// Annotated functions and `hydracache-db` invalidate all case variants of such a key. If you build the key
+/// manually, give its entry the tag `Tag::entity("account", IgnoreCase(name))`, and invalidate that.
 ///
 /// ```
 /// use hydracache_runtime::{CacheKeyBuilder, IgnoreCase};

@@ -33,8 +33,8 @@ fn split(text: &str) -> Option<(&str, &str, &str)> {
     version.parse::<u32>().is_ok().then_some((name, namespace, rest))
 }
 
-/// The same key, prefix or namespace for each other version of its function in this process. Empty for a string
-/// that does not belong to a function.
+/// The same key, prefix or namespace for each other version of its function in this process. Empty for a
+/// string that does not belong to a function.
 pub(crate) fn in_other_versions(text: &str) -> impl Iterator<Item = String> {
     let (name, namespace, rest) = split(text).unwrap_or_default();
     let known = NAMESPACES.get().and_then(|all| all.get(name)).into_iter().flatten();

@@ -140,7 +140,8 @@ impl<T: MemoryValue, E: 'static> Leader<T, E> {
 /// runtime, and if the cache already has too many such loads, the load is dropped, and one of the waiters
 /// loads again. A load that panicked is not moved.
 ///
-/// A current-thread runtime that is no longer polled never finishes the load. Other callers then start a second load.
+/// A current-thread runtime that is no longer polled never finishes the load. Other callers then start a
+/// second load.
 pub(crate) struct Adoptable<F: Future + Send + 'static> {
     load: Option<Pin<Box<F>>>,
     in_poll: bool,

@@ -29,8 +29,8 @@ impl Bypass {
         frame::is_tracked() || frame::with_writes(|_| ()).is_some()
     }
 
-    /// Tracks the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the read
-    /// uses.
+    /// Tracks the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the
+    /// read uses.
     pub(crate) fn begin(ops: &KeyOps<'_>, key: Option<&str>, since: Option<u64>) -> Option<Box<Self>> {
         let engine = Self::is_needed().then(|| Arc::clone(ops.engine))?;
         let (is_tracked, now) = (engine.begin_read().is_some(), engine.read_stamp());

@@ -1,16 +1,16 @@
 //! How the error of a loader reaches the callers that waited for the load. It depends on the error type `E`:
 //!
 //! - `E: Clone`: every waiter gets a clone.
-//! - otherwise: only the caller that ran the loader gets the error. The waiters try one more shared load, and then
-//!   run the loader themselves.
+//! - otherwise: only the caller that ran the loader gets the error. The waiters try one more shared load, and
+//!   then run the loader themselves.
 //!
 //! So all callers get the same variant for the same failure. `From<LoadError>` is not used for errors of the
 //! loader, because it would turn a "not found" of one caller into another error for the others. It is only
 //! for errors of the cache itself: a load timeout, or a load that waits for itself.
 //!
 //! The macro does not know the type, so the compiler selects the case by method resolution ("autoref
-//! specialization"): `(&&&probe).error_cloner(..)` tries the implementation for `&&ErrorProbe` first and skips
-//! those whose bounds do not hold.
+//! specialization"): `(&&&probe).error_cloner(..)` tries the implementation for `&&ErrorProbe` first and
+//! skips those whose bounds do not hold.
 
 use std::fmt::Display;
 use std::marker::PhantomData;

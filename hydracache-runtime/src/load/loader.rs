@@ -76,8 +76,8 @@ impl LoaderFrame {
         })
     }
 
-    /// Poll the result at once. That poll does not reach the loader: one that yields would never let other tasks
-    /// run.
+    /// Poll the result at once. That poll does not reach the loader: one that yields would never let other
+    /// tasks run.
     pub(super) fn go_on<F>(self, future: Pin<Box<F>>) -> Loading<F> {
         Loading { future: Some(future), frame: self, was_just_polled: true }
     }

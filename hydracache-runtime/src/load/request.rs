@@ -1,4 +1,5 @@
-//! The one description of a call that missed: of an attribute, the manual API, a bulk call or `hydracache-db`.
+//! The one description of a call that missed: of an attribute, the manual API, a bulk call or
+//! `hydracache-db`.
 
 use super::error_sharing::ErrorCloner;
 use super::key_ops::{Function, KeyOps};

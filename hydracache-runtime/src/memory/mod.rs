@@ -87,7 +87,8 @@ impl Memory {
 
     /// Makes each later call ask the store, until it has found its entry there.
     ///
-    /// Call it after entries of unknown keys were removed, or something was switched on that thread-local hits do not check.
+    /// Call it after entries of unknown keys were removed, or something was switched on that thread-local
+    /// hits do not check.
     pub(crate) fn void_hot_caches(&self) {
         self.versions.change_all();
     }

@@ -127,7 +127,8 @@ fn play(
     (schedules.load(Ordering::Relaxed), result)
 }
 
-/// Terminates the process if a schedule takes longer than [`STUCK_AFTER`]. Dropping the result stops the watchdog.
+/// Terminates the process if a schedule takes longer than [`STUCK_AFTER`]. Dropping the result stops the
+/// watchdog.
 ///
 /// All tasks of a model run on one thread. If one waits for a lock that shuttle does not schedule, that
 /// thread sleeps forever, and nothing else would notice.

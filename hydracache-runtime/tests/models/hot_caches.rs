@@ -22,7 +22,8 @@ fn write(upset: Upset) -> impl Fn() + Send + Sync + 'static {
     move || {
         let world = world();
         let read = |world: &Arc<World>| {
-            // The first call fills the thread-local cache. The others find the row there, until it is written.
+            // The first call fills the thread-local cache. The others find the row there, until it is
+            // written.
             for _ in 0..3 {
                 world.ask(World::get);
             }

@@ -64,7 +64,8 @@ impl<V: MemoryValue> Reader<V> {
         })
     }
 
-    /// As [`read`](Self::read). The next read of a value that was a hit can put it into the thread-local cache.
+    /// As [`read`](Self::read). The next read of a value that was a hit can put it into the thread-local
+    /// cache.
     pub(crate) fn read_and_measure(&self, key: u64, load: impl FnOnce() -> V) -> V {
         let value = self.read(key, load);
         hydracache_runtime::codegen::measure_values();

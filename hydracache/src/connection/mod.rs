@@ -25,7 +25,8 @@
 //! Otherwise the write fails a test with [`#[hydracache::test]`](macro@crate::test), and logs a warning in
 //! production. Its targets are then invalidated, not cached in this process for the
 //! [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout) (default 10 s), and invalidated
-//! again. Until then, other processes can cache the old row. A later commit leaves it until its `ttl` expires.
+//! again. Until then, other processes can cache the old row. A later commit leaves it until its `ttl`
+//! expires.
 //!
 //! # Which connections are recognised
 //!

@@ -153,8 +153,8 @@ impl PeerFetchReadThrough {
     ///
     /// # Errors
     ///
-    /// Those of the local cache, for example for a key that is too long. A failure of the owner is part of the
-    /// result.
+    /// Those of the local cache, for example for a key that is too long. A failure of the owner is part of
+    /// the result.
     pub async fn fetch_encoded(
         &self,
         owner: ClusterOwner,

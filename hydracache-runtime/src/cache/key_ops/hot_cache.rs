@@ -24,7 +24,8 @@ impl KeyOps<'_> {
         self.in_hot_cache_if(thread, text, format, None, |_| true).map(|(_, value)| value)
     }
 
-    /// As [`in_hot_cache`](Self::in_hot_cache), for a value that the caller accepts and its policy does not refresh.
+    /// As [`in_hot_cache`](Self::in_hot_cache), for a value that the caller accepts and its policy does not
+    /// refresh.
     #[inline(always)]
     pub(super) fn in_hot_cache_if<'t, T: 'static>(
         &self,

@@ -15,14 +15,14 @@ use crate::sync::stack::grow_stack;
 use crate::sync::{Arc, PlainMutex};
 use crate::time::sleep::Sleep;
 
-/// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and more
-/// for each waiter that is ahead of the load in its queue.
+/// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and
+/// more for each waiter that is ahead of the load in its queue.
 pub(crate) fn poll_delay(waiters: u64) -> u64 {
     (50 + waiters.saturating_sub(1).min(450)) * 1_000_000
 }
 
-/// How many of these delays show that a load is parked. With several threads one is not enough: the system may
-/// have paused the thread of the load, or the whole process.
+/// How many of these delays show that a load is parked. With several threads one is not enough: the system
+/// may have paused the thread of the load, or the whole process.
 fn delays_until_parked() -> u8 {
     let is_alone = Handle::try_current().is_ok_and(|it| it.runtime_flavor() == RuntimeFlavor::CurrentThread);
     if is_alone { 1 } else { 3 }

@@ -36,8 +36,8 @@ pub(crate) struct Slot<C> {
     pub(crate) epoch: u64,
     /// Loads and write intents.
     users: u32,
-    /// The latest load that has returned an answer, as a [`reading`](crate::entry::validity::ReadStamp::reading).
-    /// Earlier loads are outdated.
+    /// The latest load that has returned an answer, as a
+    /// [`reading`](crate::entry::validity::ReadStamp::reading). Earlier loads are outdated.
     answered: u64,
     /// The load that new callers join.
     pub(crate) current: Option<C>,
@@ -146,8 +146,8 @@ impl<C> Shard<C> {
         }
     }
 
-    /// Records that a load of `key` has changed the store. If a write intent is open, nobody knows whether the load read
-    /// the source before or after that write, so the intent must not store its value.
+    /// Records that a load of `key` has changed the store. If a write intent is open, nobody knows whether
+    /// the load read the source before or after that write, so the intent must not store its value.
     pub(crate) fn record_load(&mut self, key: KeyRef<'_>) {
         if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
             slot.epoch += 1;

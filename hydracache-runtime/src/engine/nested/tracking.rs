@@ -35,8 +35,8 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 /// Makes a future a part of the loader or the annotated write that calls this function, also in another task.
 ///
 /// The loader depends on its cached calls. Inside the write, they read the new values back. Calls after the
-/// end of the loader or the write are ordinary ones, and outside both it changes nothing. In a task
-/// without a [`Runtime::scope`](crate::Runtime::scope), they use that of the caller. It is as cancel safe as `calls`.
+/// end of the loader or the write are ordinary ones, and outside both it changes nothing. In a task without a
+/// [`Runtime::scope`](crate::Runtime::scope), they use that of the caller. It is as cancel safe as `calls`.
 ///
 /// [`spawn`](crate::spawn) does this for a task of tokio.
 ///

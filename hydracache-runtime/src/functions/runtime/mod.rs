@@ -62,8 +62,8 @@ struct Inner {
 
 /// What the state of a function adds to its attribute.
 impl FunctionState {
-    /// The version of the function's namespace in the cache that a call uses. That of its own cache is kept, so
-    /// that a miss does not search for it.
+    /// The version of the function's namespace in the cache that a call uses. That of its own cache is kept,
+    /// so that a miss does not search for it.
     pub(crate) fn namespace(&self, engine: &Arc<Engine>, site: &CallSite) -> Arc<TagVersion> {
         let is_own = self.cache.as_ref().is_some_and(|own| Arc::ptr_eq(&own.engine, engine));
         if let Some(version) = self.namespace.get().filter(|_| is_own) {

@@ -57,7 +57,8 @@ impl<T: Serialize> KeySegment for Serialized<T> {
     }
 }
 
-/// In a key, each failure has its own string. In a tag, all have the same, so that a write reaches them. No value's string starts with `!`.
+/// In a key, each failure has its own string. In a tag, all have the same, so that a write reaches them. No
+/// value's string starts with `!`.
 #[cold]
 fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'_>) {
     static WARNED: PlainMutex<BTreeSet<&str>> = PlainMutex::new(BTreeSet::new());

@@ -1,10 +1,12 @@
 //! Key versions. They tell all thread-local caches that a key was written.
 //!
-//! Many keys share a version. So a write also drops some other thread-local entries, which are then reread from the store.
+//! Many keys share a version. So a write also drops some other thread-local entries, which are then reread
+//! from the store.
 //!
 //! # Before and after
 //!
-//! A write bumps the version **before and after** it changes the store. A reader takes a snapshot of it before the store lookup. Both halves are necessary:
+//! A write bumps the version **before and after** it changes the store. A reader takes a snapshot of it
+//! before the store lookup. Both halves are necessary:
 //!
 //! - Without the one before, a thread could read the new value and tell another one, which would still answer
 //!   with the old value.

@@ -13,7 +13,8 @@
 //! - **Single keys.** Threads are not notified of writes. Instead, a write bumps the version of its key,
 //!   before and after it changes the store. A slot is used only while the version is the one from before its
 //!   entry was read. See `key_versions.rs`.
-//! - **Evictions** need nothing: an evicted value is as correct as before. They still bump the version of a key that the manual API has read, so that `get` agrees with `contains_key`.
+//! - **Evictions** need nothing: an evicted value is as correct as before. They still bump the version of a
+//!   key that the manual API has read, so that `get` agrees with `contains_key`.
 //!
 //! # What it may retain
 //!
@@ -80,8 +81,8 @@ impl Quota {
     }
 }
 
-/// The keys of one annotated function in one runtime, or the string keys of one cache. Equal keys of two spaces
-/// differ.
+/// The keys of one annotated function in one runtime, or the string keys of one cache. Equal keys of two
+/// spaces differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct KeySpace(u32);
 

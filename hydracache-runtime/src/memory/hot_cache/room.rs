@@ -3,7 +3,8 @@
 //! A thread-local entry stays in memory after the cache has removed it. So:
 //!
 //! - All threads together keep at most a sixteenth of the capacity. The slots are divided among as many
-//!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Additional threads get only what is left.
+//!   threads as the machine has cores, at most [`MAX_SLOTS`] for each. Additional threads get only what is
+//!   left.
 //! - Small values read by the manual API may use all slots of two threads for each core.
 //! - In a cache bounded in bytes, only entries of at most 4 KiB are kept.
 //! - Larger values of all caches together take at most 16 MiB, see `entry/retention.rs`.

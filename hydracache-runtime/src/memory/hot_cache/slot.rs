@@ -10,8 +10,8 @@ use crate::sync::Arc;
 /// After this many hits, a call asks the store, so that the eviction policy knows that the entry is popular.
 pub(super) const HITS: u8 = 32;
 
-/// The bits of `index` that name a version. The others count the rounds of [`HITS`] hits that are not reported
-/// to the entry yet.
+/// The bits of `index` that name a version. The others count the rounds of [`HITS`] hits that are not
+/// reported to the entry yet.
 pub(super) const INDEX_BITS: u32 = 10;
 
 /// The most rounds that are not reported.

@@ -148,8 +148,8 @@ pub(super) fn offer(
     drop(before);
 }
 
-/// Changes the thread-local cache. `None` if a call uses it, or if the thread is exiting: then the next call asks
-/// the store again.
+/// Changes the thread-local cache. `None` if a call uses it, or if the thread is exiting: then the next call
+/// asks the store again.
 ///
 /// `work` must not call user code.
 fn change<R>(work: impl FnOnce(&mut HotCache) -> R) -> Option<R> {

@@ -1,4 +1,5 @@
-//! Models of the tag table: a tag version reflects every invalidation that returned before it was requested, even if it was removed and recreated. Unused versions are removed.
+//! Models of the tag table: a tag version reflects every invalidation that returned before it was requested,
+//! even if it was removed and recreated. Unused versions are removed.
 
 use super::{RING, TagTable};
 use crate::fault_injection::PlantedBug;

@@ -145,7 +145,8 @@ fn load(board: &Arc<Board>, key: u64, steps: u64) -> impl Future<Output = Row> +
     }
 }
 
-/// Invalidates unused tags, so that remembered invalidations leave their ring. Also sweeps, so that tag versions are removed and recreated.
+/// Invalidates unused tags, so that remembered invalidations leave their ring. Also sweeps, so that tag
+/// versions are removed and recreated.
 pub(super) async fn churn_tags(board: Arc<Board>) {
     let mut dice = Dice::new(0xC000);
     // A second tier has to be told of each one, and reads wait for that.

@@ -1,5 +1,5 @@
-//! The string form of a value that implements `Serialize`. It looks like Rust, and can be parsed from left to right,
-//! so values that serde tells apart have different strings.
+//! The string form of a value that implements `Serialize`. It looks like Rust, and can be parsed from left to
+//! right, so values that serde tells apart have different strings.
 //!
 //! The formats of libraries do not serve: JSON writes `None`, `Some(None)` and `NaN` alike, postcard leaves
 //! out names, and neither sorts a map.
