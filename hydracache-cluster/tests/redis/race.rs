@@ -105,7 +105,7 @@ impl Race {
             // Each row has one writer.
             let key = random.range(0, KEYS / WRITERS) * WRITERS + number;
             let row = self.row(key);
-            let version = row.source.increment();
+            let version = row.source.bump();
             match random.range(0, 4) {
                 0 => _ = self.writer.invalidate(key).await.expect("the server accepts it"),
                 // Not awaited: the next read of this process must still find it.

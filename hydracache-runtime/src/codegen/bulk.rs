@@ -323,7 +323,9 @@ where
     if !uncached.is_empty() {
         let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
         found.extend(LoaderFrame::new(Frame::current()).begin(|| load(keys)).await?);
-        uncached.into_iter().for_each(|(key, bypassed)| bypassed.finish(found.get(&key)));
+        for (key, bypassed) in uncached {
+            bypassed.finish(found.get(&key));
+        }
     }
     let pairs = params.into_iter().filter_map(|key| found.remove(&key).map(|value| (key, value)));
     Ok(form.gather(pairs.collect()))

@@ -84,7 +84,9 @@ impl<V: MemoryValue> Values<V> {
 
     #[cold]
     fn bypassed(&self, mut bypass: Option<Box<Bypass>>, options: &CacheOptions) -> Bypassed<V> {
-        bypass.iter_mut().for_each(|bypass| bypass.add_options(options, self.site.has_tags_of_value()));
+        if let Some(bypass) = &mut bypass {
+            bypass.add_options(options, self.site.has_tags_of_value());
+        }
         Bypassed(bypass.map(|bypass| (bypass, self.value_hook(options))))
     }
 }

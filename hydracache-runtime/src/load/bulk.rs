@@ -212,13 +212,17 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
         let Self { leaders, claims, read_stamp } = self;
         let loaded = within_limits(&mut loading, &claims, Tick::NEVER).await;
         claims[0].divide_dependency_limit(claims.len());
-        claims.iter().for_each(|claim| claim.share_reads(&claims[0]));
+        for claim in &claims {
+            claim.share_reads(&claims[0]);
+        }
         let mut values = match loaded {
             Ok(Ok(values)) => values,
             Ok(Err(error)) => {
                 // All keys have the same error, so it is recorded once.
                 let failed = leaders[0].1.examine(loading.span(), &error);
-                leaders.into_iter().for_each(|(_, mut leader)| leader.commit_failure(failed.clone()));
+                for (_, mut leader) in leaders {
+                    leader.commit_failure(failed.clone());
+                }
                 return Err(Failure::Loader(error));
             }
             Err(Stopped::WithoutCaller(error)) => return Err(Failure::Cache(error)),

@@ -55,7 +55,7 @@ pub(super) fn within_limits<F: Future>(
         detached.poll(cancellation, claims, context).map(|()| {
             claims[0].count(Count::AdoptedEnded);
             let key = preview(claims[0].key.as_str());
-            let message = format!("loading `{key}` was ended, because nobody waited for it");
+            let message = format!("loading `{key}` was cancelled, because nobody waited for it");
             Err(Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message)))
         })
     })

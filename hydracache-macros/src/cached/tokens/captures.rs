@@ -6,8 +6,8 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{ExprClosure, Ident, Type};
 
-use super::key::Uses;
 use super::runtime_at;
+use super::uses::Uses;
 use crate::cached::signature::Signature;
 use crate::diagnostics::generated;
 use crate::parsing::variables::free_variables;

@@ -9,7 +9,7 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprPath, Ident, Macro, PatIdent, ReceiverKind, Type};
 
-use super::key::Uses;
+use super::uses::Uses;
 use super::{Expansion, runtime_at};
 use crate::cached::owner::this;
 use crate::cached::signature::Signature;

@@ -7,9 +7,9 @@ use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::{GenericArgument, Ident, PathArguments, Type};
 
-use super::key::Uses;
 use super::method_handle::handle_struct;
 use super::return_type::{is_plain, shows_source, spelled_result};
+use super::uses::Uses;
 use super::{Expansion, import_for_handles, runtime_at};
 use crate::cached::args::Returns;
 use crate::cached::owner::this;

@@ -23,6 +23,7 @@ mod refresh;
 pub(crate) mod return_type;
 mod settings;
 mod site;
+mod uses;
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -31,9 +32,10 @@ use syn::spanned::Spanned;
 use syn::{Attribute, FnArg, Ident, Pat, Signature};
 
 use self::bulk::Bulk;
-use self::key::{Uses, Written};
+use self::key::Written;
 use self::return_type::{is_open, returned, spelled_result, value_part};
 use self::settings::{Settings, settings};
+use self::uses::Uses;
 use super::args::{Args, Cache, Handle, Returns};
 use super::signature::{self, Argument};
 use crate::crate_path::Facade;

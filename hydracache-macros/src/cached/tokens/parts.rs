@@ -11,7 +11,7 @@ use syn::{
     WherePredicate,
 };
 
-use super::key::Uses;
+use super::uses::Uses;
 use super::{Expansion, runtime_at};
 use crate::cached::args::Cache;
 use crate::cached::owner::this;

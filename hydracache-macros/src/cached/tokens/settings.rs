@@ -9,9 +9,10 @@ use syn::{Expr, ExprClosure, ExprLit, Ident, Lit, LitStr};
 
 use super::by_reference::by_reference;
 use super::captures::Captures;
-use super::key::{self, Arguments, Uses};
+use super::key::{self, Arguments};
 use super::return_type::{is_option, value_part};
 use super::runtime_at;
+use super::uses::Uses;
 use crate::cached::args::{Args, OnNone, Tags, TierOnly, Ttl};
 use crate::cached::signature::{Signature, bound_names};
 use crate::diagnostics::{Errors, call_over, generated, spelled};

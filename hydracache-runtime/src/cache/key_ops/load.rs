@@ -57,9 +57,11 @@ impl<'a, T> LoadRequest<'a, Option<T>> {
 #[allow(missing_debug_implementations, reason = "the value need not implement it")]
 pub struct ReadThrough<T>(pub(crate) Started<T>);
 
+/// A refresh that is about to start, and the entry that it replaces.
+type Refresh<T> = (Call<T, Error>, Arc<Entry>);
+
 pub(crate) enum Started<T> {
-    /// Perhaps with the refresh of its entry, which is about to start.
-    Hit(T, Option<Box<(Call<T, Error>, Arc<Entry>)>>),
+    Hit(T, Option<Box<Refresh<T>>>),
     Miss(Call<T, Error>),
 }
 
