@@ -212,7 +212,7 @@ impl StdError for Error {
 /// Implement `From<LoadError>` for the error type of an annotated function. Then the cache can report its own
 /// errors: a load that exceeds its `load_timeout`, and a load that waits for itself. Errors of the function
 /// itself are never converted.
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 pub struct LoadError {
     kind: ErrorKind,
     message: String,
@@ -244,16 +244,6 @@ impl From<Error> for LoadError {
 impl fmt::Display for LoadError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
-    }
-}
-
-impl fmt::Debug for LoadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LoadError")
-            .field("kind", &self.kind)
-            .field("message", &self.message)
-            .field("source", &self.source)
-            .finish()
     }
 }
 

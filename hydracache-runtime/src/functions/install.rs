@@ -2,7 +2,6 @@
 
 use std::panic::Location;
 
-use super::config::HydraCacheConfig;
 use super::loader::loaders;
 use super::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
 use crate::error::{Error, ErrorKind};
@@ -25,10 +24,7 @@ impl RuntimeBuilder {
     #[track_caller]
     pub fn install(self) -> Result<Runtime, Error> {
         let caller = Location::caller();
-        let builder = self.or_config(HydraCacheConfig::from_environment);
-        let tag_problems = builder.tag_problems();
-        let (runtime, mut problems) = builder.assemble();
-        problems.extend(tag_problems);
+        let (runtime, mut problems) = self.assemble_for_process();
         problems.extend(missing_instances(&runtime));
         refuse(&problems)?;
         let installed =

@@ -8,6 +8,7 @@ use super::Insight;
 use super::numbers::{float, millis, ratio, unix_millis, whole_millis};
 use crate::cluster::{ClusterLogStatus, ClusterRole, Session};
 use crate::tier::TierStatus;
+use crate::time::clock::nanos;
 
 /// The nodes of a cluster, as this one knows them.
 #[derive(Debug, Serialize)]
@@ -132,8 +133,7 @@ impl Insight {
     pub fn tier(&self) -> Option<TierReport> {
         let status = self.caches.iter().find_map(|known| known.cache.engine.tier_status())?;
         let TierStatus { hits, misses, failures, last_error, .. } = status;
-        let latency =
-            |latency: Duration| millis(float(u64::try_from(latency.as_nanos()).unwrap_or(u64::MAX)));
+        let latency = |latency: Duration| millis(float(nanos(latency)));
         Some(TierReport {
             kind: status.name,
             state: if status.available { "connected" } else { "cut_off" },

@@ -9,6 +9,7 @@ use crate::audit::AuditReport;
 use crate::cluster::Session;
 use crate::observe::Missed;
 use crate::tier::TierStatus;
+use crate::time::clock::nanos;
 
 /// The state of all caches.
 #[derive(Debug, Serialize)]
@@ -119,8 +120,7 @@ fn check_of_tier(tier: &TierStatus) -> Check {
     let text = match &tier.last_error {
         _ if *available && tier.median_latency.is_zero() => format!("{name} was not asked yet"),
         _ if *available => {
-            let nanos = u64::try_from(tier.median_latency.as_nanos()).unwrap_or(u64::MAX);
-            format!("{name} answers in {}", spell(float(nanos)))
+            format!("{name} answers in {}", spell(float(nanos(tier.median_latency))))
         }
         Some(error) => format!("{name} is not used, and {waiting} invalidations wait for it: {error}"),
         None => format!("{name} is not used, and {waiting} invalidations wait for it"),

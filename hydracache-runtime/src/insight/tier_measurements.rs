@@ -1,48 +1,8 @@
 //! The measurements of second tiers. Caches without one have none.
 
 use super::Insight;
-use super::measurements::{Family, Kind, family, number};
+use super::measurements::{Family, Kind, number};
 use crate::tier::TierStatus;
-
-type Measure = (&'static str, Kind, &'static str, fn(&TierStatus) -> u64);
-
-const MEASURES: [Measure; 8] = [
-    ("hydracache_tier_available", Kind::Gauge, "1 while the second tier is used, else 0.", |tier| {
-        u64::from(tier.available)
-    }),
-    ("hydracache_tier_hits_total", Kind::Counter, "Values found in the second tier.", |tier| tier.hits),
-    (
-        "hydracache_tier_misses_total",
-        Kind::Counter,
-        "Reads without a valid value in the second tier.",
-        |tier| tier.misses,
-    ),
-    (
-        "hydracache_tier_waits_total",
-        Kind::Counter,
-        "Reads that waited for the load of another process.",
-        |tier| tier.waits,
-    ),
-    ("hydracache_tier_stores_total", Kind::Counter, "Values stored in the second tier.", |tier| tier.stores),
-    (
-        "hydracache_tier_failures_total",
-        Kind::Counter,
-        "Calls of the second tier that failed or took too long.",
-        |tier| tier.failures,
-    ),
-    (
-        "hydracache_tier_skipped_total",
-        Kind::Counter,
-        "Reads that did not ask the second tier, because it was not available.",
-        |tier| tier.skipped,
-    ),
-    (
-        "hydracache_tier_waiting_invalidations",
-        Kind::Gauge,
-        "Invalidations that wait for the second tier.",
-        |tier| tier.waiting_invalidations,
-    ),
-];
 
 impl Insight {
     pub(super) fn of_tiers(&self) -> Vec<Family> {
@@ -57,12 +17,40 @@ impl Insight {
         let samples = |measure: fn(&TierStatus) -> u64| {
             tiers.iter().map(|(cache, tier)| number(vec![("cache", cache.clone())], measure(tier))).collect()
         };
-        MEASURES
-            .into_iter()
-            .map(|(name, kind, help, measure)| Family {
-                samples: samples(measure),
-                ..family(name, kind, help)
-            })
-            .collect()
+        let gauge = |name, help, measure| Family { name, help, kind: Kind::Gauge, samples: samples(measure) };
+        let counter =
+            |name, help, measure| Family { name, help, kind: Kind::Counter, samples: samples(measure) };
+        vec![
+            gauge("hydracache_tier_available", "1 while the second tier is used, else 0.", |tier| {
+                u64::from(tier.available)
+            }),
+            counter("hydracache_tier_hits_total", "Values found in the second tier.", |tier| tier.hits),
+            counter(
+                "hydracache_tier_misses_total",
+                "Reads without a valid value in the second tier.",
+                |tier| tier.misses,
+            ),
+            counter(
+                "hydracache_tier_waits_total",
+                "Reads that waited for the load of another process.",
+                |tier| tier.waits,
+            ),
+            counter("hydracache_tier_stores_total", "Values stored in the second tier.", |tier| tier.stores),
+            counter(
+                "hydracache_tier_failures_total",
+                "Calls of the second tier that failed or took too long.",
+                |tier| tier.failures,
+            ),
+            counter(
+                "hydracache_tier_skipped_total",
+                "Reads that did not ask the second tier, because it was not available.",
+                |tier| tier.skipped,
+            ),
+            gauge(
+                "hydracache_tier_waiting_invalidations",
+                "Invalidations that wait for the second tier.",
+                |tier| tier.waiting_invalidations,
+            ),
+        ]
     }
 }

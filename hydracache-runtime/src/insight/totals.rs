@@ -24,23 +24,6 @@ pub(crate) struct Totals {
     pub(crate) unused: u64,
 }
 
-macro_rules! each_field {
-    ($one:ident, $other:ident, $combine:expr) => {
-        Totals {
-            calls: $combine($one.calls, $other.calls),
-            hits: $combine($one.hits, $other.hits),
-            misses: $combine($one.misses, $other.misses),
-            loads: $combine($one.loads, $other.loads),
-            failures: $combine($one.failures, $other.failures),
-            waited: $combine($one.waited, $other.waited),
-            load_time: $combine($one.load_time, $other.load_time),
-            finished_loads: $combine($one.finished_loads, $other.finished_loads),
-            missed: std::array::from_fn(|at| $combine($one.missed[at], $other.missed[at])),
-            unused: $combine($one.unused, $other.unused),
-        }
-    };
-}
-
 impl Totals {
     pub(crate) fn of(counters: &Counters) -> Self {
         let mut stats = CacheStats::default();
@@ -68,11 +51,26 @@ impl Totals {
 
     /// What happened since `earlier`.
     pub(crate) fn since(&self, earlier: &Self) -> Self {
-        each_field!(self, earlier, u64::saturating_sub)
+        self.combine(earlier, u64::saturating_sub)
     }
 
     pub(crate) fn plus(&self, other: &Self) -> Self {
-        each_field!(self, other, u64::saturating_add)
+        self.combine(other, u64::saturating_add)
+    }
+
+    fn combine(&self, other: &Self, each: fn(u64, u64) -> u64) -> Self {
+        Self {
+            calls: each(self.calls, other.calls),
+            hits: each(self.hits, other.hits),
+            misses: each(self.misses, other.misses),
+            loads: each(self.loads, other.loads),
+            failures: each(self.failures, other.failures),
+            waited: each(self.waited, other.waited),
+            load_time: each(self.load_time, other.load_time),
+            finished_loads: each(self.finished_loads, other.finished_loads),
+            missed: std::array::from_fn(|at| each(self.missed[at], other.missed[at])),
+            unused: each(self.unused, other.unused),
+        }
     }
 
     pub(crate) fn missed_because(&self, reason: MissReason) -> u64 {

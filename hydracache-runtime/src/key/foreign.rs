@@ -2,28 +2,14 @@
 //!
 //! Date-times with an offset are written in UTC. Outside UTC the zone follows, see `zones.rs`.
 
-use std::fmt::{self, Display, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::compact::Kind;
 use super::segment::halves;
 use super::{KeySegment, SegmentWriter};
 
-/// Writes the `Display` form of a value, escaped. Only for types whose different values have different
-/// `Display` forms.
-fn write_display(value: &impl Display, out: &mut SegmentWriter<'_>) {
-    struct Escaping<'o, 's>(&'o mut SegmentWriter<'s>);
-    impl fmt::Write for Escaping<'_, '_> {
-        fn write_str(&mut self, text: &str) -> fmt::Result {
-            self.0.escaped(text);
-            Ok(())
-        }
-    }
-    // Neither the writer nor the `Display` implementations of these types fail.
-    let _ = write!(Escaping(out), "{value}");
-}
-
-/// Types whose text is their `Display` form. The expression gives the kind and the words of a value.
+/// Types whose text is their `Display` form, which must differ for different values. The expression gives the
+/// kind and the words of a value.
 macro_rules! segments_by_display {
     ($($t:ty => |$value:ident| $words:expr;)*) => {$(
         impl KeySegment for $t {
@@ -33,7 +19,7 @@ macro_rules! segments_by_display {
             fn write_segment(&self, out: &mut SegmentWriter<'_>) {
                 let $value = self;
                 let (kind, words) = $words;
-                out.value(kind, words, |out| write_display(self, out));
+                out.value(kind, words, |out| out.formatted(format_args!("{self}")));
             }
         }
     )*};
@@ -70,7 +56,7 @@ impl KeySegment for uuid::Uuid {
 mod chrono_segments {
     use chrono::{Datelike, NaiveDate, NaiveDateTime, NaiveTime, Timelike};
 
-    use super::{KeySegment, Kind, SegmentWriter, write_display};
+    use super::{KeySegment, Kind, SegmentWriter};
 
     /// The days since the year 1, as a number that is different for each date.
     fn days(date: NaiveDate) -> u64 {
@@ -129,7 +115,7 @@ fn write_offset(seconds: i32, out: &mut SegmentWriter<'_>) {
 mod time_segments {
     use ::time::{Date, PrimitiveDateTime, Time};
 
-    use super::{KeySegment, Kind, SegmentWriter, write_display};
+    use super::{KeySegment, Kind, SegmentWriter};
 
     /// The Julian day, as a number that is different for each date.
     fn days(date: Date) -> u64 {

@@ -93,17 +93,12 @@ impl LocalBuilder {
         if self.name.is_empty() {
             problems.push("its name is empty; set a `name`".to_owned());
         }
-        if self.max_capacity == Some(0) {
-            problems.push(
-                "`max_capacity` is 0 but must be at least 1; to switch the cache off, use `enabled(false)`"
-                    .to_owned(),
-            );
-        }
-        if self.max_bytes == Some(0) {
-            problems.push(
-                "`max_bytes` is 0 but must be at least 1; to switch the cache off, use `enabled(false)`"
-                    .to_owned(),
-            );
+        for (name, limit) in [("max_capacity", self.max_capacity), ("max_bytes", self.max_bytes)] {
+            if limit == Some(0) {
+                problems.push(format!(
+                    "`{name}` is 0 but must be at least 1; to switch the cache off, use `enabled(false)`"
+                ));
+            }
         }
         if self.max_capacity.is_some() && self.max_bytes.is_some() {
             problems.push("`max_capacity` and `max_bytes` cannot be combined; keep one of them".to_owned());

@@ -40,6 +40,10 @@ impl<'a, T> LoadRequest<'a, T> {
     pub(crate) fn new(options: &'a CacheOptions) -> Self {
         Self { options, refresh: None, value_hook: None, tags: None, accepts: |_| true, in_place: false }
     }
+
+    pub(crate) fn with_refresh(options: &'a CacheOptions, refresh: &'a RefreshOptions) -> Self {
+        Self { refresh: Some(refresh), ..Self::new(options) }
+    }
 }
 
 impl<'a, T> LoadRequest<'a, Option<T>> {

@@ -112,11 +112,7 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        let started = view::start(
-            self,
-            key.as_ref(),
-            &LoadRequest { refresh: Some(&refresh), ..LoadRequest::new(&options) },
-        )?;
+        let started = view::start(self, key.as_ref(), &LoadRequest::with_refresh(&options, &refresh))?;
         started.or_load(loader).await
     }
 

@@ -197,6 +197,17 @@ macro_rules! visits {
     )*};
 }
 
+/// Wraps the access to the parts of values that contain others.
+macro_rules! visits_parts {
+    ($($method:ident($access:ident))*) => {$(
+        #[inline]
+        fn $method<A: $access<'de>>(self, parts: A) -> Result<V::Value, A::Error> {
+            let parts = self.wrap(parts);
+            self.inner.$method(parts)
+        }
+    )*};
+}
+
 impl<'de, V: Visitor<'de>> Visitor<'de> for Limited<'_, V> {
     type Value = V::Value;
 
@@ -221,34 +232,9 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Limited<'_, V> {
         self.inner.visit_none()
     }
 
-    #[inline]
-    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        let deserializer = self.wrap(deserializer);
-        self.inner.visit_some(deserializer)
-    }
-
-    #[inline]
-    fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        let deserializer = self.wrap(deserializer);
-        self.inner.visit_newtype_struct(deserializer)
-    }
-
-    #[inline]
-    fn visit_seq<A: SeqAccess<'de>>(self, elements: A) -> Result<V::Value, A::Error> {
-        let elements = self.wrap(elements);
-        self.inner.visit_seq(elements)
-    }
-
-    #[inline]
-    fn visit_map<A: MapAccess<'de>>(self, entries: A) -> Result<V::Value, A::Error> {
-        let entries = self.wrap(entries);
-        self.inner.visit_map(entries)
-    }
-
-    #[inline]
-    fn visit_enum<A: EnumAccess<'de>>(self, variant: A) -> Result<V::Value, A::Error> {
-        let variant = self.wrap(variant);
-        self.inner.visit_enum(variant)
+    visits_parts! {
+        visit_some(Deserializer) visit_newtype_struct(Deserializer)
+        visit_seq(SeqAccess) visit_map(MapAccess) visit_enum(EnumAccess)
     }
 }
 

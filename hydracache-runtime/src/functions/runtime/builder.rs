@@ -93,11 +93,6 @@ impl RuntimeBuilder {
         self
     }
 
-    pub(in crate::functions) fn or_config(mut self, config: impl FnOnce() -> HydraCacheConfig) -> Self {
-        self.config.get_or_insert_with(config);
-        self
-    }
-
     /// Provides an instance for loaders: the receiver of a method, or an argument that is not part of the
     /// key. It is selected by its type `T`, which may be a trait object, as in
     /// `provide::<dyn Mailer>(mailer)`.
@@ -139,13 +134,18 @@ impl RuntimeBuilder {
         refuse(&problems).map(|()| runtime)
     }
 
-    /// The problems of tags that are invalidated although nothing carries them.
-    pub(in crate::functions) fn tag_problems(&self) -> Vec<String> {
+    /// As [`assemble`](Self::assemble), for the runtime of the process: the configuration defaults to the
+    /// environment, and tags that are invalidated although nothing carries them are problems too.
+    pub(in crate::functions) fn assemble_for_process(mut self) -> (Runtime, Vec<String>) {
+        self.config.get_or_insert_with(HydraCacheConfig::from_environment);
         let mut caches = self.default.iter().chain(self.named.iter().map(|(_, cache)| cache));
-        tags::problems(&self.tags, caches.any(RuntimeCache::has_bus))
+        let tag_problems = tags::problems(&self.tags, caches.any(RuntimeCache::has_bus));
+        let (runtime, mut problems) = self.assemble();
+        problems.extend(tag_problems);
+        (runtime, problems)
     }
 
-    pub(in crate::functions) fn assemble(self) -> (Runtime, Vec<String>) {
+    fn assemble(self) -> (Runtime, Vec<String>) {
         let config = self.config.unwrap_or_default();
         let mut problems = config.problems();
         let is_enabled = config.is_enabled(&mut problems);

@@ -17,7 +17,6 @@ use crate::engine::{InScope, TaskScope};
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, Ttl};
 use crate::functions::call_site::CallSite;
-use crate::functions::config::HydraCacheConfig;
 use crate::functions::function_state::FunctionState;
 use crate::functions::submitted::{self, position_of};
 use crate::tag::TagVersion;
@@ -200,10 +199,7 @@ impl fmt::Debug for Runtime {
 /// The installed runtime. Creates a default one if there is none; `caller` then describes who needed it.
 fn installed(caller: impl FnOnce() -> String) -> &'static Runtime {
     let installed = INSTALLED.get_or_init(|| {
-        let builder = RuntimeBuilder::default().or_config(HydraCacheConfig::from_environment);
-        let tag_problems = builder.tag_problems();
-        let (runtime, mut problems) = builder.assemble();
-        problems.extend(tag_problems);
+        let (runtime, problems) = RuntimeBuilder::default().assemble_for_process();
         if !problems.is_empty() {
             tracing::error!("the default runtime has {}", listed(&problems));
         }

@@ -111,7 +111,7 @@ impl CacheInvalidationFrame {
 pub(super) fn encode(cluster: &str, message: &CacheInvalidationMessage) -> CacheResult<Bytes> {
     let changed = message.invalidation().changed_for_others();
     let invalidation = changed.as_ref().unwrap_or(message.invalidation());
-    let texts: usize = invalidation.each().iter().map(|one| 3 + one.text().map_or(0, str::len)).sum();
+    let texts = encoded_len(invalidation);
     let mut out = Vec::with_capacity(HEADER + 4 + cluster.len() + message.publisher().len() + texts);
     out.extend_from_slice(&MAGIC);
     out.extend_from_slice(&[FORMAT, kind(invalidation)]);
@@ -133,6 +133,11 @@ pub(super) fn encode(cluster: &str, message: &CacheInvalidationMessage) -> Cache
     let checksum = checksum(&out);
     out[CHECKSUM].copy_from_slice(&checksum.to_le_bytes());
     Ok(Bytes::from(out))
+}
+
+/// The size of an invalidation in a batch: its kind, length and text.
+pub(super) fn encoded_len(invalidation: &CacheInvalidation) -> usize {
+    invalidation.each().iter().map(|one| 3 + one.text().map_or(0, str::len)).sum()
 }
 
 /// Appends the key, tag, namespace or prefix.

@@ -7,6 +7,7 @@ use event_listener::Event;
 use smallvec::SmallVec;
 use smol_str::SmolStr;
 
+use super::frame::encoded_len;
 use super::message::{CacheInvalidation, CacheInvalidationMessage};
 use super::ticket::{Resolver, Ticket, ticket};
 use crate::error::{Error, ErrorKind};
@@ -64,11 +65,6 @@ struct Queued {
     /// The size of the strings in a frame.
     texts: usize,
     resolvers: SmallVec<[Resolver; 1]>,
-}
-
-/// The size of an invalidation in a batch: its kind, length and text.
-fn encoded_len(invalidation: &CacheInvalidation) -> usize {
-    invalidation.each().iter().map(|one| 3 + one.text().map_or(0, str::len)).sum()
 }
 
 impl Queued {

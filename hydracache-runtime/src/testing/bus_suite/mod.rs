@@ -5,17 +5,8 @@ mod checks;
 mod replay;
 
 pub use bench::Make;
-pub use checks::{
-    a_slow_subscriber_receives_lagged, a_subscriber_receives_only_later_messages,
-    a_waiting_subscriber_is_woken, dropping_a_subscriber_does_not_affect_others,
-    every_kind_of_message_arrives_unchanged, every_subscriber_receives_every_message,
-    messages_of_one_publisher_are_not_reordered, publishing_works_without_subscribers, recv_is_cancel_safe,
-    the_bus_works_inside_a_tokio_runtime,
-};
-pub use replay::{
-    generations_are_replayed_separately, positions_are_those_at_the_time_of_the_subscription,
-    replay_returns_nothing_if_messages_are_no_longer_kept, replay_returns_the_complete_range_or_nothing,
-};
+pub use checks::*;
+pub use replay::*;
 
 /// Generates a module of tests that every [`CacheInvalidationBus`](crate::CacheInvalidationBus) must pass.
 ///

@@ -5,19 +5,8 @@ mod checks;
 mod threads;
 
 pub use bench::{Make, entry, key};
-pub use checks::{
-    a_dropped_store_drops_its_entries, an_absent_key_has_no_entry, an_entry_at_the_limit_is_admitted,
-    an_entry_over_the_limit_is_not_admitted, each_evicted_entry_is_displaced_and_counted_once,
-    entries_can_be_removed_during_a_visit, inserted_entries_are_found,
-    inserting_again_displaces_the_old_entry, keys_with_the_same_hash_are_different_keys,
-    len_and_weight_match_the_entries, nothing_is_evicted_while_there_is_room, removing_displaces_the_entry,
-    replacing_an_entry_during_eviction_keeps_len_and_weight_correct, the_capacity_is_not_exceeded,
-    visit_sees_every_entry,
-};
-pub use threads::{
-    evictions_on_several_threads_are_counted_exactly,
-    replacing_and_removing_on_several_threads_loses_no_entry,
-};
+pub use checks::*;
+pub use threads::*;
 
 /// Generates a module of tests that every [`Store`](crate::Store) must pass.
 ///

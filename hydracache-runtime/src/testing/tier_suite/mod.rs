@@ -2,13 +2,7 @@
 
 mod checks;
 
-pub use checks::{
-    Make, a_change_gives_each_marker_a_new_value, a_changed_marker_is_reported_to_other_connections,
-    a_connection_is_not_told_of_its_own_changes, a_value_is_replaced_only_if_the_present_one_is_expected,
-    a_value_returns_as_it_was_stored, callers_that_create_a_marker_agree_on_it,
-    missing_markers_are_created_and_present_ones_kept, one_of_many_racing_replacements_wins,
-    the_tier_works_inside_a_tokio_runtime, values_and_markers_expire, what_was_never_stored_is_missing,
-};
+pub use checks::*;
 
 /// Generates a module of tests that every [`Tier`](crate::Tier) must pass.
 ///

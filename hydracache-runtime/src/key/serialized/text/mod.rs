@@ -33,6 +33,8 @@ impl ser::Error for Failure {
 }
 
 pub(super) type Text = Result<String, Failure>;
+type Begun = Result<Parts, Failure>;
+type Name = &'static str;
 
 pub(super) fn text_of<T: Serialize + ?Sized>(value: &T) -> Text {
     value.serialize(ToText)
@@ -134,29 +136,29 @@ impl Serializer for ToText {
         Ok("_".to_owned())
     }
 
-    fn serialize_unit_struct(self, of: &'static str) -> Text {
+    fn serialize_unit_struct(self, of: Name) -> Text {
         Ok(name(of) + "()")
     }
 
-    fn serialize_unit_variant(self, of: &'static str, _: u32, which: &'static str) -> Text {
+    fn serialize_unit_variant(self, of: Name, _: u32, which: Name) -> Text {
         Ok(variant(of, which) + "()")
     }
 
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, of: &'static str, value: &T) -> Text {
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, of: Name, value: &T) -> Text {
         Ok(format!("{}({})", name(of), text_of(value)?))
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
-        of: &'static str,
+        of: Name,
         _: u32,
-        which: &'static str,
+        which: Name,
         value: &T,
     ) -> Text {
         Ok(format!("{}({})", variant(of, which), text_of(value)?))
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Parts, Failure> {
+    fn serialize_seq(self, _: Option<usize>) -> Begun {
         Ok(Parts::list())
     }
 
@@ -166,39 +168,27 @@ impl Serializer for ToText {
         Ok(parts.finish())
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Parts, Failure> {
+    fn serialize_tuple(self, _: usize) -> Begun {
         Ok(Parts::tuple(String::new()))
     }
 
-    fn serialize_tuple_struct(self, of: &'static str, _: usize) -> Result<Parts, Failure> {
+    fn serialize_tuple_struct(self, of: Name, _: usize) -> Begun {
         Ok(Parts::tuple(name(of)))
     }
 
-    fn serialize_tuple_variant(
-        self,
-        of: &'static str,
-        _: u32,
-        which: &'static str,
-        _: usize,
-    ) -> Result<Parts, Failure> {
+    fn serialize_tuple_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun {
         Ok(Parts::tuple(variant(of, which)))
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Parts, Failure> {
+    fn serialize_map(self, _: Option<usize>) -> Begun {
         Ok(Parts::map(String::new()))
     }
 
-    fn serialize_struct(self, of: &'static str, _: usize) -> Result<Parts, Failure> {
+    fn serialize_struct(self, of: Name, _: usize) -> Begun {
         Ok(Parts::map(name(of)))
     }
 
-    fn serialize_struct_variant(
-        self,
-        of: &'static str,
-        _: u32,
-        which: &'static str,
-        _: usize,
-    ) -> Result<Parts, Failure> {
+    fn serialize_struct_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun {
         Ok(Parts::map(variant(of, which)))
     }
 }
