@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use smallvec::{SmallVec, smallvec};
 
 use crate::entry::Entry;
+use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::CacheInvalidation;
 use crate::key::{begins_with, covers, stored, without_version};
 use crate::nested::{Dependencies, Kind, name_prefix};
@@ -192,7 +193,7 @@ impl AsOne {
     pub(crate) fn new<'a>(
         all: impl Iterator<Item = (&'a Arc<Invalidating>, &'a CacheInvalidation)> + Clone,
     ) -> Self {
-        Self(all.clone().nth(1).map(|_| {
+        Self(all.clone().nth(1).filter(|_| !planted(PlantedBug::TargetsOneByOne)).map(|_| {
             let write = Write::begin(all.clone().flat_map(|(_, what)| Target::all_of(what)));
             let mut caches = Vec::new();
             for (cache, _) in all {

@@ -85,4 +85,8 @@ crate::__planted_bugs! {
     RecordWithoutDependencies,
     /// The copy of a value from another process has no dependencies.
     CopyWithoutDependencies,
+    /// The targets of one write are invalidated one after the other, and a load in between is stored.
+    TargetsOneByOne,
+    /// The loader around a call learns nothing of an outcome without a value.
+    FailureWithoutRecord,
 }

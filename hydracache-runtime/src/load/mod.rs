@@ -264,7 +264,9 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
         claim.keep_for_recursion(&entry);
     }
     completion.notify();
-    engine.track_entry(key, &entry);
+    if has_value || !planted(PlantedBug::FailureWithoutRecord) {
+        engine.track_entry(key, &entry);
+    }
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
         Place::Memory if has_value && !stored => claim.record_discard(&entry),

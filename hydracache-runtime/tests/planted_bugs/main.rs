@@ -76,6 +76,8 @@ fn every_bug_has_a_test() {
             | PlantedBug::OtherCachesNotTold
             | PlantedBug::WaiterIgnoresDependencies
             | PlantedBug::FlightBeforeEnd
+            | PlantedBug::TargetsOneByOne
+            | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeVersion
             | PlantedBug::VersionBumpedOnlyBefore

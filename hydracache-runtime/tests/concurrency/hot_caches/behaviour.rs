@@ -77,7 +77,7 @@ fn subscribers_receive_every_hit() {
     }
     drop(events);
     assert_eq!(scene.function.get(1), Some(ROW));
-    assert_eq!(scene.get_without_store(), Some(ROW), "nobody watches, so the front answers again");
+    assert_eq!(scene.get_without_store(), Some(ROW), "nobody watches, so the hot cache answers again");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::support::kept::{LIMIT, kept_by_an_ended_thread, kept_by_threads, kept
 fn all_threads_together_keep_a_sixteenth_of_the_capacity() {
     let kept = kept_by_threads();
     assert!(kept <= LIMIT, "{kept} values are kept, but at most {LIMIT} may be");
-    assert!(kept > 0, "the fronts were not used");
+    assert!(kept > 0, "the hot caches were not used");
 }
 
 #[test]

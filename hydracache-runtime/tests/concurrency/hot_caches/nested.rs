@@ -52,5 +52,5 @@ fn they_may_call_cached_functions() {
         }
     })
     .join()
-    .expect("no borrow of the front is in the way");
+    .expect("no borrow of the hot cache is in the way");
 }

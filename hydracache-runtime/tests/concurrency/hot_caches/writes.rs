@@ -11,7 +11,7 @@ const NEW: Row = Row { version: 1, ..ROW };
 /// Changes the cache after its store has evicted the row. No later read may return the old one.
 fn overtaken(change: impl FnOnce(&Function, &HydraCache)) -> Option<Row> {
     let scene = Scene::new(|cache| cache);
-    assert_eq!(scene.get_without_store(), Some(ROW), "the front has the entry");
+    assert_eq!(scene.get_without_store(), Some(ROW), "the hot cache has the entry");
     change(&scene.function, &scene.function.cache);
     scene.function.get(1)
 }
