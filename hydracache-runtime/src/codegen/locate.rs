@@ -44,7 +44,7 @@ impl Miss {
     pub(super) fn keyed_by(&mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) {
         // The lock makes the closure `Sync`.
         let write_key = PlainMutex::new(write_key);
-        self.extras().same_key = Some(Box::new(move |key| {
+        self.extras().same_key = Some(Arc::new(move |key| {
             let mut written = KeyBuf::new();
             write_key.lock()(&mut written);
             written.stored().is_ok_and(|written| written == key)
@@ -133,6 +133,9 @@ pub(super) fn missed(
     let mut miss = Miss::new(&function.ops(), key, Some(namespace), absent_since);
     if let Some(tag) = written.tag_of_case_variants() {
         miss.extras().case_variants = Some(tag);
+    }
+    if function.site.key_reads_context() {
+        miss.extras().reads_context_of = Some(tokio::task::try_id());
     }
     miss
 }

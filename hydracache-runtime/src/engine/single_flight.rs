@@ -158,14 +158,15 @@ impl Engine {
     ) -> Option<Arc<Claim>> {
         let slot = shard.slot(own.key.as_ref())?;
         let claim = slot.current.as_ref()?;
-        let joinable = slot.allows(claim.epoch, claim.id())
+        let is_recent = slot.allows(claim.epoch, claim.id())
+            && (!request.needs_later || claim.id() > own.id())
+            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
+            && own.tag_versions.hold_since(claim.read_stamp.stamp);
+        let joinable = (is_recent || own.shares_recursion_with(claim))
             && claim.type_id == own.type_id
             && !(claim.asks_owner && request.answers_peer)
             && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared))
-            && (!request.needs_later || claim.id() > own.id())
             && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
-            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
-            && own.tag_versions.hold_since(claim.read_stamp.stamp)
             && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
         joinable.then(|| Arc::clone(claim))
     }

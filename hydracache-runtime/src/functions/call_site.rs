@@ -32,6 +32,8 @@ pub struct Facts {
     /// The key is an expression, which may panic for a call that `when` excludes.
     pub has_guarded_key: bool,
     pub has_tags_of_value: bool,
+    /// The key may read something other than the arguments, such as a task-local.
+    pub key_reads_context: bool,
     pub refresh: RefreshOptions,
     pub settings: &'static [(&'static str, &'static str)],
     pub package: &'static str,
@@ -63,6 +65,7 @@ impl Facts {
             has_weight: false,
             has_guarded_key: false,
             has_tags_of_value: false,
+            key_reads_context: false,
             refresh: RefreshOptions::new(),
             settings: &[],
             package,
@@ -162,6 +165,10 @@ impl CallSite {
 
     pub(crate) fn has_guarded_key(&self) -> bool {
         self.facts.has_guarded_key
+    }
+
+    pub(crate) fn key_reads_context(&self) -> bool {
+        self.facts.key_reads_context
     }
 
     pub(crate) fn has_tags_of_value(&self) -> bool {

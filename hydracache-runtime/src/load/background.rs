@@ -6,13 +6,13 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::limits::queues_for_nobody;
-use super::request::SameKey;
+use super::request::{SameKey, has_its_key};
 use super::{Answer, Call, Leader, Loading, Split};
 use crate::engine::flights::Cancellation;
 use crate::engine::{CarriedContext, Claim, DetachedPlace, Engine, Frame, TaskScope};
 use crate::entry::Entry;
 use crate::entry::value::MemoryValue;
-use crate::event::{Count, Obstacle};
+use crate::event::Count;
 use crate::sync::{Arc, Handle};
 
 /// What a load takes along when it leaves the task of its caller.
@@ -31,8 +31,8 @@ impl Background {
         Self { scope: TaskScope::current(), context, key_check: None }
     }
 
-    fn of<T, E>(leader: &mut Leader<T, E>) -> Self {
-        let same_key = leader.extras.as_mut().and_then(|extras| extras.same_key.take());
+    fn of<T, E>(leader: &Leader<T, E>) -> Self {
+        let same_key = leader.extras.as_ref().and_then(|extras| extras.same_key.clone());
         let key_check = same_key.map(|same_key| (same_key, Arc::clone(&leader.claim)));
         Self { key_check, ..Self::new(&leader.claim.engine) }
     }
@@ -59,18 +59,6 @@ impl Background {
     }
 }
 
-fn has_its_key(same_key: &SameKey, claim: &Claim) -> bool {
-    // A task-local that is not set panics.
-    let is_same = catch_unwind(AssertUnwindSafe(|| same_key(claim.key.as_str()))).unwrap_or(false);
-    if !is_same {
-        claim.report_obstacle(
-            Obstacle::LostContext,
-            &"it depends on something that the task of the caller has",
-        );
-    }
-    is_same
-}
-
 impl<T: MemoryValue, E: 'static> Call<T, E> {
     /// Refreshes `entry` in the tokio runtime of the caller, unless the key is being loaded.
     pub(crate) fn refresh<F>(
@@ -84,10 +72,10 @@ impl<T: MemoryValue, E: 'static> Call<T, E> {
         let Ok(runtime) = Handle::try_current() else { return };
         // The refresh is not part of a loader or a write around the caller.
         Frame::EMPTY.in_scope(TaskScope::current()).enter(|| {
-            let Some(mut leader) = self.refresh_leader(entry) else { return };
+            let Some(leader) = self.refresh_leader(entry) else { return };
             // The caller already has its value, so a panic of the loader fails only the refresh.
             let Ok(loading) = catch_unwind(AssertUnwindSafe(|| leader.begin(loader))) else { return };
-            Background::of(&mut leader).spawn(&runtime, Box::pin(leader.run(loading, split)), None);
+            Background::of(&leader).spawn(&runtime, Box::pin(leader.run(loading, split)), None);
         });
     }
 
@@ -125,11 +113,11 @@ impl<T: MemoryValue, E: 'static> Call<T, E> {
 impl<T: MemoryValue, E: 'static> Leader<T, E> {
     /// As [`run`](Self::run), for a load that continues if its caller is dropped.
     pub(crate) fn run_adoptable<F: Future + Send + 'static>(
-        mut self,
+        self,
         loading: Loading<F>,
         split: Split<F::Output, T, E>,
     ) -> impl Future<Output = Answer<T, E>> {
-        let (background, claims) = (Background::of(&mut self), vec![Arc::clone(&self.claim)]);
+        let (background, claims) = (Background::of(&self), vec![Arc::clone(&self.claim)]);
         Adoptable { load: Some(Box::pin(self.run(loading, split))), in_poll: false, background, claims }
     }
 }

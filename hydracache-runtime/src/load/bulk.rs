@@ -211,6 +211,9 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
     ) -> Result<Vec<(K, T)>, Failure<E>> {
         let Self { leaders, claims, read_stamp } = self;
         let loaded = within_limits(&mut loading, &claims, Tick::NEVER).await;
+        if let Some((_, leader)) = leaders.iter().find(|(_, leader)| Arc::ptr_eq(&leader.claim, &claims[0])) {
+            leader.check_context();
+        }
         claims[0].divide_dependency_limit(claims.len());
         for claim in &claims {
             claim.share_reads(&claims[0]);

@@ -61,7 +61,7 @@ impl Bypass {
     /// The read has returned a value.
     pub fn finish<V>(mut self: Box<Self>, hook: Option<&ValueHook<V>>, value: &V) {
         let overrides = hook.map(|hook| hook.call(value)).unwrap_or_default();
-        (self.has_value, self.lacks_tags) = (true, overrides.lacks_tags);
+        (self.has_value, self.lacks_tags) = (true, self.lacks_tags && overrides.is_untagged_none());
         let _ = overrides.apply(&self.engine, &mut self.spec);
     }
 }

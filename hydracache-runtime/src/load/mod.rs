@@ -251,6 +251,8 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
         engine.outdate_fills(&claim.key);
         Box::new(engine.writing(Written::Value(key)))
     });
+    let is_cacheable =
+        has_value || (matches!(outcome, Outcome::Failed(Some(_))) && claim.settings.errors.is_some());
     let result = if place == Place::Caller {
         frame::keep_private();
         FlightResult::Abandoned
@@ -259,7 +261,7 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     };
     let mut completion = Completion::new(claim, result);
     let stored = completion.store((place == Place::Memory).then_some(&entry), is_answer, by);
-    if place == Place::Caller {
+    if place == Place::Caller && is_cacheable {
         // Before the waiters look again, because those in the same recursion may take it.
         claim.keep_for_recursion(&entry);
     }
@@ -270,6 +272,7 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
         Place::Memory if has_value && !stored => claim.record_discard(&entry),
+        Place::Memory if !stored => claim.keep_for_recursion(&entry),
         Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
         _ if is_answer => leader.tier_write.refuse(engine, &entry),
         _ => {}

@@ -1,16 +1,19 @@
 //! The one description of a call that missed: of an attribute, the manual API, a bulk call or
 //! `hydracache-db`.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use super::error_sharing::ErrorCloner;
 use super::key_ops::{Function, KeyOps};
 use super::loaded::Loaded;
 use super::value_hook::ValueHook;
 use crate::audit::Compare;
 use crate::cluster::PeerCall;
-use crate::engine::{Arrival, LoadMode, Missing};
+use crate::engine::{Arrival, Claim, LoadMode, Missing};
 use crate::entry::Entry;
 use crate::entry::value::ValueFormat;
 use crate::error::Error;
+use crate::event::Obstacle;
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::VersionSnapshot;
 use crate::sync::Arc;
@@ -26,7 +29,19 @@ pub(crate) struct Miss {
 }
 
 /// Whether a call would have this key in the current context.
-pub(crate) type SameKey = Box<dyn Fn(&str) -> bool + Send + Sync>;
+pub(crate) type SameKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
+pub(super) fn has_its_key(same_key: &SameKey, claim: &Claim) -> bool {
+    // A task-local that is not set panics.
+    let is_same = catch_unwind(AssertUnwindSafe(|| same_key(claim.key.as_str()))).unwrap_or(false);
+    if !is_same {
+        claim.report_obstacle(
+            Obstacle::LostContext,
+            &"it depends on something that the task of the caller has",
+        );
+    }
+    is_same
+}
 
 /// What few calls have.
 #[derive(Default)]
@@ -39,6 +54,9 @@ pub(crate) struct Extras {
     pub(crate) checked: Option<Arc<Entry>>,
     /// For a key that may depend on a task-local.
     pub(crate) same_key: Option<SameKey>,
+    /// For such a key: the task in which it was written, which is `None` outside a task of tokio.
+    #[allow(clippy::option_option, reason = "the inner one is what tokio returns")]
+    pub(crate) reads_context_of: Option<Option<tokio::task::Id>>,
 }
 
 impl Miss {

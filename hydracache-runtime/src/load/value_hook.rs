@@ -35,13 +35,15 @@ impl<T> ValueHook<T> {
             Self::Function(hook) => hook(value, &mut overrides),
             Self::Closure(hook) | Self::Tagging(hook) => hook(value, &mut overrides),
         }
-        EntryOverrides { lacks_tags: overrides.is_none && self.adds_tags(), ..overrides }
+        overrides
     }
 
     /// The options of an entry whose value is already known. `None` if the value must not be stored.
     pub(crate) fn apply(hook: Option<&Self>, mut options: CacheOptions, value: &T) -> Option<CacheOptions> {
         let overrides = hook.map_or_else(EntryOverrides::default, |hook| hook.call(value));
-        overrides.extend(&mut options).then_some(options)
+        // An entry that no loader has made cannot depend on every tag.
+        let lacks_tags = overrides.is_untagged_none() && hook.is_some_and(Self::adds_tags);
+        (overrides.extend(&mut options) && !lacks_tags).then_some(options)
     }
 }
 
@@ -74,7 +76,6 @@ pub struct EntryOverrides {
     tier_only: Option<bool>,
     is_none: bool,
     skipped: bool,
-    pub(super) lacks_tags: bool,
 }
 
 impl EntryOverrides {
@@ -108,6 +109,11 @@ impl EntryOverrides {
         self.tier_only = Some(tier_only);
     }
 
+    /// Whether the value is a `None` that has brought no tags.
+    pub(super) fn is_untagged_none(&self) -> bool {
+        self.is_none && self.tags.is_empty()
+    }
+
     /// Applies the overrides to options. Returns `false` if the value must not be stored.
     pub(crate) fn extend(self, options: &mut CacheOptions) -> bool {
         options.ttl = self.ttl.unwrap_or(options.ttl);
@@ -126,8 +132,7 @@ impl EntryOverrides {
             }
             _ => {}
         }
-        // An entry that no loader has made cannot depend on every tag.
-        !self.skipped && !self.lacks_tags
+        !self.skipped
     }
 
     /// Applies the overrides to the entry of a load. Returns `false` if the value must not be stored.

@@ -6,6 +6,7 @@
 //! for itself. What it makes of them is private.
 
 use std::collections::{HashMap, VecDeque};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use smallvec::SmallVec;
 use smol_str::SmolStr;
@@ -25,7 +26,15 @@ struct Level<V> {
     /// The id of the cache, and the key prefix.
     function: (u64, SmolStr),
     around: u8,
-    kept: Arc<PlainMutex<Option<Kept<V>>>>,
+    shared: Arc<Shared<V>>,
+    /// Those of the recursion when the call began.
+    writes: u64,
+}
+
+struct Shared<V> {
+    kept: PlainMutex<Option<Kept<V>>>,
+    /// How often the recursion has changed a cache.
+    writes: AtomicU64,
 }
 
 struct Kept<V> {
@@ -42,8 +51,16 @@ impl<V: Clone> Recursions<V> {
             (outer.map(|outer| outer.0.clone()).unwrap_or_default(), (cache, name_prefix.into()));
         let own = match levels.iter().position(|level| level.function == function).map(|at| levels.remove(at))
         {
-            Some(level) => Level { around: level.around.saturating_add(1), ..level },
-            None => Level { function, around: 0, kept: Arc::default() },
+            Some(Level { around, shared, .. }) => Level {
+                function,
+                around: around.saturating_add(1),
+                writes: shared.writes.load(Ordering::SeqCst),
+                shared,
+            },
+            None => {
+                let shared = Arc::new(Shared { kept: PlainMutex::new(None), writes: AtomicU64::new(0) });
+                Level { function, around: 0, shared, writes: 0 }
+            }
         };
         // If each level has its own prefix, the list would grow with the depth.
         levels.truncate(16);
@@ -55,16 +72,21 @@ impl<V: Clone> Recursions<V> {
         self.0.last().expect("a load has its own function")
     }
 
-    /// Whether the load is a part of a recursion.
-    pub(crate) fn is_deep(&self) -> bool {
-        self.own().around >= DEEP
+    /// Whether the load is a part of a recursion. `is_sure`: a single repetition is no coincidence.
+    pub(crate) fn is_deep(&self, is_sure: bool) -> bool {
+        self.own().around >= if is_sure { 1 } else { DEEP }
+    }
+
+    /// Whether both are of one recursion, which has changed nothing between them.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.own().shared, &other.own().shared) && self.own().writes == other.own().writes
     }
 
     /// Keeps a value, and drops the oldest ones above the weight `limit`.
     pub(crate) fn keep(&self, key: &StoreKey, value: V, weight: u32, limit: u64) {
         // Dropped after the lock, because that runs user code.
         let mut dropped = Vec::new();
-        let mut kept = self.own().kept.lock();
+        let mut kept = self.own().shared.kept.lock();
         let kept =
             kept.get_or_insert_with(|| Kept { values: HashMap::new(), order: VecDeque::new(), weight: 0 });
         while kept.weight + u64::from(weight) > limit
@@ -79,11 +101,14 @@ impl<V: Clone> Recursions<V> {
     }
 
     pub(crate) fn kept(&self, key: &StoreKey) -> Option<V> {
-        self.own().kept.lock().as_ref()?.values.get(key).cloned()
+        self.own().shared.kept.lock().as_ref()?.values.get(key).cloned()
     }
 
     /// For a recursion that has changed something itself, and must see that.
     pub(crate) fn forget(&self) {
-        let _kept = self.own().kept.lock().take();
+        for Level { shared, .. } in &self.0 {
+            shared.writes.fetch_add(1, Ordering::SeqCst);
+            let _kept = shared.kept.lock().take();
+        }
     }
 }

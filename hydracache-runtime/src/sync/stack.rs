@@ -69,8 +69,24 @@ fn on_new_segment(work: &mut dyn FnMut()) {
         target_os = "macos",
         all(windows, target_arch = "x86_64")
     ))]
-    if let Ok(stack) = corosensei::stack::DefaultStack::new(2 * ON_SEGMENT) {
-        return corosensei::on_stack(stack, work);
+    {
+        use corosensei::stack::DefaultStack;
+
+        /// A deep async recursion needs its segments for each poll, and a new one costs page faults.
+        const SPARE_SEGMENTS: usize = 2;
+        thread_local!(static SPARE: std::cell::RefCell<Vec<DefaultStack>> = const { std::cell::RefCell::new(Vec::new()) });
+
+        let spare = SPARE.try_with(|spare| spare.borrow_mut().pop()).ok().flatten();
+        if let Some(mut stack) = spare.or_else(|| DefaultStack::new(2 * ON_SEGMENT).ok()) {
+            corosensei::on_stack(&mut stack, work);
+            let _ = SPARE.try_with(|spare| {
+                let mut spare = spare.borrow_mut();
+                if spare.len() < SPARE_SEGMENTS {
+                    spare.push(stack);
+                }
+            });
+            return;
+        }
     }
     work();
 }

@@ -227,3 +227,33 @@ fn the_hook_carries_the_context_into_loads_of_the_manual_api() {
         assert_eq!(cache.get::<String>("acme:2").await.unwrap().as_deref(), Some("acme"));
     });
 }
+
+#[cached(key = (tenant(), "adopted"), skip(gate))]
+async fn inner_row(gate: Arc<tokio::sync::Semaphore>) -> String {
+    drop(gate.acquire().await);
+    tenant().to_owned()
+}
+
+#[cached(bulk = ids, key = (tenant(), ids), skip(gate))]
+async fn inner_rows(gate: &tokio::sync::Semaphore, ids: &[u64]) -> std::collections::HashMap<u64, String> {
+    drop(gate.acquire().await);
+    ids.iter().map(|&id| (id, tenant().to_owned())).collect()
+}
+
+#[cached(skip(gate))]
+async fn outer_page(gate: Arc<tokio::sync::Semaphore>) -> usize {
+    let (row, rows) = futures_util::join!(inner_row(Arc::clone(&gate)), inner_rows(&gate, &[1]));
+    row.len() + rows.len()
+}
+
+#[test]
+fn loads_inside_an_adopted_one_store_no_row_of_another_tenant() {
+    as_acme(async |_, _| {
+        let gate = Arc::new(tokio::sync::Semaphore::new(0));
+        assert!(poll!(Box::pin(outer_page(Arc::clone(&gate)))).is_pending());
+        gate.close();
+        settle().await;
+        assert_eq!(outer_page::stats().adopted, 1);
+        assert_eq!([&inner_rows(&gate, &[1]).await[&1], &inner_row(Arc::clone(&gate)).await], ["acme"; 2]);
+    });
+}

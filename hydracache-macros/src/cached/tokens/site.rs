@@ -121,6 +121,9 @@ impl Expansion<'_> {
         if let Some(crate::parsing::shared_options::Tags::OfValue(_)) = args.tags {
             fact("has_tags_of_value", quote!(true));
         }
+        if self.key.uses_in_context().is_some() {
+            fact("key_reads_context", quote!(true));
+        }
         if args.weight.is_some() {
             fact("has_weight", quote!(true));
         }

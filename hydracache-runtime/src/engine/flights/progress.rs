@@ -51,7 +51,7 @@ struct Wakers {
     task: Option<Task>,
     waiters: Vec<Waker>,
     /// How often the waiters were woken.
-    audit_scope: u64,
+    round: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,7 +104,7 @@ impl Progress {
     fn tell_waiters(&self) {
         let mut wakers = self.wakers.lock();
         let waiters = std::mem::take(&mut wakers.waiters);
-        wakers.audit_scope += 1;
+        wakers.round += 1;
         drop(wakers);
         waiters.into_iter().for_each(Waker::wake);
     }
@@ -134,7 +134,7 @@ pub(crate) struct Watcher {
     /// How often in a row it has seen the same unpolled state.
     repeats: u8,
     /// The round in which it has asked to be woken.
-    audit_scope: Option<u64>,
+    round: Option<u64>,
     pause: Option<Sleep>,
 }
 
@@ -154,28 +154,26 @@ impl Watcher {
             let mut wakers = load.wakers.lock();
             let before = std::mem::replace(&mut self.seen, load.unpolled());
             self.repeats = if self.seen.is_some() && before == self.seen { self.repeats + 1 } else { 0 };
-            let was_woken =
-                self.audit_scope.take_if(|audit_scope| *audit_scope != wakers.audit_scope).is_some();
+            let was_woken = self.round.take_if(|round| *round != wakers.round).is_some();
+            let was_polled =
+                if before.is_some() { before != self.seen } else { was_woken && self.seen.is_none() };
             let is_same_task = wakers.task == Some(Task::current());
-            match self.seen {
-                Some(_) if self.repeats >= if is_same_task { POLLS } else { delays_until_parked() } => break,
-                Some(_) if is_same_task => {
-                    drop(wakers);
-                    context.waker().wake_by_ref();
-                    return Poll::Pending;
+            if self.seen.is_none() && !was_polled {
+                if wakers.caller.is_some() && self.round.replace(wakers.round).is_none() {
+                    wakers.waiters.push(context.waker().clone());
                 }
-                None if is_same_task || !was_woken => {
-                    if wakers.caller.is_some() && self.audit_scope.replace(wakers.audit_scope).is_none() {
-                        wakers.waiters.push(context.waker().clone());
-                    }
-                    return Poll::Pending;
-                }
-                // Also after a wake-up of a healthy load, so that not each of them wakes all waiters.
-                _ => {
-                    drop(wakers);
-                    self.pause = Some(pause());
-                }
+                return Poll::Pending;
             }
+            drop(wakers);
+            if self.repeats >= if is_same_task { POLLS } else { delays_until_parked() } {
+                break;
+            }
+            if is_same_task && !was_polled {
+                context.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            // Also after a poll of a healthy load, so that not each of its wake-ups wakes all waiters.
+            self.pause = Some(pause());
         }
         load.is_parked.store(true, Ordering::Release);
         Poll::Ready(())

@@ -4,6 +4,7 @@ use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
 use crate::entry::Entry;
 use crate::event::Obstacle;
+use crate::key::version_of;
 use crate::nested::{Dependencies, Recursions, name_prefix};
 use crate::sync::Arc;
 
@@ -35,7 +36,8 @@ impl Claim {
             self.engine.track_key(stamp, self.key.as_str(), None);
             self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tag_versions);
         }
-        if let Some(parent) = parent {
+        // A write reads its own result back, so it takes nothing from a recursion around it.
+        if let Some(parent) = parent.filter(|parent| parent.write == self.write) {
             self.recursions_in(Some(parent.recursions_in(None)));
         }
     }
@@ -58,20 +60,27 @@ impl Claim {
 
     #[inline]
     fn recursion(&self) -> Option<&Recursions<Arc<Entry>>> {
-        self.recursions.get().filter(|recursions| recursions.is_deep())
+        self.recursions
+            .get()
+            .filter(|all| all.is_deep(self.write != 0 && version_of(self.key.as_str()).is_some()))
     }
 
     pub(crate) fn is_in_recursion(&self) -> bool {
         self.recursion().is_some()
     }
 
-    /// For a value that was not stored. A recursion may use half as much memory as the cache.
+    /// Whether `load` belongs to the recursion around this call. Then its outcome is recent enough for that
+    /// recursion, whatever was invalidated since.
+    pub(crate) fn shares_recursion_with(&self, load: &Self) -> bool {
+        self.recursion().zip(load.recursions.get()).is_some_and(|(own, other)| own.is_same(other))
+    }
+
+    /// For an entry that was not stored. A recursion may use half as much memory as the cache.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
         let config = self.engine.config();
         let limit = if config.in_bytes { config.capacity / 2 } else { config.capacity.max(KEPT_AT_LEAST) };
         // An entry without a weight was too large.
-        if let Some(recursion) = self.recursion().filter(|_| entry.weight() > 0 && !entry.stored.is_failure())
-        {
+        if let Some(recursion) = self.recursion().filter(|_| entry.weight() > 0) {
             recursion.keep(&self.key, Arc::clone(entry), entry.weight(), limit);
         }
     }

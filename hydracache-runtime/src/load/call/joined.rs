@@ -7,7 +7,7 @@ use event_listener::EventListener;
 
 use super::{Call, MAX_WAITS, Step};
 use crate::engine::flights::{FlightResult, Outcome, Watcher, poll_delay};
-use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock};
+use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::GRACE;
@@ -136,10 +136,14 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     fn admits(&mut self, claim: &Claim, record: &Entry) -> bool {
         let is_recent = admit::is_recent_enough(record, claim, &self.own, self.arrival);
-        if !is_recent {
+        if !is_recent && !self.own.shares_recursion_with(claim) {
             self.count(Count::Rejoin);
+            return false;
         }
-        self.survives_own_write(record) && is_recent
+        if !is_recent {
+            frame::keep_private();
+        }
+        self.survives_own_write(record)
     }
 
     fn on_outcome(&mut self, outcome: &Outcome, record: &Arc<Entry>) -> Option<Step<T, E>> {

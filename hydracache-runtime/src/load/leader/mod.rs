@@ -6,12 +6,13 @@ mod remote;
 
 use std::time::Duration;
 
+use tokio::task;
 use tracing::Span;
 
 use self::open_claim::OpenClaim;
 pub(super) use self::record::{Found, Place, Record, entry_without_value};
 use super::limits::{Stopped, within_limits};
-use super::request::Extras;
+use super::request::{Extras, has_its_key};
 use super::{Answer, Failure, Loaded, LoaderFrame, Loading, Request, Split, commit};
 use crate::engine::flights::{Cancellation, Outcome};
 use crate::engine::{Claim, Frame, TierWrite, Writes, frame};
@@ -93,7 +94,10 @@ impl<T: MemoryValue, E> Leader<T, E> {
         }
         let claims = std::slice::from_ref(&*self.claim);
         match within_limits(&mut loading, claims, self.claim.deadline()).await {
-            Ok(output) => self.finish(loading.span(), split(&self.claim.key, output)),
+            Ok(output) => {
+                self.check_context();
+                self.finish(loading.span(), split(&self.claim.key, output))
+            }
             Err(Stopped::AtLoadTimeout) => Err(Failure::Cache(self.time_out(loading.span()))),
             Err(Stopped::WithoutCaller(error)) => Err(Failure::Cache(error)),
         }
@@ -111,6 +115,17 @@ impl<T: MemoryValue, E> Leader<T, E> {
         let mut frame = LoaderFrame::of(&self.claim, true);
         let result = frame.call(loader);
         self.finish(frame.span(), result)
+    }
+
+    /// A load may leave the task of its call as a part of another load. If its key reads the context,
+    /// its outcome is then private, unless the key is known to be the same here.
+    pub(super) fn check_context(&self) {
+        if let Some(Extras { reads_context_of: Some(began), same_key, .. }) = self.extras.as_deref()
+            && *began != task::try_id()
+            && !same_key.as_ref().is_some_and(|same_key| has_its_key(same_key, &self.claim))
+        {
+            self.user_code(frame::keep_private);
+        }
     }
 
     /// Commits the result of the loader.

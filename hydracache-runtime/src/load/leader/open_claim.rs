@@ -51,12 +51,7 @@ impl OpenClaim {
     pub(in crate::load) fn record_discard(&self, entry: &Arc<Entry>) {
         if !self.engine.validity.is_off() {
             self.count(Count::StaleDiscard);
-            // Otherwise the next load of the key is stored.
-            if entry.dependencies().is_some_and(|all| !all.hold())
-                || self.engine.is_unconfirmed(self.key.as_str(), &entry.tag_versions)
-            {
-                self.keep_for_recursion(entry);
-            }
+            self.keep_for_recursion(entry);
             self.engine.record_discard(self.key.as_ref(), entry);
         }
     }

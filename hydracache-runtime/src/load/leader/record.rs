@@ -15,6 +15,7 @@ use crate::entry::content::of_error;
 use crate::entry::validity::ReadStamp;
 use crate::error::{Error, SharedError};
 use crate::event::{CacheEventKind, Obstacle};
+use crate::load::value_hook::EntryOverrides;
 use crate::sync::Arc;
 use crate::tier::{CopyUse, SeenMarkers};
 use crate::time::clock::Tick;
@@ -93,7 +94,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             ..EntrySpec::default()
         };
         let overrides = self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(&value)));
-        let lacks_tags = overrides.as_ref().is_some_and(|overrides| overrides.lacks_tags);
+        let lacks_tags = overrides.as_ref().is_some_and(EntryOverrides::is_untagged_none)
+            && self.request.has_tags_of_value();
         let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(engine, &mut spec));
         let source = self.limit(&mut spec, found, now);
         spec.dependencies = claim.dependencies();

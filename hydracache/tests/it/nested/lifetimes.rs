@@ -64,3 +64,20 @@ fn the_attribute_inherits_too() {
         assert!(!inheriting(&cache));
     });
 }
+
+#[cached(skip(row), tags = |ban: &Option<u64>| ban.iter().map(|id| format!("ban:{id}")).collect::<Vec<_>>())]
+fn find_ban(row: Option<u64>) -> Option<u64> {
+    row
+}
+
+#[cached(skip(row))]
+fn may_post(row: Option<u64>) -> bool {
+    find_ban(row).is_none()
+}
+
+#[hydracache::test]
+async fn a_none_without_tags_does_not_outlive_the_insert_of_its_row() {
+    assert_eq!([may_post(None), may_post(Some(7))], [true, true]);
+    super::cache().invalidate_tag("ban:7").fire();
+    assert!(!may_post(Some(7)));
+}
