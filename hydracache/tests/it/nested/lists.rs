@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use hydracache::{HydraCache, Runtime, cached};
+use hydracache::{HydraCache, cached};
 
 use super::{World, cache};
 
@@ -71,7 +71,7 @@ fn lines(world: &World, ids: &[u64]) -> HashMap<u64, u64> {
 #[tokio::test]
 async fn the_keys_of_a_bulk_load_share_one_limit() {
     let cache = HydraCache::local().max_bytes(8 << 20).build();
-    Runtime::builder().cache(cache).build().unwrap().sync_scope(|| {
+    crate::support::runtime_over(cache).sync_scope(|| {
         let ids: Vec<u64> = (0..1_000).collect();
         lines(&World::new(), &ids);
         assert!(ids.iter().all(|id| lines::peek(id).is_some()));
@@ -88,6 +88,6 @@ fn chain(levels: u64) -> u64 {
 #[tokio::test]
 async fn a_recursion_keeps_few_dependencies_per_level() {
     let cache = HydraCache::local().max_bytes(1 << 30).build();
-    assert_eq!(Runtime::builder().cache(cache.clone()).build().unwrap().sync_scope(|| chain(3_000)), 3_000);
+    assert_eq!(crate::support::runtime_over(cache.clone()).sync_scope(|| chain(3_000)), 3_000);
     assert!(cache.diagnostics().await.weight < 3_000 * 3_000);
 }
