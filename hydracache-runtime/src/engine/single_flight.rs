@@ -22,8 +22,8 @@ use crate::time::clock::Tick;
 pub(crate) struct FlightRequest {
     /// Whether the caller may wait for another load.
     pub(crate) joins: bool,
-    /// Join only a load that began after the call.
-    pub(crate) needs_later: bool,
+    /// Join only a load that began at this sequence number or later.
+    pub(crate) since: u64,
     pub(crate) mode: LoadMode,
     /// An entry of the store that the caller does not accept.
     pub(crate) rejected: Option<Arc<Entry>>,
@@ -159,7 +159,7 @@ impl Engine {
         let slot = shard.slot(own.key.as_ref())?;
         let claim = slot.current.as_ref()?;
         let is_recent = slot.allows(claim.epoch, claim.id())
-            && (!request.needs_later || claim.id() > own.id())
+            && claim.read_stamp.stamp >= request.since
             && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
             && own.tag_versions.hold_since(claim.read_stamp.stamp);
         let joinable = (is_recent || own.shares_recursion_with(claim))

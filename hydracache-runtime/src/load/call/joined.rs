@@ -138,6 +138,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         let is_recent = admit::is_recent_enough(record, claim, &self.own, self.arrival);
         if !is_recent && !self.own.shares_recursion_with(claim) {
             self.count(Count::Rejoin);
+            self.was_outdated = true;
             return false;
         }
         if !is_recent {

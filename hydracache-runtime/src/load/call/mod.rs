@@ -46,6 +46,8 @@ pub(crate) struct Call<T, E> {
     pub(in crate::load) soft_deadline: Option<Tick>,
     /// Joined loads that returned nothing for this call.
     waits: u8,
+    /// One of them was too old, so the next one must have begun after the arrival.
+    was_outdated: bool,
     /// The call was counted as a hit, a miss or a join.
     counted: bool,
 }
@@ -99,6 +101,7 @@ impl<T: MemoryValue, E> Call<T, E> {
             rejected: None,
             wait_deadline: Tick::NEVER,
             waits: 0,
+            was_outdated: false,
             counted: false,
         })
     }
@@ -200,7 +203,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         let is_shared = mode == LoadMode::Shared || (mode == LoadMode::InWrite && self.own.is_in_recursion());
         FlightRequest {
             joins: is_shared && self.waits < MAX_WAITS,
-            needs_later: self.waits > 0,
+            since: if self.was_outdated { self.arrival } else { 0 },
             mode,
             rejected: self.rejected.clone(),
             timed_out: self.left.clone(),
