@@ -11,6 +11,9 @@ const MIN_SLOTS: usize = 1 << 12;
 /// The most slots: 4 MiB.
 const MAX_SLOTS: usize = 1 << 19;
 
+/// The slots of a group. With one slot for each key, even a few keys would often displace each other.
+const WAYS: usize = 4;
+
 const SECOND: u64 = 1_000_000_000;
 
 /// Seconds are stored in 28 bits, enough for eight years.
@@ -18,8 +21,8 @@ const SECOND_BITS: u32 = 28;
 
 /// A table of keys that left the cache, or whose last load stored nothing.
 ///
-/// Each key has one slot, chosen by its hash, which it shares with other keys. The latest one wins. A
-/// forgotten key counts as never requested.
+/// The hash of a key chooses a group of slots, which it shares with other keys. In a full group the latest one
+/// wins. A forgotten key counts as never requested.
 #[derive(Debug)]
 pub(crate) struct Absences {
     /// A slot contains the upper half of the hash, the reason plus one, and the time in seconds. 0 is empty.
@@ -47,12 +50,15 @@ impl Absences {
         let seconds = absence.at.raw() / SECOND % (1 << SECOND_BITS);
         let reason = absence.reason as u64 + 1;
         let slot = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
-        self.slot(hash).store(slot, Ordering::Relaxed);
+        let group = self.group(hash);
+        let free = || group.iter().find(|slot| slot.load(Ordering::Relaxed) == 0);
+        let displaced = &group[(hash >> 32) as usize % WAYS];
+        self.slot(hash).or_else(free).unwrap_or(displaced).store(slot, Ordering::Relaxed);
     }
 
     /// Why the key is absent, if the table knows.
     pub(crate) fn get(&self, hash: u64) -> Option<Absence> {
-        let slot = self.slot(hash).load(Ordering::Relaxed);
+        let slot = self.slot(hash)?.load(Ordering::Relaxed);
         if slot >> 32 != hash >> 32 {
             return None;
         }
@@ -63,16 +69,19 @@ impl Absences {
 
     /// Records that the key is in the cache again.
     pub(crate) fn clear(&self, hash: u64) {
-        let slot = self.slot(hash);
-        if slot.load(Ordering::Relaxed) >> 32 == hash >> 32 {
+        if let Some(slot) = self.slot(hash) {
             slot.store(0, Ordering::Relaxed);
         }
     }
 
-    fn slot(&self, hash: u64) -> &AtomicU64 {
+    fn slot(&self, hash: u64) -> Option<&AtomicU64> {
+        self.group(hash).iter().find(|slot| slot.load(Ordering::Relaxed) >> 32 == hash >> 32)
+    }
+
+    fn group(&self, hash: u64) -> &[AtomicU64] {
         #[allow(clippy::cast_possible_truncation, reason = "the lowest bits are enough")]
-        let at = hash as usize % self.slots.len();
-        &self.slots[at]
+        let at = hash as usize % self.slots.len() / WAYS * WAYS;
+        &self.slots[at..at + WAYS]
     }
 }
 
@@ -94,6 +103,8 @@ mod tests {
             assert_eq!(absences.get(hash), Some(absence(reason, 77)));
         }
         assert_eq!(absences.get(other), None, "another key of the same slot");
+        absences.record(other, absence(MissReason::Expired, 1));
+        assert!(absences.get(hash).is_some() && absences.get(other).is_some());
         absences.clear(other);
         assert!(absences.get(hash).is_some());
         absences.clear(hash);

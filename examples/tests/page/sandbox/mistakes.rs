@@ -67,7 +67,7 @@ fn endless_scenarios_end() {
     assert_step_fails("action: get, key: a, expected_value: b, eventually: true", "on the manual clock");
     assert_fails("name: Loop\nsteps: &again [*again]", "line 2: an alias stands inside");
     let crowd = "  - action: hang\n  - { action: read, key: a, callers: 200, background: true }";
-    assert_fails(&(ending_with(crowd) + "  - { action: advance, time: 1d }"), "line 6: too many callers");
+    assert_fails(&(ending_with(crowd) + "  - { action: advance, time: 1d }"), "line 5: this step never ends");
     for setup in ["{}", "{ link: bus }"] {
         let hung = ending_with(&format!("  - action: hang\n  - {{ action: read, key: a }}\nsetup: {setup}"));
         assert_fails(&hung, "line 5: this step never ends, because the source hangs");

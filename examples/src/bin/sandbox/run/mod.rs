@@ -6,7 +6,6 @@ mod player;
 mod reads;
 mod report;
 mod sentences;
-mod wakeups;
 mod writes;
 
 use std::sync::Arc;

@@ -13,7 +13,6 @@ use tokio::time::{Instant, sleep, timeout};
 use super::TIMEOUT;
 use super::listeners::Listener;
 use super::report::{Answer, Report, StepReport};
-use super::wakeups::Wakeups;
 use crate::document::{Action, Counters, Kind, Mistake, Scenario, Span, Step};
 use crate::kit::{lock, settle};
 use crate::world::{Event, Lane, Node, PAUSE, Transaction, World};
@@ -30,7 +29,6 @@ const MIN_TRIES: u32 = 50;
 
 const HUNG: &str = "this step never ends, because the source hangs; set a `load_timeout` in `options`, or \
                     give the read `background: true` and let the source `recover`";
-const CROWDED: &str = "too many callers wait too long for the source; lower `callers` or the time";
 const LATE: &str = "this step takes too long; is the source too slow, or does the cluster lack nodes?";
 
 /// The state of one run.
@@ -44,7 +42,6 @@ pub(super) struct Player {
     pub(super) owner: RefCell<Option<String>>,
     /// For the source and each node: the event since which it does not work.
     pub(super) outages: RefCell<BTreeMap<Lane, usize>>,
-    pub(super) wakeups: Wakeups,
     crowds: Cell<usize>,
     reports: RefCell<Vec<StepReport>>,
     began: Instant,
@@ -61,7 +58,6 @@ pub(super) async fn play(world: &Arc<World>, scenario: Scenario) -> Result<Repor
         listeners: RefCell::default(),
         owner: RefCell::default(),
         outages: RefCell::default(),
-        wakeups: Wakeups::default(),
         crowds: Cell::default(),
         reports: RefCell::new(scenario.steps.iter().map(StepReport::unfinished).collect()),
         began: Instant::now(),
@@ -139,12 +135,8 @@ impl Player {
             (_, true) => TIMEOUT.saturating_sub(self.began.elapsed()),
             (_, false) => VIRTUAL_TIMEOUT,
         };
-        let mistake = |text: &str| Mistake { line: step.line, text: text.to_owned() };
-        tokio::select! {
-            biased;
-            () = self.wakeups.exceeded(), if !self.world.plan.is_real_time => Err(mistake(CROWDED)),
-            ended = timeout(limit, work) => ended.map_err(|_| mistake(if hangs { HUNG } else { LATE })),
-        }
+        let text = if hangs { HUNG } else { LATE };
+        timeout(limit, work).await.map_err(|_| Mistake { line: step.line, text: text.to_owned() })
     }
 
     async fn play_step(self: Rc<Self>, at: usize, step: Rc<Step>) {

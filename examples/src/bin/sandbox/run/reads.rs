@@ -36,7 +36,7 @@ struct Read<'a> {
 impl Player {
     pub(super) async fn read(&self, step: &Step, key: &str, crowd: usize) -> Result<Answer> {
         let read = self.begin_read(step, key, crowd)?;
-        read.end(self.wakeups.count(read.find()).await)
+        read.end(Box::pin(read.find()).await)
     }
 
     pub(super) async fn get(&self, step: &Step, crowd: usize) -> Result<Answer> {
