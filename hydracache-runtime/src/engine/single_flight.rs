@@ -22,8 +22,8 @@ use crate::time::clock::Tick;
 pub(crate) struct FlightRequest {
     /// Whether the caller may wait for another load.
     pub(crate) joins: bool,
-    /// Join only a load that began after the call.
-    pub(crate) needs_later: bool,
+    /// Join only a load that began at this sequence number or later.
+    pub(crate) since: u64,
     pub(crate) mode: LoadMode,
     /// An entry of the store that the caller does not accept.
     pub(crate) rejected: Option<Arc<Entry>>,
@@ -158,14 +158,15 @@ impl Engine {
     ) -> Option<Arc<Claim>> {
         let slot = shard.slot(own.key.as_ref())?;
         let claim = slot.current.as_ref()?;
-        let joinable = slot.allows(claim.epoch, claim.id())
+        let is_recent = slot.allows(claim.epoch, claim.id())
+            && claim.read_stamp.stamp >= request.since
+            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
+            && own.tag_versions.hold_since(claim.read_stamp.stamp);
+        let joinable = (is_recent || own.shares_recursion_with(claim))
             && claim.type_id == own.type_id
             && !(claim.asks_owner && request.answers_peer)
             && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared))
-            && (!request.needs_later || claim.id() > own.id())
             && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
-            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
-            && own.tag_versions.hold_since(claim.read_stamp.stamp)
             && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
         joinable.then(|| Arc::clone(claim))
     }
