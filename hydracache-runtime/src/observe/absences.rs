@@ -21,8 +21,8 @@ const SECOND_BITS: u32 = 28;
 
 /// A table of keys that left the cache, or whose last load stored nothing.
 ///
-/// The hash of a key chooses a group of slots, which it shares with other keys. In a full group the latest one
-/// wins. A forgotten key counts as never requested.
+/// The hash of a key chooses a group of slots, which it shares with other keys. In a full group the latest
+/// one wins. A forgotten key counts as never requested.
 #[derive(Debug)]
 pub(crate) struct Absences {
     /// A slot contains the upper half of the hash, the reason plus one, and the time in seconds. 0 is empty.
