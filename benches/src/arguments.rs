@@ -42,7 +42,7 @@ pub(crate) fn help() -> String {
          --only <row>  measure only this row; can be repeated\n\
          --quick       fewer rounds, fewer entries, one trace: rough figures in about a minute\n\
          --write       also write the results to benches/README.md, and draw the chart\n\
-         --chart       only draw benches/hits.svg again, from benches/README.md\n\nRows:\n{}\n",
+         --chart       only draw benches/calls.svg again, from benches/README.md\n\nRows:\n{}\n",
         rows.join("\n")
     )
 }

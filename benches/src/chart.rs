@@ -4,80 +4,75 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use crate::contestants::{parts, store};
-use crate::rows::cores::TITLE;
+use crate::rows::service::TITLE;
 
-/// The column of the table that the chart shows: the throughput of all threads.
-const COLUMN: usize = 2;
-
-/// Lines of the table that are not caches.
-const NOT_CACHES: [&str; 3] = ["minimal hit", store::NAME, parts::ALONE[0]];
+/// The chart shows the first lines of the table, which are those of one thread, and its first columns.
+const WORKLOADS: usize = 3;
+const CACHES: usize = 5;
 
 // Sizes in pixels.
 const WIDTH: f64 = 760.0;
-const NAMES: f64 = 330.0;
-const LINE: f64 = 24.0;
-const BAR: f64 = 16.0;
-const TOP: f64 = 48.0;
+const NAMES: f64 = 120.0;
+const LINE: f64 = 20.0;
+const BAR: f64 = 14.0;
+const TOP: f64 = 36.0;
 
 /// Draws the chart again from `benches/README.md`.
 pub(crate) fn write() -> Result<(), String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
     let results = fs::read_to_string(folder.join("README.md")).map_err(|error| error.to_string())?;
-    fs::write(folder.join("hits.svg"), draw(&results)?).map_err(|error| error.to_string())
+    fs::write(folder.join("calls.svg"), draw(&results)?).map_err(|error| error.to_string())
 }
 
-/// The chart as SVG: one bar for each cache, the longest first.
+/// The chart as SVG: for each workload one bar for each cache, the shortest first.
 fn draw(results: &str) -> Result<String, String> {
-    let (title, mut bars) = read(results).ok_or_else(|| format!("the results have no table `{TITLE}`"))?;
-    bars.sort_by(|one, other| other.1.total_cmp(&one.1));
-    let longest = bars.first().map_or(1.0, |bar| bar.1);
-    let height = TOP + LINE * bars.iter().map(|_| 1.0).sum::<f64>() + 8.0;
-    let mut svg = format!(
+    let groups = read(results).ok_or_else(|| format!("the results have no table `{TITLE}`"))?;
+    let longest = groups.iter().flat_map(|(_, bars)| bars).map(|bar| bar.1).fold(1.0, f64::max);
+    let (mut shapes, mut top) = (String::new(), TOP);
+    for (workload, bars) in groups {
+        let _ = writeln!(shapes, "<text class=\"bold\" x=\"{NAMES}\" y=\"{}\">{workload}</text>", top + 20.0);
+        top += LINE + 8.0;
+        for (name, value) in bars {
+            let length = (WIDTH - NAMES - 60.0) * value / longest;
+            let class = if name == "HydraCache" { " class=\"own\"" } else { "" };
+            let (text, before, after) = (top + 12.0, NAMES - 8.0, NAMES + length + 6.0);
+            let _ = writeln!(
+                shapes,
+                "<text x=\"{before}\" y=\"{text}\" text-anchor=\"end\">{name}</text>\
+                 <rect{class} x=\"{NAMES}\" y=\"{top}\" width=\"{length:.1}\" height=\"{BAR}\" rx=\"2\"/>\
+                 <text x=\"{after:.1}\" y=\"{text}\">{value:.1}</text>"
+            );
+            top += LINE;
+        }
+    }
+    let (title, height) = (format!("{TITLE}: time as a multiple of quick_cache, less is better"), top + 8.0);
+    Ok(format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" \
          font-family=\"system-ui, sans-serif\" font-size=\"13\">\n\
-         <title>{title}: millions of hits per second</title>\n\
+         <title>{title}</title>\n\
          <style>text {{ fill: #24292f }} rect {{ fill: #8c959f }} .own {{ fill: #0969da }} .own + text, .bold {{ font-weight: 600 }}\n\
          @media (prefers-color-scheme: dark) {{ text {{ fill: #e6edf3 }} rect {{ fill: #6e7681 }} .own {{ fill: #4493f8 }} }}</style>\n\
-         <text class=\"bold\" x=\"8\" y=\"24\">{title}: million hits per second, more is better</text>\n"
-    );
-    let mut top = TOP;
-    for (name, value, shown) in &bars {
-        let length = (WIDTH - NAMES - 60.0) * value / longest;
-        let class = if name.starts_with("HydraCache") { " class=\"own\"" } else { "" };
-        let (text, after) = (top + 13.0, NAMES + length + 6.0);
-        let _ = writeln!(
-            svg,
-            "<text x=\"{}\" y=\"{text}\" text-anchor=\"end\">{name}</text>\
-             <rect{class} x=\"{NAMES}\" y=\"{top}\" width=\"{length:.1}\" height=\"{BAR}\" rx=\"2\"/>\
-             <text x=\"{after:.1}\" y=\"{text}\">{shown}</text>",
-            NAMES - 8.0
-        );
-        top += LINE;
-    }
-    svg.push_str("</svg>\n");
-    Ok(svg)
+         <text class=\"bold\" x=\"8\" y=\"24\">{title}</text>\n{shapes}</svg>\n"
+    ))
 }
 
-/// The name and the figure of a cache, as a number and as text.
-type Bar = (String, f64, String);
+/// A workload, and the name and the figure of each cache.
+type Group = (String, Vec<(String, f64)>);
 
-/// The title of the table, and its bars.
-fn read(results: &str) -> Option<(String, Vec<Bar>)> {
-    let begin = results.find(&format!("### {TITLE}"))?;
-    let mut lines = results[begin..].lines();
-    let title = lines.next()?.trim_start_matches("### ").to_owned();
-    let mut table = lines.skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
-    // The header and the line below it.
-    table.nth(1)?;
-    let bar = |line: &str| {
-        let cells: Vec<_> = line.trim_matches('|').split('|').map(str::trim).collect();
-        let figure = *cells.get(COLUMN)?;
-        let name = cells[0].replace("`#[cached]`", "HydraCache `#[cached]`").replace('`', "");
-        Some((name.replace('&', "&amp;").replace('<', "&lt;"), figure.parse().ok()?, figure.to_owned()))
+fn read(results: &str) -> Option<Vec<Group>> {
+    let lines = results[results.find(&format!("### {TITLE}"))?..].lines();
+    let cells =
+        |line: &str| line.trim_matches('|').split('|').map(|cell| cell.trim().replace('`', "")).collect();
+    let mut table = lines.skip_while(|line| !line.starts_with('|')).map(cells);
+    let header: Vec<String> = table.next()?;
+    let group = |line: Vec<String>| {
+        let bar = |at: usize| Some((header.get(at)?.clone(), line.get(at)?.parse().ok()?));
+        let mut bars: Vec<(String, f64)> = (1..=CACHES).map(bar).collect::<Option<_>>()?;
+        bars.sort_by(|one, other| one.1.total_cmp(&other.1));
+        Some((line.first()?.clone(), bars))
     };
-    let caches = table.filter(|line| !NOT_CACHES.iter().any(|name| line.starts_with(&format!("| {name} |"))));
-    caches.map(bar).collect::<Option<Vec<_>>>().map(|bars| (title, bars))
+    // The line below the header has no figures.
+    table.skip(1).take(WORKLOADS).map(group).collect()
 }
 
 #[cfg(test)]
@@ -87,8 +82,8 @@ mod tests {
     #[test]
     fn the_chart_shows_the_results() {
         let svg = draw(include_str!("../README.md")).unwrap();
-        assert_eq!(svg, include_str!("../hits.svg"), "run the benchmark with `--chart`");
-        assert_eq!(svg.matches("<rect").count(), 14);
+        assert_eq!(svg, include_str!("../calls.svg"), "run the benchmark with `--chart`");
+        assert_eq!(svg.matches("<rect").count(), WORKLOADS * CACHES);
     }
 
     #[test]

@@ -19,6 +19,7 @@ mod table;
 #[path = "../../examples/src/bin/airports/trace.rs"]
 mod trace;
 mod workload;
+mod zipf;
 
 use std::env;
 use std::process::{self, ExitCode, Stdio};

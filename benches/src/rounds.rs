@@ -1,9 +1,6 @@
 //! Measures contestants in rounds. In each round every contestant runs one batch, so a disturbance of the
 //! machine affects all of them.
 
-use std::hint::spin_loop;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
 use std::time::Duration;
 
 use crate::contestant::Contestant;
@@ -46,13 +43,6 @@ impl Figures {
     pub(crate) fn ratio(&self, other: &Self) -> f64 {
         median(self.samples.iter().zip(&other.samples).map(|(own, other)| own / other).collect())
     }
-
-    /// Adds the samples of several contestants round by round.
-    pub(crate) fn sum(name: &'static str, parts: &[&Self]) -> Self {
-        let rounds = parts.iter().map(|part| part.samples.len()).min().unwrap_or(0);
-        let sum = |round| parts.iter().map(|part: &&Self| part.samples[round]).sum();
-        Self { name, samples: (0..rounds).map(sum).collect() }
-    }
 }
 
 /// Finds the figures of a contestant by its name.
@@ -67,34 +57,6 @@ pub(crate) fn nanos_per_operation(contestants: &[Contestant], effort: Effort) ->
     rounds(contestants, effort, |contestant, at| {
         contestant.run(WARM_UP);
         nanos(contestant.run(counts[at])) / as_f64(counts[at])
-    })
-}
-
-/// Measures millions of operations per second of all threads together.
-pub(crate) fn throughput(contestants: &[Contestant], threads: usize, effort: Effort) -> Vec<Figures> {
-    let counts: Vec<u64> = contestants.iter().map(|contestant| calibrate(contestant, effort.batch)).collect();
-    rounds(contestants, effort, |contestant, at| {
-        let slowest = run_on_threads(contestant, threads, counts[at]);
-        as_f64(counts[at]) * as_f64(threads as u64) * 1e3 / nanos(slowest)
-    })
-}
-
-/// Runs a batch on each thread at the same time. Returns the time of the slowest thread.
-fn run_on_threads(contestant: &Contestant, threads: usize, count: u64) -> Duration {
-    let waiting = AtomicUsize::new(threads);
-    thread::scope(|scope| {
-        let one = || {
-            contestant.run(WARM_UP);
-            // Threads that sleep until the last one is ready would start after it has finished its batch.
-            waiting.fetch_sub(1, Ordering::AcqRel);
-            while waiting.load(Ordering::Acquire) > 0 {
-                spin_loop();
-            }
-            contestant.run(count)
-        };
-        let running: Vec<_> = (0..threads).map(|_| scope.spawn(one)).collect();
-        let elapsed = running.into_iter().map(|thread| thread.join().expect("a batch does not panic"));
-        elapsed.max().unwrap_or_default()
     })
 }
 
@@ -141,13 +103,11 @@ mod tests {
         let other = Figures { name: "other", samples: vec![1.0, 100.0, 1.0, 4.0] };
         assert!((one.ratio(&other) - 2.0).abs() < 1e-9);
         assert!((one.median() - 2.0).abs() < 1e-9 && one.min() < 3.0);
-        let sum = Figures::sum("both", &[&one, &other]);
-        assert!((sum.samples[1] - 300.0).abs() < 1e-9 && sum.samples.len() == 4);
-        assert_eq!(named(&[one, sum], "both").name, "both");
+        assert_eq!(named(&[one, other], "other").name, "other");
     }
 
     #[test]
-    fn a_slower_operation_has_longer_times_and_lower_throughput() {
+    fn a_slower_operation_has_longer_times() {
         let spin =
             |turns: u64| move |id: u64| (0..turns).fold(id, |sum, turn| std::hint::black_box(sum ^ turn));
         let one = Contestant::blocking("one", Ids::Fresh, Expected::Hit, spin(10));
@@ -156,7 +116,5 @@ mod tests {
         let effort = Effort::QUICK;
         let times = nanos_per_operation(&both, effort);
         assert!(times[0].median() * 5.0 < times[1].median(), "{times:?}");
-        let rates = throughput(&both, 2, effort);
-        assert!(rates[0].median() > rates[1].median() * 5.0, "{rates:?}");
     }
 }

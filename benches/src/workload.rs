@@ -38,14 +38,11 @@ pub(crate) fn loads() -> u64 {
     LOADS.get()
 }
 
-/// Number of entries that fit into the fastest CPU cache.
-pub(crate) const TINY_SET: u64 = 64;
-
 /// Number of entries that fit into the CPU caches.
 pub(crate) const SMALL_SET: u64 = 1_000;
 
-/// Number of entries that do not fit into the CPU caches.
-pub(crate) const LARGE_SET: u64 = 100_000;
+/// The capacity of HydraCache for measurements of hits. The size of its thread-local caches depends on it.
+pub(crate) const HIT_CAPACITY: usize = 32_768;
 
 /// A capacity that holds this many entries without eviction. Sharded caches evict before they are full, so it
 /// is larger.
@@ -128,7 +125,7 @@ mod tests {
 
     #[test]
     fn a_sequence_contains_every_stored_id() {
-        for below in [1, TINY_SET, SMALL_SET, LARGE_SET] {
+        for below in [1, 64, SMALL_SET] {
             let mut sequence = Ids::Stored(below).take(below);
             let seen: HashSet<_> = (0..below).map(|_| sequence.next()).collect();
             assert_eq!(seen, (0..below).collect());

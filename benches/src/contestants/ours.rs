@@ -1,14 +1,11 @@
 //! HydraCache: `#[cached]`, `get` and `get_or_load`.
 
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use hydracache::{Audit, CacheOptions, HydraCache, Runtime, cached};
 
 use crate::contestant::{Contestant, ContestantSpec, Expected, block_on};
-use crate::workload::{
-    Failure, Ids, LARGE_SET, MISS_CAPACITY, Record, SMALL_SET, TINY_SET, capacity_for, key, load,
-};
+use crate::workload::{Failure, HIT_CAPACITY, Ids, MISS_CAPACITY, Record, key, load};
 
 pub(crate) const ASYNC: &str = "`#[cached]` async, two tags";
 pub(crate) const ASYNC_TTL: &str = "`#[cached]` async, two tags, ttl";
@@ -26,13 +23,6 @@ pub(crate) const HITS: &[ContestantSpec] = &[
     ContestantSpec { name: GET, make: get },
     ContestantSpec { name: GET_OR_LOAD_WITH, make: get_or_load_with },
     ContestantSpec { name: GET_OR_LOAD, make: |name, entries| get_or_load(name, entries, Expected::Hit) },
-];
-
-/// Both read a single key on each thread: the same one, or one of its own. The difference is what sharing an
-/// entry costs.
-pub(crate) const SAME_OR_OWN_KEY: [ContestantSpec; 2] = [
-    ContestantSpec { name: "`#[cached]` async, the same key on each thread", make: hit_one_key::<1> },
-    ContestantSpec { name: "`#[cached]` async, a key for each thread", make: hit_one_key::<TINY_SET> },
 ];
 
 pub(crate) const MISS: &str = "`#[cached]` async, two tags, a miss";
@@ -71,22 +61,31 @@ pub(crate) fn install() {
     INSTALLED.get_or_init(|| {
         let build =
             |name: &str, capacity: usize| HydraCache::local().name(name).max_capacity(capacity as u64);
-        let runtime = Runtime::builder()
-            .cache(build("hits", capacity_for(4 * LARGE_SET)))
-            .named("misses", build("misses", MISS_CAPACITY))
-            .named("audited", build("audited", capacity_for(4 * LARGE_SET)).audit(Audit::one_in(1_000)))
-            .named("alone", build("alone", capacity_for(SMALL_SET)))
-            .named("watched", build("watched", capacity_for(SMALL_SET)));
+        let named = [
+            ("misses", build("misses", MISS_CAPACITY).build()),
+            ("audited", build("audited", HIT_CAPACITY).audit(Audit::one_in(1_000)).build()),
+            ("alone", build("alone", HIT_CAPACITY).build()),
+            ("watched", build("watched", HIT_CAPACITY).build()),
+        ];
+        let runtime = runtime_with_named(build("hits", HIT_CAPACITY).build(), &named);
         runtime.install().expect("every cache that a function names is there");
     });
 }
 
-/// A runtime of its own with this default cache. It has the named caches too, because all functions need
-/// theirs.
+/// A runtime of its own with this default cache.
 pub(crate) fn runtime_with(cache: HydraCache) -> hydracache::RuntimeBuilder {
-    let names = ["misses", "audited", "alone", "watched"].into_iter();
+    runtime_with_named(cache, &[])
+}
+
+/// The same with some named caches. It has the others too, because all functions need theirs.
+pub(crate) fn runtime_with_named(
+    cache: HydraCache,
+    given: &[(&str, HydraCache)],
+) -> hydracache::RuntimeBuilder {
+    let names = ["misses", "audited", "alone", "watched", "strings", "shared", "s3_fifo", "node"].into_iter();
     names.fold(Runtime::builder().cache(cache), |runtime, name| {
-        runtime.named(name, HydraCache::local().build())
+        let given = given.iter().find(|(known, _)| *known == name);
+        runtime.named(name, given.map_or_else(|| HydraCache::local().build(), |(_, cache)| cache.clone()))
     })
 }
 
@@ -177,18 +176,6 @@ fn hit_by_text(name: &'static str, entries: u64) -> Contestant {
     })
 }
 
-fn hit_one_key<const KEYS: u64>(name: &'static str, _: u64) -> Contestant {
-    static THREADS: AtomicU64 = AtomicU64::new(0);
-    thread_local! {
-        static THREAD: u64 = THREADS.fetch_add(1, Ordering::Relaxed);
-    }
-    // Fills the cache.
-    hit(name, TINY_SET, user);
-    Contestant::awaited(name, Ids::Stored(1), Expected::Hit, async |_| {
-        user(THREAD.with(|thread| thread % KEYS)).await
-    })
-}
-
 fn hit_blocking(name: &'static str, entries: u64) -> Contestant {
     install();
     for id in 0..entries {
@@ -210,7 +197,7 @@ fn tagged(id: u64) -> CacheOptions {
 }
 
 fn filled(entries: u64) -> HydraCache {
-    let cache = HydraCache::local().max_capacity(capacity_for(entries) as u64).build();
+    let cache = HydraCache::local().max_capacity(HIT_CAPACITY as u64).build();
     for id in 0..entries {
         cache.put(key(id), Record::of(id), tagged(id)).local().expect("a small value is stored");
     }

@@ -84,7 +84,6 @@ fn percent(trace: &Trace, capacity: usize, play: Replay) -> f64 {
     100.0 * as_f64(play(trace, capacity)) / as_f64(trace.requests.len() as u64)
 }
 
-/// An annotated function, because the eviction policy sees few of its hits in thread-local caches.
 #[cached(crate = ::hydracache, name = "trace.read", key = "page:{page}")]
 async fn read(page: u32) -> u32 {
     page

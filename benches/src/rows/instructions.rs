@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 
 use super::shared_writes;
 use crate::contestant::ContestantSpec;
-use crate::contestants::{self, checked, ours, parts, store};
+use crate::contestants::{self, checked, ours};
 use crate::number::{as_f64, short};
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -25,34 +25,29 @@ pub(crate) fn measure(effort: Effort) -> Section {
         return section;
     }
     let operations: u64 = if effort.quick { 2_000 } else { 5_000 };
-    let parts =
-        [parts::NO_TTL, parts::WITH_TTL, store::NAME, parts::ALONE[0], parts::ALONE[1], parts::ALONE[2]];
-    let hits: Vec<_> = contestants::hits()
-        .into_iter()
-        .filter(|spec| !effort.quick || parts.contains(&spec.name) || is_ours(spec))
-        .collect();
-    let mut reference = None;
-    section.table(&["", "instructions", "× minimal hit"]);
-    for spec in hits {
-        let counted = per_operation(spec.name, operations);
-        if spec.name == parts::NO_TTL {
-            reference = counted.as_ref().ok().copied();
-        }
-        section.line(line(spec.name, &counted, reference));
-    }
+    add_table(&mut section, contestants::hits(), contestants::QUICK_CACHE_HIT, operations, effort);
+    add_table(&mut section, contestants::misses(), contestants::QUICK_CACHE_MISS, operations, effort);
+    add_checked(&mut section, operations);
+    section
+}
+
+fn add_table(
+    section: &mut Section,
+    mut specs: Vec<ContestantSpec>,
+    quick: &str,
+    operations: u64,
+    effort: Effort,
+) {
     section.table(&["", "instructions", "× quick_cache"]);
-    let mut misses = contestants::misses();
-    misses.retain(|spec| !effort.quick || is_ours(spec) || spec.name == contestants::QUICK_CACHE_MISS);
+    specs.retain(|spec| !effort.quick || is_ours(spec) || spec.name == quick);
     // Measure the reference first, because the other lines show their ratio to it.
-    misses.sort_by_key(|spec| spec.name != contestants::QUICK_CACHE_MISS);
+    specs.sort_by_key(|spec| spec.name != quick);
     let mut reference = None;
-    for spec in misses {
+    for spec in specs {
         let counted = per_operation(spec.name, operations);
         reference = reference.or(counted.as_ref().ok().copied());
         section.line(line(spec.name, &counted, reference));
     }
-    add_checked(&mut section, operations);
-    section
 }
 
 /// What nested calls and the audit cost.
@@ -66,6 +61,7 @@ fn add_checked(section: &mut Section, operations: u64) {
         if spec.name == checked::PAGE {
             let each = counted.map(|count| count / as_f64(checked::PARTS));
             section.line(line(&format!("{}, for each hit", spec.name), &each, plain));
+            section.at_most("a hit inside a loader", 600.0, each.unwrap_or(f64::NAN), "instructions");
         } else {
             section.line(line(spec.name, &counted, plain));
         }
@@ -122,7 +118,7 @@ fn collected(report: &str) -> Option<u64> {
 
 /// Runs one contestant in the child process: a warm-up, then the given number of operations.
 pub(crate) fn run_counted(name: &str, operations: u64) -> Result<(), String> {
-    let all = [contestants::hits(), contestants::misses(), contestants::values::ALL.to_vec()].concat();
+    let all = [contestants::hits(), contestants::misses()].concat();
     let traced = name.strip_prefix(shared_writes::TRACED);
     let spec = all.iter().chain(checked::ALL).find(|spec| spec.name == traced.unwrap_or(name));
     let contestant = spec.ok_or_else(|| format!("there is no contestant `{name}`"))?.make(SMALL_SET);
@@ -148,7 +144,7 @@ mod tests {
 
     #[test]
     fn the_child_rejects_unknown_contestants() {
-        assert_eq!(run_counted(parts::ALONE[0], 10), Ok(()));
+        assert_eq!(run_counted(contestants::QUICK_CACHE_HIT, 10), Ok(()));
         assert!(run_counted("nobody", 10).is_err());
     }
 }

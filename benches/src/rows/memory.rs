@@ -6,16 +6,13 @@ use mini_moka::sync::ConcurrentCacheExt as _;
 
 use crate::allocator::Watch;
 use crate::contestant::block_on;
-use crate::contestants::store::{self, Store, entry};
+use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
 use crate::workload::{RECORD_BYTES, Record, capacity_for, key};
 
-const ABOVE_QUICK_CACHE: f64 = 120.0;
-
 const SHARED: &str = "HydraCache, one shared tag";
-const QUICK_CACHE: &str = "quick_cache";
 const MOKA: &str = "moka (future)";
 const MINI_MOKA: &str = "mini-moka";
 
@@ -27,11 +24,11 @@ const FILLS: [(&str, Fill); 9] = [
     ("HydraCache, one unique tag per entry", |entries| {
         ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))
     }),
+    ("`#[cached]`, one shared tag, the default name", annotated),
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))
     }),
-    (store::NAME, raw_store),
-    (QUICK_CACHE, quick),
+    ("quick_cache", quick),
     ("foyer (memory, S3-FIFO)", foyer),
     (MOKA, moka),
     (MINI_MOKA, mini_moka),
@@ -53,8 +50,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
         section.line(vec![name.to_owned(), short(bytes), whole(held)]);
     }
     let of = |name: &str| measured.iter().find(|one| one.0 == name).map_or(f64::NAN, |one| one.1);
-    let limit = of(QUICK_CACHE) + ABOVE_QUICK_CACHE;
-    section.at_most(format!("{SHARED}: quick_cache + 120 bytes"), limit, of(SHARED), "bytes");
+    section.at_most(SHARED, 200.0, of(SHARED), "bytes");
     for peer in [MOKA, MINI_MOKA] {
         section.at_most(format!("{SHARED}: below {peer}"), of(peer), of(SHARED), "bytes");
     }
@@ -80,13 +76,17 @@ fn ours(entries: u64, eviction: Eviction, options: fn(u64) -> CacheOptions) -> (
     (Box::new(cache), held)
 }
 
-fn raw_store(entries: u64) -> (Box<dyn Send>, u64) {
-    let store = Store::new(capacity_for(entries));
-    for id in 0..entries {
-        store.insert(&key(id), entry(Record::of(id)));
-    }
-    let held = store.len() as u64;
-    (Box::new(store), held)
+#[hydracache::cached(crate = ::hydracache, tags = ["all"])]
+fn record(id: u64) -> Record {
+    Record::of(id)
+}
+
+fn annotated(entries: u64) -> (Box<dyn Send>, u64) {
+    let cache = HydraCache::local().max_capacity(capacity_for(entries) as u64).build();
+    let runtime = runtime_with(cache.clone()).build().expect("all functions have a cache");
+    runtime.sync_scope(|| (0..entries).for_each(|id| drop(record(id))));
+    let held = block_on(cache.diagnostics()).live_entries;
+    (Box::new(cache), held)
 }
 
 fn quick(entries: u64) -> (Box<dyn Send>, u64) {

@@ -5,19 +5,18 @@
 mod actuator;
 mod callers;
 mod cluster;
-pub(crate) mod cores;
 mod database;
+mod get_put;
 mod hit;
 mod hit_ratio;
 pub(crate) mod instructions;
 mod memory;
 mod miss;
 mod overtaken;
-mod service;
+pub(crate) mod service;
 mod shared_writes;
 mod tags;
 mod tier;
-mod values;
 
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -29,15 +28,16 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 19] = [
+pub(crate) const ROWS: [Row; 16] = [
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
-    Row { name: "hit", about: "a hit on one thread", measure: hit::measure },
-    Row { name: "few", about: "a hit among few entries", measure: hit::measure_few_entries },
-    Row { name: "far", about: "a hit among many entries", measure: hit::measure_many_entries },
-    Row { name: "cores", about: "hits on all cores", measure: cores::measure },
-    Row { name: "hot", about: "hits of one key on all cores", measure: cores::measure_hot_key },
+    Row {
+        name: "variants",
+        about: "the same with other arguments, values and caches",
+        measure: service::measure_variants,
+    },
+    Row { name: "get-put", about: "Caffeine's benchmark, and one hot key", measure: get_put::measure },
+    Row { name: "hit", about: "a hit by a string key", measure: hit::measure },
     Row { name: "shared", about: "writes that threads share", measure: shared_writes::measure },
-    Row { name: "values", about: "hits of other value types", measure: values::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },
     Row { name: "overtaken", about: "an invalidation during a load", measure: overtaken::measure },

@@ -79,7 +79,7 @@ impl Auditor {
     /// Counts a hit. Returns whether it should ask to be [admitted](Self::admits).
     #[inline]
     pub(crate) fn is_due(&self) -> bool {
-        self.one_in() == 1 || pace::count(1, self.one_in())
+        self.one_in() == 1 || pace::count(self.one_in())
     }
 
     /// Whether the function may load for one more check.

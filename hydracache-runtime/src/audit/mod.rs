@@ -11,7 +11,7 @@
 
 mod auditor;
 mod difference;
-pub(crate) mod pace;
+mod pace;
 mod report;
 mod scope;
 mod settings;

@@ -1,4 +1,4 @@
-//! Which hits a sample checks. Each thread counts its own, and reports thread-local hits in batches.
+//! Which hits a sample checks. Each thread counts its own.
 
 use std::cell::Cell;
 use std::hash::{BuildHasher, RandomState};
@@ -8,10 +8,10 @@ thread_local! {
     static HITS: Cell<i64> = const { Cell::new(0) };
 }
 
-/// Counts hits. Returns whether the next one is due.
+/// Counts a hit. Returns whether it is due.
 #[inline]
-pub(crate) fn count(hits: u8, one_in: u32) -> bool {
-    HITS.set(HITS.get() + i64::from(hits));
+pub(super) fn count(one_in: u32) -> bool {
+    HITS.set(HITS.get() + 1);
     HITS.get() >= i64::from(one_in)
 }
 

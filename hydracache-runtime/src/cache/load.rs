@@ -10,7 +10,6 @@ use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::CacheValue;
 use crate::error::CacheResult;
-use crate::memory::ThisThread;
 
 impl HydraCache {
     /// Returns the cached value, or runs `loader`, stores its value and returns it (read-through).
@@ -45,8 +44,8 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
-            return Ok(value.clone());
+        if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
+            return Ok(value);
         }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
         started.or_load(loader).await
@@ -82,8 +81,8 @@ impl HydraCache {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
-            return Ok(value.clone());
+        if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
+            return Ok(value);
         }
         if let Some(value) = view::found(self, key.as_ref()) {
             return Ok(value);

@@ -33,7 +33,6 @@ use crate::event::{CacheDiagnostics, CacheStats};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyBuf, whole_segments};
-use crate::memory::ThisThread;
 use crate::sync::Arc;
 use crate::tier::TierStatus;
 
@@ -93,8 +92,8 @@ impl HydraCache {
     /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
     pub async fn get<T: CacheValue>(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         let (ops, format) = (self.ops(), ValueFormat::shared());
-        if let Some(value) = ops.in_hot_cache(&ThisThread::take(), key.as_ref(), &format) {
-            return Ok(Some(T::clone(value)));
+        if let Some(value) = ops.in_hot_cache(key.as_ref(), &format) {
+            return Ok(Some(value));
         }
         match ops.get_in_store(key.as_ref(), &format, |_, value: &T| value.clone())? {
             Some(value) => Ok(Some(value)),

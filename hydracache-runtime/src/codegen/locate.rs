@@ -13,7 +13,7 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef};
 use crate::load::{Bypass, Miss};
-use crate::memory::{KeySpace, VersionSnapshot};
+use crate::memory::InsertionCount;
 use crate::sync::{Arc, PlainMutex};
 
 /// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
@@ -63,8 +63,6 @@ pub(super) struct Located<'a> {
     pub(super) state: &'a FunctionState,
     counters: &'a Arc<Counters>,
     site: &'static CallSite,
-    /// The function in the thread-local cache.
-    pub(super) space: KeySpace,
 }
 
 impl Located<'_> {
@@ -89,15 +87,14 @@ pub(super) fn with<R>(
     with_function(site, |state| {
         let Some(state) = state else { return work(None) };
         let Some(chosen) = cache.or(state.cache.as_ref()) else { return work(None) };
-        // Another cache may be chosen for each call, so its entries do not belong to the function.
-        let space = if cache.is_none() { state.space } else { KeySpace::NONE };
-        work(Some(Located { engine: &chosen.engine, state, counters: state.counters(), site, space }))
+        work(Some(Located { engine: &chosen.engine, state, counters: state.counters(), site }))
     })
 }
 
 /// The cache and the key of a call. Without a cache, with a key that is too long, or if an operator asked for
 /// it, the call bypasses the cache and is counted as such.
-#[inline]
+#[allow(clippy::inline_always, reason = "its result is large, and each hit in the store calls it")]
+#[inline(always)]
 pub(super) fn reach<'a, 'k>(
     site: &'static CallSite,
     function: Option<Located<'a>>,
@@ -127,7 +124,7 @@ pub(super) fn missed(
     function: &Located<'_>,
     key: KeyRef<'_>,
     written: &KeyBuf,
-    absent_since: Option<VersionSnapshot>,
+    absent_since: Option<InsertionCount>,
 ) -> Miss {
     let namespace = function.state.namespace(function.engine, function.site);
     let mut miss = Miss::new(&function.ops(), key, Some(namespace), absent_since);

@@ -2,7 +2,7 @@
 
 use tokio::runtime::Handle;
 
-use super::hot_cache::{HotHit, offer, this_thread};
+use super::hot_cache::offer;
 use super::locate::{Missed, bypass, missed, reach, with};
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
@@ -74,8 +74,7 @@ impl<F: CachedFn> Entries<'_, F> {
     /// from `of_key`, for each of them.
     #[inline]
     pub fn look<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf) + Copy, of_key: K) -> Lookup<F> {
-        let found = self.look_in_hot_cache(&this_thread(), |key| write_key(of_key, key)).map(HotHit::output);
-        match found {
+        match self.look_in_hot_cache(|key| write_key(of_key, key)) {
             Some(found) => Lookup::Hit(found),
             None => self.look_in_store(write_key, of_key),
         }
@@ -89,9 +88,7 @@ impl<F: CachedFn> Entries<'_, F> {
         write_key: impl Fn(K, &mut KeyBuf) + Copy,
         of_key: K,
     ) -> LookupInWindows<F> {
-        let found = self
-            .look_in_hot_cache_and_windows(&this_thread(), |key| write_key(of_key, key))
-            .map(HotHit::output);
+        let found = self.look_in_hot_cache_and_windows(|key| write_key(of_key, key));
         found.map_or_else(|| self.find(write_key, of_key), LookupInWindows::Hit)
     }
 
@@ -143,7 +140,7 @@ impl<F: CachedFn> Entries<'_, F> {
             let background = || !values.site.is_async() || Handle::try_current().is_ok();
             match decide(&ops, key, &lookup, &values.format, policy, |_| true, background) {
                 ReadAction::Value { value, entry, source, refreshes } => {
-                    offer(&located, key, &written, &lookup, &values);
+                    offer(&located, key, &written, entry, &values);
                     let refresh = (A::WINDOWS && refreshes).then(|| Refresh {
                         function,
                         miss: missed(),

@@ -4,8 +4,8 @@
 //!
 //! ```text
 //! async fn get_user(db: &Db, id: u64) -> Result<User, DbError> {
-//!     if let Some(found) = entries(get_user {}).look_in_hot_cache(&this_thread(), |key| get_user::__key(&id, key)) {
-//!         return found.output();
+//!     if let Some(found) = entries(get_user {}).look_in_hot_cache(|key| get_user::__key(&id, key)) {
+//!         return found;
 //!     }
 //!     let load = match entries(get_user {}).look_in_store(get_user::__key, &id) {
 //!         Hit(found) => return found,
@@ -88,7 +88,6 @@ pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,
     described_entries, entries,
 };
-pub use self::hot_cache::{HotHit, this_thread};
 pub use self::load::Load;
 pub use self::loader_probe::{InPlace, LoaderProbe, Outlives, probe};
 pub use self::lookup::Lookup::{self, Hit, Miss};
@@ -119,7 +118,6 @@ pub use crate::codegen::bounds::{
 pub use crate::entry::cached::Cached;
 pub use crate::entry::options::TtlValue;
 pub use crate::entry::options::{CacheOptions, RefreshOptions};
-pub use crate::entry::retention::measure_values;
 pub use crate::entry::value::ValueFormat;
 pub use crate::error::Error;
 pub use crate::event::CacheStats;

@@ -12,7 +12,6 @@ use super::{CachedFn, Entries, OutputOf, Returned};
 use crate::cluster::PeerValue;
 use crate::entry::cached::Origin;
 use crate::functions::call_site::CallSite;
-use crate::memory::ThisThread;
 use crate::sync::thread_local;
 
 /// What a look-up is asked for.
@@ -55,6 +54,12 @@ impl Report {
 }
 
 impl Request {
+    /// Whether a call may have a request. Only a look-up in the store takes it.
+    #[inline]
+    pub(super) fn is_pending() -> bool {
+        REQUESTED.with(Cell::get).is_some()
+    }
+
     /// Takes the request for a function. An ordinary call has none.
     #[inline]
     pub(super) fn take(site: &'static CallSite) -> Option<Self> {
@@ -114,9 +119,6 @@ impl Pending {
         let result = match self.request {
             None => work(),
             Some(request) => {
-                // Only a look-up in the store takes the request, so every call must skip the thread-local
-                // cache.
-                let _hot_cache = ThisThread::take();
                 let _restore =
                     Restore(REQUESTED.with(|requested| requested.replace(Some((self.site, request)))));
                 let result = work();

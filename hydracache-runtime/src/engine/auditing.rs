@@ -10,13 +10,10 @@ impl Engine {
     /// Only the first call has an effect, so the builder wins over the environment.
     pub(crate) fn start_audit(&self, audit: &Audit) {
         let auditor = (audit.mode != Mode::Off)
-            .then(|| Box::new(Auditor::new(audit.clone(), self.config.has_own_clock)));
-        if self.auditor.set(auditor).is_ok()
-            && let Some(auditor) = self.auditor()
-        {
+            .then(|| Box::new(Auditor::new(audit.clone(), self.config.system_clock.is_none())));
+        if self.auditor.set(auditor).is_ok() && self.auditor().is_some() {
             // Findings name the writes since the load.
             self.observe();
-            self.memory.audit(auditor.one_in());
         }
     }
 

@@ -15,7 +15,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
 use crate::key::StoreKey;
-use crate::memory::VersionSnapshot;
+use crate::memory::InsertionCount;
 use crate::nested::{Reads, Recursions};
 use crate::sync::{Arc, AtomicBool, Ordering};
 use crate::tag::TagVersions;
@@ -28,9 +28,8 @@ pub(crate) struct Missing {
     /// Those of the function that loads. `None` for a load without one.
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
-    /// The version of the key before a look-up that found nothing. While it is current, the store is not
-    /// asked again.
-    pub(crate) absent_since: Option<VersionSnapshot>,
+    /// The count before a look-up that found nothing. While it is current, the store is not asked again.
+    pub(crate) absent_since: Option<InsertionCount>,
 }
 
 /// One run of a loader. A call that missed creates it, but it begins only if that call becomes the leader.
@@ -39,7 +38,7 @@ pub(crate) struct Claim {
     pub(crate) engine: Arc<Engine>,
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
-    pub(super) absent_since: Option<VersionSnapshot>,
+    pub(super) absent_since: Option<InsertionCount>,
     /// The namespace and the tags that are known before the value.
     pub(crate) tag_versions: TagVersions,
     pub(crate) settings: EntrySettings,
@@ -134,7 +133,8 @@ impl Claim {
     /// Whether nothing was stored since the look-up found nothing. Call it under the lock of the key.
     #[inline]
     pub(super) fn is_still_absent(&self) -> bool {
-        self.absent_since.is_some_and(|snapshot| self.engine.memory.is_unchanged(snapshot))
+        self.absent_since
+            .is_some_and(|count| self.engine.memory.has_no_insertion_since(self.key.as_ref(), count))
     }
 
     /// The flight, for a caller that has joined the load.

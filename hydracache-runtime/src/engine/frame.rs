@@ -3,9 +3,6 @@
 //! A thread has one current frame. Loaders, annotated writes, audit checks, `Runtime::scope`, `tracked` and
 //! `untracked` each copy it, change their part, and [enter](Frame::enter) the copy. A load keeps its frame,
 //! so it is polled and dropped in the same context, also after it has moved to another task.
-//!
-//! A hit in the thread-local cache does not read the frame. Instead, a frame whose calls need more than a
-//! value hides that cache.
 
 #![allow(clippy::inline_always, reason = "outside a frame, only the test of a flag remains")]
 
@@ -16,8 +13,6 @@ use tokio::task;
 use super::claim::Claim;
 use super::write_targets::{Write, Writes};
 use crate::audit::AuditScope;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::memory::HiddenHotCache;
 use crate::nested::Reads;
 use crate::sync::{Arc, thread_local};
 
@@ -31,6 +26,7 @@ thread_local! {
 const IS_SET: u8 = 1;
 const IS_TRACKED: u8 = 2;
 const IS_IN_WRITE: u8 = 4;
+const IS_IN_AUDIT: u8 = 8;
 
 /// Which `Runtime` annotated functions use. Empty outside `Runtime::scope`.
 #[derive(Clone, Default)]
@@ -170,20 +166,19 @@ impl Frame {
 struct Entered<'a> {
     outer: &'a mut Frame,
     outer_flags: u8,
-    _hot_cache: Option<HiddenHotCache>,
 }
 
 impl<'a> Entered<'a> {
     #[inline]
     fn new(frame: &'a mut Frame) -> Self {
-        let (is_tracked, is_in_write) = (frame.is_tracked, !frame.writes.is_empty());
-        let flags = IS_SET | (u8::from(is_tracked) * IS_TRACKED) | (u8::from(is_in_write) * IS_IN_WRITE);
-        let hides =
-            (is_tracked && !planted(PlantedBug::LoaderSeesHotCache)) || is_in_write || frame.audit.is_some();
+        let flags = IS_SET
+            | (u8::from(frame.is_tracked) * IS_TRACKED)
+            | (u8::from(!frame.writes.is_empty()) * IS_IN_WRITE)
+            | (u8::from(frame.audit.is_some()) * IS_IN_AUDIT);
         frame.task = task::try_id();
         frame.swap_with_current();
         let outer_flags = FLAGS.try_with(|outer| outer.replace(flags)).unwrap_or(0);
-        Self { outer: frame, outer_flags, _hot_cache: hides.then(HiddenHotCache::new) }
+        Self { outer: frame, outer_flags }
     }
 }
 
@@ -214,6 +209,18 @@ fn with_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> R) -> Option<R> {
 #[inline(always)]
 fn with_own_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> Option<R>) -> Option<R> {
     with_frame(flag, |frame| frame.is_of_this_task().then(|| work(frame))?)?
+}
+
+/// Whether a hit only has to return its value.
+#[inline(always)]
+pub(super) fn is_plain() -> bool {
+    !has(IS_TRACKED | IS_IN_WRITE | IS_IN_AUDIT)
+}
+
+/// Whether a hit only has to be tracked besides that.
+#[inline]
+pub(super) fn only_tracks() -> bool {
+    !has(IS_IN_WRITE | IS_IN_AUDIT)
 }
 
 /// Whether the outcome of this call may become a dependency.

@@ -26,7 +26,7 @@ impl Engine {
         self.tally.direct.increment(Count::KeyInvalidation);
         let removed = self.remove_one(key, by);
         self.remove_other_versions(key.as_str(), by);
-        let removed = removed.filter(|entry| self.is_usable(entry, || self.now()));
+        let removed = removed.filter(|entry| self.is_usable_now(entry));
         self.remove_other_zones(key.as_str(), by);
         self.record_invalidation(Scope::Key, key.as_str(), Some(removed.iter().len() as u64), by);
         removed
@@ -114,8 +114,6 @@ impl Engine {
                 shard.record_write(key, self.validity.next_seq());
             }
             let there = self.memory.store().peek(key);
-            // A thread-local cache may still hold an evicted entry.
-            let _changing = self.memory.changing(key);
             let usable = there.as_ref().is_some_and(|entry| self.is_usable(entry, || now));
             if let Some(entry) = &there {
                 entry.end_freshness(now);
@@ -200,8 +198,6 @@ impl Engine {
                 }
             }
         });
-        // Thread-local caches may hold evicted entries, which the search did not find.
-        self.memory.void_hot_caches();
         self.publish_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.
         let mut displaced = Displaced::default();

@@ -54,10 +54,10 @@ impl Engine {
         if self.recorder().is_some() || self.events.wants(CacheEventKind::Evicted) {
             let mut later = Displaced::default();
             mem::swap(later.wakes(), displaced.wakes());
-            for (key, entry) in displaced.evicted_entries() {
-                self.record_removal(key.as_ref(), entry, None);
-                self.emit_eviction(key.as_ref(), entry, &mut later);
-            }
+            displaced.visit_evicted(|key, entry| {
+                self.record_removal(key, entry, None);
+                self.emit_eviction(key, entry, &mut later);
+            });
         }
         displaced.unshared().for_each(|entry| self.validity.give_back(entry));
     }

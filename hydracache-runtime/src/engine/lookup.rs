@@ -7,6 +7,7 @@
 use super::Engine;
 use crate::entry::Entry;
 use crate::entry::load_policy::{Decision, LoadPolicy, may_serve_stale};
+use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
@@ -25,7 +26,7 @@ impl Engine {
 
     /// Whether the entry is valid, and fresh now. The coarse clock usually proves it, and costs less.
     #[inline]
-    fn is_usable_now(&self, entry: &Entry) -> bool {
+    pub(super) fn is_usable_now(&self, entry: &Entry) -> bool {
         self.is_usable(entry, || self.coarse_now()) || self.is_usable(entry, || self.now())
     }
 
@@ -43,13 +44,28 @@ impl Engine {
         entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed))
     }
 
+    /// Looks for an entry, if the cache may answer.
+    #[inline]
+    pub(super) fn under_lease<E>(&self, look: impl FnOnce() -> Option<E>) -> Option<E> {
+        if planted(PlantedBug::LookupBeforeLease) {
+            return look().filter(|_| self.may_answer());
+        }
+        // In this order: a lease that begins after the look-up does not prove that the entry was valid.
+        if self.may_answer() { look() } else { None }
+    }
+
+    #[inline]
+    fn get_stored(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        self.under_lease(|| self.memory.get(key))
+    }
+
     /// The entry of `key` if it is valid and fresh. Counts as a use for eviction and the time to idle.
     ///
     /// This is the hit path: it takes no lock of the engine, and reads the clock only if the entry can
     /// expire.
     #[inline]
     pub(crate) fn get_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        let entry = self.memory.store().get(key)?;
+        let entry = self.get_stored(key)?;
         if !self.is_usable_now(&entry) {
             return None;
         }
@@ -71,7 +87,7 @@ impl Engine {
         if policy.keep() > self.sweep.longest_stale_window.0.load(Ordering::Relaxed) {
             self.sweep.longest_stale_window.0.fetch_max(policy.keep(), Ordering::Relaxed);
         }
-        let entry = self.memory.store().get(key)?;
+        let entry = self.get_stored(key)?;
         if !self.validity.is_valid(&entry) {
             return None;
         }

@@ -12,6 +12,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `lookup.rs` | which entries a read may return |
+//! | `hot_hit.rs` | the same for a hit in the thread-local cache |
 //! | `claim.rs`, `single_flight.rs` | one load for all concurrent callers of a key |
 //! | `commit.rs` | whether the value of a load is stored |
 //! | `detached_place.rs` | the limit for loads without a caller |
@@ -43,6 +44,7 @@ mod detached_place;
 pub(crate) mod flights;
 pub(crate) mod frame;
 mod hedging;
+mod hot_hit;
 mod inspection;
 mod invalidate;
 mod key_lock;
@@ -80,10 +82,11 @@ use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::memory::Memory;
+use crate::memory::store::Eviction;
 use crate::nested::KeyVersionTable;
 use crate::observe::Recorder;
 use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::{Clock, Tick};
+use crate::time::clock::{Clock, SystemClock, Tick};
 use crate::time::sleep::Sleep;
 
 pub(crate) use claim::{Claim, Missing};
@@ -120,6 +123,8 @@ pub(crate) struct CacheConfig {
     /// The capacity is in bytes, not in entries.
     pub(crate) in_bytes: bool,
     pub(crate) capacity: u64,
+    /// Not used with a custom store.
+    pub(crate) eviction: Eviction,
     pub(crate) max_entry_bytes: Option<u64>,
     pub(crate) event_capacity: usize,
     pub(crate) access_events: bool,
@@ -131,7 +136,8 @@ pub(crate) struct CacheConfig {
     /// The cache does not belong to the runtime of the process.
     pub(crate) is_standalone: bool,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) has_own_clock: bool,
+    /// The same, unless the user has set one. Hits read it without a virtual call.
+    pub(crate) system_clock: Option<SystemClock>,
     pub(crate) codec: Arc<dyn CacheCodec>,
     /// Without a valid lease the cache does not answer. `None`: it always answers.
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
@@ -339,14 +345,18 @@ impl Engine {
 
     #[inline]
     pub(crate) fn now(&self) -> Tick {
-        Tick::of(&*self.config.clock)
+        self.config.system_clock.as_ref().map_or_else(|| Tick::of(&*self.config.clock), SystemClock::tick)
     }
 
     /// A time that is cheaper to read than [`now`](Self::now) and not earlier. Use it only to prove that an
     /// entry has not expired yet.
-    #[inline]
+    #[allow(clippy::inline_always, reason = "each hit with a time to live calls it")]
+    #[inline(always)]
     pub(crate) fn coarse_now(&self) -> Tick {
-        Tick::of_coarse(&*self.config.clock)
+        match &self.config.system_clock {
+            Some(clock) => clock.coarse_tick(),
+            None => Tick::of_coarse(&*self.config.clock),
+        }
     }
 
     /// The read stamp of a source that is about to be read.

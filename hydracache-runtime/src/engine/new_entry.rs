@@ -213,6 +213,9 @@ impl Engine {
 /// and selects how much.
 fn end_of_life(at: Tick, ttl: Duration, jitter: u8, number: u64) -> Tick {
     let ttl = nanos(ttl);
+    if jitter == 0 {
+        return at.plus(ttl);
+    }
     // Knuth's multiplicative hash spreads consecutive numbers evenly.
     let part = u128::from(number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32);
     let most = u128::from(ttl) * u128::from(jitter) / 100;
@@ -221,6 +224,7 @@ fn end_of_life(at: Tick, ttl: Duration, jitter: u8, number: u64) -> Tick {
 }
 
 /// Validates a time to live.
+#[inline]
 pub(crate) fn check_ttl(ttl: Duration) -> Result<Duration, Error> {
     check_span(
         "a time to live",
@@ -234,16 +238,19 @@ pub(crate) fn check_idle(idle: Duration) -> Result<Duration, Error> {
     check_span("a time to idle", idle, "leave it out for an entry that may stay unused")
 }
 
+#[inline]
 fn check_span(what: &str, span: Duration, cure: &str) -> Result<Duration, Error> {
-    let refuse =
-        |why: &str| Err(Error::new(ErrorKind::InvalidTtl, format!("{what} of {span:?} {why}; {cure}")));
-    if span.is_zero() {
-        return refuse("means that the entry expires at once");
-    }
-    if span > MAX_TTL {
-        return refuse("is longer than the maximum of 292 years");
-    }
-    Ok(span)
+    if span.is_zero() || span > MAX_TTL { Err(invalid_span(what, span, cure)) } else { Ok(span) }
+}
+
+#[cold]
+fn invalid_span(what: &str, span: Duration, cure: &str) -> Error {
+    let why = if span.is_zero() {
+        "means that the entry expires at once"
+    } else {
+        "is longer than the maximum of 292 years"
+    };
+    Error::new(ErrorKind::InvalidTtl, format!("{what} of {span:?} {why}; {cure}"))
 }
 
 /// Validates a jitter in percent.

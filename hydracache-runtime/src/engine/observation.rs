@@ -60,22 +60,12 @@ impl Engine {
 
     /// Calls `listener` for the events that pass `filter`.
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
-        let handle = self.events.listen(filter, listener);
-        self.void_hot_caches_if_watched();
-        handle
+        self.events.listen(filter, listener)
     }
 
     /// Subscribes to the events that pass `filter`.
     pub(crate) fn subscribe(&self, filter: Filter) -> CacheEvents {
-        let events = self.events.subscribe(filter);
-        self.void_hot_caches_if_watched();
-        events
-    }
-
-    fn void_hot_caches_if_watched(&self) {
-        if self.events.wants(CacheEventKind::Hit) {
-            self.memory.void_hot_caches();
-        }
+        self.events.subscribe(filter)
     }
 
     /// Reports a read to those who watch: event subscribers, and the sample of accesses. Do not call it under
@@ -109,9 +99,6 @@ impl Engine {
     /// Records accesses to all keys whose hash has an upper half below `threshold`. 0 turns this off.
     pub(crate) fn sample_below(&self, threshold: u32) {
         self.events.sample_below(threshold);
-        if threshold > 0 {
-            self.memory.void_hot_caches();
-        }
     }
 
     /// Records why a read found no usable value. `is_forced`: the caller asked for a new value.

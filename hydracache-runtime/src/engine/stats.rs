@@ -3,7 +3,7 @@
 use super::bus_worker::Link;
 use super::{Engine, EntryState};
 use crate::event::queries::Queries;
-use crate::event::{CacheDiagnostics, CacheStats, Count, Counters, EventHub};
+use crate::event::{CacheDiagnostics, CacheStats, Count, Counters};
 use crate::memory::store::Displaced;
 use crate::sync::{Arc, Ordering, PlainMutex};
 
@@ -50,7 +50,8 @@ impl Engine {
         &self.tally.queries
     }
 
-    pub(crate) fn events(&self) -> &EventHub {
+    #[cfg(all(test, feature = "insight"))]
+    pub(crate) fn events(&self) -> &crate::event::EventHub {
         &self.events
     }
 

@@ -18,9 +18,7 @@ use std::{panic, thread};
 
 use super::Engine;
 use super::invalidate::drop_each;
-use crate::entry::retention;
 use crate::key::StoreKey;
-use crate::memory::clear_hot_caches;
 use crate::memory::store::Displaced;
 use crate::sync::fork::process_id;
 use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
@@ -100,9 +98,7 @@ impl Engine {
         let mut displaced = Displaced::default();
         self.memory.store().collect(&mut displaced);
         self.release(displaced);
-        if removed > 0 {
-            clear_hot_caches();
-        }
+        dead.extend(self.memory.hot_caches.take_removed());
         let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
         self.validity.prune();
         if let Some(version_table) = self.version_table.get() {
@@ -170,7 +166,6 @@ fn run() {
     loop {
         thread::park_timeout(TICK);
         suspend::measure();
-        retention::measure_in_background();
         {
             let mut caches = CACHES.lock();
             caches.retain(|engine| engine.strong_count() > 0);
@@ -191,6 +186,7 @@ fn run() {
 fn visit(engine: Arc<Engine>) {
     engine.expire_unconfirmed_writes();
     engine.judge_suspects();
+    drop_each(engine.memory.hot_caches.take_removed());
     let (state, began) = (&engine.sweep, Instant::now());
     if state.is_due(|| engine.now()) && *state.paused_until.lock() <= began {
         engine.sweep();

@@ -3,10 +3,10 @@
 pub(crate) mod cached;
 pub(crate) mod content;
 pub(crate) mod encoding;
+pub(crate) mod holders;
 pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
-pub(crate) mod retention;
 mod type_info;
 pub(crate) mod validity;
 pub(crate) mod value;
@@ -21,6 +21,7 @@ use once_cell::race::OnceBox;
 
 use crate::entry::content::Content;
 use crate::entry::encoding::CacheCodec;
+use crate::entry::holders::Holders;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
 use crate::error::Error;
 use crate::nested::Dependencies;
@@ -48,17 +49,16 @@ pub struct Entry<C: ?Sized = dyn Content> {
     /// without an invalidation between them, and a slow load would undo a refresh.
     pub(crate) reading: u64,
     pub(crate) created: Tick,
+    pub(crate) tag_versions: TagVersions,
     pub(crate) version: u32,
     /// A [`StoredBy`].
     stored_by: AtomicU8,
-    /// See [`retention`].
-    retention: AtomicU8,
-    is_in_hot_cache_by_text: std::sync::atomic::AtomicBool,
     is_manually_expired: std::sync::atomic::AtomicBool,
-    pub(crate) tag_versions: TagVersions,
-    /// This and the next are boxed, because most entries do not need them.
-    links: OnceBox<Links>,
-    rare: OnceBox<Rare>,
+    /// The reads that the eviction policy has not seen yet.
+    uses: AtomicU8,
+    pub(crate) holders: Holders,
+    /// Boxed, because most entries do not need it.
+    extras: OnceBox<Extras>,
     fresh_until: AtomicU64,
     /// The cache's count of invalidations when the tags of this entry were last checked; 0 if never.
     verified: AtomicU64,
@@ -66,20 +66,24 @@ pub struct Entry<C: ?Sized = dyn Content> {
 }
 
 #[cfg(target_pointer_width = "64")]
-const _: () = assert!(std::mem::offset_of!(Entry<()>, rare) >= 64 + size_of::<u32>());
+const _: () = assert!(std::mem::offset_of!(Entry<()>, uses) >= 64 + size_of::<u32>());
 
-/// What connects an entry with those of nested calls.
+/// An entry goes round the clock of the default store at most this often without another use.
+const MAX_USES: u8 = 3;
+
+/// What connects an entry with those of nested calls, and what is needed even less often.
 #[derive(Debug, Default)]
-struct Links {
+struct Extras {
     /// What its loader has read.
     dependencies: Option<Arc<Dependencies>>,
     /// The version of its key, once a loader has read it.
     key: OnceLock<Arc<TagVersion>>,
+    rare: OnceBox<Rare>,
 }
 
 // The dependencies contain a `dyn Clock`, but are only read. So a panic cannot leave them half changed.
-impl std::panic::RefUnwindSafe for Links {}
-impl std::panic::UnwindSafe for Links {}
+impl std::panic::RefUnwindSafe for Extras {}
+impl std::panic::UnwindSafe for Extras {}
 
 /// State that only some entries need: those with a time to idle, those refreshed in the background, and
 /// copies of values in a second tier.
@@ -97,7 +101,6 @@ struct Rare {
     expiry_reported: AtomicBool,
     /// The encoded bytes of the value, if any.
     bytes: OnceLock<Bytes>,
-    loan: OnceLock<retention::Loan>,
 }
 
 /// What stored an entry.
@@ -149,12 +152,11 @@ impl Unfinished {
             weight: 0,
             hits: AtomicU32::new(0),
             stored_by: AtomicU8::new(StoredBy::Put as u8),
-            retention: AtomicU8::new(retention::NOT_MEASURED),
-            is_in_hot_cache_by_text: false.into(),
+            uses: AtomicU8::new(0),
+            holders: Holders::default(),
             is_manually_expired: false.into(),
             tag_versions: TagVersions::default(),
-            links: OnceBox::new(),
-            rare: OnceBox::new(),
+            extras: OnceBox::new(),
             fresh_until: AtomicU64::new(0),
             verified: AtomicU64::new(0),
             stored: content,
@@ -171,12 +173,12 @@ impl Unfinished {
         let has_other_leases = parts.dependencies.as_ref().is_some_and(|all| all.has_other_leases());
         if parts.dependencies.is_some() {
             let _ =
-                entry.links.set(Box::new(Links { dependencies: parts.dependencies, key: OnceLock::new() }));
+                entry.extras.set(Box::new(Extras { dependencies: parts.dependencies, ..Extras::default() }));
         }
         if parts.idle != 0 || parts.near.is_some() || has_other_leases {
             let last_used = AtomicU64::new(now.max(parts.created).raw());
             let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
-            let _ = entry.rare.set(Box::new(rare));
+            let _ = entry.extras().rare.set(Box::new(rare));
         }
         (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
         (entry.version, entry.weight) = (parts.version, parts.weight);
@@ -197,14 +199,15 @@ impl fmt::Debug for Entry {
 }
 
 impl Entry {
-    /// Whether a manual call has offered the entry to a thread-local cache.
-    #[inline]
-    pub(crate) fn is_in_hot_cache_by_text(&self) -> bool {
-        self.is_in_hot_cache_by_text.load(Ordering::Relaxed)
-    }
+    /// An entry for the simulation of a store.
+    #[cfg(feature = "insight")]
+    pub(crate) fn without_value(weight: u32) -> Arc<Self> {
+        struct Nothing;
+        impl Content for Nothing {}
 
-    pub(crate) fn record_in_hot_cache_by_text(&self) {
-        self.is_in_hot_cache_by_text.store(true, Ordering::Relaxed);
+        let Unfinished(mut entry) = Unfinished::new(Nothing);
+        Arc::get_mut(&mut entry).expect("a new entry is not shared").weight = weight;
+        entry
     }
 
     /// The share of the capacity that the entry uses: 1 in a cache limited by entries, bytes in a cache
@@ -224,6 +227,26 @@ impl Entry {
         // Not an atomic addition, which would cost more than the rest of a hit if many threads read the
         // entry.
         self.hits.store(self.hits.load(Ordering::Relaxed).wrapping_add(count), Ordering::Relaxed);
+    }
+
+    /// Tells the default store of a read. Not an atomic addition: a lost use does no harm, and a popular
+    /// entry is not written at all.
+    #[inline]
+    pub(crate) fn record_use(&self) {
+        let uses = self.uses();
+        if uses < MAX_USES {
+            self.set_uses(uses + 1);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn uses(&self) -> u8 {
+        self.uses.load(Ordering::Relaxed)
+    }
+
+    #[inline]
+    pub(crate) fn set_uses(&self, uses: u8) {
+        self.uses.store(uses, Ordering::Relaxed);
     }
 
     pub(crate) fn record_stored_by(&self, by: StoredBy) {
@@ -248,16 +271,16 @@ impl Entry {
 
     /// The value as bytes. Encodes it if this has not happened yet.
     pub(crate) fn encoded(&self, codec: &dyn CacheCodec) -> Result<Bytes, Error> {
-        if let Some(bytes) = self.stored.bytes().or_else(|| self.rare.get()?.bytes.get()) {
+        if let Some(bytes) = self.stored.bytes().or_else(|| self.rare()?.bytes.get()) {
             return Ok(Bytes::clone(bytes));
         }
         let encoded = self.stored.encode(codec, self.version)?;
-        Ok(Bytes::clone(self.rare.get_or_init(Box::default).bytes.get_or_init(|| encoded)))
+        Ok(Bytes::clone(self.rare_or_new().bytes.get_or_init(|| encoded)))
     }
 
     /// The value as bytes. New ones are not kept.
     pub(crate) fn encode_once(&self, codec: &dyn CacheCodec) -> Result<Bytes, Error> {
-        match self.stored.bytes().or_else(|| self.rare.get()?.bytes.get()) {
+        match self.stored.bytes().or_else(|| self.rare()?.bytes.get()) {
             Some(bytes) => Ok(Bytes::clone(bytes)),
             None => self.stored.encode(codec, self.version),
         }
@@ -271,9 +294,7 @@ impl Entry {
     /// Before this time, neither the entry's time to idle nor its second-tier lease expires.
     #[inline]
     fn unlimited_until(&self) -> Tick {
-        self.rare
-            .get()
-            .map_or(Tick::NEVER, |rare| Tick::from_raw(rare.unlimited_until.load(Ordering::Relaxed)))
+        self.rare().map_or(Tick::NEVER, |rare| Tick::from_raw(rare.unlimited_until.load(Ordering::Relaxed)))
     }
 
     /// Whether the value is fresh. Reads the clock only if the entry can expire.
@@ -281,7 +302,7 @@ impl Entry {
     #[inline(always)]
     pub(crate) fn is_fresh(&self, now: impl FnOnce() -> Tick) -> bool {
         let end = self.fresh_until();
-        if self.rare.get().is_none() {
+        if self.rare().is_none() {
             return end == Tick::NEVER || now() < end;
         }
         if end.min(self.unlimited_until()) == Tick::NEVER {
@@ -305,18 +326,18 @@ impl Entry {
     /// The idle state, if the entry has a time to idle.
     #[inline]
     fn idling(&self) -> Option<&Rare> {
-        self.rare.get().filter(|rare| rare.idle != 0)
+        self.rare().filter(|rare| rare.idle != 0)
     }
 
     #[inline]
     pub(crate) fn dependencies(&self) -> Option<&Arc<Dependencies>> {
-        self.links.get()?.dependencies.as_ref()
+        self.extras.get()?.dependencies.as_ref()
     }
 
     /// The version of the key, for loaders that read the entry.
     #[inline]
     pub(crate) fn key_version(&self, find: impl FnOnce() -> Arc<TagVersion>) -> &Arc<TagVersion> {
-        let known = &self.links.get_or_init(Box::default).key;
+        let known = &self.extras().key;
         known.get().unwrap_or_else(|| {
             // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
             // `std`.
@@ -325,9 +346,15 @@ impl Entry {
         })
     }
 
+    /// The same, if a loader has read the entry before.
+    #[inline]
+    pub(crate) fn known_key_version(&self) -> Option<&Arc<TagVersion>> {
+        self.extras.get()?.key.get()
+    }
+
     #[inline]
     pub(crate) fn near(&self) -> Option<&Arc<Near>> {
-        self.rare.get()?.near.as_ref()
+        self.rare()?.near.as_ref()
     }
 
     /// Records the markers of the entry in the second tier, and allows its use during their lease.
@@ -338,15 +365,16 @@ impl Entry {
         }
     }
 
-    pub(crate) fn has_time_to_idle(&self) -> bool {
-        self.idling().is_some()
-    }
-
     /// Records a read, if the entry has a time to idle.
-    #[inline]
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
     pub(crate) fn touch(&self, now: impl FnOnce() -> Tick) {
-        if let Some(rare) = self.idling() {
+        #[cold]
+        fn record(rare: &Rare, now: impl FnOnce() -> Tick) {
             rare.last_used.fetch_max(now().raw(), Ordering::Relaxed);
+        }
+        if let Some(rare) = self.idling() {
+            record(rare, now);
         }
     }
 
@@ -373,7 +401,7 @@ impl Entry {
     }
 
     fn is_usable_within_limits(&self, now: Tick) -> bool {
-        let Some(rare) = self.rare.get() else { return true };
+        let Some(rare) = self.rare() else { return true };
         if rare.idle != 0 && now >= rare.idle_from() {
             return false;
         }
@@ -408,11 +436,25 @@ impl Entry {
 
     /// Records that subscribers were notified of the expiry. Returns `false` if they already were.
     pub(crate) fn tell_expiry_once(&self) -> bool {
-        !self.rare.get_or_init(Box::default).expiry_reported.swap(true, Ordering::AcqRel)
+        !self.rare_or_new().expiry_reported.swap(true, Ordering::AcqRel)
+    }
+
+    #[inline]
+    fn extras(&self) -> &Extras {
+        self.extras.get_or_init(Box::default)
+    }
+
+    #[inline]
+    fn rare(&self) -> Option<&Rare> {
+        self.extras.get()?.rare.get()
+    }
+
+    fn rare_or_new(&self) -> &Rare {
+        self.extras().rare.get_or_init(Box::default)
     }
 
     fn pause(&self) -> Pause {
-        let raw = self.rare.get().map_or(0, |rare| rare.pause.load(Ordering::Acquire));
+        let raw = self.rare().map_or(0, |rare| rare.pause.load(Ordering::Acquire));
         Pause { until: Tick::from_raw(raw & !1), failed: raw & 1 == 1 }
     }
 
@@ -422,7 +464,7 @@ impl Entry {
     /// The claim is a pause on the entry, as long as the back-off after a failed load. So one atomic number
     /// tells other callers that a refresh is running, that it failed, and when to try again.
     pub(crate) fn claim_refresh(&self, now: Tick, pause: u64) -> bool {
-        let until = &self.rare.get_or_init(Box::default).pause;
+        let until = &self.rare_or_new().pause;
         let known = until.load(Ordering::Acquire);
         let claimed = now.plus(pause).raw() & !1;
         known & !1 <= now.raw()
@@ -431,7 +473,7 @@ impl Entry {
 
     /// Records a failed load. Until the back-off expires, callers that accept a stale value do not load.
     pub(crate) fn record_failure(&self, now: Tick, pause: u64) {
-        let until = &self.rare.get_or_init(Box::default).pause;
+        let until = &self.rare_or_new().pause;
         until.store(now.plus(pause).raw() | 1, Ordering::Release);
     }
 }

@@ -198,9 +198,3 @@ static NEXT_ID: StaticU64 = StaticU64::new(0);
 pub(crate) fn next_id() -> u64 {
     NEXT_ID.fetch_add(1, Ordering::Relaxed)
 }
-
-/// A number that changes whenever a source is read, in any cache: each read stamp takes an id.
-#[inline]
-pub(crate) fn sources_read() -> u64 {
-    NEXT_ID.load(Ordering::Relaxed)
-}

@@ -215,11 +215,4 @@ impl<T> ValueFormat<T> {
     pub(crate) fn may_be_encoded(&self) -> bool {
         self.info.is_encodable()
     }
-
-    /// Whether a value may stay in memory for a while after the cache has removed it. Not if it could be
-    /// something that is open until it is dropped, such as a connection.
-    #[inline]
-    pub(crate) fn may_retain(&self) -> bool {
-        !std::mem::needs_drop::<T>() || self.may_be_encoded()
-    }
 }

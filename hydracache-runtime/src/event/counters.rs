@@ -246,6 +246,12 @@ pub(crate) fn thread_number() -> usize {
     number::of_this_thread()
 }
 
+/// The same without a check: 0 until the thread has counted something.
+#[inline]
+pub(crate) fn known_thread_number() -> usize {
+    number::known()
+}
+
 #[cfg(test)]
 mod tests {
     use std::thread;

@@ -29,7 +29,7 @@ mod watch;
 
 pub use cache_event::CacheEvent;
 pub(crate) use cache_event::Parts;
-pub(crate) use counters::{Count, Counters, thread_number};
+pub(crate) use counters::{Count, Counters, known_thread_number, thread_number};
 pub use diagnostics::CacheDiagnostics;
 pub(crate) use durations::{Durations, Histogram};
 pub(crate) use filter::Filter;

@@ -29,16 +29,16 @@ crate::__planted_bugs! {
     OutdatedAbsence,
     /// Callers that wait for a load do not learn that another load of the key has stored a value.
     SilentConcurrentLoad,
-    /// A write bumps the version of its key only before it changes the store.
-    VersionBumpedOnlyBefore,
-    /// A write bumps the version of its key only after it has changed the store.
-    VersionBumpedOnlyAfter,
-    /// Thread-local caches may keep any number of entries.
-    HotCachesWithoutLimit,
+    /// The store does not mark an entry that it replaces, so thread-local caches still return it.
+    ReplacedEntryIsNotMarked,
+    /// The same for an entry that it removes or evicts.
+    RemovedEntryIsNotMarked,
+    /// Thread-local caches keep entries that the store has removed.
+    HotCacheKeepsRemoved,
     /// A thread-local hit checks neither the time to live nor the refresh windows.
     HotCacheIgnoresTime,
-    /// Functions of all runtimes share their entries in the thread-local cache.
-    HotCacheIgnoresRuntime,
+    /// Functions with equal arguments share a slot in the thread-local cache.
+    HotCacheIgnoresFunction,
     /// A read looks for its value before it checks the lease of the cluster.
     LookupBeforeLease,
     /// A call without a lease joins the loads of others.
@@ -55,9 +55,8 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
-    /// A call checks whether hits are watched before it reads the key version. It may then put the entry into
-    /// the thread-local cache although a subscriber wants every hit.
-    WatchedBeforeSnapshot,
+    /// A thread-local hit does not ask whether a subscriber wants it.
+    HotCacheIgnoresSubscribers,
     /// A call claims its key although a value was stored since its look-up.
     ClaimAfterWrite,
     /// A load asks whether it has a flight before it releases its claim. A caller that joins in between is
@@ -73,8 +72,8 @@ crate::__planted_bugs! {
     StampAfterLook,
     /// Entries that depend on another cache are not checked again after a change there.
     OtherCachesNotTold,
-    /// A call inside a loader may be answered by the thread-local cache, which tracks nothing.
-    LoaderSeesHotCache,
+    /// A thread-local hit inside a loader is not tracked.
+    HotHitIsNotTracked,
     /// A waiter takes the value of an older load whose dependency is broken.
     WaiterIgnoresDependencies,
     /// A prefix replaces dependencies that are already broken.

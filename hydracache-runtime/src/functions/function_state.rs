@@ -35,10 +35,8 @@ pub(in crate::functions) struct Configured {
 }
 
 impl FunctionState {
-    pub(super) fn new(cache: Option<HydraCache>, configured: Configured) -> Self {
-        // Thread-local hits skip the cluster lease check.
-        let has_lease = cache.as_ref().is_some_and(|cache| cache.engine.config().lease.is_some());
-        let space = if has_lease { KeySpace::NONE } else { KeySpace::new() };
+    pub(super) fn new(position: usize, cache: Option<HydraCache>, configured: Configured) -> Self {
+        let space = KeySpace::of_function(position);
         let bypassed = AtomicBool::new(false);
         Self { cache, space, namespace: OnceLock::new(), counters: OnceLock::new(), bypassed, configured }
     }
@@ -72,9 +70,6 @@ impl FunctionState {
 
     pub(crate) fn bypass(&self, bypassed: bool) {
         self.bypassed.store(bypassed, Ordering::Relaxed);
-        if let (true, Some(cache)) = (bypassed, &self.cache) {
-            cache.engine.memory.void_hot_caches();
-        }
     }
 
     /// The time to live from the configuration.

@@ -1,18 +1,20 @@
 //! [`WhatIf`]: how many calls would hit if the cache were smaller or larger, simulated from a sample of the
 //! traffic.
 //!
-//! Four small caches stand for half, once, twice and four times the capacity. They see only keys whose hash
-//! lies below a threshold, and their capacity is smaller in the same proportion. Somebody must look: the
+//! Four small stores with the policy of the cache stand for half, once, twice and four times its capacity.
+//! They see only keys whose hash lies below a threshold, and their capacity is smaller in the same proportion. Somebody must look: the
 //! simulation begins with the first request and stops ten minutes after the last one.
 
 use std::time::{Duration, Instant};
 
-use quick_cache::unsync::{Cache, DefaultLifecycle};
-use quick_cache::{DefaultHashBuilder, Weighter};
 use serde::Serialize;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::numbers::{float, rounded};
 use crate::engine::Engine;
+use crate::entry::Entry;
+use crate::key::KeyRef;
+use crate::memory::store::{self, AnyStore, Displaced};
 use crate::observe::Access;
 use crate::sync::PlainMutex;
 
@@ -55,16 +57,27 @@ struct Simulation {
 
 #[derive(Debug)]
 struct Size {
-    cache: Cache<u64, u32, ByWeight, DefaultHashBuilder>,
+    store: AnyStore,
     hits: u64,
 }
 
-#[derive(Debug, Clone, Copy)]
-struct ByWeight;
+impl Size {
+    fn new(engine: &Engine, weight: u64, entries: u64) -> Self {
+        let estimated_entries = usize::try_from(entries).unwrap_or(usize::MAX);
+        // Above 1, the weight counts as bytes.
+        let min_entry_weight = 1 + u64::from(engine.config().in_bytes);
+        let capacity = store::Capacity { weight, estimated_entries, min_entry_weight };
+        Self { store: AnyStore::new(engine.config().eviction, capacity), hits: 0 }
+    }
 
-impl Weighter<u64, u32> for ByWeight {
-    fn weight(&self, _: &u64, weight: &u32) -> u64 {
-        u64::from(*weight)
+    fn access(&mut self, key: u64, weight: u32) {
+        // The hashes of the sample all begin with zeros, and stores use their highest bits.
+        let (store, key) = (self.store.as_dyn(), KeyRef::new(xxh3_64(&key.to_le_bytes()), ""));
+        if store.get(key).is_some() {
+            self.hits += 1;
+        } else {
+            store.insert(key.to_owned(), Entry::without_value(weight), &mut Displaced::default());
+        }
     }
 }
 
@@ -155,16 +168,8 @@ impl Simulation {
                 clippy::cast_sign_loss,
                 reason = "the capacity is positive"
             )]
-            let weight = (capacity * times * share) as u64 + 1;
-            Size {
-                cache: Cache::with(
-                    weight,
-                    ByWeight,
-                    DefaultHashBuilder::default(),
-                    DefaultLifecycle::default(),
-                ),
-                hits: 0,
-            }
+            let scaled = |whole: f64| ((whole * times * share) as u64).max(1);
+            Size::new(engine, scaled(capacity), scaled(entries))
         };
         let mut simulation = Self {
             share,
@@ -200,13 +205,7 @@ impl Simulation {
             reason = "the mean of such numbers"
         )]
         let weight = weight.unwrap_or(self.mean_weight.round() as u32).max(1);
-        for size in &mut self.sizes {
-            if size.cache.get(&key).is_some() {
-                size.hits += 1;
-            } else {
-                size.cache.insert(key, weight);
-            }
-        }
+        self.sizes.iter_mut().for_each(|size| size.access(key, weight));
     }
 
     fn count_from_now(&mut self, engine: &Engine) {
@@ -262,6 +261,7 @@ mod tests {
     use super::*;
     use crate::cache::HydraCache;
     use crate::entry::options::CacheOptions;
+    use crate::memory::store::Eviction;
 
     /// Requests that prefer low keys: key `n` is about `n` times less frequent than the first.
     fn skewed_keys() -> impl Iterator<Item = u64> {
@@ -319,6 +319,31 @@ mod tests {
             let simulated = simulation.hit_ratio(size, reads);
             assert!((real - simulated).abs() < 0.04, "{times} x: {simulated:.3} simulated, {real:.3} real");
         }
+    }
+
+    #[tokio::test]
+    async fn the_simulation_has_the_policy_of_its_cache() {
+        let mut ratios = Vec::new();
+        for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+            // So small that every key is sampled.
+            let cache = HydraCache::local().max_capacity(200).eviction(eviction).build();
+            cache.engine.observe();
+            let mut simulation = Simulation::start(&cache.engine);
+            // Popular keys, and new ones that are read again soon. Those need a window.
+            let mut keys = skewed_keys().zip(0..).flat_map(|(key, at)| [key, 1_000_010 + at, 1_000_004 + at]);
+            for _ in 0..20 {
+                read_all(&cache, keys.by_ref().take(1_000)).await;
+                assert_eq!(cache.engine.observe().accesses().take(|access| simulation.access(access)), 0);
+            }
+            let real = float(cache.stats().hits) / 20_000.0;
+            let simulated = simulation.hit_ratio(&simulation.sizes[1], 20_000);
+            assert!(
+                (real - simulated).abs() < 0.03,
+                "{eviction:?}: {simulated:.3} simulated, {real:.3} real"
+            );
+            ratios.push(real);
+        }
+        assert!(ratios[0] > ratios[1] + 0.06, "the policies must differ here: {ratios:?}");
     }
 
     #[test]

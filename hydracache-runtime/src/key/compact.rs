@@ -6,6 +6,8 @@
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
+use std::num::NonZeroU64;
+
 /// The number of words in a compact key. A string needs one for every eight bytes.
 const WORDS: usize = 11;
 
@@ -99,17 +101,39 @@ pub(crate) struct KeyHead {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct KeyParts<'k> {
     pub(crate) hash: u64,
-    pub(crate) head: KeyHead,
+    head: KeyHead,
     /// `None` if the key is short.
-    pub(crate) rest: Option<&'k KeyRest>,
+    rest: Option<&'k KeyRest>,
 }
 
 /// The words of a long key that are not in its head. Those that are not used are 0.
-pub(crate) type KeyRest = [u64; WORDS - HEAD];
+type KeyRest = [u64; WORDS - HEAD];
+
+/// A complete key in a thread-local slot. A short one needs no allocation.
+#[derive(Debug)]
+pub(crate) struct KeptKey(Kept);
+
+#[derive(Debug)]
+enum Kept {
+    /// With the inverted kinds. Those of a complete key are then never 0, so the enum needs no tag.
+    Short(NonZeroU64, [u64; HEAD]),
+    Long(Box<(KeyHead, KeyRest)>),
+}
+
+impl KeptKey {
+    #[inline(always)]
+    pub(crate) fn is(&self, key: KeyParts<'_>) -> bool {
+        match (&self.0, key.rest) {
+            (&Kept::Short(kinds, words), None) => key.head.is(&KeyHead { kinds: !kinds.get(), words }),
+            (Kept::Long(long), Some(rest)) => {
+                key.head.is(&long.0) && long.1.iter().zip(rest).all(|(one, other)| one == other)
+            }
+            _ => false,
+        }
+    }
+}
 
 impl KeyHead {
-    pub(crate) const EMPTY: Self = Self { kinds: 0, words: [0; HEAD] };
-
     #[inline(always)]
     fn hash(&self) -> u64 {
         let product = |at: usize| self.words[at].wrapping_mul(FACTORS[at]);
@@ -163,6 +187,14 @@ const FACTORS: [u64; WORDS] = {
 };
 
 impl CompactKey {
+    /// The key of the manual API.
+    #[inline]
+    pub(crate) fn of_text(text: &str) -> Self {
+        let mut key = Self::default();
+        key.push_text(text);
+        key
+    }
+
     /// Adds a value.
     #[inline(always)]
     pub(super) fn push<const N: usize>(&mut self, kind: Kind, words: [u64; N]) {
@@ -250,6 +282,14 @@ impl CompactKey {
         KeyParts { hash: self.hash(), head: self.head(), rest: self.rest() }
     }
 
+    /// The key for a slot. `None` if it is not complete.
+    pub(crate) fn kept(&self) -> Option<KeptKey> {
+        let (head, kinds) = (self.head(), NonZeroU64::new(!self.kinds)?);
+        Some(KeptKey(
+            self.rest().map_or(Kept::Short(kinds, head.words), |rest| Kept::Long(Box::new((head, *rest)))),
+        ))
+    }
+
     /// The numbers of a short key, for arguments that fit into registers.
     #[inline(always)]
     pub(crate) fn short(&self) -> Option<[u64; HEAD + 1]> {
@@ -259,7 +299,7 @@ impl CompactKey {
 
     /// The second part. `None` if the key is short.
     #[inline]
-    pub(crate) fn rest(&self) -> Option<&KeyRest> {
+    fn rest(&self) -> Option<&KeyRest> {
         if self.used <= HEAD { None } else { self.words.last_chunk() }
     }
 

@@ -33,7 +33,7 @@ pub use segment::{KeySegment, SegmentWriter};
 pub use serialized::Serialized;
 pub use stored::STORED_KEY_BYTES;
 
-pub(crate) use compact::{CompactKey, KeyHead, KeyParts, KeyRest};
+pub(crate) use compact::{CompactKey, KeptKey, KeyHead, KeyParts};
 pub(crate) use limit::{Writer, check_key, is_within};
 pub(crate) use segment::escape_into;
 pub(crate) use stored::KeyRoom;

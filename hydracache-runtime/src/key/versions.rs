@@ -5,9 +5,10 @@
 //! entries of the others. So each node translates an invalidation into the versions that it contains.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
 use std::iter;
 use std::sync::OnceLock;
+
+use foldhash::HashMap;
 
 use super::zones::without_zones;
 
@@ -16,7 +17,7 @@ static NAMESPACES: OnceLock<HashMap<&'static str, Vec<&'static str>>> = OnceLock
 
 /// Registers the escaped namespaces of all functions of this process. Only the first call has an effect.
 pub(crate) fn register(namespaces: impl Iterator<Item = &'static str>) {
-    let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+    let mut by_name: HashMap<_, Vec<_>> = HashMap::default();
     for namespace in namespaces {
         if let Some((name, _)) = namespace.rsplit_once('@') {
             by_name.entry(name).or_default().push(namespace);

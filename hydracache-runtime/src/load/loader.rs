@@ -3,6 +3,7 @@
 //! That holds for single and bulk loads, refreshes, audit checks and bypassed calls, and for each part of a
 //! loader: the closure, each poll of its future, and the drop of that future.
 
+use std::cell::Cell;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -129,21 +130,31 @@ impl<F> Drop for Loading<F> {
 }
 
 /// An async call whose waiters can see whether it is still polled. See `flights/progress.rs`.
-pub(crate) struct Watched(Arc<Progress>);
+pub(crate) struct Watched(Option<Arc<Progress>>);
+
+thread_local! {
+    /// That of an earlier call which nobody else has seen. It spares the next call an allocation.
+    static SPARE: Cell<Option<Arc<Progress>>> = const { Cell::new(None) };
+}
 
 impl Watched {
     #[inline]
     pub(super) fn new() -> Self {
-        Self(Arc::default())
+        Self(Some(SPARE.try_with(Cell::take).ok().flatten().unwrap_or_default()))
+    }
+
+    #[inline]
+    fn progress(&self) -> &Arc<Progress> {
+        self.0.as_ref().expect("it is taken only by `drop`")
     }
 
     pub(super) fn share(&self) -> Self {
-        Self(Arc::clone(&self.0))
+        Self(self.0.clone())
     }
 
     #[inline]
     pub(super) fn show_in(&self, claim: &Claim) {
-        claim.show_progress(&self.0);
+        claim.show_progress(self.progress());
     }
 
     #[inline]
@@ -152,15 +163,20 @@ impl Watched {
         context: &mut Context<'_>,
         call: impl FnOnce(&mut Context<'_>) -> Poll<R>,
     ) -> Poll<R> {
-        self.0.poll(context, call)
+        self.progress().poll(context, call)
     }
 }
 
 impl Drop for Watched {
     #[inline]
     fn drop(&mut self) {
-        if Arc::strong_count(&self.0) > 1 {
-            self.0.release();
+        let Some(mut progress) = self.0.take() else { return };
+        match Arc::get_mut(&mut progress) {
+            Some(alone) => {
+                *alone = Progress::default();
+                let _ = SPARE.try_with(|spare| spare.set(Some(progress)));
+            }
+            None => progress.release(),
         }
     }
 }

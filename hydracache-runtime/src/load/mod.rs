@@ -1,6 +1,6 @@
 //! A call from top to bottom: [`look_up`], [`decide`], claim, load, [`commit`].
 //!
-//! A call first asks the thread-local cache (`memory/hot_cache`), which serves most hits. Annotated functions
+//! A call first asks the thread-local cache (`engine/hot_hit.rs`), which serves most hits. Annotated functions
 //! then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a
 //! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] continues it.
 //!
@@ -69,10 +69,7 @@ pub(crate) use request::{Answer, Body, Failure, Miss, Request, Split};
 #[inline]
 pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPolicy>) -> Lookup {
     let engine = ops.engine;
-    let early = planted(PlantedBug::WatchedBeforeSnapshot).then(|| engine.events().watched());
-    // Read the key version first, so that a subscriber who cleared the thread-local caches is visible below.
-    let snapshot = engine.memory.snapshot_version(key);
-    let watched = early.unwrap_or_else(|| engine.events().watched());
+    let insertions = engine.memory.count_insertions(key);
     let in_loader = engine.begin_read();
     let found = match policy {
         None => engine.get_fresh(key).map(|entry| (entry, Decision::Hit)),
@@ -82,7 +79,7 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
     if let (Some(stamp), Some((entry, _))) = (in_loader, &found) {
         ops.track_read(stamp, key, entry);
     }
-    Lookup { found, snapshot, watched, in_loader }
+    Lookup { found, insertions, in_loader }
 }
 
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is

@@ -15,7 +15,7 @@ use crate::entry::value::ValueFormat;
 use crate::error::Error;
 use crate::event::Obstacle;
 use crate::key::{KeyRef, StoreKey};
-use crate::memory::VersionSnapshot;
+use crate::memory::InsertionCount;
 use crate::sync::Arc;
 use crate::tag::TagVersion;
 
@@ -66,7 +66,7 @@ impl Miss {
         ops: &KeyOps<'_>,
         key: KeyRef<'_>,
         namespace: Option<Arc<TagVersion>>,
-        absent_since: Option<VersionSnapshot>,
+        absent_since: Option<InsertionCount>,
     ) -> Self {
         let (engine, counters) = (Arc::clone(ops.engine), ops.counters.cloned());
         let missing = Missing { engine, counters, key: key.to_owned(), absent_since };

@@ -10,7 +10,7 @@
 //!    dependencies of the entry. So the set is flat, and keeps no inner value alive.
 //! 3. **An entry is valid while all its dependencies hold.** Hits remember the answer until the next
 //!    invalidation in one of these caches.
-//! 4. **A loader skips the thread-local cache.** So hits there need not check whether they are in a loader.
+//! 4. **An entry remembers the version of its key.** So a thread-local hit is tracked without a string key.
 //! 5. **Every outcome has a record**, also an error, an absence and a bypassed call. A waiter takes none
 //!    with a broken dependency, unless that load began after its arrival.
 //! 6. **The number of dependencies is limited.** Too many are replaced by their *prefix*: all keys, or all

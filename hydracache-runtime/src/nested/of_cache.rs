@@ -118,7 +118,8 @@ impl OfCache {
         }
     }
 
-    #[inline]
+    #[allow(clippy::inline_always, reason = "a hit inside a loader calls it for each of its versions")]
+    #[inline(always)]
     pub(crate) fn add(&mut self, kind: Kind, version: &Arc<TagVersion>, stamp: u64) {
         // The calls of a loop share most versions with the first one. Other duplicates are removed later.
         let first = self.tag_versions.len().min(5);
@@ -131,10 +132,17 @@ impl OfCache {
     #[inline]
     fn push(&mut self, dependency: Dependency) {
         self.tag_versions.push(dependency);
-        if self.tag_versions.len() >= 4 * FEW && self.tag_versions.len() == self.tag_versions.capacity() {
-            self.reduce_to(self.limit());
-            self.tag_versions.reserve(self.tag_versions.len());
+        if self.tag_versions.len() == self.tag_versions.capacity() {
+            self.make_room();
         }
+    }
+
+    #[cold]
+    fn make_room(&mut self) {
+        if self.tag_versions.len() >= 4 * FEW {
+            self.reduce_to(self.limit());
+        }
+        self.tag_versions.reserve(self.tag_versions.len());
     }
 
     /// Adds the flush of the cache, which invalidates every entry.

@@ -25,6 +25,7 @@ impl TagVersion {
         Self { text: SmolStr::new(text), hash, last_invalidated: AtomicU64::new(last_invalidated) }
     }
 
+    #[inline]
     pub(crate) fn text(&self) -> &str {
         &self.text
     }
@@ -129,6 +130,7 @@ impl TagVersions {
     }
 
     /// The name of the namespace; empty without one.
+    #[inline]
     pub(crate) fn namespace_name(&self) -> &str {
         self.namespace.as_ref().map_or("", |version| version.text())
     }

@@ -2,8 +2,10 @@
 
 use std::fmt;
 use std::task::Waker;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+#[cfg(target_os = "linux")]
+use crate::time::kernel::Origin;
 use crate::time::suspend;
 use crate::time::timer::Alarm;
 
@@ -41,24 +43,51 @@ pub trait Clock: fmt::Debug + Send + Sync + 'static {
 /// about 0.2 s after it has resumed.
 #[derive(Debug, Clone)]
 pub struct SystemClock {
-    /// Before `origin`, so that its readings are not earlier than the exact ones.
-    #[cfg(target_os = "linux")]
-    coarse: super::coarse::CoarseClock,
-    origin: Instant,
+    origin: Origin,
     suspended_before: u64,
+}
+
+/// Other systems have no coarse clock.
+#[cfg(not(target_os = "linux"))]
+#[derive(Debug, Clone)]
+struct Origin(std::time::Instant);
+
+#[cfg(not(target_os = "linux"))]
+impl Origin {
+    fn now() -> Self {
+        Self(std::time::Instant::now())
+    }
+
+    fn elapsed(&self) -> u64 {
+        nanos(self.0.elapsed())
+    }
+
+    fn coarse_elapsed(&self) -> u64 {
+        self.elapsed()
+    }
 }
 
 impl SystemClock {
     /// A clock whose origin is now.
     pub fn new() -> Self {
         suspend::measure();
-        let suspended_before = suspend::seconds();
-        Self {
-            suspended_before,
-            #[cfg(target_os = "linux")]
-            coarse: super::coarse::CoarseClock::new(suspended_before),
-            origin: Instant::now(),
-        }
+        Self { suspended_before: suspend::seconds(), origin: Origin::now() }
+    }
+
+    #[inline]
+    pub(crate) fn tick(&self) -> Tick {
+        Tick(self.origin.elapsed() + self.suspended())
+    }
+
+    /// See [`Clock::coarse_now`].
+    #[inline]
+    pub(crate) fn coarse_tick(&self) -> Tick {
+        Tick(self.origin.coarse_elapsed() + self.suspended())
+    }
+
+    #[inline]
+    fn suspended(&self) -> u64 {
+        (suspend::seconds() - self.suspended_before) * 1_000_000_000
     }
 }
 
@@ -70,12 +99,11 @@ impl Default for SystemClock {
 
 impl Clock for SystemClock {
     fn now(&self) -> Duration {
-        self.origin.elapsed() + Duration::from_secs(suspend::seconds() - self.suspended_before)
+        Duration::from_nanos(self.tick().0)
     }
 
-    #[cfg(target_os = "linux")]
     fn coarse_now(&self) -> Duration {
-        self.coarse.now()
+        Duration::from_nanos(self.coarse_tick().0)
     }
 }
 
@@ -107,6 +135,7 @@ impl Tick {
     }
 
     /// See [`Clock::coarse_now`].
+    #[inline(never)]
     pub(crate) fn of_coarse(clock: &dyn Clock) -> Self {
         Self(u64::try_from(clock.coarse_now().as_nanos()).unwrap_or(u64::MAX - 1))
     }

@@ -2,7 +2,7 @@
 
 pub(crate) mod clock;
 #[cfg(target_os = "linux")]
-mod coarse;
+mod kernel;
 pub(crate) mod position;
 pub(crate) mod sleep;
 pub(crate) mod suspend;

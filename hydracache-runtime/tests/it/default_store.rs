@@ -1,6 +1,6 @@
 //! The default store, and thread-local hits of the manual API.
 
-use hydracache_runtime::{CacheOptions, HydraCache};
+use hydracache_runtime::{CacheEventKind, CacheOptions, HydraCache};
 
 async fn read(cache: &HydraCache, key: u32) {
     let options = || CacheOptions::new().tag(format!("tag:{key}"));
@@ -46,4 +46,28 @@ async fn options_in_a_closure_are_created_only_on_a_miss() {
     cache.invalidate_tag("tag:1").await.unwrap();
     assert_eq!(numbers.get_or_load_with("1", CacheOptions::new, load).await.unwrap(), 2);
     assert_eq!((cache.stats().hits, cache.stats().loads), (6, 2));
+}
+
+/// A slot keeps a long key without its namespace.
+#[tokio::test]
+async fn long_keys_stay_whole_for_prefixes_events_and_other_namespaces() {
+    const NAME: &str = "a-namespace-of-more-than-23-bytes";
+    let cache = HydraCache::local().max_capacity(2).build();
+    let (view, other) = (cache.typed::<u32>(NAME), cache.typed::<u32>("another-namespace-of-the-same-size"));
+    view.put("a:1", 1, CacheOptions::new()).fire();
+    other.put("a:1", 2, CacheOptions::new()).fire();
+    assert_eq!(cache.get::<u32>(format!("{NAME}:a:1")).await.unwrap(), Some(1));
+    // Without a namespace, and then with it again.
+    cache.put(format!("{NAME}:a:1"), 3_u32, CacheOptions::new()).fire();
+    assert_eq!(view.get("a:1").await.unwrap(), Some(3));
+    view.put("a:1", 4, CacheOptions::new()).fire();
+    assert_eq!(cache.invalidate_prefix(format!("{NAME}:a")).await.unwrap(), 1);
+    assert_eq!((view.get("a:1").await.unwrap(), other.get("a:1").await.unwrap()), (None, Some(2)));
+
+    let mut events = cache.subscribe();
+    (0..3).for_each(|key| view.put(key.to_string(), key, CacheOptions::new()).fire());
+    let evicted = std::iter::from_fn(|| events.try_recv().unwrap())
+        .filter(|event| event.kind() == CacheEventKind::Evicted)
+        .map(|event| event.key().unwrap().to_string());
+    assert_eq!(evicted.collect::<Vec<_>>(), [format!("{NAME}:0"), format!("{NAME}:1")]);
 }

@@ -8,11 +8,8 @@ use shuttle::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use crate::world::{Entrance, Upset, World, join};
 
 /// A function whose row is cached.
-///
-/// This store has a lock that the model checker knows. So other tasks can run between the first change of a
-/// version and the change of the store.
 fn world() -> Arc<World> {
-    let world = World::new(Entrance::Blocking, Eviction::TinyLfu);
+    let world = World::new(Entrance::Blocking, Eviction::Clock);
     world.load();
     world
 }
@@ -92,10 +89,9 @@ hold! {
 }
 
 notice! {
-    a_hot_cache_that_is_filled_despite_a_subscriber_is_noticed: WatchedBeforeSnapshot, watch;
-    a_version_that_is_bumped_only_before_a_put_is_noticed: VersionBumpedOnlyBefore, write(Upset::Put);
-    a_version_that_is_bumped_only_before_a_remove_is_noticed: VersionBumpedOnlyBefore, write(Upset::Remove);
-    a_version_that_is_bumped_only_after_a_put_is_noticed: VersionBumpedOnlyAfter, tell;
+    a_hot_cache_that_ignores_a_subscriber_is_noticed: HotCacheIgnoresSubscribers, watch;
+    a_put_without_a_mark_is_noticed: ReplacedEntryIsNotMarked, tell;
+    a_remove_without_a_mark_is_noticed: RemovedEntryIsNotMarked, write(Upset::Remove);
     a_hot_cache_without_the_comparison_of_stamps_is_noticed: NoStampCheck, write(Upset::Tag);
     a_hot_cache_that_checks_too_early_is_noticed: MarkedBeforeVersion, write(Upset::Tag);
 }

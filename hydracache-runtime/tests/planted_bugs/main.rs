@@ -56,10 +56,12 @@ fn every_bug_has_a_test() {
             | PlantedBug::ExpireDoesNotBump
             | PlantedBug::OutdatedAbsence => schedules::COVERED.contains(&bug),
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
-            PlantedBug::HotCachesWithoutLimit
+            PlantedBug::HotCacheKeepsRemoved
+            | PlantedBug::RemovedEntryIsNotMarked
+            | PlantedBug::ReplacedEntryIsNotMarked
             | PlantedBug::HotCacheIgnoresTime
             | PlantedBug::HotCacheIgnoresView
-            | PlantedBug::HotCacheIgnoresRuntime => hot_caches::COVERED.contains(&bug),
+            | PlantedBug::HotCacheIgnoresFunction => hot_caches::COVERED.contains(&bug),
             PlantedBug::LookupBeforeLease | PlantedBug::JoinWithoutLease | PlantedBug::ArrivalBeforeLease => {
                 leases::COVERED.contains(&bug)
             }
@@ -80,9 +82,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeVersion
-            | PlantedBug::VersionBumpedOnlyBefore
-            | PlantedBug::VersionBumpedOnlyAfter
-            | PlantedBug::WatchedBeforeSnapshot => true,
+            | PlantedBug::HotCacheIgnoresSubscribers => true,
             _ => nested::COVERED.contains(&bug),
         };
         assert!(covered, "{bug:?}");

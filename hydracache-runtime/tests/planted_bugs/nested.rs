@@ -10,7 +10,7 @@ use crate::support::lease::leased;
 
 /// The bugs that the tests in this file detect.
 pub(crate) const COVERED: &[PlantedBug] = &[
-    PlantedBug::LoaderSeesHotCache,
+    PlantedBug::HotHitIsNotTracked,
     PlantedBug::PrefixForgetsChanges,
     PlantedBug::OutlastsInnerLease,
     PlantedBug::RecordWithoutDependencies,
@@ -34,7 +34,7 @@ async fn page(cache: &HydraCache, load: impl Future<Output = ()> + Send + 'stati
 
 #[test]
 fn a_hit_in_the_hot_cache_is_not_tracked() {
-    red(PlantedBug::LoaderSeesHotCache, async || {
+    red(PlantedBug::HotHitIsNotTracked, async || {
         let cache = HydraCache::local().build();
         for _ in 0..3 {
             user(cache.clone()).await;

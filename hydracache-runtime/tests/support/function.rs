@@ -73,6 +73,12 @@ impl Function {
         }
     }
 
+    /// The same in the thread-local cache alone.
+    pub(crate) fn get_thread_local(&self, key: u64) -> Option<Row> {
+        self.runtime
+            .sync_scope(|| entries::<Plain<Row>>(never_fails()).look_in_hot_cache(|text| write(key, text)))
+    }
+
     /// A call whose load outlives it.
     pub(crate) async fn call<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
     where

@@ -4,7 +4,6 @@
 #![allow(dead_code, reason = "each test binary uses some of the items")]
 
 pub(crate) mod caller;
-pub(crate) mod forgetful;
 pub(crate) mod function;
 pub(crate) mod joiner;
 pub(crate) mod kept;

@@ -103,14 +103,11 @@ fn report(id: u32) -> Report {
 }
 
 #[test]
-fn an_idle_thread_keeps_at_most_sixteen_megabytes_of_large_values() {
+fn an_idle_thread_keeps_no_invalidated_value() {
     isolated_sync(|| {
-        for _ in 0..20 {
-            (0..100).for_each(|id| drop(report(id)));
-            hydracache::__private::measure_values();
-        }
-        (0..100).for_each(|id| report::invalidate(id).fire());
-        assert!((1..=16).contains(&REPORTS.load(Ordering::Relaxed)), "{REPORTS:?}");
+        (0..20).cycle().take(100).for_each(|id| drop(report(id)));
+        (0..20).for_each(|id| report::invalidate(id).fire());
+        assert_eq!(REPORTS.load(Ordering::Relaxed), 0);
     });
 }
 

@@ -37,15 +37,15 @@ impl Expansion<'_> {
         // Returns at once, so that the future of an async function does not store the value during the load.
         quote_spanned! {span=>
             #holds
-            if let #runtime::Some(__found) = #entries #when.#look_in_hot_cache(&#runtime::this_thread(), |__key| #write_key) {
-                return __found.output()
+            if let #runtime::Some(__found) = #entries #when.#look_in_hot_cache(|__key| #write_key) {
+                return __found
             }
             #rest
         }
     }
 
     /// Whether the function looks in the thread-local cache separately. That is faster, but mentions the key
-    /// twice, so the key must be written by a function. A cache chosen by an expression skips it.
+    /// twice, so the key must be written by a function. So is an expression for the cache.
     fn looks_in_hot_cache_first(&self) -> bool {
         self.has_parts_beside() && self.cache().is_none()
     }

@@ -7,7 +7,7 @@ use crate::entry::encoding::PostcardCodec;
 use crate::entry::load_policy::nanos;
 use crate::error::{Error, ErrorKind};
 use crate::memory::Memory;
-use crate::memory::store::{self, Capacity, Eviction, LeasedStore};
+use crate::memory::store::{AnyStore, Capacity};
 use crate::sync::Arc;
 use crate::time::clock::SystemClock;
 
@@ -33,22 +33,20 @@ impl LocalBuilder {
         let in_bytes = self.max_bytes.is_some();
         let capacity = self.max_bytes.or(self.max_capacity).unwrap_or(DEFAULT_CAPACITY);
         let own_store = self.store.is_some();
-        let store = self.store.unwrap_or_else(|| {
-            let entries = if in_bytes { capacity / TYPICAL_ENTRY_BYTES + 1 } else { capacity };
-            let least = if in_bytes { self.max_entry_bytes.unwrap_or(TYPICAL_ENTRY_BYTES) } else { 1 };
-            let estimated_entries = usize::try_from(entries).unwrap_or(usize::MAX);
-            store::build(
-                self.eviction,
-                Capacity { weight: capacity, estimated_entries, min_entry_weight: least },
-            )
-        });
-        let store = match &self.lease {
-            None => store,
-            Some(lease) => Arc::new(LeasedStore::new(store, Arc::clone(lease))),
-        };
-        let capacity = if own_store { 0 } else { capacity };
-        let needs_each_read = own_store || self.eviction == Eviction::TinyLfu || self.lease.is_some();
-        let memory = Memory::new(store, capacity, in_bytes, needs_each_read);
+        let entries = if in_bytes { capacity / TYPICAL_ENTRY_BYTES + 1 } else { capacity };
+        let store = self.store.map_or_else(
+            || {
+                let least = if in_bytes { self.max_entry_bytes.unwrap_or(TYPICAL_ENTRY_BYTES) } else { 1 };
+                let estimated_entries = usize::try_from(entries).unwrap_or(usize::MAX);
+                AnyStore::new(
+                    self.eviction,
+                    Capacity { weight: capacity, estimated_entries, min_entry_weight: least },
+                )
+            },
+            AnyStore::Other,
+        );
+        let (memory, capacity) = (Memory::new(store, entries), if own_store { 0 } else { capacity });
+        let system_clock = SystemClock::new();
         let config = CacheConfig {
             name: self.name,
             default_ttl: self.default_ttl,
@@ -62,9 +60,10 @@ impl LocalBuilder {
             is_standalone: self.is_standalone,
             in_bytes,
             capacity,
+            eviction: self.eviction,
             max_entry_bytes: self.max_entry_bytes,
-            has_own_clock: self.clock.is_some(),
-            clock: self.clock.unwrap_or_else(|| Arc::new(SystemClock::new())),
+            system_clock: self.clock.is_none().then(|| system_clock.clone()),
+            clock: self.clock.unwrap_or_else(|| Arc::new(system_clock)),
             codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
             lease: self.lease,
             near_ttl: self.near_ttl,

@@ -1,91 +1,61 @@
-//! The manual API and the thread-local cache (`memory/hot_cache`): a hit without the store's hash or a lock.
+//! The manual API and the thread-local cache (`engine/hot_hit.rs`): a hit without the hash or a lock of the
+//! store.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
-use super::KeyOps;
+use super::{KeyOps, Namespace};
 use crate::entry::Entry;
-use crate::entry::load_policy::{Decision, LoadPolicy};
+use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::ValueFormat;
 use crate::event::Count;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::key::{CompactKey, KeyHead, KeyParts, KeyRef};
-use crate::load::Lookup;
-use crate::memory::{FoundInHotCache, HotCache, Quota, ThisThread};
+use crate::key::{CompactKey, KeyHead, KeyRef};
+use crate::memory::{HotSlot, KeySpace};
+use crate::sync::Arc;
 
 impl KeyOps<'_> {
     /// The fresh value of a key in the thread-local cache. Counts a hit, but no miss.
     #[inline(always)]
-    pub(crate) fn in_hot_cache<'t, T: 'static>(
-        &self,
-        thread: &'t ThisThread,
-        text: &str,
-        format: &ValueFormat<T>,
-    ) -> Option<&'t T> {
-        self.in_hot_cache_if(thread, text, format, None, |_| true).map(|(_, value)| value)
+    pub(crate) fn in_hot_cache<T: Clone + 'static>(&self, text: &str, format: &ValueFormat<T>) -> Option<T> {
+        self.read_hot_entry(text, format, None, |_, value| Some(value.clone()))
     }
 
-    /// As [`in_hot_cache`](Self::in_hot_cache), for a value that the caller accepts and its policy does not
-    /// refresh.
+    /// As [`in_hot_cache`](Self::in_hot_cache), for a value that the policy does not refresh. It is no hit if
+    /// `take` returns nothing.
     #[inline(always)]
-    pub(super) fn in_hot_cache_if<'t, T: 'static>(
+    pub(super) fn read_hot_entry<T: 'static, R>(
         &self,
-        thread: &'t ThisThread,
         text: &str,
         format: &ValueFormat<T>,
         policy: Option<&LoadPolicy>,
-        accepts: impl FnOnce(&T) -> bool,
-    ) -> Option<(&'t Entry, &'t T)> {
-        let (hot_cache, quota, now) = (thread.hot_cache()?, Quota::of::<T>(), || self.engine.coarse_now());
-        let found = match KeyHead::parts_of_text(text) {
-            Some(key) => self.find(hot_cache, quota, key),
-            None => self.find_any_text(hot_cache, quota, text),
+        take: impl FnOnce(&Entry, &T) -> Option<R>,
+    ) -> Option<R> {
+        let mut slot = match KeyHead::parts_of_text(text) {
+            Some(key) => self.engine.memory.hot_caches.find(KeySpace::TEXTS, key),
+            None => self.find_any_text(text),
         }?;
-        let (entry, value) = (found.entry, found.entry.stored.decoded(format)?);
-        let is_fresh =
-            policy.map_or_else(|| entry.is_fresh(now), |policy| entry.decide(policy, now) == Decision::Hit);
-        if !is_fresh
-            || (self.is_cleared(entry) && !planted(PlantedBug::HotCacheIgnoresView))
-            || !accepts(value)
-        {
+        let mut found = slot.entry()?;
+        // An entry that was stored under its raw key does not know whether this view was cleared.
+        let knows_view = matches!(self.namespace, Namespace::None)
+            || found.entry.tag_versions.have_namespace()
+            || planted(PlantedBug::HotCacheIgnoresView);
+        if !knows_view || !self.engine.is_hot_hit(&found, policy, || text) {
             return None;
         }
+        let taken = take(found.entry, found.entry.stored.decoded(format)?)?;
         self.count(Count::Hit);
         found.record_hit();
-        Some((entry, value))
-    }
-
-    #[inline(always)]
-    fn find<'t>(
-        &self,
-        hot_cache: &'t HotCache,
-        quota: Quota,
-        key: KeyParts<'_>,
-    ) -> Option<FoundInHotCache<'t>> {
-        let memory = &self.engine.memory;
-        memory.find_in_hot_cache(hot_cache, (memory.texts, quota), key, &self.engine.validity)
+        Some(taken)
     }
 
     #[inline(never)]
-    fn find_any_text<'t>(
-        &self,
-        hot_cache: &'t HotCache,
-        quota: Quota,
-        text: &str,
-    ) -> Option<FoundInHotCache<'t>> {
-        let mut key = CompactKey::default();
-        key.push_text(text);
-        self.find(hot_cache, quota, key.parts())
+    fn find_any_text(&self, text: &str) -> Option<HotSlot<'_>> {
+        self.engine.memory.hot_caches.find(KeySpace::TEXTS, CompactKey::of_text(text).parts())
     }
 
     /// Offers the entry of a hit in the store to the thread-local cache.
     #[inline]
-    pub(super) fn offer<T>(&self, key: KeyRef<'_>, lookup: &Lookup, format: &ValueFormat<T>) {
-        let memory = &self.engine.memory;
-        if let Some(entry) = lookup.for_hot_cache(memory.texts, key, format) {
-            let mut compact = CompactKey::default();
-            compact.push_text(key.as_str());
-            entry.record_in_hot_cache_by_text();
-            memory.offer_to_hot_cache((memory.texts, Quota::of::<T>()), &compact, lookup.snapshot, entry);
-        }
+    pub(super) fn offer(&self, key: KeyRef<'_>, entry: &Arc<Entry>) {
+        self.engine.memory.hot_caches.offer(KeySpace::TEXTS, &CompactKey::of_text(key.as_str()), key, entry);
     }
 }

@@ -92,8 +92,8 @@ impl KeyOps<'_> {
         let call = |miss| self.call(miss, format, request, &policy);
         Ok(ReadThrough(
             match decide(self, key, &lookup, &format, Some(&policy), request.accepts, background) {
-                ReadAction::Value { value, refreshes: false, .. } => {
-                    self.offer(key, &lookup, &format);
+                ReadAction::Value { value, entry, refreshes: false, .. } => {
+                    self.offer(key, entry);
                     Started::Hit(value.clone(), None)
                 }
                 ReadAction::Value { value, entry, .. } => {

@@ -14,8 +14,7 @@ use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::{Count, Obstacle};
 use crate::key::{KeyRef, KeyRoom};
-use crate::load::{Lookup, admit, look_up, may_be_due};
-use crate::memory::ThisThread;
+use crate::load::{admit, look_up, may_be_due};
 use crate::sync::Arc;
 
 impl KeyOps<'_> {
@@ -56,11 +55,11 @@ impl KeyOps<'_> {
         &self,
         text: &str,
         format: &ValueFormat<T>,
-        take: impl FnOnce(&Entry, &T) -> R,
+        take: impl Fn(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        if let Some((entry, value)) = self.in_hot_cache_if(&ThisThread::take(), text, format, None, |_| true)
+        if let Some(taken) = self.read_hot_entry(text, format, None, |entry, value| Some(take(entry, value)))
         {
-            return Ok(Some(take(entry, value)));
+            return Ok(Some(taken));
         }
         self.get_in_store(text, format, take)
     }
@@ -72,9 +71,9 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         take: impl FnOnce(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        self.counted(text, |key, entry, lookup| {
-            self.read(key, entry, format, |entry, value| {
-                self.offer(key, lookup, format);
+        self.counted(text, |key, entry| {
+            self.read(key, entry, format, |_, value| {
+                self.offer(key, entry);
                 take(entry, value)
             })
         })
@@ -122,12 +121,12 @@ impl KeyOps<'_> {
     fn counted<R>(
         &self,
         text: &str,
-        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>, &Lookup) -> CacheResult<Option<R>>,
+        read: impl FnOnce(KeyRef<'_>, &Arc<Entry>) -> CacheResult<Option<R>>,
     ) -> CacheResult<Option<R>> {
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room)?;
         let lookup = look_up(self, key, None);
-        let found = lookup.found.as_ref().map_or(Ok(None), |(entry, _)| read(key, entry, &lookup));
+        let found = lookup.found.as_ref().map_or(Ok(None), |(entry, _)| read(key, entry));
         if let (Ok(Some(_)), Some((entry, _))) = (&found, &lookup.found) {
             self.hit(key, entry);
         } else {
@@ -147,10 +146,9 @@ impl KeyOps<'_> {
         policy: &LoadPolicy,
         accepts: fn(&T) -> bool,
     ) -> Option<T> {
-        if let Some((_, value)) =
-            self.in_hot_cache_if(&ThisThread::take(), text, format, Some(policy), accepts)
-        {
-            return Some(value.clone());
+        let take = |_: &Entry, value: &T| accepts(value).then(|| value.clone());
+        if let Some(value) = self.read_hot_entry(text, format, Some(policy), take) {
+            return Some(value);
         }
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room).ok().filter(|_| !may_be_due(self.engine))?;
@@ -160,7 +158,7 @@ impl KeyOps<'_> {
         let value = (accepts(value) && admit::may_take(self.engine, key.as_str(), entry, true))
             .then(|| value.clone())?;
         self.hit(key, entry);
-        self.offer(key, &lookup, format);
+        self.offer(key, entry);
         Some(value)
     }
 
@@ -191,7 +189,7 @@ impl KeyOps<'_> {
 
     /// The value as bytes. Encodes it on the first call.
     pub(crate) fn get_encoded(&self, text: &str) -> CacheResult<Option<Bytes>> {
-        self.counted(text, |_, entry, _| {
+        self.counted(text, |_, entry| {
             if entry.stored.is_failure() {
                 return Ok(None);
             }

@@ -8,7 +8,6 @@ use crate::cache::key_ops::{KeyOps, LoadRequest, ReadThrough};
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::{CacheValue, ValueFormat};
 use crate::error::{CacheResult, LoadError};
-use crate::memory::ThisThread;
 
 /// A cache as seen by readers of one value type.
 pub(crate) trait CacheView<T>: Clone + Send + Sync + 'static {
@@ -37,12 +36,8 @@ pub(crate) fn found<T: Clone + Send + Sync + 'static, V: CacheView<T>>(view: &V,
 /// As [`found`], in the thread-local cache only.
 #[allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 #[inline(always)]
-pub(crate) fn in_hot_cache<'t, T: 'static, V: CacheView<T>>(
-    view: &V,
-    thread: &'t ThisThread,
-    key: &str,
-) -> Option<&'t T> {
-    view.with_key(key, |ops, text| ops.in_hot_cache(thread, text, &view.format()))
+pub(crate) fn in_hot_cache<T: Clone + 'static, V: CacheView<T>>(view: &V, key: &str) -> Option<T> {
+    view.with_key(key, |ops, text| ops.in_hot_cache(text, &view.format()))
 }
 
 /// Looks up a key for a caller that will load it on a miss.

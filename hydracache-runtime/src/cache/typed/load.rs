@@ -10,7 +10,6 @@ use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::MemoryValue;
 use crate::error::CacheResult;
-use crate::memory::ThisThread;
 
 impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
@@ -29,8 +28,8 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
-            return Ok(value.clone());
+        if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
+            return Ok(value);
         }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
         started.or_load(loader).await
@@ -48,8 +47,8 @@ impl<T: MemoryValue> TypedCache<T> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T, E>> + Send + 'static,
     {
-        if let Some(value) = view::in_hot_cache::<T, _>(self, &ThisThread::take(), key.as_ref()) {
-            return Ok(value.clone());
+        if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
+            return Ok(value);
         }
         if let Some(value) = view::found(self, key.as_ref()) {
             return Ok(value);

@@ -5,9 +5,10 @@
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::task::{Context, Poll, Wake, Waker};
+use std::task::{Context, Poll, Waker};
 use std::thread::ThreadId;
 
+use futures_util::task::{ArcWake, waker_ref};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
@@ -46,8 +47,9 @@ pub(crate) struct Progress {
 /// Nobody is woken under their lock: a waiter may be a load too, which wakes its own waiters.
 #[derive(Debug, Default)]
 struct Wakers {
-    /// `None` after the call has returned.
+    /// `None` until the first poll has returned.
     caller: Option<Waker>,
+    has_returned: bool,
     task: Option<Task>,
     waiters: Vec<Waker>,
     /// How often the waiters were woken.
@@ -81,20 +83,32 @@ impl Progress {
         let polls = self.state.load(Ordering::Relaxed) >> 2;
         self.state.store(((polls + 1) << 2) | POLLING, Ordering::Relaxed);
         self.is_parked.store(false, Ordering::Relaxed);
-        let _replaced = self.wakers.lock().caller.replace(context.waker().clone());
-        let polled = load(&mut Context::from_waker(&Waker::from(Arc::clone(self))));
+        let polled = load(&mut Context::from_waker(&waker_ref(self)));
         if polled.is_pending() {
-            self.wakers.lock().task = Some(Task::current());
-            if self.state.fetch_and(!POLLING, Ordering::SeqCst) & WOKEN != 0 {
-                self.tell_waiters();
-            }
+            self.wait(context.waker());
         }
         polled
     }
 
+    /// Most loads of a memoized function never wait, so the caller is recorded only after the poll.
+    fn wait(&self, caller: &Waker) {
+        let mut wakers = self.wakers.lock();
+        let is_known = wakers.caller.as_ref().is_some_and(|known| known.will_wake(caller));
+        let _replaced = (!is_known).then(|| wakers.caller.replace(caller.clone()));
+        wakers.task = Some(Task::current());
+        drop(wakers);
+        if self.state.fetch_and(!POLLING, Ordering::SeqCst) & WOKEN != 0 {
+            if !is_known {
+                caller.wake_by_ref();
+            }
+            self.tell_waiters();
+        }
+    }
+
     /// Releases all wakers: a socket may keep the waker of a load long after its end.
     pub(crate) fn release(&self) {
-        let _wakers = std::mem::take(&mut *self.wakers.lock());
+        let _wakers =
+            std::mem::replace(&mut *self.wakers.lock(), Wakers { has_returned: true, ..Wakers::default() });
     }
 
     pub(crate) fn is_parked(&self) -> bool {
@@ -115,14 +129,14 @@ impl Progress {
     }
 }
 
-impl Wake for Progress {
-    fn wake(self: Arc<Self>) {
-        self.state.fetch_or(WOKEN, Ordering::SeqCst);
-        let caller = self.wakers.lock().caller.clone();
+impl ArcWake for Progress {
+    fn wake_by_ref(progress: &Arc<Self>) {
+        progress.state.fetch_or(WOKEN, Ordering::SeqCst);
+        let caller = progress.wakers.lock().caller.clone();
         // The caller may be a load too, so this is as deep as the recursion.
         grow_stack(|| {
             caller.into_iter().for_each(Waker::wake);
-            self.tell_waiters();
+            progress.tell_waiters();
         });
     }
 }
@@ -159,7 +173,7 @@ impl Watcher {
                 if before.is_some() { before != self.seen } else { was_woken && self.seen.is_none() };
             let is_same_task = wakers.task == Some(Task::current());
             if self.seen.is_none() && !was_polled {
-                if wakers.caller.is_some() && self.round.replace(wakers.round).is_none() {
+                if !wakers.has_returned && self.round.replace(wakers.round).is_none() {
                     wakers.waiters.push(context.waker().clone());
                 }
                 return Poll::Pending;

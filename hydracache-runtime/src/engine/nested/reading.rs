@@ -9,7 +9,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
 use crate::nested::{Dependencies, Kind, Reads};
 use crate::sync::Arc;
-use crate::tag::TagVersions;
+use crate::tag::{TagVersion, TagVersions};
 use crate::tier::{CopyUse, SeenMarkers};
 
 #[inline]
@@ -36,17 +36,34 @@ impl Engine {
 
     /// Tracks a key and the entry that it had.
     pub(crate) fn track_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
+        let version = || self.version_table().version(Kind::Key, &without_version(key));
+        match entry {
+            Some(entry) => self.track_key_version(stamp, key, entry.key_version(version), Some(entry)),
+            None => self.track_key_version(stamp, key, &version(), None),
+        }
+    }
+
+    /// The same without the whole key. Returns `false` unless a loader has read the entry in the store before.
+    #[inline]
+    pub(in crate::engine) fn track_hot_entry(&self, stamp: u64, name: &str, entry: &Entry) -> bool {
+        entry
+            .known_key_version()
+            .map(|version| self.track_key_version(stamp, name, version, Some(entry)))
+            .is_some()
+    }
+
+    #[inline]
+    fn track_key_version(&self, stamp: u64, name: &str, version: &Arc<TagVersion>, entry: Option<&Entry>) {
         let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
-        let version_table = self.version_table();
-        let version = || version_table.version(Kind::Key, &without_version(key));
         track(|all| {
-            let here = all.of_cache(version_table);
+            let here = all.of_cache(self.version_table());
             here.add_flush(stamp);
-            let Some(entry) = entry else { return here.add(Kind::Key, &version(), stamp) };
-            here.add(Kind::Key, entry.key_version(version), stamp);
-            self.add_entry(all, entry);
+            here.add(Kind::Key, version, stamp);
+            if let Some(entry) = entry {
+                self.add_entry(all, entry);
+            }
         });
-        self.record_nested_read(key);
+        self.record_nested_read(name);
     }
 
     /// Tracks a key that a read without a loader has found absent.
@@ -56,6 +73,7 @@ impl Engine {
         self.record_nested_read(key);
     }
 
+    #[inline]
     fn record_nested_read(&self, key: &str) {
         if self.recorder().is_some()
             && let Some(outer) = parent()
@@ -126,6 +144,7 @@ impl Engine {
         });
     }
 
+    #[inline]
     fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
         let version_table = self.version_table();
         let here = all.of_cache(version_table);

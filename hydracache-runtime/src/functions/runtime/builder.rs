@@ -186,13 +186,13 @@ impl RuntimeBuilder {
         let names: Vec<&str> = named.keys().map(String::as_str).collect();
         problems.extend(submitted::problems(cache_of, &names));
         problems.extend(config.unknown_functions(submitted::functions()));
-        let state = |site: &&'static CallSite| {
+        let state = |(position, site): (usize, &&'static CallSite)| {
             let OfFunction { is_disabled, configured } = config.of_function(site, &mut problems);
-            let state = FunctionState::new(cache_of(site), configured);
+            let state = FunctionState::new(position, cache_of(site), configured);
             state.bypass(is_disabled || !is_enabled);
             state
         };
-        let functions = submitted::functions().iter().map(state).collect();
+        let functions = submitted::functions().iter().enumerate().map(state).collect();
         if !is_enabled {
             tracing::warn!("the configuration switches all caching off");
             std::iter::once(&default).chain(named.values()).for_each(|cache| cache.engine.switch_off());

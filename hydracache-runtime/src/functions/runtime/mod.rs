@@ -116,12 +116,6 @@ impl Runtime {
         scoped().unwrap_or_else(|| installed(|| caller.to_string()).clone())
     }
 
-    /// Whether there has ever been a scope with its own runtime.
-    #[inline]
-    pub(crate) fn is_any_scoped() -> bool {
-        TaskScope::any()
-    }
-
     /// The cache of functions without `cache`.
     pub fn default_cache(&self) -> &HydraCache {
         &self.0.default

@@ -1,154 +1,194 @@
-//! The thread-local cache: a small table of the entries that a thread reads most.
+//! Thread-local caches: for each thread, an index from arguments to the entries that it reads most.
 //!
-//! A hit in the store builds a string key, hashes it, takes a lock and changes a reference count.
-//! All cores write to the lock and the count of a hot key, which limits how fast they can read it together. A
-//! thread-local hit does none of this: it compares the arguments of the call with those of an earlier call of
-//! this thread, and reads memory that no other thread writes to. Manual calls compare their string key
-//! instead.
+//! A hit in the store builds a string key, hashes it, takes the lock of a shard and changes a reference
+//! count. All cores write to the lock and the count of a hot key, which limits how fast they can read it
+//! together. A thread-local hit does none of this: it compares the arguments of the call with those of an
+//! earlier call, and writes only to the table of its thread. Manual calls compare their string key instead.
 //!
-//! # Why it returns nothing stale
+//! # A table holds only what the store holds
 //!
-//! - **Tags, namespaces, flush, time to live.** A hit checks the entry as every other read does
-//!   ([`Validity::is_valid`]).
-//! - **Single keys.** Threads are not notified of writes. Instead, a write bumps the version of its key,
-//!   before and after it changes the store. A slot is used only while the version is the one from before its
-//!   entry was read. See `key_versions.rs`.
-//! - **Evictions** need nothing: an evicted value is as correct as before. They still bump the version of a
-//!   key that the manual API has read, so that `get` agrees with `contains_key`.
+//! The store marks an entry as removed while it still has the lock of its shard. A hit checks that mark, and
+//! all else that a hit in the store checks. So it returns what the store would return.
 //!
-//! # What it may retain
+//! An entry knows the tables that hold it (`entry/holders.rs`), and whoever removes it empties their slots.
+//! So an idle thread keeps no value alive. If a call is reading the slot just then, the sweeper empties it.
 //!
-//! Its entries stay in memory, even if the cache has removed them. So there are limits, see `room.rs`.
+//! Only the default store marks its entries. Other stores see every read.
 //!
-//! # What does not use it
+//! # Locks
 //!
-//! Calls inside loaders, calls while hits are observed, entries with a time to idle,
-//! `cache = expression`, `fetch`, `peek` and `refresh`. Caches with a lease of a cluster, because the lease
-//! must be checked for each read before anything is looked up: their functions are [`KeySpace::NONE`].
-//!
-//! # User code
-//!
-//! A value is cloned while its call has the table, and dropped after the table was changed. Both may call
-//! cached functions. A call in `Clone` finds no table, so it asks the store.
+//! Each slot has a lock that nobody waits for: a call that finds it taken asks the store. So a value is
+//! cloned under that lock, and threads may share a table if there are more threads than tables.
 
-mod key_versions;
-mod pace;
-mod room;
+mod set;
 mod slot;
-mod table;
 
-use super::Memory;
+use std::sync::atomic::AtomicBool;
+
+use once_cell::race::OnceBox;
+
+use self::set::{Set, WAYS};
+use self::slot::Slot;
 use crate::entry::Entry;
-use crate::entry::validity::Validity;
+use crate::entry::holders::{Holders, Position};
+use crate::event::known_thread_number;
 use crate::fault_injection::{PlantedBug, planted};
-use crate::key::{CompactKey, KeyParts};
-use crate::sync::{Arc, Ordering, StaticU64};
+use crate::key::{CompactKey, KeyParts, KeyRef};
+use crate::sync::{Arc, Ordering, cores};
 
-pub(super) use key_versions::{Changing, KeyVersions};
-pub(crate) use pace::is_offer_due;
-pub(super) use room::Room;
-use slot::Slot;
-pub(crate) use table::{HiddenHotCache, HotCache, ThisThread, clear_hot_caches};
+pub(crate) use slot::{HotEntry, HotSlot};
 
-/// A valid entry in a thread-local cache.
-#[derive(Debug)]
-pub(crate) struct FoundInHotCache<'f> {
-    pub(crate) entry: &'f Entry,
-    slot: &'f Slot,
-}
+/// The busy threads together have a slot for each second entry. A slot takes 68 bytes.
+const ENTRIES_PER_SLOT: u64 = 2;
 
-impl FoundInHotCache<'_> {
-    /// Call it if the call returns the value.
-    #[inline]
-    pub(crate) fn record_hit(&self) {
-        self.slot.record_hit();
-    }
-}
+/// The fewest and the most slots of a table. A larger one would not stay in the cache of its core.
+const SLOTS: (u64, u64) = (64, 8_192);
 
-/// Which limit applies to a thread-local entry.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Quota {
-    Usual,
-    /// For small values without heap memory, read by the manual API.
-    Small,
-}
-
-impl Quota {
-    /// The quota of values read by the manual API.
-    #[inline]
-    pub(crate) const fn of<T>() -> Self {
-        if std::mem::needs_drop::<T>() || size_of::<T>() > 256 { Self::Usual } else { Self::Small }
-    }
-}
-
-/// The keys of one annotated function in one runtime, or the string keys of one cache. Equal keys of two
-/// spaces differ.
+/// The keys of one annotated function, or the string keys of the manual API. Equal keys of two spaces differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct KeySpace(u32);
 
-/// The version of a key, read before the store lookup.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct VersionSnapshot {
-    index: u16,
-    version: u64,
-}
-
 impl KeySpace {
-    /// Skips the thread-local cache.
-    pub(crate) const NONE: Self = Self(0);
+    pub(crate) const TEXTS: Self = Self(0);
 
-    /// A new number. After four billion, new functions skip the thread-local cache.
-    pub(crate) fn new() -> Self {
-        static NEXT: StaticU64 = StaticU64::new(1);
-        if planted(PlantedBug::HotCacheIgnoresRuntime) {
-            return Self(1);
-        }
-        Self(u32::try_from(NEXT.fetch_add(1, Ordering::Relaxed)).unwrap_or(0))
-    }
-
-    /// A number for the hashes of its keys, so that equal keys of different functions have different slots.
-    #[inline]
-    fn hash(self) -> u64 {
-        u64::from(self.0).wrapping_mul(0xD1B5_4A32_D192_ED03)
+    /// That of the function at this position of the registry.
+    pub(crate) fn of_function(position: usize) -> Self {
+        let position = if planted(PlantedBug::HotCacheIgnoresFunction) { 0 } else { position };
+        Self(u32::try_from(position + 1).expect("a program has fewer than 2^32 functions"))
     }
 }
 
-impl Memory {
-    /// Finds the entry of a call in the thread-local cache. `None` if the call must ask the store. The
-    /// caller decides whether the entry is fresh.
-    #[allow(clippy::inline_always, reason = "each hit calls it")]
+/// The tables of one cache.
+pub(crate) struct HotCaches {
+    /// By the number of a thread. Their number is 0 or a power of two. Each is created when it is needed.
+    tables: Box<[OnceBox<Table>]>,
+    /// The sets of each table are `2^set_bits`.
+    set_bits: u32,
+    /// A slot was in use when its entry was removed.
+    holds_removed: AtomicBool,
+}
+
+struct Table {
+    sets: Box<[Set]>,
+    slots: Box<[[Slot; WAYS]]>,
+}
+
+impl HotCaches {
+    /// For a store of about this many entries.
+    pub(super) fn new(entries: u64) -> Self {
+        let slots = (entries / ENTRIES_PER_SLOT / cores()).clamp(SLOTS.0, SLOTS.1);
+        let tables = (0..(2 * cores()).next_power_of_two()).map(|_| OnceBox::new()).collect();
+        Self { tables, set_bits: slots.ilog2() - WAYS.ilog2(), holds_removed: false.into() }
+    }
+
+    /// For a store that must see every read.
+    pub(super) fn none() -> Self {
+        Self { tables: Box::default(), ..Self::new(0) }
+    }
+
+    /// The slot of a key in the table of this thread. The caller decides whether it may use the entry.
+    #[allow(clippy::inline_always, reason = "the compiler then keeps the key of a hit in registers")]
     #[inline(always)]
-    pub(crate) fn find_in_hot_cache<'f>(
-        &self,
-        hot_cache: &'f HotCache,
-        (space, quota): (KeySpace, Quota),
-        key: KeyParts<'_>,
-        validity: &Validity,
-    ) -> Option<FoundInHotCache<'f>> {
-        let room = &self.rooms[quota as usize];
-        let slot = hot_cache.find(room, space, key)?;
-        if let Some(entry) = slot.entry(|index| self.versions.load(index))
-            && validity.is_valid(entry)
-            && hot_cache.may_use(slot, room)
-        {
-            return Some(FoundInHotCache { entry, slot });
-        }
-        pace::make_offer_due();
-        None
+    pub(crate) fn find(&self, space: KeySpace, key: KeyParts<'_>) -> Option<HotSlot<'_>> {
+        let table = self.tables.get(self.own_table())?.get()?;
+        let Position { set, print } = self.position(space, key.hash);
+        let (set, slots) = (table.sets.get(usize::from(set))?, table.slots.get(usize::from(set))?);
+        let way = set.way_of(print)?;
+        let found = slots[way].lock_if(space, key)?;
+        set.record_hit(way);
+        Some(found)
     }
 
-    /// Puts the entry of a hit into the thread-local cache, if it is read often enough. Call it without a
-    /// lock.
-    pub(crate) fn offer_to_hot_cache(
-        &self,
-        (space, quota): (KeySpace, Quota),
-        key: &CompactKey,
-        snapshot: VersionSnapshot,
-        entry: &Arc<Entry>,
-    ) {
-        let room = &self.rooms[quota as usize];
-        if key.is_complete() && snapshot.is_settled() && room.admits(entry) {
-            table::offer(room, space, key, snapshot, entry);
+    /// Puts the entry of a hit in the store into the table of this thread, if its key deserves a slot. Call
+    /// it without a lock.
+    #[inline]
+    pub(crate) fn offer(&self, space: KeySpace, compact: &CompactKey, key: KeyRef<'_>, entry: &Arc<Entry>) {
+        let number = self.own_table();
+        let Some(table) = self.tables.get(number).filter(|_| compact.is_complete()) else { return };
+        let table = table.get().unwrap_or_else(|| self.create(table));
+        let position = self.position(space, compact.hash());
+        let (set, slots) = table.at(position);
+        if let Some(way) = set.way_for(position.print) {
+            // In this order: whoever finds this table among the holders finds the print too.
+            let register = || {
+                set.assign(way, position.print);
+                entry.holders.add(number, position)
+            };
+            slots[way].fill((space, compact), key, entry, register);
         }
     }
+
+    /// Empties the slots of an entry if the store has removed it. It drops no value, because the caller
+    /// still has the entry.
+    #[inline]
+    pub(super) fn release(&self, entry: &Entry) {
+        if let Some((is_holder, position)) = entry.holders.of_removed() {
+            self.release_at(entry, &is_holder, position);
+        }
+    }
+
+    fn release_at(&self, entry: &Entry, is_holder: &impl Fn(usize) -> bool, position: Position) {
+        let tables = self.tables.iter().enumerate().filter(|(number, _)| is_holder(*number));
+        for (set, slots) in tables.filter_map(|(_, table)| Some(table.get()?.at(position))) {
+            for way in set.ways_of(position.print) {
+                if !planted(PlantedBug::HotCacheKeepsRemoved) && !slots[way].release(entry) {
+                    self.holds_removed.store(true, Ordering::Release);
+                }
+            }
+        }
+    }
+
+    /// Takes the entries that [`release`](Self::release) has left in slots that were in use.
+    pub(crate) fn take_removed(&self) -> Vec<Arc<Entry>> {
+        let mut removed = Vec::new();
+        if self.holds_removed.swap(false, Ordering::Acquire) {
+            for slot in
+                self.tables.iter().filter_map(OnceBox::get).flat_map(|table| table.slots.as_flattened())
+            {
+                match slot.take_removed() {
+                    Ok(entry) => removed.extend(entry),
+                    Err(slot::InUse) => self.holds_removed.store(true, Ordering::Release),
+                }
+            }
+        }
+        removed
+    }
+
+    #[inline]
+    fn own_table(&self) -> usize {
+        known_thread_number() & self.tables.len().wrapping_sub(1)
+    }
+
+    /// Where a key is, in every table.
+    #[allow(clippy::cast_possible_truncation, reason = "each is a part of the hash")]
+    #[inline]
+    fn position(&self, space: KeySpace, hash: u64) -> Position {
+        let hash = hash.wrapping_add(u64::from(space.0).wrapping_mul(0xD1B5_4A32_D192_ED03));
+        // The highest bits of the hash are the best ones, so the print has them too. It is never 0.
+        Position { set: (hash >> (64 - self.set_bits)) as u16, print: (hash >> 32 ^ hash >> 48) as u16 | 1 }
+    }
+
+    #[cold]
+    fn create<'t>(&self, place: &'t OnceBox<Table>) -> &'t Table {
+        let all = || 0..1_usize << self.set_bits;
+        place.get_or_init(|| {
+            let (sets, slots) = (all().map(|_| Set::default()), all().map(|_| Default::default()));
+            Box::new(Table { sets: sets.collect(), slots: slots.collect() })
+        })
+    }
 }
+
+impl Table {
+    #[inline]
+    fn at(&self, position: Position) -> (&Set, &[Slot; WAYS]) {
+        (&self.sets[usize::from(position.set)], &self.slots[usize::from(position.set)])
+    }
+}
+
+impl std::fmt::Debug for HotCaches {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HotCaches").field("slots", &(WAYS << self.set_bits)).finish_non_exhaustive()
+    }
+}
+
+const _: () = assert!(SLOTS.1 / WAYS as u64 <= Holders::SETS);

@@ -4,19 +4,18 @@
 //! [`Eviction`]. To test your own store, use `store_suite!` (feature `test-util`).
 
 mod clock;
-mod leased;
 mod s3_fifo;
 mod tiny_lfu;
 
 use std::fmt;
 use std::sync::Arc;
 
+use self::clock::KeyForm;
 use crate::entry::Entry;
 use crate::event::Wakes;
 use crate::key::{KeyRef, StoreKey};
 
 pub(crate) use clock::ClockStore;
-pub(crate) use leased::LeasedStore;
 pub(crate) use s3_fifo::S3FifoStore;
 pub(crate) use tiny_lfu::TinyLfuStore;
 
@@ -76,9 +75,16 @@ pub trait Store: fmt::Debug + Send + Sync + 'static {
 #[derive(Debug, Default)]
 pub struct Displaced {
     taken: smallvec::SmallVec<[Arc<Entry>; 2]>,
-    evicted: smallvec::SmallVec<[(StoreKey, Arc<Entry>); 1]>,
+    evicted: smallvec::SmallVec<[Evicted; 1]>,
     /// Subscribers to wake. Like the entries, they must wait until the locks are released.
     wakes: Wakes,
+}
+
+#[derive(Debug)]
+struct Evicted {
+    key: StoreKey,
+    form: KeyForm,
+    entry: Arc<Entry>,
 }
 
 impl Displaced {
@@ -89,7 +95,7 @@ impl Displaced {
 
     /// Adds an entry that was evicted.
     pub fn evict(&mut self, key: StoreKey, entry: Arc<Entry>) {
-        self.evicted.push((key, entry));
+        self.evicted.push(Evicted { key, form: KeyForm::Whole, entry });
     }
 
     /// The number of evicted entries.
@@ -101,13 +107,21 @@ impl Displaced {
         &mut self.wakes
     }
 
-    pub(crate) fn evicted_entries(&self) -> &[(StoreKey, Arc<Entry>)] {
-        &self.evicted
+    pub(crate) fn visit_evicted(&self, mut each: impl FnMut(KeyRef<'_>, &Entry)) {
+        let mut text = String::new();
+        for Evicted { key, form, entry } in &self.evicted {
+            each(form.restore(key, entry, &mut text), entry);
+        }
+    }
+
+    #[inline]
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Arc<Entry>> {
+        self.taken.iter().chain(self.evicted.iter().map(|evicted| &evicted.entry))
     }
 
     /// The evicted entries that nobody else refers to.
     pub(crate) fn unshared(&mut self) -> impl Iterator<Item = &mut Entry> {
-        self.evicted.iter_mut().filter_map(|(_, entry)| Arc::get_mut(entry))
+        self.evicted.iter_mut().filter_map(|evicted| Arc::get_mut(&mut evicted.entry))
     }
 
     pub(crate) fn clear_taken(&mut self) {
@@ -126,7 +140,8 @@ pub enum Eviction {
     /// hit ratio for some workloads, but hits cost several times as much.
     TinyLfu,
     /// A window for new entries and a clock for the others. A key that returns soon after its eviction skips
-    /// the window, as in LIRS. Resistant to scans and loops, and has no setting.
+    /// the window, as in LIRS. Resistant to scans and loops, and has no setting. The fastest one, because only
+    /// it has thread-local caches for hot keys.
     #[default]
     Clock,
 }
@@ -152,11 +167,28 @@ impl Capacity {
     }
 }
 
-pub(crate) fn build(eviction: Eviction, capacity: Capacity) -> Arc<dyn Store> {
-    match eviction {
-        Eviction::Clock => Arc::new(ClockStore::new(capacity)),
-        Eviction::S3Fifo => Arc::new(S3FifoStore::new(capacity)),
-        Eviction::TinyLfu => Arc::new(TinyLfuStore::new(capacity)),
+/// The store of a cache. The default one is known by its type, so that a hit calls it directly.
+#[derive(Debug)]
+pub(crate) enum AnyStore {
+    Clock(ClockStore),
+    Other(Arc<dyn Store>),
+}
+
+impl AnyStore {
+    pub(crate) fn new(eviction: Eviction, capacity: Capacity) -> Self {
+        match eviction {
+            Eviction::Clock => Self::Clock(ClockStore::new(capacity)),
+            Eviction::S3Fifo => Self::Other(Arc::new(S3FifoStore::new(capacity))),
+            Eviction::TinyLfu => Self::Other(Arc::new(TinyLfuStore::new(capacity))),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn as_dyn(&self) -> &dyn Store {
+        match self {
+            Self::Clock(store) => store,
+            Self::Other(store) => &**store,
+        }
     }
 }
 

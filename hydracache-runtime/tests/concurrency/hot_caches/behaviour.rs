@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hydracache_runtime::testing::ManualClock;
-use hydracache_runtime::{CacheEventKind, CacheOptions, HydraCache};
+use hydracache_runtime::{CacheEventKind, CacheOptions, Eviction, HydraCache};
 
 use super::{ROW, Scene};
 use crate::support::function::Function;
@@ -37,7 +37,7 @@ fn an_entry_with_a_time_to_idle_lives_as_long_as_it_is_read() {
     let scene = Scene::new(|cache| cache.clock(clock.clone()).time_to_idle(10 * SECOND));
     for _ in 0..5 {
         clock.advance(9 * SECOND);
-        assert_eq!(scene.function.get(1), Some(ROW), "it was read 9 seconds ago");
+        assert_eq!(scene.get_without_store(), Some(ROW), "it was read 9 seconds ago");
     }
     clock.advance(10 * SECOND);
     assert_eq!(scene.function.get(1), None);
@@ -81,15 +81,18 @@ fn subscribers_receive_every_hit() {
 }
 
 #[test]
-fn the_store_is_asked_from_time_to_time_while_others_load() {
-    let scene = Scene::new(|cache| cache);
-    scene.store.forget();
+fn thread_local_hits_keep_an_entry_from_eviction() {
+    let scene = Scene::new(|cache| cache.max_capacity(24));
     let others = scene.function.cache.typed::<u64>("others");
-    let hits = (0..100).take_while(|n: &u64| {
-        // Each load may evict entries, so the eviction policy must learn which ones are popular.
-        let load = others.get_or_insert_with(n.to_string(), CacheOptions::new(), || async { 1 });
-        futures_util::FutureExt::now_or_never(load).expect("the loader does not wait").unwrap();
-        scene.function.get(1).is_some()
-    });
-    assert!((1..=32).contains(&hits.count()), "the store does not have the entry");
+    for n in 0..1_000 {
+        others.put(n.to_string(), n, CacheOptions::new()).fire();
+        assert_eq!(scene.get_without_store(), Some(ROW), "after {n} other entries");
+    }
+}
+
+#[test]
+fn other_stores_see_every_read() {
+    for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {
+        assert_eq!(Scene::new(|cache| cache.eviction(eviction)).get_without_store(), None);
+    }
 }

@@ -63,31 +63,37 @@ async fn a_reader_above_its_limit_is_stored_after_each_change() {
     }
 }
 
-#[cached(bulk = ids, skip(world))]
-fn lines(world: &World, ids: &[u64]) -> HashMap<u64, u64> {
-    ids.iter().map(|&id| (id, row(world, id))).collect()
+/// Other functions of this program have no weight, so no runtime accepts a default cache with `max_bytes`.
+#[cached(cache = cache, skip(cache))]
+fn cell(cache: &HydraCache, id: u64) -> u64 {
+    id
+}
+
+#[cached(bulk = ids, cache = cache, skip(cache))]
+fn lines(cache: &HydraCache, ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().map(|&id| (id, cell(cache, id))).collect()
 }
 
 #[tokio::test]
 async fn the_keys_of_a_bulk_load_share_one_limit() {
     let cache = HydraCache::local().max_bytes(8 << 20).build();
-    crate::support::runtime_over(cache).sync_scope(|| {
+    crate::support::isolated_sync(|| {
         let ids: Vec<u64> = (0..1_000).collect();
-        lines(&World::new(), &ids);
-        assert!(ids.iter().all(|id| lines::peek(id).is_some()));
-        row::invalidate(7).fire();
-        assert_eq!(lines::peek(&7), None);
+        lines(&cache, &ids);
+        assert!(ids.iter().all(|id| lines::peek(&cache, id).is_some()));
+        cell::invalidate(&cache, 7).fire();
+        assert_eq!(lines::peek(&cache, &7), None);
     });
 }
 
-#[cached]
-fn chain(levels: u64) -> u64 {
-    if levels == 0 { 0 } else { chain(levels - 1) + 1 }
+#[cached(cache = cache, skip(cache))]
+fn chain(cache: &HydraCache, levels: u64) -> u64 {
+    if levels == 0 { 0 } else { chain(cache, levels - 1) + 1 }
 }
 
 #[tokio::test]
 async fn a_recursion_keeps_few_dependencies_per_level() {
     let cache = HydraCache::local().max_bytes(1 << 30).build();
-    assert_eq!(crate::support::runtime_over(cache.clone()).sync_scope(|| chain(3_000)), 3_000);
+    assert_eq!(crate::support::isolated_sync(|| chain(&cache, 3_000)), 3_000);
     assert!(cache.diagnostics().await.weight < 3_000 * 3_000);
 }

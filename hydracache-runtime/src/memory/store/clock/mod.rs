@@ -5,6 +5,7 @@
 
 mod evicted;
 mod shard;
+mod short_key;
 mod slots;
 
 use std::fmt;
@@ -15,6 +16,8 @@ use super::{Capacity, Displaced, Store};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 use crate::sync::cores;
+
+pub(super) use short_key::KeyForm;
 
 /// The least number of entries in a shard. Smaller shards fill unevenly, which costs hits.
 const SMALLEST_SHARD: u64 = 256;
@@ -68,13 +71,12 @@ impl fmt::Debug for ClockStore {
 }
 
 impl Store for ClockStore {
+    #[inline]
     fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        let shard = self.shard(key.hash()).read();
-        let slot = shard.find(key)?;
-        slot.record_use();
-        slot.entry().cloned()
+        self.peek(key).inspect(|entry| entry.record_use())
     }
 
+    #[inline]
     fn peek(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.shard(key.hash()).read().find(key)?.entry().cloned()
     }
@@ -110,15 +112,23 @@ impl Store for ClockStore {
     }
 
     fn visit(&self, each: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>)) {
-        let mut batch = Vec::with_capacity(BATCH);
+        let (mut batch, mut text) = (Vec::with_capacity(BATCH), String::new());
         for shard in &self.shards {
             // An entry never changes its slot, so none is missed between two locks.
             let slots = shard.read().slots().len();
             for first in (0..slots).step_by(BATCH) {
                 batch.extend(
-                    shard.read().slots().iter().skip(first).take(BATCH).filter_map(|slot| slot.held.clone()),
+                    shard
+                        .read()
+                        .slots()
+                        .iter()
+                        .skip(first)
+                        .take(BATCH)
+                        .filter_map(|slot| Some((slot.form, slot.held.clone()?))),
                 );
-                batch.drain(..).for_each(|(key, entry)| each(key.as_ref(), &entry));
+                batch
+                    .drain(..)
+                    .for_each(|(form, (key, entry))| each(form.restore(&key, &entry, &mut text), &entry));
             }
         }
     }

@@ -8,9 +8,8 @@
 //!   This is the rule of LIRS (Jiang and Zhang, 2002). If every returning key did, a loop over too many keys
 //!   would never hit.
 //!
-//! Time is the number of insertions. A hit only increments a small counter.
+//! Time is the number of insertions. A hit only increments a small counter in its entry.
 
-use std::mem;
 use std::sync::Arc;
 
 use hashbrown::HashTable;
@@ -19,7 +18,7 @@ use super::evicted::EvictedKeys;
 use super::slots::{Queue, Slot, Slots};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::memory::store::Displaced;
+use crate::memory::store::{Displaced, Evicted};
 
 /// The window has this part of the capacity.
 const WINDOW_PART: u64 = 12;
@@ -75,28 +74,29 @@ impl Shard {
     #[inline]
     pub(super) fn insert(&mut self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
         if let Some(at) = self.position(key.as_ref()) {
-            displaced.take(self.slots.replace(at, entry));
+            displaced.take(self.slots.replace(at, key, entry));
         } else {
             self.now = self.now.wrapping_add(1);
             let hash = key.hash_value();
             let queue = if self.returns_in_time(hash) { Queue::Clock } else { Queue::Window };
+            // An entry is added before another one is evicted.
+            self.slots.make_room(self.capacity.saturating_add(1));
             let at = self.slots.add(queue, key, entry, self.now);
             self.index.insert_unique(hash, at, |&at| self.slots[at].hash());
         }
         while let Some(at) = self.next_victim() {
             self.evicted.make_room_for(self.len());
-            let (key, entry) = self.take(at);
-            displaced.evict(key, entry);
+            displaced.evicted.push(self.take(at));
         }
     }
 
     /// Removes a key. It counts as evicted, so a popular key returns to the clock after an invalidation.
     pub(super) fn remove(&mut self, key: KeyRef<'_>, displaced: &mut Displaced) {
         let Some(at) = self.position(key) else { return };
-        if *self.slots[at].uses() > 0 {
+        if self.slots[at].uses() > 0 {
             self.slots[at].used = self.now;
         }
-        displaced.take(self.take(at).1);
+        displaced.take(self.take(at).entry);
         if self.index.is_empty() && self.slots().len() > SPARE_SLOTS {
             *self = Self::new(self.capacity);
         }
@@ -111,8 +111,8 @@ impl Shard {
     fn next_victim(&mut self) -> Option<u32> {
         let is_full = self.weight() > self.capacity;
         while let Some(at) = self.end_of_window() {
-            if mem::take(self.slots[at].uses()) > 0 {
-                self.slots[at].used = self.now;
+            if self.slots[at].uses() > 0 {
+                self.slots[at].spend_uses(0, self.now);
             } else if is_full {
                 return Some(at);
             }
@@ -133,14 +133,14 @@ impl Shard {
             let at = self.slots.oldest(Queue::Clock)?;
             let slot = &mut self.slots[at];
             let Some(left) = slot.uses().checked_sub(1) else { break };
-            (*slot.uses(), slot.used) = (left, self.now);
+            slot.spend_uses(left, self.now);
             self.slots.requeue(at, Queue::Clock);
         }
         self.slots.oldest(Queue::Clock)
     }
 
     #[inline]
-    fn take(&mut self, at: u32) -> (StoreKey, Arc<Entry>) {
+    fn take(&mut self, at: u32) -> Evicted {
         let slot = &self.slots[at];
         if let Ok(found) = self.index.find_entry(slot.hash(), |&other| other == at) {
             found.remove();

@@ -3,13 +3,12 @@
 use std::mem;
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
 
+use super::short_key::KeyForm;
 use crate::entry::Entry;
+use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, StoreKey};
-
-/// An entry goes round at most this often without another use.
-const MAX_USES: u8 = 3;
+use crate::memory::store::Evicted;
 
 /// The number of no slot.
 const NONE: u32 = u32::MAX;
@@ -30,14 +29,14 @@ pub(super) struct Slot {
     newer: u32,
     /// In a free slot: the next free one.
     older: u32,
-    uses: AtomicU8,
     queue: Queue,
+    pub(super) form: KeyForm,
 }
 
 impl Slot {
     #[inline]
     pub(super) fn has(&self, key: KeyRef<'_>) -> bool {
-        self.held.as_ref().is_some_and(|(held, _)| held.as_ref() == key)
+        self.held.as_ref().is_some_and(|(kept, entry)| self.form.is(kept, entry, key))
     }
 
     #[inline]
@@ -49,17 +48,15 @@ impl Slot {
         self.held.as_ref().map_or(0, |(key, _)| key.hash_value())
     }
 
-    /// Not an atomic addition: a lost use does no harm, and a popular entry is not written at all.
-    #[inline]
-    pub(super) fn record_use(&self) {
-        let uses = self.uses.load(Ordering::Relaxed);
-        if uses < MAX_USES {
-            self.uses.store(uses + 1, Ordering::Relaxed);
-        }
+    /// The uses of the entry, see [`Entry::record_use`].
+    pub(super) fn uses(&self) -> u8 {
+        self.entry().map_or(0, |entry| entry.uses())
     }
 
-    pub(super) fn uses(&mut self) -> &mut u8 {
-        self.uses.get_mut()
+    /// Records that the policy has seen a use, and has `left` more to see.
+    pub(super) fn spend_uses(&mut self, left: u8, now: u32) {
+        self.entry().inspect(|entry| entry.set_uses(left));
+        self.used = now;
     }
 
     pub(super) fn is_newest(&self) -> bool {
@@ -97,12 +94,23 @@ impl Slots {
         Some(self.queues[queue as usize].oldest).filter(|&at| at != NONE)
     }
 
+    /// Grows the slots like a `Vec`, but not beyond `most`.
+    #[inline]
+    pub(super) fn make_room(&mut self, most: u64) {
+        let len = self.all.len();
+        if self.free == NONE && len == self.all.capacity() {
+            let left = usize::try_from(most).unwrap_or(usize::MAX).saturating_sub(len);
+            self.all.reserve_exact(left.min(len.max(4)));
+        }
+    }
+
     /// Adds an entry as the newest one of a queue.
     #[inline]
     pub(super) fn add(&mut self, queue: Queue, key: StoreKey, entry: Arc<Entry>, now: u32) -> u32 {
         self.queues[queue as usize].weight += u64::from(entry.weight());
+        let (form, key) = KeyForm::shorten(key, &entry);
         let held = Some((key, entry));
-        let slot = Slot { held, used: now, newer: NONE, older: NONE, uses: AtomicU8::new(0), queue };
+        let slot = Slot { held, used: now, newer: NONE, older: NONE, queue, form };
         let mut at = self.free;
         if at == NONE {
             self.all.push(slot);
@@ -114,11 +122,17 @@ impl Slots {
         at
     }
 
-    pub(super) fn replace(&mut self, at: u32, entry: Arc<Entry>) -> Arc<Entry> {
+    pub(super) fn replace(&mut self, at: u32, key: StoreKey, entry: Arc<Entry>) -> Arc<Entry> {
         let slot = &mut self.all[at as usize];
-        let (_, held) = slot.held.as_mut().expect("a slot in the index has an entry");
+        let (kept, held) = slot.held.as_mut().expect("a slot in the index has an entry");
+        // The new entry may have another namespace.
+        (slot.form, *kept) = KeyForm::shorten(key, &entry);
         let weight = &mut self.queues[slot.queue as usize].weight;
         *weight = *weight + u64::from(entry.weight()) - u64::from(held.weight());
+        entry.set_uses(held.uses());
+        if !planted(PlantedBug::ReplacedEntryIsNotMarked) {
+            held.holders.mark_removed();
+        }
         mem::replace(held, entry)
     }
 
@@ -126,7 +140,6 @@ impl Slots {
     pub(super) fn requeue(&mut self, at: u32, to: Queue) {
         self.unlink(at);
         let from = mem::replace(&mut self[at].queue, to);
-        // The entry is rarely in a cache of the CPU, so it is read only if necessary.
         if from != to {
             let weight = self[at].entry().map_or(0, |entry| u64::from(entry.weight()));
             self.queues[from as usize].weight -= weight;
@@ -137,13 +150,16 @@ impl Slots {
 
     /// Frees a slot.
     #[inline]
-    pub(super) fn take(&mut self, at: u32) -> (StoreKey, Arc<Entry>) {
+    pub(super) fn take(&mut self, at: u32) -> Evicted {
         self.unlink(at);
         let slot = &mut self.all[at as usize];
         slot.older = mem::replace(&mut self.free, at);
         let (key, entry) = slot.held.take().expect("a slot in a queue has an entry");
         self.queues[slot.queue as usize].weight -= u64::from(entry.weight());
-        (key, entry)
+        if !planted(PlantedBug::RemovedEntryIsNotMarked) {
+            entry.holders.mark_removed();
+        }
+        Evicted { key, form: slot.form, entry }
     }
 
     fn link(&mut self, at: u32) {

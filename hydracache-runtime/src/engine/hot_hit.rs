@@ -1,0 +1,80 @@
+//! A hit in the thread-local cache (`memory/hot_cache`), for annotated functions and the manual API.
+//!
+//! It handles the usual case only. A call that gets nothing here asks the store, and `load/mod.rs` decides.
+
+#![allow(clippy::inline_always, reason = "each hit calls them")]
+
+use super::{Engine, frame};
+use crate::entry::Entry;
+use crate::entry::load_policy::{Decision, LoadPolicy};
+use crate::event::CacheEventKind;
+use crate::fault_injection::{PlantedBug, planted};
+use crate::memory::HotEntry;
+
+impl Engine {
+    /// Whether a call may return the value in a slot without asking the store. `name` returns the key, or at
+    /// least its first segment.
+    #[inline(always)]
+    pub(crate) fn is_hot_hit<'n>(
+        &self,
+        found: &HotEntry<'_>,
+        policy: Option<&LoadPolicy>,
+        name: impl FnOnce() -> &'n str,
+    ) -> bool {
+        let is_plain = frame::is_plain()
+            && self.config.lease.is_none()
+            && self.events.watched().is_nothing()
+            && self.auditor().is_none();
+        if is_plain {
+            self.is_current(found.entry, policy)
+        } else {
+            self.is_hot_hit_with_more(found.entry, found.least_hash(), policy, name())
+        }
+    }
+
+    /// The same inside a loader, in a cluster, or while somebody watches. This is the look-up of the call, so
+    /// the stamp and the lease come first.
+    #[inline(never)]
+    fn is_hot_hit_with_more(
+        &self,
+        entry: &Entry,
+        hash: u64,
+        policy: Option<&LoadPolicy>,
+        name: &str,
+    ) -> bool {
+        // Inside a write or an audit check, `load/admit.rs` and the audit need the string key.
+        if !frame::only_tracks() || self.is_watched(hash) {
+            return false;
+        }
+        let in_loader = self.begin_read().filter(|_| !planted(PlantedBug::HotHitIsNotTracked));
+        self.under_lease(|| self.is_current(entry, policy).then_some(())).is_some()
+            && !self.auditor().is_some_and(|auditor| auditor.is_due())
+            && in_loader.is_none_or(|stamp| self.track_hot_entry(stamp, name, entry))
+    }
+
+    /// Whether the store holds the entry, and it is valid, fresh and needs no refresh.
+    #[inline(always)]
+    fn is_current(&self, entry: &Entry, policy: Option<&LoadPolicy>) -> bool {
+        if entry.holders.is_removed() || !self.validity.is_valid(entry) {
+            return false;
+        }
+        let is_fresh = match policy {
+            None => entry.is_fresh(
+                #[inline(always)]
+                || self.coarse_now(),
+            ),
+            Some(policy) => entry.decide(policy, || self.coarse_now()) == Decision::Hit,
+        };
+        if is_fresh {
+            entry.touch(|| self.now());
+        }
+        is_fresh || planted(PlantedBug::HotCacheIgnoresTime)
+    }
+
+    /// Whether a subscriber or the sample of accesses wants the hit of a key with this hash, or a higher one.
+    fn is_watched(&self, hash: u64) -> bool {
+        let watched = self.events.watched();
+        (watched.wants(CacheEventKind::Hit) || watched.samples(hash))
+            && !planted(PlantedBug::HotCacheIgnoresSubscribers)
+    }
+}
