@@ -129,7 +129,7 @@ fn players() -> [Player; 5] {
             async |cache, id| cache.get(&id) == Some(true),
             async |cache, id| cache.insert(id, true),
         ),
-        player("`cached`", (), async |(), id| peer(id), async |(), id| drop(PEER.cache_set(id, true))),
+        player("`cached`", (), async |(), id| peer(id), async |(), id| _ = PEER.cache_set(id, true)),
         player(
             "foyer",
             foyer,

@@ -84,7 +84,7 @@ fn record(id: u64) -> Record {
 fn annotated(entries: u64) -> (Box<dyn Send>, u64) {
     let cache = HydraCache::local().max_capacity(capacity_for(entries) as u64).build();
     let runtime = runtime_with(cache.clone()).build().expect("all functions have a cache");
-    runtime.sync_scope(|| (0..entries).for_each(|id| drop(record(id))));
+    runtime.sync_scope(|| (0..entries).for_each(|id| _ = record(id)));
     let held = block_on(cache.diagnostics()).live_entries;
     (Box::new(cache), held)
 }

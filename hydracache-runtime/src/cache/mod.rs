@@ -340,6 +340,7 @@ impl HydraCache {
     ///
     /// An entry that was stored through the raw key `namespace:..` disappears from the view too, but raw
     /// reads still return it. To remove those as well, use [`invalidate_prefix`](Self::invalidate_prefix).
+    /// That takes the escaped form: `a%3A%3Ab` for the namespace `a::b`.
     #[track_caller]
     pub fn invalidate_namespace(&self, namespace: impl AsRef<str>) -> WriteReceipt {
         let mut escaped = KeyBuf::new();

@@ -7,6 +7,7 @@
 #![allow(clippy::inline_always, reason = "outside a frame, only the test of a flag remains")]
 
 use std::cell::{Cell, RefCell};
+use std::mem::ManuallyDrop;
 
 use tokio::task;
 
@@ -17,10 +18,24 @@ use crate::nested::Reads;
 use crate::sync::{Arc, thread_local};
 
 thread_local! {
-    static CURRENT: RefCell<Frame> = const { RefCell::new(Frame::EMPTY) };
+    /// It has no destructor, because those of other thread-locals may still call cached functions. Outside
+    /// [`Frame::enter`] it is empty, so nothing leaks.
+    static CURRENT: RefCell<ManuallyDrop<Frame>> = const { RefCell::new(ManuallyDrop::new(Frame::EMPTY)) };
 
-    /// A summary of `CURRENT`. It is cheaper to read, because it has no destructor.
+    /// A summary of `CURRENT` that is cheaper to read.
     static FLAGS: Cell<u8> = const { Cell::new(0) };
+
+    static LEAVES_FRAME: LeavesFrame = const { LeavesFrame };
+}
+
+/// Empties the frame of [`Frame::enter_thread`] when the thread exits.
+struct LeavesFrame;
+
+impl Drop for LeavesFrame {
+    fn drop(&mut self) {
+        let mut frame = Frame::EMPTY;
+        frame.swap_with_current();
+    }
 }
 
 const IS_SET: u8 = 1;
@@ -141,13 +156,13 @@ impl Frame {
 
     /// Makes this the frame of the current thread, until the thread exits.
     pub(crate) fn enter_thread(mut self) {
+        LEAVES_FRAME.with(|_| ());
         std::mem::forget(Entered::new(&mut self));
     }
 
-    /// While a thread exits, destructors of values may still call cached functions. They have no frame.
     #[inline(always)]
     fn swap_with_current(&mut self) {
-        let _ = CURRENT.try_with(|current| std::mem::swap(&mut *current.borrow_mut(), self));
+        let _ = CURRENT.try_with(|current| std::mem::swap(&mut **current.borrow_mut(), self));
     }
 
     /// A loader that blocks its thread on an executor lets other tasks run here. They are not its calls.

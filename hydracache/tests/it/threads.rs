@@ -144,3 +144,41 @@ fn a_hit_does_not_take_the_lock_of_its_value() {
         assert!((0..1_000).all(|_| counter().0.value.try_lock().is_err()));
     });
 }
+
+static VERSION: AtomicUsize = AtomicUsize::new(0);
+
+#[cached]
+fn version() -> usize {
+    VERSION.load(Ordering::SeqCst)
+}
+
+#[cached]
+fn version_page() -> usize {
+    version()
+}
+
+struct CallsAtExit(Runtime);
+
+impl Drop for CallsAtExit {
+    fn drop(&mut self) {
+        self.0.sync_scope(version_page);
+    }
+}
+
+#[test]
+fn a_call_in_the_destructor_of_a_thread_local_keeps_its_scope_and_its_dependencies() {
+    thread_local!(static AT_EXIT: std::cell::Cell<Option<CallsAtExit>> = const { std::cell::Cell::new(None) });
+    isolated_sync(|| {
+        let runtime = Runtime::current();
+        let work = move || {
+            // Before those of the cache, so that it is dropped after them.
+            AT_EXIT.set(Some(CallsAtExit(runtime.clone())));
+            runtime.sync_scope(version);
+        };
+        thread::spawn(work).join().unwrap();
+        assert_eq!(version_page::stats().loads, 1);
+        VERSION.store(1, Ordering::SeqCst);
+        version::invalidate().fire();
+        assert_eq!(version_page(), 1);
+    });
+}

@@ -125,7 +125,7 @@ fn quick() -> Player {
 }
 
 fn of_cached() -> Player {
-    PEER.get().inspect(|cache| drop(cache.cache_clear()));
+    PEER.get().inspect(|cache| _ = cache.cache_clear());
     Player::new(
         "`cached`",
         async |id| id_of(peer(id).await),

@@ -97,7 +97,9 @@ mod tests {
     fn a_new_key_replaces_only_one_without_recent_hits() {
         let set = full();
         let round = |hit: &[usize]| {
-            hit.iter().for_each(|&way| set.record_hit(way));
+            for &way in hit {
+                set.record_hit(way);
+            }
             (0..ROUND).filter_map(|_| set.way_for(7)).collect::<Vec<_>>()
         };
         assert_eq!(round(&[0, 1, 2, 3]), []);
