@@ -204,8 +204,8 @@ mod tests {
         for (name, call_cache) in contestants() {
             let loads = loads(&call_cache, 3);
             // Some callers may start after the first value was stored, and some caches sometimes load twice.
-            let right = |&loads: &u64| (loads > CALLERS / 2) == (name == UNSYNCHRONISED);
-            assert!(loads.iter().all(right), "{name}: {loads:?}");
+            let has_stampede = loads.iter().any(|&loads| loads > CALLERS / 10);
+            assert_eq!(has_stampede, name == UNSYNCHRONISED, "{name}: {loads:?}");
         }
     }
 }

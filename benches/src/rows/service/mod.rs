@@ -117,7 +117,8 @@ fn install(node: Option<HydraCache>) -> Vec<HydraCache> {
 
 async fn start_node() -> (std::sync::Arc<HydraCluster>, HydraCache) {
     const SETTINGS: &str = "the settings are right";
-    let cluster = HydraCluster::builder("service").listen("127.0.0.1:0").start().await.expect(SETTINGS);
+    let cluster =
+        HydraCluster::builder("service").node_id("only").listen("127.0.0.1:0").start().await.expect(SETTINGS);
     let cache = cluster
         .member_cache()
         .local(HydraCache::local().max_capacity(CAPACITY as u64))
