@@ -35,6 +35,22 @@ struct Levels {
 }
 
 impl Levels {
+    /// `layout` has the number of the cache of each level.
+    fn with_innermost_value(layout: &[usize], outer: CacheOptions) -> Arc<Self> {
+        let both = [(); 2].map(|()| HydraCache::local().max_capacity(64).clock(ManualClock::new()).build());
+        let caches = layout.iter().map(|&number| both[number].clone()).collect();
+        let levels =
+            Arc::new(Self { caches, outer, source: AtomicU64::new(0), announced: AtomicU64::new(0) });
+        block_on(Arc::clone(&levels).read(0));
+        levels
+    }
+
+    fn write(&self, change: fn(&HydraCache)) {
+        self.source.store(1, SeqCst);
+        change(&self.caches[0]);
+        self.announced.store(1, SeqCst);
+    }
+
     fn read(self: Arc<Self>, level: usize) -> BoxFuture<'static, u64> {
         let options = if level == 0 { CacheOptions::new().tag("tag") } else { self.outer.clone() };
         let cache = self.caches[level].clone();
@@ -53,32 +69,33 @@ impl Levels {
     }
 }
 
-/// A reader, and a writer that reads afterwards. `layout` has the number of the cache of each level.
+/// A reader, and a writer that reads afterwards.
 fn race(
     layout: &'static [usize],
     outer: fn() -> CacheOptions,
     change: fn(&HydraCache),
 ) -> impl Fn() + Send + Sync + 'static {
     move || {
-        let both = [(); 2].map(|()| HydraCache::local().max_capacity(64).clock(ManualClock::new()).build());
-        let caches = layout.iter().map(|&number| both[number].clone()).collect();
-        let levels = Arc::new(Levels {
-            caches,
-            outer: outer(),
-            source: AtomicU64::new(0),
-            announced: AtomicU64::new(0),
-        });
-        block_on(Arc::clone(&levels).read(0));
+        let levels = Levels::with_innermost_value(layout, outer());
         let (reader, writer) = (Arc::clone(&levels), Arc::clone(&levels));
         let write = move || {
-            writer.source.store(1, SeqCst);
-            change(&writer.caches[0]);
-            writer.announced.store(1, SeqCst);
+            writer.write(change);
             writer.check();
         };
         join([thread::spawn(move || reader.check()), thread::spawn(write)]);
         levels.check();
     }
+}
+
+/// A reader, and a writer that only invalidates. With so few steps, many schedules stop the writer inside its
+/// invalidation.
+fn read_during_an_invalidation() {
+    let levels = Levels::with_innermost_value(&[0, 0], repeated());
+    let reader = Arc::clone(&levels);
+    let reader = thread::spawn(move || reader.check());
+    levels.write(tag);
+    join([reader]);
+    levels.check();
 }
 
 fn remove(cache: &HydraCache) {
@@ -119,6 +136,7 @@ hold! {
     a_prefix_reaches_two_levels: race(&[0, 0], CacheOptions::new, |cache| cache.invalidate_prefix("0").fire());
     a_flush_reaches_another_cache: race(&[0, 1], CacheOptions::new, |cache| cache.flush().fire());
     a_repeated_tag_reaches_independent_entries: race(&[0, 0, 0], repeated, tag);
+    a_load_that_begins_during_an_invalidation_is_not_stale: read_during_an_invalidation;
     a_flush_reaches_independent_entries: race(&[0, 0], repeated, |cache| cache.flush().fire());
 }
 
@@ -129,5 +147,5 @@ notice! {
     a_stamp_that_is_taken_too_late_is_noticed: StampAfterLook, race(&[0, 0], CacheOptions::new, remove);
     a_cache_that_is_not_told_is_noticed: OtherCachesNotTold, race(&[0, 1], CacheOptions::new, tag);
     a_careless_waiter_is_noticed: WaiterIgnoresDependencies, race(&[0, 0], CacheOptions::new, remove);
-    a_number_that_is_taken_too_early_is_noticed: NumberBeforeVersion, race(&[0, 0], repeated, tag);
+    a_number_that_is_taken_too_early_is_noticed: NumberBeforeVersion, read_during_an_invalidation;
 }

@@ -46,14 +46,15 @@ fn complete_with_timeouts(world: &Arc<World>) -> Row {
 /// invalidation.
 fn stalled_leader() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
-    let seen = Arc::new(AtomicU64::new(0));
+    // The two callers may load side by side, and then either of their values may stay.
+    let seen = Arc::new(AtomicU64::new(u64::MAX));
     let mut leader = pin!(call(&world));
     assert!(leader.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
     let callers = (0..2).map(|_| {
         let seen = Arc::clone(&seen);
         world.spawn(move |world| {
             let row = complete_with_timeouts(world);
-            seen.fetch_max(row.version, Ordering::SeqCst);
+            seen.fetch_min(row.version, Ordering::SeqCst);
         })
     });
     join(callers.chain([world.spawn(|world| _ = world.bump())]));
@@ -61,7 +62,7 @@ fn stalled_leader() {
     let (seen, cached) = (seen.load(Ordering::SeqCst), world.get());
     assert!(
         cached.is_some_and(|row| row.version >= seen),
-        "the cache has {cached:?}, but version {seen} was returned before"
+        "the cache has {cached:?}, but both callers have got version {seen} or later"
     );
     let stats = world.cache.stats();
     assert!((1..=2 * u64::from(MOST_POLLS)).contains(&stats.wait_timeouts), "{stats:?}");
