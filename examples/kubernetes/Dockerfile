@@ -5,6 +5,8 @@ COPY . .
 RUN cargo build --release --locked --package hydracache-examples --features cluster --bin kubernetes
 
 FROM debian:bookworm-slim
+# Root certificates, for TLS to Redis, a database or an API.
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates && rm -r /var/lib/apt/lists
 COPY --from=build /source/target/release/kubernetes /usr/local/bin/orders
 USER 10001
 ENTRYPOINT ["orders"]

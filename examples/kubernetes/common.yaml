@@ -31,7 +31,7 @@ spec:
   selector:
     matchLabels: { app: orders }
 ---
-# Only the nodes reach the port of the cluster.
+# Only the nodes reach the port of the cluster, and only the namespace `monitoring` reaches the actuator.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -41,6 +41,10 @@ spec:
     matchLabels: { app: orders }
   ingress:
     - ports: [{ port: 8080 }]
+    - ports: [{ port: 9090 }]
+      from:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: monitoring }
     - ports: [{ port: 7400 }]
       from:
         - podSelector:

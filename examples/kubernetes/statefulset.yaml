@@ -23,7 +23,7 @@ spec:
       labels: { app: orders }
       annotations:
         prometheus.io/scrape: "true"
-        prometheus.io/port: "8080"
+        prometheus.io/port: "9090"
         prometheus.io/path: /actuator/hydracache/metrics
     spec:
       # 5 seconds until no more requests come, and up to 20 to hand the vote over.
@@ -45,6 +45,7 @@ spec:
           image: orders:1
           ports:
             - { name: http, containerPort: 8080 }
+            - { name: actuator, containerPort: 9090 }
             - { name: cluster, containerPort: 7400 }
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

@@ -97,7 +97,7 @@ pub use network::{ClusterTls, HydraCluster, HydraClusterBuilder, NodeStatus};
 #[cfg(feature = "redis")]
 pub use redis_bus::RedisBus;
 #[cfg(feature = "redis")]
-pub use redis_server::RedisServer;
+pub use redis_server::{RedisCredentials, RedisServer};
 #[cfg(feature = "redis")]
 pub use redis_tier::RedisTier;
 pub use self_managed::admission_bridge::ClusterAdmissionBridge;

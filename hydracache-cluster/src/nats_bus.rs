@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::ThreadId;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_nats::jetstream::consumer::{DeliverPolicy, pull};
 use async_nats::jetstream::stream::{Config, Info, Stream};
@@ -16,7 +16,7 @@ use futures_util::StreamExt as _;
 use hydracache_runtime::bus_support::only_thread_of_runtime;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceiver,
-    CacheResult, Error,
+    CacheResult, Error, ReadProgress,
 };
 use tokio::time::sleep;
 use xxhash_rust::xxh3::xxh3_128;
@@ -65,7 +65,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 ///
 /// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond.
 /// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
-/// its cache drops all entries.
+/// its cache drops all entries. The same happens after [`max_lag`](Self::max_lag) without a read.
 ///
 /// If the client runs in a current-thread runtime, a blocking write on that thread cannot wait for the
 /// stream. It logs a warning, and its invalidation is sent when the thread is free. Call it in
@@ -87,6 +87,7 @@ struct Shared {
     context: Context,
     stream: String,
     capacity: i64,
+    max_lag: Duration,
     seen: Seen,
     /// Identifies the stream, once it was opened.
     identity: Mutex<Option<u128>>,
@@ -110,6 +111,7 @@ impl NatsBus {
             context,
             stream: DEFAULT_STREAM.to_owned(),
             capacity: DEFAULT_CAPACITY,
+            max_lag: ReadProgress::DEFAULT_MAX_LAG,
             seen: Seen::default(),
             identity: Mutex::default(),
         };
@@ -128,6 +130,16 @@ impl NatsBus {
     #[must_use]
     pub fn capacity(self, messages: usize) -> Self {
         self.with(|shared| shared.capacity = i64::try_from(messages).unwrap_or(i64::MAX).max(1))
+    }
+
+    /// Sets how long cached values are trusted while the stream cannot be read (default 10 s, at least 100
+    /// ms).
+    ///
+    /// Each time that this has passed, the cache is flushed and logs a warning. The health report is degraded
+    /// from the first failed read on.
+    #[must_use]
+    pub fn max_lag(self, limit: Duration) -> Self {
+        self.with(|shared| shared.max_lag = limit)
     }
 
     fn with(mut self, change: impl FnOnce(&mut Shared)) -> Self {
@@ -222,7 +234,12 @@ impl Source for Shared {
         &self.seen
     }
 
+    fn max_lag(&self) -> Duration {
+        self.max_lag
+    }
+
     async fn read(&self, reader: &mut Reader) -> Result<Infallible, String> {
+        let began = Instant::now();
         let stream = within(REQUEST_TIMEOUT, self.open()).await?;
         let (opened, state) = (identity(stream.cached_info()), &stream.cached_info().state);
         reader.found(opened, state.last_sequence).await;
@@ -234,9 +251,11 @@ impl Source for Shared {
         let consumer = pull::OrderedConfig { deliver_policy, ..pull::OrderedConfig::default() };
         let consumer = within(REQUEST_TIMEOUT, stream.create_consumer(consumer)).await?;
         let mut messages = within(REQUEST_TIMEOUT, consumer.messages()).await?;
-        let last = AtomicU64::new(reader.last());
-        let (mut watch, ended) =
-            (std::pin::pin!(watch(&stream, &last)), "the server has ended the subscription");
+        let (last, progress) = (AtomicU64::new(reader.last()), reader.progress.clone());
+        let (mut watch, ended) = (
+            std::pin::pin!(watch(&stream, &last, (&progress, began))),
+            "the server has ended the subscription",
+        );
         loop {
             let message = tokio::select! {
                 biased;
@@ -250,20 +269,39 @@ impl Source for Shared {
     }
 }
 
-/// Returns when a reader needs a new consumer. `last` is the number of its last message.
-async fn watch(stream: &Stream, last: &AtomicU64) -> Result<Infallible, String> {
-    let mut newest = stream.cached_info().state.last_sequence;
+/// Returns when a reader needs a new consumer. `last` is the number of its last message, and `opened` the
+/// time before the stream was opened.
+async fn watch(
+    stream: &Stream,
+    last: &AtomicU64,
+    (progress, opened): (&ReadProgress, Instant),
+) -> Result<Infallible, String> {
+    // A number of the stream that the reader has to reach, and when it was the newest.
+    let mut goal = (stream.cached_info().state.last_sequence, opened);
+    let mut moved_at = Instant::now();
     loop {
         let before = last.load(Ordering::Relaxed);
-        sleep(CHECK_EVERY).await;
+        if before >= goal.0 {
+            progress.confirm(goal.1);
+            moved_at = Instant::now();
+        }
+        sleep(CHECK_EVERY.min(progress.interval())).await;
+        let read = last.load(Ordering::Relaxed);
+        if read != before {
+            moved_at = Instant::now();
+        }
         // A consumer lives on one node. If that dies, the library notices it only after most of a minute.
-        if before < newest && last.load(Ordering::Relaxed) == before {
+        if read < goal.0 && moved_at.elapsed() >= CHECK_EVERY {
             return Err("the consumer delivers no messages".to_owned());
         }
+        let asked = Instant::now();
         let now = within(REQUEST_TIMEOUT, stream.get_info()).await?;
-        newest = now.state.last_sequence;
-        if identity(&now) != identity(stream.cached_info()) || newest < before {
+        if identity(&now) != identity(stream.cached_info()) || now.state.last_sequence < before {
             return Err("the stream was replaced".to_owned());
+        }
+        if read >= goal.0 {
+            progress.confirm(goal.1);
+            (goal, moved_at) = ((now.state.last_sequence, asked), Instant::now());
         }
     }
 }

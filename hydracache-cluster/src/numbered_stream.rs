@@ -6,10 +6,12 @@
 use std::convert::Infallible;
 use std::future::Future;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hydracache_runtime::bus_support::TaskReceiver;
-use hydracache_runtime::{CacheInvalidationFrame, CacheInvalidationReceive, CacheInvalidationReceiver};
+use hydracache_runtime::{
+    CacheInvalidationFrame, CacheInvalidationReceive, CacheInvalidationReceiver, ReadProgress,
+};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 use xxhash_rust::xxh3::xxh3_64;
@@ -19,8 +21,9 @@ use crate::background::Background;
 /// The number of received messages that wait for the cache.
 const QUEUE: usize = 256;
 
-/// The pause after a failure.
-const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// The pause after a failure. It doubles with each one in a row.
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// A place in a stream.
 #[derive(Debug, Clone, Copy, Default)]
@@ -56,6 +59,8 @@ pub(crate) trait Source: Send + Sync + 'static {
 
     fn seen(&self) -> &Seen;
 
+    fn max_lag(&self) -> Duration;
+
     /// Reads the stream until there is a problem. Then it is called again.
     fn read(&self, reader: &mut Reader) -> impl Future<Output = Result<Infallible, String>> + Send;
 }
@@ -66,6 +71,7 @@ pub(crate) struct Reader {
     last: Place,
     /// The hash of the last message.
     last_frame: Option<u64>,
+    pub(crate) progress: ReadProgress,
 }
 
 impl Reader {
@@ -136,13 +142,22 @@ pub(crate) fn subscribe<S: Source>(
     background: &Background,
 ) -> Box<dyn CacheInvalidationReceiver> {
     let (received, messages) = mpsc::channel(QUEUE);
-    let mut reader = Reader { received, last: source.seen().place(), last_frame: None };
+    let progress = ReadProgress::new(source.max_lag());
+    let mut reader =
+        Reader { received, last: source.seen().place(), last_frame: None, progress: progress.clone() };
     let task = background.spawn(async move {
+        let mut retry_delay = FIRST_RETRY_DELAY;
         loop {
+            let began = Instant::now();
             let Err(problem) = source.read(&mut reader).await;
             tracing::debug!(problem, "the invalidations cannot be read; this will be retried");
-            sleep(RETRY_DELAY).await;
+            reader.progress.failed(&problem);
+            if began.elapsed() > MAX_RETRY_DELAY {
+                retry_delay = FIRST_RETRY_DELAY;
+            }
+            sleep(retry_delay.min(reader.progress.interval())).await;
+            retry_delay = (2 * retry_delay).min(MAX_RETRY_DELAY);
         }
     });
-    Box::new(TaskReceiver::new(messages, task))
+    Box::new(TaskReceiver::new(messages, task).with_progress(progress))
 }

@@ -3,16 +3,15 @@
 use std::convert::Infallible;
 use std::fmt;
 use std::sync::{Arc, Once};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceiver,
-    CacheResult, Error,
+    CacheResult, Error, ReadProgress,
 };
 use redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Value};
 use tokio::sync::{Mutex, Notify};
-use tokio::time::Instant;
 
 use crate::background::Background;
 use crate::numbered_stream::{Place, Reader, Seen, Source, subscribe};
@@ -28,9 +27,8 @@ const DEFAULT_CAPACITY: usize = 10_000;
 /// How long publishing a message may take, including a new connection.
 const PUBLISH_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// How long a read waits for a message, in milliseconds. Then the subscriber checks that the stream still
-/// exists.
-const READ_BLOCK_MS: u64 = 1_000;
+/// How long a read waits for a message. Then the subscriber checks that the stream still exists.
+const READ_BLOCK: Duration = Duration::from_secs(1);
 
 /// How long the server may take for a read. Then a new connection is opened.
 const READ_TIMEOUT: Duration = Duration::from_secs(4);
@@ -72,7 +70,7 @@ return redis.call('XADD', KEYS[1], unpack(ARGV))";
 ///
 /// An invalidation that was awaited is in the stream. Other processes usually apply it within a millisecond.
 /// A subscriber that was cut off continues where it has stopped. If the stream no longer has all messages,
-/// its cache drops all entries.
+/// its cache drops all entries. The same happens after [`max_lag`](Self::max_lag) without a read.
 ///
 /// # Requirements
 ///
@@ -93,6 +91,7 @@ struct Shared {
     capacity: usize,
     /// The connection that publishes. Subscribers have their own, because their reads block.
     connection: Mutex<Option<Link>>,
+    max_lag: Duration,
     seen: Seen,
     warned: Once,
 }
@@ -115,6 +114,7 @@ impl RedisBus {
             stream: DEFAULT_STREAM.to_owned(),
             capacity: DEFAULT_CAPACITY,
             connection: Mutex::default(),
+            max_lag: ReadProgress::DEFAULT_MAX_LAG,
             seen: Seen::default(),
             warned: Once::new(),
         };
@@ -133,6 +133,16 @@ impl RedisBus {
     #[must_use]
     pub fn capacity(self, messages: usize) -> Self {
         self.with(|shared| shared.capacity = messages.max(1))
+    }
+
+    /// Sets how long cached values are trusted while the stream cannot be read (default 10 s, at least 100
+    /// ms).
+    ///
+    /// Each time that this has passed, the cache is flushed and logs a warning. The health report is degraded
+    /// from the first failed read on.
+    #[must_use]
+    pub fn max_lag(self, limit: Duration) -> Self {
+        self.with(|shared| shared.max_lag = limit)
     }
 
     fn with(self, change: impl FnOnce(&mut Shared)) -> Self {
@@ -246,11 +256,11 @@ impl Shared {
 
     /// Passes on the next messages. Returns whether any came in time.
     async fn read_next(&self, link: &Link, reader: &mut Reader) -> Result<bool, String> {
-        let (last, mut read) = (format!("0-{}", reader.last()), redis::cmd("XREAD"));
+        let (last, mut read, began) = (format!("0-{}", reader.last()), redis::cmd("XREAD"), Instant::now());
         read.arg("COUNT")
             .arg(READ_COUNT)
             .arg("BLOCK")
-            .arg(READ_BLOCK_MS)
+            .arg(READ_BLOCK.min(reader.progress.interval()).as_millis().to_string())
             .arg("STREAMS")
             .arg(&self.stream)
             .arg(&last);
@@ -263,6 +273,9 @@ impl Shared {
         }
         for (id, (_, frame)) in found.iter().flatten().flat_map(|(_, entries)| entries) {
             reader.pass_on(self, number(id), frame).await;
+        }
+        if found.iter().flatten().all(|(_, entries)| entries.len() < READ_COUNT) {
+            reader.progress.confirm(began);
         }
         Ok(found.is_some())
     }
@@ -285,11 +298,15 @@ impl Source for Shared {
         &self.seen
     }
 
+    fn max_lag(&self) -> Duration {
+        self.max_lag
+    }
+
     async fn read(&self, reader: &mut Reader) -> Result<Infallible, String> {
         let link = self.connect().await?;
         loop {
             self.check_stream(&link, reader).await?;
-            let check_at = Instant::now() + Duration::from_millis(READ_BLOCK_MS);
+            let check_at = Instant::now() + READ_BLOCK;
             while self.read_next(&link, reader).await? && Instant::now() < check_at {}
         }
     }

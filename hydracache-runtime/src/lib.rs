@@ -131,7 +131,7 @@ pub use invalidation::receipt::WriteReceipt;
 pub use invalidation::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
     CacheInvalidationReceive, CacheInvalidationReceiver, CachePosition, InMemoryFramedInvalidationBus,
-    InMemoryInvalidationBus,
+    InMemoryInvalidationBus, ReadProgress,
 };
 pub use key::{
     CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, Serialized,

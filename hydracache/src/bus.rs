@@ -8,5 +8,5 @@ pub use hydracache_runtime::bus_suite;
 pub use hydracache_runtime::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
     CacheInvalidationReceive, CacheInvalidationReceiver, CachePosition, InMemoryFramedInvalidationBus,
-    InMemoryInvalidationBus,
+    InMemoryInvalidationBus, ReadProgress,
 };

@@ -93,6 +93,7 @@
 //! | second tier, L2, hybrid cache, Redis | [`sharing`], [`LocalBuilder::tier`] |
 //! | invalidation bus, backplane | [`bus`] |
 //! | invalidation after a commit, outbox | [`writes::CommitList`], [`writes::AtCommit`], and the crate `hydracache-db` |
+//! | read your own writes | [`HydraCache::catch_up`] |
 //! | fencing, read stamp | [`writes::FillToken`], [`writes::WriteIntent`] |
 //! | cluster, near cache | `HydraCluster`, [`HydraCache::member`], [`HydraCache::client`] |
 //!
@@ -176,6 +177,8 @@ pub mod moving_over {}
 /// [invalidation bus]: crate::bus::CacheInvalidationBus
 /// [`near_lease`]: crate::LocalBuilder::near_lease
 /// [`compress_from`]: crate::LocalBuilder::compress_from
+/// [`tier_max_ttl`]: crate::LocalBuilder::tier_max_ttl
+/// [`catch_up`]: crate::HydraCache::catch_up
 /// [`tier_timeout`]: crate::LocalBuilder::tier_timeout
 /// [`tier_status`]: crate::HydraCache::tier_status
 /// [values]: crate::value

@@ -15,3 +15,13 @@ tests:
       - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 6m
         exp_samples: [{ labels: '{alertname="HydraCacheNoLeader"}', value: 1 }]
+  # The bus of `b` fails for a moment, and later for good.
+  - interval: 1m
+    input_series:
+      - { series: 'hydracache_bus_readable{instance="a",cache="default"}', values: 1 1 1 1 1 1 }
+      - { series: 'hydracache_bus_readable{instance="b",cache="default"}', values: 1 0 1 0 0 0 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 2m, exp_samples: [] }
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="HydraCacheBusUnreadable",instance="b"}', value: 1 }]

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use hydracache::{HydraCache, Runtime, cached, telemetry};
+use hydracache_runtime::insight::{Activity, Insight, Kind};
 use metrics_util::MetricKind;
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
 use opentelemetry::Value;
@@ -138,4 +139,83 @@ fn each_load_is_an_opentelemetry_span() {
     }
     let failed = spans.iter().filter(|span| matches!(span.status, Status::Error { .. })).count();
     assert_eq!(failed, 1);
+}
+
+#[test]
+fn the_histogram_of_opentelemetry_has_every_load_and_counts_have_annotations_as_units() {
+    let (runtime, exporter) = (runtime(), InMemoryMetricExporter::default());
+    let provider =
+        SdkMeterProvider::builder().with_reader(PeriodicReader::builder(exporter.clone()).build()).build();
+    let export = telemetry::observe_with(runtime.clone(), &provider.meter("hydracache"));
+    runtime.sync_scope(|| (1..=30_000).for_each(|id| drop(price(id))));
+    export.flush();
+    provider.force_flush().unwrap();
+    let all = exporter.get_finished_metrics().unwrap();
+    let metrics = all.last().unwrap().scope_metrics().flat_map(|scope| scope.metrics());
+    let found = metrics.map(|metric| match metric.data() {
+        AggregatedMetrics::F64(MetricData::Histogram(times)) => {
+            (metric.unit(), times.data_points().map(|point| point.count()).sum())
+        }
+        _ => (metric.unit(), 0),
+    });
+    assert_eq!(found.collect::<BTreeMap<_, u64>>(), [("s", 30_000), ("{entry}", 0), ("{event}", 0)].into());
+}
+
+/// Ends in the way that its id chooses, after one poll.
+#[cached(name = "telemetry.fate", tags = ["fates"])]
+async fn fate(id: u64) -> Result<u64, String> {
+    tokio::task::yield_now().await;
+    match id % 3 {
+        0 => Ok(id),
+        1 => Err("sold out".to_owned()),
+        _ => std::panic::resume_unwind(Box::new("on purpose")),
+    }
+}
+
+/// All numbers that a monitoring system takes for a reset if they fall.
+fn counters(insight: &Insight) -> BTreeMap<String, f64> {
+    let mut all = BTreeMap::new();
+    for family in insight.measurements().into_iter().filter(|family| family.kind != Kind::Gauge) {
+        for sample in family.samples {
+            let name = format!("{}{:?}", family.name, sample.labels);
+            let count = |count| f64::from(u32::try_from(count).unwrap());
+            all.extend(
+                sample.buckets.into_iter().map(|(limit, number)| (format!("{name} {limit}"), count(number))),
+            );
+            all.insert(name, sample.value);
+        }
+    }
+    let count = |one: Activity| {
+        (
+            format!("{} {} {}", one.cache, one.function, one.activity),
+            f64::from(u32::try_from(one.count).unwrap()),
+        )
+    };
+    all.extend(insight.activities().into_iter().map(count));
+    all
+}
+
+#[tokio::test]
+async fn no_counter_ever_falls() {
+    let runtime = Runtime::builder().cache(HydraCache::local().max_capacity(4)).build().unwrap();
+    let insight = Insight::start(&runtime.clone().into());
+    let mut before = counters(&insight);
+    for round in 0..40 {
+        let calls: Vec<_> = (0..4).map(|id| tokio::spawn(runtime.scope(fate(round / 2 + id)))).collect();
+        for step in 0..4 {
+            tokio::task::yield_now().await;
+            match (step, round % 5) {
+                (0, 1) => calls[0].abort(),
+                (0, 2) => runtime.default_cache().invalidate_tag("fates").fire(),
+                (2, 3) => runtime.default_cache().flush().fire(),
+                _ => {}
+            }
+            let now = counters(&insight);
+            let fallen: Vec<_> = before.iter().filter(|(name, value)| now.get(*name) < Some(value)).collect();
+            assert!(fallen.is_empty(), "round {round}: {fallen:?}");
+            before = now;
+        }
+    }
+    let stats = runtime.default_cache().stats();
+    assert!(stats.hits > 0 && stats.load_failures > 0 && stats.load_panics > 0, "{stats:?}");
 }

@@ -100,6 +100,16 @@ const PGBOUNCER: Kind = Kind {
     task: "",
 };
 
+/// The same for a proxy in front of Redis.
+const TWEMPROXY: Kind = Kind {
+    name: "twemproxy",
+    variable: "",
+    package: "nutcracker",
+    programs: "nutcracker",
+    is_installed: || program::first_of(&["nutcracker"]).is_some(),
+    task: "",
+};
+
 /// Only installed: the tests of Diesel link it.
 const LIBPQ: Kind = Kind {
     name: "libpq",
@@ -127,8 +137,10 @@ impl Servers {
             println!("{}: using the server in {}", kind.name, kind.variable);
         }
         install::ensure_installed(&[&wanted[..], &[&LIBPQ]].concat())?;
-        if install::ensure_installed(&[&PGBOUNCER]).is_err() {
-            eprintln!("warning: the package pgbouncer cannot be installed; its test is left out");
+        for proxy in [&PGBOUNCER, &TWEMPROXY] {
+            if install::ensure_installed(&[proxy]).is_err() {
+                eprintln!("warning: the package {} cannot be installed; its test is left out", proxy.package);
+            }
         }
         if !is_set(std::env::var_os(MYSQL.variable).as_deref()) && conda::MYSQL.provide()? {
             wanted.push(&MYSQL);

@@ -5,6 +5,7 @@
 
 use std::env;
 use std::error::Error;
+use std::future::pending;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -13,12 +14,17 @@ use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::routing::get;
-use hydracache::actuator::HydraCacheActuator;
+use hydracache::actuator::{self, HydraCacheActuator};
 use hydracache::{Runtime, RuntimeBuilder, cached};
 use hydracache_cluster::HydraCluster;
 use tokio::net::TcpListener;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+const PUBLIC_PORT: u16 = 8080;
+
+/// The actuator shows keys. So no service leads to its port, and the network policy closes it.
+const ACTUATOR_PORT: u16 = 9090;
 
 /// Microseconds since 1970.
 #[cached(name = "times.get", ttl = "1h", loader)]
@@ -69,9 +75,16 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
     let routes = alive
         .route("/times/{key}", get(read).delete(invalidate))
         .route("/ready", get(async |node: State<Arc<HydraCluster>>| status(node.is_ready())))
-        .with_state(Arc::clone(cluster))
-        .nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
-    listen(ip, routes).await
+        .with_state(Arc::clone(cluster));
+    let actuator =
+        Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
+    // The actuator first, so that it answers when the pod is ready.
+    let operators = bind(ip, ACTUATOR_PORT).await?;
+    let (operators, public) = (actuator::serve(operators, actuator, pending()), listen(ip, routes));
+    tokio::select! {
+        ended = operators => Ok(ended?),
+        ended = public => ended,
+    }
 }
 
 /// Does not give up: pods that crash in turns would never all be there to found a cluster.
@@ -86,13 +99,17 @@ async fn join(cluster: &Arc<HydraCluster>) -> Result<RuntimeBuilder> {
 }
 
 async fn listen(ip: IpAddr, routes: Router) -> Result<()> {
+    Ok(axum::serve(bind(ip, PUBLIC_PORT).await?, routes).await?)
+}
+
+async fn bind(ip: IpAddr, port: u16) -> Result<TcpListener> {
     // `kubectl port-forward` needs all addresses of the pod. Several processes on one computer need one each.
     let ip = match ip {
         _ if ip.is_loopback() => ip,
         IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     };
-    Ok(axum::serve(TcpListener::bind((ip, 8080)).await?, routes).await?)
+    Ok(TcpListener::bind((ip, port)).await?)
 }
 
 fn status(is_ok: bool) -> StatusCode {

@@ -164,8 +164,14 @@ impl Pods {
 
     /// What the actuator of each pod answers.
     pub(crate) fn actuators(&self, route: &str) -> Vec<String> {
+        let ports = self.container()["ports"].as_vec().unwrap();
+        let port =
+            &ports.iter().find(|port| port["name"].as_str() == Some("actuator")).unwrap()["containerPort"];
+        let (port, path) =
+            (u16::try_from(port.as_i64().unwrap()).unwrap(), format!("/actuator/hydracache/{route}"));
         let ask = |pod: &Pod| {
-            request("GET", pod.address, &format!("/actuator/hydracache/{route}")).unwrap_or_default()
+            assert_eq!(request("GET", pod.address, &path), None, "the public port shows keys");
+            request("GET", (pod.address.ip(), port).into(), &path).unwrap_or_default()
         };
         self.running.iter().map(ask).collect()
     }

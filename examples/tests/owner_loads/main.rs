@@ -7,6 +7,7 @@ extern crate hydracache as hydracache_runtime;
 
 mod blocking;
 mod cluster;
+mod fleet;
 mod kinds_of_values;
 mod nested;
 #[allow(dead_code, reason = "these tests use some of the items")]

@@ -12,6 +12,11 @@ pub(crate) fn is_unsupported(answer: &Value) -> bool {
     is_refused(answer, "ERR") || is_refused(answer, "NOPERM")
 }
 
+/// Whether a write was refused for lack of room. Some hosts use the general code for that.
+pub(crate) fn is_full(answer: &Value) -> bool {
+    is_refused(answer, "OOM") || is_refused(answer, "ERR")
+}
+
 /// The answer, unless it is an error.
 pub(crate) fn accepted(answer: Value) -> Result<Value, String> {
     match answer {

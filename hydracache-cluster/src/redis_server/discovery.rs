@@ -25,6 +25,7 @@ impl RedisServer {
         let url = self.url.as_ref().map_err(Clone::clone)?;
         let mut problems = Vec::new();
         for host in &url.hosts {
+            let host = &self.credentials.log_in_at(host).await?;
             let opened = async {
                 let node = match &url.watched_as {
                     None => Node { info: host.clone(), aliases: Vec::new() },

@@ -9,6 +9,8 @@ use super::is_unsupported;
 pub(crate) struct Identity {
     /// Part of the stored format: releases share values only if they compute the same number.
     pub(crate) data: u128,
+    /// The hash of the `run_id`, which stays the same as long as the server runs.
+    run: Option<u128>,
     /// What operators must know if the server has no `master_replid`.
     pub(crate) limitation: Option<&'static str>,
 }
@@ -21,14 +23,27 @@ const NO_ID: &str = "`INFO` of the Redis server has neither `master_replid` nor 
 impl Identity {
     /// Asks a server. Fails if it is a replica.
     pub(super) async fn of(mut connection: MultiplexedConnection) -> Result<Self, String> {
-        let mut text = info(&mut connection, "replication").await?;
-        if field(&text, "role").is_some_and(|role| role != "master") {
-            return Err("it is a replica; name its primary in the URL".to_owned());
+        let server = info(&mut connection, "server").await?;
+        Ok(Self::in_info(&(server + "\n" + &replication(&mut connection).await?)))
+    }
+
+    /// For a server that cannot be asked.
+    pub(super) fn unknown() -> Self {
+        Self::in_info("")
+    }
+
+    /// Asks the same connection again. A proxy may keep it open through a failover, so a new `master_replid`
+    /// stands for the same data only with the same `run_id`.
+    pub(super) async fn again(self, mut connection: MultiplexedConnection) -> Result<Self, String> {
+        let is_same = |now: &Self| now.data == self.data;
+        if self.limitation.is_none() && is_same(&Self::in_info(&replication(&mut connection).await?)) {
+            return Ok(self);
         }
-        if field(&text, "master_replid").is_none() {
-            text = info(&mut connection, "server").await?;
+        let now = Self::of(connection).await?;
+        if is_same(&now) || (now.run.is_some() && now.run == self.run) {
+            return Ok(now);
         }
-        Ok(Self::in_info(&text))
+        Err("another server answers on the same connection".to_owned())
     }
 
     fn in_info(text: &str) -> Self {
@@ -37,8 +52,18 @@ impl Identity {
             (None, Some(id)) => (id, Some(ONLY_RUN_ID)),
             (None, None) => ("", Some(NO_ID)),
         };
-        Self { data: xxh3_128(id.as_bytes()), limitation }
+        let hash = |id: &str| xxh3_128(id.as_bytes());
+        Self { data: hash(id), run: field(text, "run_id").map(hash), limitation }
     }
+}
+
+/// Fails if the server is a replica.
+async fn replication(connection: &mut MultiplexedConnection) -> Result<String, String> {
+    let text = info(connection, "replication").await?;
+    if field(&text, "role").is_some_and(|role| role != "master") {
+        return Err("it is a replica; name its primary in the URL".to_owned());
+    }
+    Ok(text)
 }
 
 /// Empty if the server does not offer the command.
@@ -66,7 +91,8 @@ mod tests {
             ("run_id:a\r\nmaster_replid:\r\n", "a", Some(ONLY_RUN_ID)),
             ("role:master\r\n", "", Some(NO_ID)),
         ] {
-            assert_eq!(Identity::in_info(info), Identity { data: xxh3_128(id.as_bytes()), limitation });
+            let found = Identity::in_info(info);
+            assert_eq!((found.data, found.limitation), (xxh3_128(id.as_bytes()), limitation));
         }
     }
 }

@@ -21,6 +21,9 @@ pub(crate) struct Link {
     _task: JoinSet<()>,
     /// Notified when the connection closes, or leads to the wrong server.
     pub(crate) lost: Arc<Notify>,
+    /// Whether the server can report changes on this connection.
+    pub(crate) has_resp3: bool,
+    takes_info: bool,
     identity: Mutex<Identity>,
     /// The node to which the cluster moves the slot.
     target: OnceCell<Box<Link>>,
@@ -32,16 +35,22 @@ impl Link {
     pub(super) async fn new(
         server: RedisServer,
         node: Node,
-        Opened { connection, task }: Opened,
+        Opened { connection, task, has_resp3, takes_info }: Opened,
         lost: Arc<Notify>,
     ) -> Result<Self, String> {
-        let identity = Mutex::new(Identity::of(connection.clone()).await?);
+        let identity = Mutex::new(if takes_info {
+            Identity::of(connection.clone()).await?
+        } else {
+            Identity::unknown()
+        });
         Ok(Self {
             server,
             node,
             connection,
             _task: task,
             lost,
+            has_resp3,
+            takes_info,
             identity,
             target: OnceCell::new(),
             runtime: Handle::current(),
@@ -53,9 +62,12 @@ impl Link {
     }
 
     /// Asks for the identity again. A living primary takes a new one when its first replica attaches, and
-    /// some time after the last one has left.
+    /// some time after the last one has left. Fails if the connection now leads to another server.
     pub(crate) async fn identify(&self) -> Result<(), String> {
-        let identity = Identity::of(self.connection.clone()).await?;
+        if !self.takes_info {
+            return Ok(());
+        }
+        let identity = self.identity().again(self.connection.clone()).await?;
         *self.identity.lock().unwrap_or_else(PoisonError::into_inner) = identity;
         Ok(())
     }

@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `discovery.rs` | the way to the server that accepts writes: Sentinels and clusters |
 //! | `node.rs` | connects to one server, under a name that its certificate has |
+//! | `credentials.rs` | logins that change |
 //! | `tls.rs` | encrypted connections |
 //! | `answers.rs` | errors among the answers |
 //! | `link.rs` | an open connection, which follows names that move to another node |
 //! | `identity.rs` | what identifies the data of a server |
 
 mod answers;
+mod credentials;
 mod discovery;
 mod identity;
 mod link;
@@ -20,10 +22,12 @@ use std::fmt;
 
 use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisError, RedisResult};
 
+use self::credentials::Provider;
 use self::node::tls_address;
 use self::tls::Certificates;
 
-pub(crate) use answers::{accepted, is_refused, is_unsupported};
+pub(crate) use answers::{accepted, is_full, is_refused, is_unsupported};
+pub use credentials::RedisCredentials;
 pub(crate) use link::Link;
 
 const SENTINEL_PORT: &str = ":26379";
@@ -40,7 +44,11 @@ const SENTINEL_PORT: &str = ":26379";
 /// | `rediss://…`, `rediss-sentinel://…` | The same with TLS. |
 /// | `unix:///run/redis.sock` | A local one. |
 ///
-/// The login is that of the servers. A Sentinel gets the same one if it asks for a password.
+/// The login is that of the servers. A Sentinel gets the same one if it asks for a password. For a login that
+/// expires, see [`credentials`](Self::credentials).
+///
+/// A server that refuses the protocol RESP3 is asked in RESP2. `?protocol=resp2` at the end of the URL skips
+/// the first attempt.
 ///
 /// A cluster or a Sentinel may refer to an IP address. With TLS, the certificate there must be valid for that
 /// address, for the `hostname` that the cluster announces for it, or for a host of the URL.
@@ -59,6 +67,7 @@ pub struct RedisServer {
     /// Or what is wrong with the URL.
     url: Result<Url, String>,
     certificates: Certificates,
+    credentials: Provider,
 }
 
 #[derive(Clone)]
@@ -72,7 +81,39 @@ struct Url {
 impl RedisServer {
     /// The servers with this URL. An invalid one is reported when the server is used.
     pub fn new(url: impl AsRef<str>) -> Self {
-        Self { url: Url::parse(url.as_ref()), certificates: Certificates::default() }
+        Self {
+            url: Url::parse(url.as_ref()),
+            certificates: Certificates::default(),
+            credentials: Provider::default(),
+        }
+    }
+
+    /// Asks `provide` for the login before each attempt to connect, instead of using the password in the URL.
+    /// Use it for tokens that expire, such as those of AWS IAM, and for passwords that are rotated.
+    ///
+    /// It runs in a tokio runtime on the thread of the connection, so it must not block. After an error, a
+    /// panic or ten seconds, the attempt has failed and is repeated, up to twice a second. So keep a token
+    /// that is costly to get until it expires. An open connection does not log in again: when the server
+    /// closes it, a new one is opened.
+    ///
+    /// ```
+    /// use hydracache_cluster::{RedisCredentials, RedisServer, RedisTier};
+    ///
+    /// async fn token() -> std::io::Result<String> {
+    ///     Ok("from your secret manager".to_owned())
+    /// }
+    ///
+    /// let server = RedisServer::new("rediss://cache.example.com")
+    ///     .credentials(|| async { token().await.map(|token| RedisCredentials::new(token).user("orders")) });
+    /// let tier = RedisTier::connect(server);
+    /// ```
+    #[must_use]
+    pub fn credentials<F, E>(self, provide: impl Fn() -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = Result<RedisCredentials, E>> + Send + 'static,
+        E: fmt::Display,
+    {
+        Self { credentials: Provider::new(provide), ..self }
     }
 
     /// Trusts the certificates that this authority has signed, instead of those that the system trusts. `pem`
@@ -122,8 +163,11 @@ impl Url {
         let host = |host: &str| {
             let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
             let port = if watched_as.is_some() && !has_port { SENTINEL_PORT } else { "" };
-            // Only the third version of the protocol reports changes on the same connection.
             let info = connection_info(scheme, &format!("{login}{host}{port}{path}"))?;
+            if path.split(['?', '&']).skip(1).any(|setting| setting.starts_with("protocol=")) {
+                return Ok(info);
+            }
+            // Only the third version of the protocol reports changes on the same connection.
             let settings = info.redis_settings().clone().set_protocol(ProtocolVersion::RESP3);
             Ok(info.set_redis_settings(settings))
         };

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
 use redis::{
-    AsyncConnectionConfig, Client, ConnectionAddr, ConnectionInfo, ErrorKind, ProtocolVersion, RedisError,
-    RedisResult,
+    AsyncConnectionConfig, Client, ConnectionAddr, ConnectionInfo, ProtocolVersion, RedisError, RedisResult,
 };
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -31,6 +30,10 @@ pub(super) struct Opened {
     pub(super) connection: MultiplexedConnection,
     /// Runs an encrypted connection, until it is dropped.
     pub(super) task: JoinSet<()>,
+    /// Whether the server can send messages besides answers.
+    pub(super) has_resp3: bool,
+    /// `false` if the command would close the connection.
+    pub(super) takes_info: bool,
 }
 
 impl RedisServer {
@@ -47,7 +50,7 @@ impl RedisServer {
             let nodes = redis::cmd("CLUSTER").arg("NODES").query_async::<String>(&mut connection).await;
             aliases.splice(..0, hostname(&nodes.unwrap_or_default(), to));
         }
-        Ok(Node { info: moved(from.info.clone(), to)?, aliases })
+        Ok(Node { info: moved(self.credentials.log_in_at(&from.info).await?, to)?, aliases })
     }
 
     pub(super) fn tls_hosts(&self) -> Vec<String> {
@@ -78,21 +81,41 @@ impl RedisServer {
     /// Connects with the newest protocol that the server has.
     async fn greet(
         &self,
-        mut to: ConnectionInfo,
+        to: ConnectionInfo,
         alias: Option<&str>,
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
     ) -> RedisResult<(Opened, Arc<Notify>)> {
-        let lost = Arc::default();
-        match self.log_in(&to, alias, config(&lost)).await {
-            Err(error) if lacks_resp3(&error) => {
-                let settings = to.redis_settings().clone().set_protocol(ProtocolVersion::RESP2);
-                to = to.set_redis_settings(settings);
-                // The older protocol has no messages besides answers.
-                let config = AsyncConnectionConfig::new().set_response_timeout(None);
-                Ok((self.log_in(&to, alias, config).await?, Arc::default()))
-            }
-            connected => Ok((connected?, lost)),
+        let with_resp3 = async || {
+            let lost = Arc::default();
+            Ok::<_, RedisError>((self.log_in(&to, alias, config(&lost)).await?, lost))
+        };
+        if !to.redis_settings().protocol().supports_resp3() {
+            return Ok((self.greet_with_resp2(&to, alias).await?, Arc::default()));
         }
+        let refusal = match with_resp3().await {
+            Err(error) if !error.is_connection_refusal() => error,
+            connected => return connected,
+        };
+        // Proxies refuse in many ways, some by closing the connection. But so does a server that has just
+        // restarted, which is why it is asked again.
+        let older = self.greet_with_resp2(&to, alias).await.map_err(|_| refusal)?;
+        Ok(with_resp3().await.unwrap_or_else(|_| (older, Arc::default())))
+    }
+
+    /// Sends no command that a proxy may answer by closing the connection, as twemproxy does.
+    async fn greet_with_resp2(&self, to: &ConnectionInfo, alias: Option<&str>) -> RedisResult<Opened> {
+        let settings =
+            to.redis_settings().clone().set_protocol(ProtocolVersion::RESP2).set_skip_set_lib_name();
+        let to = to.clone().set_redis_settings(settings);
+        let log_in = || self.log_in(&to, alias, AsyncConnectionConfig::new().set_response_timeout(None));
+        let mut opened = log_in().await?;
+        if opened.connection.send_packed_command(redis::cmd("INFO").arg("server")).await.is_ok() {
+            return Ok(opened);
+        }
+        // It must answer something else, or it has just gone down.
+        let mut opened = log_in().await?;
+        opened.connection.send_packed_command(&redis::cmd("PING")).await?;
+        Ok(Opened { takes_info: false, ..opened })
     }
 
     /// Opens one connection. With TLS, the certificate must be valid for the alias, or else for the host.
@@ -102,26 +125,19 @@ impl RedisServer {
         alias: Option<&str>,
         config: AsyncConnectionConfig,
     ) -> RedisResult<Opened> {
-        let mut task = JoinSet::new();
+        let (mut task, has_resp3) = (JoinSet::new(), to.redis_settings().protocol().supports_resp3());
         let ConnectionAddr::TcpTls { host, port, insecure: false, .. } = to.addr() else {
             let connection =
                 Client::open(to.clone())?.get_multiplexed_async_connection_with_config(&config).await?;
-            return Ok(Opened { connection, task });
+            return Ok(Opened { connection, task, has_resp3, takes_info: true });
         };
         let stream = self.certificates.connect((host, *port), alias.unwrap_or(host)).await;
         let stream = stream.map_err(io::Error::other)?;
         let (connection, run) =
             MultiplexedConnection::new_with_config(to.redis_settings(), stream, config).await?;
         task.spawn(run);
-        Ok(Opened { connection, task })
+        Ok(Opened { connection, task, has_resp3, takes_info: true })
     }
-}
-
-/// The library knows only one wording of this refusal.
-fn lacks_resp3(error: &RedisError) -> bool {
-    error.kind() == ErrorKind::RESP3NotSupported
-        || error.code() == Some("NOPROTO")
-        || error.detail().is_some_and(|detail| detail.starts_with("unknown command"))
 }
 
 pub(super) fn tls_address(info: &ConnectionInfo) -> Option<(&str, u16)> {

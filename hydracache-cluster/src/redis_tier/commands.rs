@@ -81,6 +81,21 @@ impl Commands {
         extend_ttl
     }
 
+    /// Reads the first bytes of a value.
+    pub(super) fn read_start(&self, name: &str, length: usize) -> Cmd {
+        self.on("GETRANGE", name).arg(0).arg(length.saturating_sub(1)).clone()
+    }
+
+    /// Stores a value only if the name has one, or only if it has none.
+    pub(super) fn set_value(&self, name: &str, value: &[u8], ttl: Duration, is_present: bool) -> Cmd {
+        self.on("SET", name)
+            .arg(value)
+            .arg("PX")
+            .arg(millis(ttl))
+            .arg(if is_present { "XX" } else { "NX" })
+            .clone()
+    }
+
     pub(super) fn replace(&self, name: &str, expected: &[u8], new: Option<(Bytes, Duration)>) -> Cmd {
         let mut replace = cmd("EVAL");
         replace.arg(REPLACE).arg(1).arg(self.name(name)).arg(expected);

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hydracache_runtime::{CacheResult, Error};
@@ -11,6 +12,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep};
 
 use super::commands::{Commands, is_moving};
+use super::limitations::{Limitations, MISSED_REPORT, NO_SCRIPTS, NO_TRACKING, NO_WRITES, SLOT_MOVES};
 use super::rounds::{self, End, Request, Work};
 use super::session::Session;
 use super::tracking::Tracking;
@@ -30,13 +32,6 @@ const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 /// The longest pause between two looks at the time to live of popular markers.
 const EXTEND_TTL_EVERY: Duration = Duration::from_secs(60);
 
-const NO_TRACKING: &str = "the Redis server reports no changes, so copies in memory are used for one `near_lease` only; \
-    use a server and a user with `CLIENT TRACKING` to keep them longer";
-const SLOT_MOVES: &str = "the Redis cluster is moving the names of this cache, so copies in memory are used for one \
-    `near_lease` only until it has finished";
-const MISSED_REPORT: &str = "a marker has changed without a report of the Redis server, so all copies in memory were read \
-    again; if nobody has used `SWAPDB`, check the proxies on the way to the server";
-
 #[derive(Debug, Clone)]
 enum State {
     /// The first attempt to connect is still running.
@@ -49,16 +44,16 @@ enum State {
 #[derive(Debug)]
 pub(super) struct Connector {
     state: watch::Receiver<State>,
-    limitations: watch::Receiver<Vec<&'static str>>,
+    limitations: Arc<Limitations>,
     _background: Background,
 }
 
 impl Connector {
     pub(super) fn start(server: RedisServer, commands: Commands, has_noloop: bool) -> io::Result<Self> {
         let (publish, state) = watch::channel(State::Starting);
-        let (publish_limitations, limitations) = watch::channel(Vec::new());
+        let limitations = Arc::default();
         let background = Background::start("hydracache-redis")?;
-        let keeper = Keeper { server, commands, publish, limitations: publish_limitations, has_noloop };
+        let keeper = Keeper { server, commands, publish, limitations: Arc::clone(&limitations), has_noloop };
         background.spawn(async move { keeper.run().await });
         Ok(Self { state, limitations, _background: background })
     }
@@ -75,7 +70,7 @@ impl Connector {
     }
 
     pub(super) fn limitations(&self) -> Vec<String> {
-        self.limitations.borrow().iter().map(|&limitation| limitation.to_owned()).collect()
+        self.limitations.all()
     }
 }
 
@@ -84,7 +79,7 @@ struct Keeper {
     server: RedisServer,
     commands: Commands,
     publish: watch::Sender<State>,
-    limitations: watch::Sender<Vec<&'static str>>,
+    limitations: Arc<Limitations>,
     /// A planted bug.
     has_noloop: bool,
 }
@@ -94,11 +89,11 @@ type Queue = Option<mpsc::UnboundedReceiver<Request>>;
 
 impl Keeper {
     async fn run(&self) {
-        let mut retry_delay = FIRST_RETRY_DELAY;
+        let (mut retry_delay, mut has_warned) = (FIRST_RETRY_DELAY, false);
         loop {
             let problem = match self.connect().await {
                 Ok((session, queue)) => {
-                    retry_delay = FIRST_RETRY_DELAY;
+                    (retry_delay, has_warned) = (FIRST_RETRY_DELAY, false);
                     self.publish.send_replace(State::Connected(Arc::clone(&session)));
                     let problem = tokio::select! {
                         Err(problem) = self.serve(&session, queue) => problem,
@@ -107,7 +102,15 @@ impl Keeper {
                     session.tracking.give_up();
                     problem
                 }
-                Err(problem) => problem,
+                Err(problem) => {
+                    if !std::mem::replace(&mut has_warned, true) {
+                        tracing::warn!(
+                            problem,
+                            "cannot connect to Redis; values are not shared until that succeeds"
+                        );
+                    }
+                    problem
+                }
             };
             tracing::debug!(problem, "there is no connection to Redis; it will be retried");
             let error = Error::Backend(format!("there is no connection to Redis: {problem}"));
@@ -120,25 +123,30 @@ impl Keeper {
     async fn connect(&self) -> Result<(Arc<Session>, Queue), String> {
         let tracking = Arc::new(Tracking::new(self.commands.clone()));
         let link = self.server.open(&self.commands.probe(), |lost| config(&tracking, lost)).await?;
-        let tracks = within(PROBE_TIMEOUT, tracking.start(&link)).await?;
+        let tracks = link.has_resp3 && within(PROBE_TIMEOUT, tracking.start(&link)).await?;
         if self.has_noloop {
             link.send(Pipeline::new().cmd("CLIENT").arg(&["TRACKING", "ON", "OPTIN", "NOLOOP"])).await?;
         }
-        let present = [link.identity().limitation, (!tracks).then_some(NO_TRACKING)];
-        self.limitations
-            .send_modify(|all| all.retain(|one| *one == MISSED_REPORT || present.contains(&Some(one))));
-        present.into_iter().flatten().for_each(|limitation| self.limit(limitation));
         let (rounds, queue) = mpsc::unbounded_channel();
         let (lease, marker_ttl) = (self.commands.near.lease(), watch::Sender::new(MARKER_TTL));
-        Ok((Arc::new(Session { link, tracking, rounds, lease, marker_ttl }), tracks.then_some(queue)))
+        let (limitations, lacks_scripts) = (Arc::clone(&self.limitations), false.into());
+        let session = Session { link, tracking, rounds, lease, marker_ttl, limitations, lacks_scripts };
+        self.find_limitations(&session, tracks).await?;
+        Ok((Arc::new(session), tracks.then_some(queue)))
     }
 
-    /// Shows a limitation to operators, and logs it once.
-    fn limit(&self, limitation: &'static str) {
-        if !self.limitations.borrow().contains(&limitation) {
-            tracing::warn!("{limitation}");
-            self.limitations.send_modify(|all| all.push(limitation));
-        }
+    async fn find_limitations(&self, session: &Session, tracks: bool) -> Result<(), String> {
+        // A refusal is recorded as a limitation, and a broken connection is noticed later.
+        drop(within(PROBE_TIMEOUT, session.try_a_write()).await);
+        let present = [
+            session.link.identity().limitation,
+            (!tracks).then_some(NO_TRACKING),
+            session.lacks_scripts.load(Ordering::Relaxed).then_some(NO_SCRIPTS),
+        ];
+        self.limitations
+            .retain(|one| [MISSED_REPORT, NO_WRITES].contains(&one) || present.contains(&Some(one)));
+        present.into_iter().flatten().for_each(|limitation| self.limitations.set(limitation, true));
+        Ok(())
     }
 
     /// Serves a connection until a new one is needed. Its lease ends with it.
@@ -155,11 +163,11 @@ impl Keeper {
         match end {
             End::Failed(problem) => Err(problem),
             End::MissedReport => {
-                self.limit(MISSED_REPORT);
+                self.limitations.set(MISSED_REPORT, true);
                 Err("the server has not reported a change".to_owned())
             }
             End::SlotMoves => {
-                self.limit(SLOT_MOVES);
+                self.limitations.set(SLOT_MOVES, true);
                 session.tracking.give_up();
                 while self.probe(session).await? {}
                 Err("the cluster has stopped moving the names".to_owned())

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `connection.rs` | the thread that connects, watches the connection, and connects again |
 //! | `session.rs` | the calls of the cache on one connection |
+//! | `values.rs` | replaces values, with or without scripts |
+//! | `limitations.rs` | what the server cannot do |
 //! | `rounds.rs` | writes markers, so that their reports can be told from those of other processes |
 //! | `tracking.rs` | receives the reports of the server |
 //! | `reports.rs` | decides which reports are passed to the cache |
@@ -11,10 +13,12 @@
 
 mod commands;
 mod connection;
+mod limitations;
 mod reports;
 mod rounds;
 mod session;
 mod tracking;
+mod values;
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -56,8 +60,9 @@ const DEFAULT_PREFIX: &str = "hydracache";
 /// - A user with restricted rights needs the keys `{prefix}:*`, with the braces, and the commands `GET`,
 ///   `GETRANGE`, `MGET`, `PTTL`, `SET`, `DEL`, `EVAL`, `INFO`, `HELLO`, `CLIENT` and `SELECT`. In a cluster,
 ///   add `ASKING` and `CLUSTER|NODES`.
-/// - A server without `CLIENT TRACKING` works too. Copies in memory are then used for one lease, and
-///   [`tier_status`](hydracache_runtime::HydraCache::tier_status) says so.
+/// - A server without `CLIENT TRACKING`, `EVAL` or `INFO` works too, and so does twemproxy. The page
+///   `sharing` of `hydracache` says what each costs, and so does
+///   [`tier_status`](hydracache_runtime::HydraCache::tier_status).
 ///
 /// # Failures
 ///

@@ -3,17 +3,18 @@
 //! They use tracking while its rounds run. Otherwise they use plain commands and return no lease.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use bytes::Bytes;
 use hydracache_runtime::{Marker, NearLease, TierRead};
 use redis::{Cmd, Pipeline, Value};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::commands::{Commands, is_moving, markers_of, mixed, value_of};
+use super::limitations::{Limitations, NO_WRITES};
 use super::rounds::{Request, Work};
 use super::tracking::Tracking;
-use crate::redis_server::{Link, accepted, is_refused};
+use crate::redis_server::{Link, accepted, is_full};
 
 pub(super) struct Session {
     pub(super) link: Link,
@@ -22,6 +23,8 @@ pub(super) struct Session {
     pub(super) lease: NearLease,
     /// The time to live that the cache has last asked for.
     pub(super) marker_ttl: watch::Sender<Duration>,
+    pub(super) limitations: Arc<Limitations>,
+    pub(super) lacks_scripts: AtomicBool,
 }
 
 impl std::fmt::Debug for Session {
@@ -128,9 +131,9 @@ impl Session {
         let mut answers = self
             .write_in_order(names, |name| self.commands().set_marker(name, Marker::random(), ttl))
             .await?;
-        if answers.iter().any(|answer| is_refused(answer, "OOM")) {
-            // A server without memory accepts no new value. A missing marker invalidates just as well as a
-            // new one.
+        if answers.iter().any(|answer| matches!(answer, Value::ServerError(_))) {
+            // A full server accepts no new value, and each host says so in other words. A missing marker
+            // invalidates just as well as a new one.
             answers = self.write_in_order(names, |name| self.commands().on("DEL", name)).await?;
         }
         all_accepted(answers)
@@ -158,17 +161,10 @@ impl Session {
                 answers.extend(self.link.ask_each(&commands()).await?.into_iter().map(|(answer, _)| answer));
             }
         }
+        if answers.iter().any(is_full) {
+            self.limitations.set(NO_WRITES, true);
+        }
         Ok(answers)
-    }
-
-    pub(super) async fn replace(
-        &self,
-        name: &str,
-        expected: &[u8],
-        new: Option<(Bytes, Duration)>,
-    ) -> Result<bool, String> {
-        let (answer, _) = self.link.ask(self.commands().replace(name, expected, new)).await?;
-        Ok(accepted(answer)? == Value::Int(1))
     }
 
     /// `None` if there are no rounds, or if the server has refused the work.

@@ -8,7 +8,8 @@ use futures_util::TryStreamExt as _;
 use hydracache_cluster::NatsBus;
 use hydracache_cluster::async_nats::jetstream::stream::{Config, Stream};
 use hydracache_cluster::async_nats::{self, jetstream};
-use hydracache_runtime::{CacheOptions, HydraCache};
+use hydracache_runtime::insight::Insight;
+use hydracache_runtime::{CacheOptions, HydraCache, HydraCacheRegistry};
 use tokio::time::{interval, timeout};
 
 /// Dropping it kills the server.
@@ -114,4 +115,24 @@ async fn invalidations_arrive_soon_after_the_node_of_the_consumer_has_died() {
     // The election of new leaders takes up to nine seconds for each attempt. The library alone needs 45.
     eventually("the invalidation arrives", 40, async || (!there.contains_key("user:1").await).then_some(()))
         .await;
+}
+
+#[tokio::test]
+async fn a_cache_whose_servers_are_gone_says_so_and_keeps_no_old_value() {
+    if crate::server().is_none() {
+        return;
+    }
+    let nodes = cluster();
+    let client =
+        eventually("the server starts", 60, async || async_nats::connect(&nodes[0].url).await.ok()).await;
+    let bus = NatsBus::new(client).unwrap().max_lag(Duration::from_secs(2));
+    let cache = HydraCache::local().invalidation_bus(bus).build();
+    let insight = Insight::start(&HydraCacheRegistry::new().with_cache("main", cache.clone()));
+    let health = || format!("{:?}", insight.health());
+    let is_cached =
+        async || cache.put("key", 1, CacheOptions::new()).await.is_ok() && health().contains("Serving");
+    eventually("the bus works", 60, async || is_cached().await.then_some(())).await;
+    drop(nodes);
+    eventually("the cache is flushed", 20, async || (!cache.contains_key("key").await).then_some(())).await;
+    assert!(health().contains("Degraded") && health().contains("bus of main was last read"), "{}", health());
 }

@@ -9,7 +9,7 @@ use crate::server::{Server, on_both_servers};
 use crate::topology::{assert_shared, change, invalidations_arrive};
 
 /// Checks that values are shared and invalidated, and returns the limitations.
-fn limitations(url: &str) -> Vec<String> {
+pub(crate) fn limitations(url: &str) -> Vec<String> {
     let source = Arc::default();
     let [here, there] = [(); 2].map(|()| Process::patient(RedisTier::connect(url), &source));
     run(async {
@@ -28,9 +28,12 @@ fn assert_the_bus_works(url: &str) {
 #[test]
 fn a_server_that_lacks_a_command_is_used_and_the_consequence_is_named() {
     on_both_servers(|| {
-        for (command, consequence) in
-            [("CLIENT", "one `near_lease`"), ("HELLO", "one `near_lease`"), ("INFO", "can come back")]
-        {
+        for (command, consequence) in [
+            ("CLIENT", "one `near_lease`"),
+            ("HELLO", "one `near_lease`"),
+            ("INFO", "can come back"),
+            ("EVAL", "no scripts"),
+        ] {
             let Some(server) =
                 Server::with(tempfile::tempdir().unwrap(), &["--rename-command", command, "HIDDEN"])
             else {

@@ -9,12 +9,16 @@ mod bad_input;
 mod bus;
 mod cluster;
 mod conformance;
+mod credentials;
 mod failures;
 mod fleet;
 mod limited;
 mod long_keys;
+mod managed;
+mod own_writes;
 mod pressure_race;
 mod process;
+mod proxy;
 mod race;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../simulation/random.rs"]
@@ -22,6 +26,7 @@ mod random;
 mod reports;
 mod server;
 mod shared;
+mod slow_loads;
 mod support;
 mod tls;
 mod topology;

@@ -91,3 +91,11 @@ impl Process {
         }
     }
 }
+
+/// Repeats a check until it holds. [`run`] limits the time.
+pub(crate) async fn until(holds: impl AsyncFn() -> bool) {
+    let mut pace = tokio::time::interval(Duration::from_millis(5));
+    while !holds().await {
+        pace.tick().await;
+    }
+}

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
 use async_trait::async_trait;
 use hydracache_runtime::bus_support::{TaskReceiver, to_hex};
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceive,
-    CacheInvalidationReceiver, CacheResult, Error, Marker,
+    CacheInvalidationReceiver, CacheResult, Error, Marker, ReadProgress,
 };
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -56,7 +56,8 @@ const QUEUE: usize = 256;
 ///
 /// An invalidation that was awaited is committed. Other processes apply it after half of
 /// [`poll_every`](Self::poll_every) on average. A process that was cut off continues where it has stopped. If
-/// rows were deleted meanwhile, or the database has moved to another server, its cache drops all entries.
+/// rows were deleted meanwhile, or the database has moved to another server, its cache drops all entries. The
+/// same happens after [`max_lag`](Self::max_lag) without a read.
 ///
 /// Each cache on the bus has two connections of its own, outside the pool. Delete old rows with
 /// [`trim`](super::trim) from time to time. Keep the tokio runtime in which the bus was started as long as
@@ -73,6 +74,7 @@ struct Shared<DB: OutboxDatabase> {
     publisher: Pool<DB>,
     name: String,
     poll: Duration,
+    max_lag: Duration,
     /// New subscriptions begin here.
     position: Mutex<String>,
     /// Identifies this bus in the rows that it writes.
@@ -124,6 +126,7 @@ impl<DB: OutboxDatabase> OutboxBus<DB> {
             publisher,
             name: DEFAULT_NAME.to_owned(),
             poll: POLL,
+            max_lag: ReadProgress::DEFAULT_MAX_LAG,
             position: position.into(),
             id: to_hex(Marker::random().as_bytes()),
             published: Mutex::default(),
@@ -141,6 +144,16 @@ impl<DB: OutboxDatabase> OutboxBus<DB> {
     #[must_use]
     pub fn poll_every(self, poll: Duration) -> Self {
         self.with(|shared| shared.poll = poll)
+    }
+
+    /// Sets how long cached values are trusted while the outbox cannot be read (default 10 s, at least 100
+    /// ms).
+    ///
+    /// Each time that this has passed, the cache is flushed and logs a warning. The health report is degraded
+    /// from the first failed read on.
+    #[must_use]
+    pub fn max_lag(self, limit: Duration) -> Self {
+        self.with(|shared| shared.max_lag = limit)
     }
 
     fn with(self, change: impl FnOnce(&mut Shared<DB>)) -> Self {
@@ -168,6 +181,7 @@ impl<DB: OutboxDatabase> CacheInvalidationBus for OutboxBus<DB> {
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         let (received, messages) = mpsc::channel(QUEUE);
+        let progress = ReadProgress::new(self.shared.max_lag);
         let subscriber = Subscriber {
             shared: Arc::clone(&self.shared),
             received,
@@ -175,7 +189,10 @@ impl<DB: OutboxDatabase> CacheInvalidationBus for OutboxBus<DB> {
             from: lock(&self.shared.position).clone(),
             parts: Parts::default(),
         };
-        Box::new(TaskReceiver::new(messages, self.runtime.spawn(subscriber.run())))
+        Box::new(
+            TaskReceiver::new(messages, self.runtime.spawn(subscriber.run(progress.clone())))
+                .with_progress(progress),
+        )
     }
 }
 
@@ -189,6 +206,8 @@ impl<DB: OutboxDatabase> Shared<DB> {
             let values: Vec<_> = values.iter().map(|value| value.as_deref().into()).collect();
             Statement::new(sql, values)
         });
+        // The program may have renewed its password.
+        self.publisher.set_connect_options((*self.pool.connect_options()).clone());
         let written = timeout(LIMIT, DB::execute(&self.publisher, statements.collect())).await;
         lock(&self.published).running.remove(&number);
         match written {
@@ -213,10 +232,12 @@ struct Subscriber<DB: OutboxDatabase> {
 }
 
 impl<DB: OutboxDatabase> Subscriber<DB> {
-    async fn run(mut self) {
+    async fn run(mut self, progress: ReadProgress) {
         let (mut connection, mut reader) = (reader_pool(&self.shared.pool), None);
         loop {
+            let began = Instant::now();
             if let Err(error) = self.pass(&connection, &mut reader).await {
+                progress.failed(&error);
                 tracing::debug!(%error, "the outbox cannot be read for invalidations; this will be retried");
                 // It may hang, for example on a server that has failed.
                 let broken = std::mem::replace(&mut connection, reader_pool(&self.shared.pool));
@@ -224,8 +245,10 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
                 if let Some(reader) = &mut reader {
                     reader.reconnected();
                 }
+            } else {
+                progress.confirm(began);
             }
-            sleep(self.shared.poll).await;
+            sleep(self.shared.poll.min(progress.interval())).await;
         }
     }
 

@@ -1,6 +1,10 @@
 //! The caches to which outbox rows are applied.
 
-use hydracache_runtime::db_support::{apply_from_elsewhere, cache_id, is_same_cache, request};
+use std::collections::{BTreeSet, HashSet};
+
+use hydracache_runtime::db_support::{
+    apply_from_elsewhere, apply_to_memory, cache_id, is_same_cache, request,
+};
 use hydracache_runtime::{CacheInvalidation, HydraCache, Tag, WriteReceipt};
 
 use super::origin::is_already_applied;
@@ -18,6 +22,37 @@ pub(super) enum Applied {
     /// At least one cache was invalidated.
     Now,
 }
+
+/// Where a follower applies a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    Memory,
+    /// Another follower has applied it to the second tier.
+    TierHasIt,
+    /// The memory and the second tier.
+    Tier,
+}
+
+impl Reach {
+    fn apply(self, cache: &HydraCache, what: &CacheInvalidation, publisher: &str) {
+        let applied = match (self, what) {
+            // A changed table names the functions of this program, and the other one may have fewer.
+            (Self::Tier, _) | (Self::TierHasIt, CacheInvalidation::Namespace(_)) => {
+                apply_from_elsewhere(cache, what, publisher)
+            }
+            (Self::Memory | Self::TierHasIt, _) => apply_to_memory(cache, what, publisher),
+        };
+        if let Err(error) = applied {
+            // No entry can have such a key or tag.
+            tracing::debug!(%error, "an outbox row has a key or tag that is too long");
+        }
+    }
+}
+
+/// What the rows of one page have sent to second tiers. They were all committed before the first was applied,
+/// so the tag of their collection needs to be sent only once.
+#[derive(Debug, Default)]
+pub(super) struct Sent(HashSet<(u64, String)>);
 
 /// Namespaces and the caches that contain them.
 #[derive(Debug, Clone, Default)]
@@ -52,6 +87,19 @@ impl Targets {
         self.caches.is_empty()
     }
 
+    pub(super) fn caches(&self) -> &[HydraCache] {
+        &self.caches
+    }
+
+    /// Followers with the same description make the same invalidations of a row in this cache.
+    pub(super) fn description(&self, cache: &HydraCache) -> String {
+        let namespaces = self.namespaces.iter().filter(|db| is_same_cache(db.cache(), cache));
+        let namespaces: BTreeSet<_> = namespaces.map(DbCache::namespace).collect();
+        let has_functions = self.of_functions.iter().any(|known| is_same_cache(known, cache));
+        let names: BTreeSet<_> = self.caches.iter().map(HydraCache::name).collect();
+        format!("{namespaces:?} {has_functions} {names:?}")
+    }
+
     /// The invalidations of a row, each with its cache.
     fn invalidations(&self, record: &OutboxRecord) -> Vec<(HydraCache, CacheInvalidation)> {
         if let Some(invalidation) = record.invalidation() {
@@ -84,20 +132,28 @@ impl Targets {
         of_namespaces.chain(self.of_functions.iter().flat_map(of_functions)).collect()
     }
 
-    /// Applies a row in this process. The cache whose commit wrote it is left out, unless `own_rows_too` is
-    /// set.
-    pub(super) fn apply(&self, record: &OutboxRecord, own_rows_too: bool) -> Applied {
+    /// Applies a row in this process, as far as `reach` says for each cache. The memory of the cache whose
+    /// commit wrote it is left out, unless `own_rows_too` is set.
+    pub(super) fn apply(
+        &self,
+        record: &OutboxRecord,
+        own_rows_too: bool,
+        reach: impl Fn(&HydraCache) -> Option<Reach>,
+        sent: &mut Sent,
+    ) -> Applied {
         let origin = record.origin.as_deref();
         let mut applied = Applied::ToNothing;
         for (cache, invalidation) in self.invalidations(record) {
-            if !own_rows_too && is_already_applied(origin, cache_id(&cache)) {
-                applied = applied.max(Applied::Before);
-                continue;
-            }
-            applied = Applied::Now;
-            if let Err(error) = apply_from_elsewhere(&cache, &invalidation, origin.unwrap_or("trigger")) {
-                // No entry can have such a key or tag.
-                tracing::debug!(%error, "an outbox row has a key or tag that is too long");
+            let Some(reach) = reach(&cache) else { continue };
+            let is_own = !own_rows_too && is_already_applied(origin, cache_id(&cache));
+            applied = applied.max(if is_own { Applied::Before } else { Applied::Now });
+            // The row can be read before its commit has invalidated, and the process can die in between.
+            let is_due = match reach {
+                Reach::Tier => sent.0.insert((cache_id(&cache), format!("{invalidation:?}"))),
+                Reach::Memory | Reach::TierHasIt => !is_own,
+            };
+            if is_due {
+                reach.apply(&cache, &invalidation, origin.unwrap_or("trigger"));
             }
         }
         applied
@@ -115,11 +171,15 @@ impl Targets {
     }
 
     /// Invalidates everything, because nobody knows what unread rows concern.
-    pub(super) fn invalidate_all(&self) {
+    pub(super) fn invalidate_all(&self, reach: impl Fn(&HydraCache) -> Option<Reach>) {
         for cache in &self.caches {
-            // Cannot fail: the message has no key or tag.
-            let _ = apply_from_elsewhere(cache, &CacheInvalidation::Flush, "outbox");
+            reach(cache).inspect(|reach| reach.apply(cache, &CacheInvalidation::Flush, "outbox"));
         }
+    }
+
+    /// Empties the memory of all caches. Other processes, and so a second tier, may have missed nothing.
+    pub(super) fn distrust_memory(&self) {
+        self.invalidate_all(|_| Some(Reach::Memory));
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod builder;
 pub(crate) mod bulk;
+mod catch_up;
 mod cluster;
 pub(crate) mod cluster_builder;
 pub(crate) mod commit_list;

@@ -68,12 +68,17 @@ impl Engine {
     /// outbox. Does not publish it, except to a second tier: what is read there next must not be older.
     pub(crate) fn apply_from(&self, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
         let _unqueued = self.begin_invalidation();
-        self.carry_out(what, Initiator::Node(publisher))?;
+        self.apply_to_memory(what, publisher)?;
         if self.second_tier().is_some() {
             // The queue keeps it, whether or not somebody waits.
             drop(self.announce(|| what.clone()));
         }
         Ok(())
+    }
+
+    /// The same for an invalidation that the second tier already has, or does not need.
+    pub(crate) fn apply_to_memory(&self, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
+        self.carry_out(what, Initiator::Node(publisher))
     }
 
     pub(super) fn carry_out(&self, what: &CacheInvalidation, by: Initiator<'_>) -> CacheResult<()> {

@@ -175,6 +175,14 @@ impl Claim {
         self.parent.as_ref().filter(|_| self.cancellation.get().is_none())?.upgrade()
     }
 
+    /// Whether the load of another process may be waiting for this one, although its data does not depend on
+    /// it. A write may hold locks, and a bulk load holds the claims of other keys.
+    pub(crate) fn may_block_others(&self) -> bool {
+        self.write != 0
+            || std::iter::successors(self.parent(), |claim| claim.parent())
+                .any(|claim| claim.batch.get().is_some())
+    }
+
     /// Separates a background refresh from the call that starts it.
     pub(crate) fn leave_caller(&mut self) {
         (self.parent, self.write, self.recursions) = (None, 0, OnceBox::new());

@@ -80,6 +80,7 @@ use crate::entry::validity::{ReadStamp, Validity, next_id};
 use crate::error::Error;
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::fault_injection::{PlantedBug, planted};
+use crate::invalidation::ReadProgress;
 use crate::key::KeyRef;
 use crate::memory::Memory;
 use crate::memory::store::Eviction;
@@ -102,7 +103,10 @@ pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
-pub(crate) use second_tier::{FoundInTier, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite};
+pub use second_tier::{Checkpoint, TierPause, Turn};
+pub(crate) use second_tier::{
+    FoundInTier, Refreshed, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite,
+};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use sweeper::all_engines;
 pub(crate) use task_scope::InScope;
@@ -167,6 +171,8 @@ pub(crate) struct Engine {
     zones: zones::Zones,
     /// The namespaces of `hydracache-db` in this cache.
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
+    /// Set when a follower applies an outbox to this cache.
+    pub(crate) has_follower: OnceLock<()>,
     /// Set when the cache is passed to a runtime.
     pub(crate) in_a_runtime: OnceLock<()>,
     /// Set by the builder if the cache has an invalidation bus.
@@ -288,6 +294,11 @@ impl Engine {
         self.link.get()?.failure()
     }
 
+    /// How far the bus has been read, if its transport says that.
+    pub(crate) fn bus_progress(&self) -> Option<ReadProgress> {
+        self.link.get()?.progress()
+    }
+
     /// The number of invalidations that wait for the bus.
     pub(crate) fn unpublished(&self) -> u64 {
         self.link.get().map_or(0, bus_worker::Link::waiting)
@@ -319,6 +330,7 @@ impl Engine {
             unconfirmed_writes: unconfirmed::UnconfirmedWrites::default(),
             zones: zones::Zones::default(),
             db_namespaces: PlainMutex::default(),
+            has_follower: OnceLock::new(),
             in_a_runtime: OnceLock::new(),
             link: OnceLock::new(),
             unsent: OnceLock::new(),

@@ -154,7 +154,7 @@ impl Engine {
             idle: settings.idle.map_or(0, nanos),
             version: settings.version,
             weight: *weight.as_ref().unwrap_or(&0),
-            near: self.near(at, &spec.copy_use, spec.markers),
+            near: self.near(read_stamp, &spec.copy_use, spec.markers),
             dependencies: spec.dependencies,
             tag_versions: spec.tag_versions,
         };

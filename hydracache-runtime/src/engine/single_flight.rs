@@ -181,6 +181,12 @@ impl Engine {
         self.locked(own.key.as_ref(), |_, displaced| self.just_stored(own, request, now, displaced))
     }
 
+    /// Whether a call that has missed may take an entry after all. Its own tags and namespace count too,
+    /// because an entry that was stored under its raw key lacks them.
+    pub(crate) fn serves(&self, own: &Claim, entry: &Entry, now: Tick) -> bool {
+        self.is_usable(entry, || now) && own.tag_versions.hold_since(entry.stamp)
+    }
+
     /// The value that another load stored between the caller's look-up and this call.
     fn just_stored(
         &self,
@@ -191,7 +197,7 @@ impl Engine {
     ) -> Option<Arc<Entry>> {
         let entry = self.memory.store().peek(own.key.as_ref())?;
         let rejected = request.rejected.as_ref().is_some_and(|rejected| Arc::ptr_eq(rejected, &entry));
-        if !rejected && self.is_usable(&entry, || now) && own.tag_versions.hold_since(entry.stamp) {
+        if !rejected && self.serves(own, &entry, now) {
             return Some(entry);
         }
         // This may be the last reference, if the entry is evicted right now. It must not be dropped under the

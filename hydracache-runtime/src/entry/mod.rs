@@ -365,6 +365,13 @@ impl Entry {
         }
     }
 
+    /// Remembers which record of the second tier has the value.
+    pub(crate) fn set_record(&self, id: u64) {
+        if let Some(near) = self.near() {
+            let _ = near.record.set(id);
+        }
+    }
+
     /// Records a read, if the entry has a time to idle.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
@@ -405,16 +412,21 @@ impl Entry {
         if rare.idle != 0 && now >= rare.idle_from() {
             return false;
         }
-        let inner = self.dependencies().into_iter().flat_map(|all| all.copies());
-        let end = rare.near.iter().chain(inner).map(|near| near.end()).min().unwrap_or(Tick::NEVER);
+        let end = self.copies().map(|near| near.end()).min().unwrap_or(Tick::NEVER);
         if let Some(all) = self.dependencies().filter(|all| all.has_other_leases()) {
             return now < end && all.hold_under_leases();
         }
-        if rare.idle == 0 {
+        let leased = self.copies().map(|near| near.leased_until()).min().unwrap_or(Tick::NEVER);
+        if rare.idle == 0 && now < leased {
             // The end of a lease only moves forward, so hits need not ask again before it.
-            rare.unlimited_until.store(end.raw(), Ordering::Relaxed);
+            rare.unlimited_until.store(leased.raw(), Ordering::Relaxed);
         }
         now < end
+    }
+
+    /// The copies from the second tier that the entry is, or was made of.
+    pub(crate) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        self.near().into_iter().chain(self.dependencies().into_iter().flat_map(|all| all.copies()))
     }
 
     /// When the entry can be removed, if stale values may be served for `keep` nanoseconds after expiry.

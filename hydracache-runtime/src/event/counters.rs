@@ -15,9 +15,13 @@ macro_rules! counts {
     ($($(#[$doc:meta])* $variant:ident $field:ident,)*) => {
         /// The counters. See the fields of [`CacheStats`](super::CacheStats) for what each one counts.
         #[derive(Debug, Clone, Copy)]
-        pub(crate) enum Count { $($variant,)* }
+        pub(crate) enum Count {
+            $($variant,)*
+            /// A load has returned without an error. Only monitoring needs it.
+            LoadSuccess,
+        }
 
-        const COUNTS: usize = [$(Count::$variant),*].len();
+        const COUNTS: usize = Count::LoadSuccess as usize + 1;
 
         impl Counters {
             /// Adds the current counts to `stats`.
@@ -89,7 +93,7 @@ impl From<Obstacle> for Count {
             Obstacle::NotDecoded => Self::DecodeFailure,
             Obstacle::NotEncoded
             | Obstacle::InnerValues
-            | Obstacle::SlowerThanClaim
+            | Obstacle::Followed
             | Obstacle::NameCollision
             | Obstacle::Arguments => Self::NotShared,
         }
@@ -234,8 +238,7 @@ impl Counters {
         }
     }
 
-    #[cfg(test)]
-    fn sum(&self, count: Count) -> u64 {
+    pub(crate) fn sum(&self, count: Count) -> u64 {
         self.stripes().map(|stripe| stripe.0[count as usize].load(Ordering::Relaxed)).sum()
     }
 }

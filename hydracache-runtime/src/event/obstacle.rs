@@ -14,7 +14,7 @@ pub(crate) enum Obstacle {
     NotEncoded,
     NotDecoded,
     InnerValues,
-    SlowerThanClaim,
+    Followed,
     NameCollision,
     Arguments,
     InvalidatesItself,
@@ -58,10 +58,10 @@ impl Obstacle {
                 "If it may lag behind what it reads, add `independent` and a `ttl`, or put single calls into \
                  `untracked(..)`",
             ),
-            Self::SlowerThanClaim => (
-                "too_slow_for_tier",
-                "a slow value stays out of the second tier",
-                "Split the load into shorter cached parts, or accept this with `memory_only`",
+            Self::Followed => (
+                "owner_not_asked",
+                "each node loads the key by itself",
+                "Publish the outbox on the cluster with an `OutboxRelay` instead of following it on each node",
             ),
             Self::NameCollision => (
                 "namesake",

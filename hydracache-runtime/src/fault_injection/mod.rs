@@ -47,6 +47,8 @@ crate::__planted_bugs! {
     ArrivalBeforeLease,
     /// Copies of values in a second tier are used although their lease has expired.
     EndlessLease,
+    /// `catch_up` keeps the copies whose changes the second tier does not report.
+    CatchUpKeepsUnreported,
     /// The second tier is read although it has not accepted the latest invalidation of this process.
     TierReadBeforeInvalidation,
     /// A value of the second tier is used without a look at its markers.

@@ -27,6 +27,8 @@ pub struct Facts {
     pub arguments: &'static [&'static str],
     pub value_type: Option<fn() -> &'static str>,
     pub is_async: bool,
+    /// No statement of the body runs before its future is polled.
+    pub is_lazy: bool,
     pub memory_only: bool,
     pub has_weight: bool,
     /// The key is an expression, which may panic for a call that `when` excludes.
@@ -61,6 +63,7 @@ impl Facts {
             arguments: &[],
             value_type: None,
             is_async: true,
+            is_lazy: true,
             memory_only: false,
             has_weight: false,
             has_guarded_key: false,

@@ -90,6 +90,10 @@ impl Function for CallSite {
         self.facts.name
     }
 
+    fn is_lazy(&self) -> bool {
+        self.facts.is_lazy
+    }
+
     fn has_tags_of_value(&self) -> bool {
         Self::has_tags_of_value(self)
     }

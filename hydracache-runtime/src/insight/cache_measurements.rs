@@ -1,6 +1,6 @@
 //! The measurements of caches, independent of their functions.
 
-use super::measurements::{Family, Kind, family, number};
+use super::measurements::{Family, Kind, Sample, family, number};
 use super::{Insight, Watched};
 use crate::engine::Engine;
 use crate::event::CacheStats;
@@ -47,7 +47,7 @@ impl Insight {
             ),
             counter(
                 "hydracache_bus_flushes_total",
-                "Flushes because missing messages could not be replayed.",
+                "Flushes because messages were lost, or the bus could not be read.",
                 |stats| stats.distributed_invalidation_flushes,
             ),
             counter(
@@ -82,6 +82,28 @@ impl Insight {
             }
         }
         all.push(invalidations);
+        all.extend(self.of_subscriptions());
         all
+    }
+
+    /// Only for buses that say how far they have been read.
+    fn of_subscriptions(&self) -> Vec<Family> {
+        let mut readable = family(
+            "hydracache_bus_readable",
+            Kind::Gauge,
+            "1 while the invalidation bus can be read, else 0.",
+        );
+        let mut lag = family(
+            "hydracache_bus_lag_seconds",
+            Kind::Gauge,
+            "The time since the cache last had all invalidations of the bus.",
+        );
+        for cache in &self.caches {
+            let Some(progress) = cache.cache.engine.bus_progress() else { continue };
+            let labels = || vec![("cache", cache.name.clone())];
+            readable.samples.push(number(labels(), progress.problem().is_none().into()));
+            lag.samples.push(Sample { value: progress.lag().as_secs_f64(), ..number(labels(), 0) });
+        }
+        if lag.samples.is_empty() { Vec::new() } else { vec![readable, lag] }
     }
 }

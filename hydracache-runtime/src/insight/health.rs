@@ -7,6 +7,7 @@ use super::warnings::{self, Facts, Warning};
 use super::{Insight, Watched};
 use crate::audit::AuditReport;
 use crate::cluster::Session;
+use crate::engine::Engine;
 use crate::observe::Missed;
 use crate::tier::TierStatus;
 use crate::time::clock::nanos;
@@ -98,21 +99,29 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
     if let Some(tier) = engine.tier_status() {
         checks.push(check_of_tier(&tier));
     } else if engine.has_bus() {
-        let failure = engine.bus_failure();
-        let text = match &failure {
-            None => format!("bus of {name} connected"),
-            Some(error) => format!("{} invalidations wait for the bus: {error}", engine.unpublished()),
-        };
-        let cure = "Other nodes may return old values until the bus accepts messages again. They are sent again by themselves";
-        checks.push(Check {
-            what: "bus",
-            name: name.clone(),
-            ok: failure.is_none(),
-            text,
-            cure: failure.is_some().then_some(cure),
-        });
+        checks.push(check_of_bus(name, engine));
     }
     checks
+}
+
+fn check_of_bus(name: &str, engine: &Engine) -> Check {
+    let unread = engine.bus_progress().and_then(|progress| Some((progress.problem()?, progress.lag())));
+    let (text, cure) = match (unread, engine.bus_failure()) {
+        (Some((problem, lag)), _) => (
+            format!("bus of {name} was last read {} ago: {problem}", spell(float(nanos(lag)))),
+            Some(
+                "This node may return old values for `max_lag`, and flushes its cache that often. Check the connection and the login",
+            ),
+        ),
+        (None, Some(error)) => (
+            format!("{} invalidations wait for the bus: {error}", engine.unpublished()),
+            Some(
+                "Other nodes may return old values until the bus accepts messages again. They are sent again by themselves",
+            ),
+        ),
+        (None, None) => (format!("bus of {name} connected"), None),
+    };
+    Check { what: "bus", name: name.to_owned(), ok: cure.is_none(), text, cure }
 }
 
 fn check_of_tier(tier: &TierStatus) -> Check {
@@ -125,6 +134,7 @@ fn check_of_tier(tier: &TierStatus) -> Check {
         Some(error) => format!("{name} is not used, and {waiting} invalidations wait for it: {error}"),
         None => format!("{name} is not used, and {waiting} invalidations wait for it"),
     };
+    let text = tier.limitations.iter().fold(text, |text, limitation| format!("{text}; {limitation}"));
     let cure = "Values are loaded by each process, and others may return old ones for one `near_lease`. It is tried again by itself";
     Check { what: "tier", name: name.clone(), ok: *available, text, cure: (!available).then_some(cure) }
 }

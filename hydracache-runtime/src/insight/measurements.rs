@@ -7,7 +7,7 @@ use super::numbers::float;
 use super::subject::Subject;
 use super::totals::Totals;
 use super::{Insight, Watched};
-use crate::event::{CacheStats, Histogram, MissReason};
+use crate::event::{CacheStats, Count, Histogram, MissReason};
 
 /// Measurements of one kind.
 #[derive(Debug)]
@@ -108,7 +108,7 @@ impl Insight {
                 ("cache.get", "cache.hit", stats.hits),
                 ("cache.get", "cache.stale", stats.stale_served),
                 ("cache.get", "cache.miss", totals.misses),
-                ("cache.load", "cache.ok", totals.loads.saturating_sub(totals.failures)),
+                ("cache.load", "cache.ok", counters.sum(Count::LoadSuccess) + stats.bypassed),
                 ("cache.load", "cache.error", totals.failures),
             ] {
                 let (cache, function) = names(subject);
@@ -138,7 +138,8 @@ impl Insight {
         let mut gets =
             family("hydracache_gets_total", Kind::Counter, "Calls of cached functions, by result.");
         let mut misses = family("hydracache_misses_total", Kind::Counter, "Misses by reason.");
-        let mut loads = family("hydracache_loads_total", Kind::Counter, "Loads from the source, by outcome.");
+        let mut loads =
+            family("hydracache_loads_total", Kind::Counter, "Finished loads from the source, by outcome.");
         let mut times = family(
             "hydracache_load_duration_seconds",
             Kind::Histogram,
@@ -176,7 +177,9 @@ impl Insight {
             }
             let failures = stats.load_failures + stats.load_panics + stats.load_timeouts;
             loads.samples.push(number(with("outcome", "failed"), failures));
-            loads.samples.push(number(with("outcome", "other"), stats.loads.saturating_sub(failures)));
+            // Counted at their end. Loads minus failures would fall when a running load fails.
+            let successes = counters.map_or(0, |counters| counters.sum(Count::LoadSuccess));
+            loads.samples.push(number(with("outcome", "other"), successes));
             stale.samples.push(number(labels(), stats.stale_served + stats.stale_on_error_served));
             let profile = counters.and_then(|counters| counters.profile());
             let missed = counters.map(Totals::of).unwrap_or_default();

@@ -24,6 +24,9 @@ impl Insight {
             gauge("hydracache_tier_available", "1 while the second tier is used, else 0.", |tier| {
                 u64::from(tier.available)
             }),
+            gauge("hydracache_tier_limitations", "How many things the second tier cannot do.", |tier| {
+                tier.limitations.len() as u64
+            }),
             counter("hydracache_tier_hits_total", "Values found in the second tier.", |tier| tier.hits),
             counter(
                 "hydracache_tier_misses_total",

@@ -2,8 +2,9 @@
 //! traffic.
 //!
 //! Four small stores with the policy of the cache stand for half, once, twice and four times its capacity.
-//! They see only keys whose hash lies below a threshold, and their capacity is smaller in the same proportion. Somebody must look: the
-//! simulation begins with the first request and stops ten minutes after the last one.
+//! They see only keys whose hash lies below a threshold, and their capacity is smaller in the same
+//! proportion. Somebody must look: the simulation begins with the first request and stops ten minutes after
+//! the last one.
 
 use std::time::{Duration, Instant};
 

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use async_trait::async_trait;
 
 use super::message::CacheInvalidationMessage;
+use super::progress::ReadProgress;
 use crate::error::{CacheResult, Error};
 use crate::time::position::CachePosition;
 
@@ -160,6 +161,12 @@ pub trait CacheInvalidationReceiver: Send {
     /// returns an empty list.
     fn positions(&self) -> Vec<CachePosition> {
         Vec::new()
+    }
+
+    /// Says up to when the subscription has read the bus (default: `None`, unknown). Without it, a
+    /// subscription that cannot read looks like a quiet one, and its cache keeps old values.
+    fn progress(&self) -> Option<ReadProgress> {
+        None
     }
 }
 

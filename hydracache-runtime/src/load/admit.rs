@@ -71,7 +71,8 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     let tags_hold = stamp >= arrival
         || (knows_tags
             && validity.hold_since(&record.tag_versions, stamp)
-            && own.tag_versions.hold_since(stamp));
+            && own.tag_versions.hold_since(stamp)
+            && record.copies().all(|near| !near.is_before_catch_up() || own.engine.now() < near.end()));
     let dependencies_hold = || {
         planted(PlantedBug::WaiterIgnoresDependencies)
             || record.dependencies().is_none_or(|all| all.hold_under_leases())

@@ -39,6 +39,9 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     /// Whether it has `tags = |value| ..`.
     fn has_tags_of_value(&self) -> bool;
 
+    /// Whether no statement of its body runs before its future is polled.
+    fn is_lazy(&self) -> bool;
+
     /// Whether the audit may run its body.
     fn is_audited(&self) -> bool;
 

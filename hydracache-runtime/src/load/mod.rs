@@ -1,8 +1,9 @@
 //! A call from top to bottom: [`look_up`], [`decide`], claim, load, [`commit`].
 //!
-//! A call first asks the thread-local cache (`engine/hot_hit.rs`), which serves most hits. Annotated functions
-//! then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from `cache/key_ops`. After a
-//! miss they all build the same [`Call`], and [`run`], [`run_blocking`] or [`bulk::load_many`] continues it.
+//! A call first asks the thread-local cache (`engine/hot_hit.rs`), which serves most hits. Annotated
+//! functions then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from
+//! `cache/key_ops`. After a miss they all build the same [`Call`], and [`run`], [`run_blocking`] or
+//! [`bulk::load_many`] continues it.
 //!
 //! | question | read |
 //! |---|---|
@@ -268,7 +269,12 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     }
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
-        Place::Memory if has_value && !stored => claim.record_discard(&entry),
+        Place::Memory if has_value && !stored => {
+            claim.record_discard(&entry);
+            if leader.shares_refused(&entry) {
+                leader.tier_write.store(claim, &entry);
+            }
+        }
         Place::Memory if !stored => claim.keep_for_recursion(&entry),
         Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
         _ if is_answer => leader.tier_write.refuse(engine, &entry),

@@ -5,19 +5,27 @@ use async_trait::async_trait;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::invalidation::{CacheInvalidationReceive, CacheInvalidationReceiver};
+use crate::invalidation::{CacheInvalidationReceive, CacheInvalidationReceiver, ReadProgress};
 
 /// The receiving end of a subscription whose messages a task sends. Dropping it stops the task.
 #[derive(Debug)]
 pub struct TaskReceiver {
     messages: mpsc::Receiver<CacheInvalidationReceive>,
     task: JoinHandle<()>,
+    progress: Option<ReadProgress>,
 }
 
 impl TaskReceiver {
     /// A receiver of the messages that `task` sends.
     pub fn new(messages: mpsc::Receiver<CacheInvalidationReceive>, task: JoinHandle<()>) -> Self {
-        Self { messages, task }
+        Self { messages, task, progress: None }
+    }
+
+    /// Adds the progress that the task reports.
+    #[must_use]
+    pub fn with_progress(mut self, progress: ReadProgress) -> Self {
+        self.progress = Some(progress);
+        self
     }
 }
 
@@ -31,6 +39,10 @@ impl Drop for TaskReceiver {
 impl CacheInvalidationReceiver for TaskReceiver {
     async fn recv(&mut self) -> CacheInvalidationReceive {
         self.messages.recv().await.unwrap_or(CacheInvalidationReceive::Closed)
+    }
+
+    fn progress(&self) -> Option<ReadProgress> {
+        self.progress.clone()
     }
 }
 

@@ -7,6 +7,7 @@ use std::hash::Hash;
 pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
 pub use crate::cache::key_ops::{LoadRequest as Request, ReadThrough};
+pub use crate::engine::{Checkpoint, TierPause, Turn};
 pub use crate::entry::validity::ReadStamp;
 pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
@@ -156,6 +157,25 @@ pub fn apply_from_elsewhere(
     publisher: &str,
 ) -> CacheResult<()> {
     cache.engine.apply_from(what, publisher)
+}
+
+/// The same without the second tier.
+///
+/// # Errors
+///
+/// A key or a tag that is too long.
+pub fn apply_to_memory(cache: &HydraCache, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
+    cache.engine.apply_to_memory(what, publisher)
+}
+
+/// The checkpoint with this name in the second tier of a cache. `None` without a tier.
+pub fn checkpoint(cache: &HydraCache, name: &str) -> Option<Checkpoint> {
+    cache.engine.checkpoint(name)
+}
+
+/// Records that the cache has a follower of its own, which may be ahead of those of other nodes.
+pub fn add_follower(cache: &HydraCache) {
+    let _ = cache.engine.has_follower.set(());
 }
 
 /// Applies an invalidation and publishes it on the bus, if there is one.

@@ -45,11 +45,6 @@ impl StaticU64 {
         step();
         self.0.fetch_add(by, order)
     }
-
-    pub(crate) fn load(&self, order: Ordering) -> u64 {
-        step();
-        self.0.load(order)
-    }
 }
 
 /// An event that tasks wait for. Listening and notifying are scheduling points.

@@ -4,9 +4,10 @@
 //! lasts. The tier renews the lease with each proof that all reports up to some moment have arrived.
 
 use std::fmt;
+use std::sync::Weak;
 use std::time::Duration;
 
-use crate::sync::{Arc, AtomicU64, Ordering};
+use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::time::clock::{Clock, Tick, nanos};
 
 type Report = dyn Fn(Option<&str>) + Send + Sync;
@@ -19,18 +20,30 @@ pub struct NearCopies {
     clock: Arc<dyn Clock>,
     length: Duration,
     report: Arc<Report>,
+    /// The ends of the leases that may still be in use.
+    leases: Arc<PlainMutex<Vec<Weak<AtomicU64>>>>,
 }
 
 impl NearCopies {
     /// `report` invalidates what depends on a marker; `None` stands for everything.
     pub(crate) fn new(clock: Arc<dyn Clock>, length: Duration, report: Arc<Report>) -> Self {
-        Self { clock, length, report }
+        Self { clock, length, report, leases: Arc::default() }
     }
 
     /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between
     /// two connections are not reported.
     pub fn lease(&self) -> NearLease {
-        NearLease { until: Arc::new(AtomicU64::new(0)), clock: Arc::clone(&self.clock), length: self.length }
+        let (until, mut leases) = (Arc::new(AtomicU64::new(0)), self.leases.lock());
+        leases.retain(|lease| lease.strong_count() > 0);
+        leases.push(Arc::downgrade(&until));
+        NearLease { until, clock: Arc::clone(&self.clock), length: self.length }
+    }
+
+    /// Whether copies may be in use under another lease than this one.
+    pub(crate) fn has_lease_besides(&self, lease: Option<&NearLease>) -> bool {
+        let all: Vec<_> = self.leases.lock().iter().filter_map(Weak::upgrade).map(LeaseEnd).collect();
+        let (own, now) = (lease.map(NearLease::end), Tick::of(&*self.clock));
+        all.iter().any(|end| own.as_ref() != Some(end) && now < end.now())
     }
 
     /// How long a lease lasts after its renewal. Renew it several times in this period.

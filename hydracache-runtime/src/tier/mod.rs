@@ -41,7 +41,7 @@ pub(crate) use breaker::Breaker;
 pub(crate) use lease::{CopyUse, LeaseEnd};
 pub(crate) use names::Names;
 pub(crate) use near::{Near, SeenMarkers};
-pub(crate) use record::{Claim, Record, Token, Value};
+pub(crate) use record::{Claim, Record, Token, Value, read_checkpoint, write_checkpoint};
 pub(crate) use status::Counts;
 
 /// A store behind the memory of a cache that several processes share (second tier, L2).
@@ -60,6 +60,7 @@ pub(crate) use status::Counts;
 /// - The cache cancels slow calls by dropping their futures. A dropped call may or may not have taken effect.
 /// - A cache is told of the changes that others make, but not of its own: it has applied them before. After a
 ///   change of its own, it must still be told of the next one.
+/// - When a read returns a lease, all changes that had returned before the read have been reported.
 /// - A marker may live longer than its `ttl`. See [`NearCopies::is_lasting`].
 /// - Names are at most 4 KiB long and contain any character.
 #[async_trait]

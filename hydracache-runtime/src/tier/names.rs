@@ -6,13 +6,17 @@
 //! | name | is |
 //! |---|---|
 //! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values |
+//! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
+//! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
 //! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
 //! | `cache:a` | the marker of all values |
 //! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
 
-use xxhash_rust::xxh3::xxh3_64;
+use std::collections::HashSet;
+
+use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::invalidation::CacheInvalidation;
 use crate::key::{escape_into, in_all_versions, stored, without_version};
@@ -44,7 +48,16 @@ impl Names {
         self.name('v', &format!("{fingerprint:016x}{codec:02x}:{key}"))
     }
 
-    fn all(&self) -> String {
+    pub(crate) fn checkpoint(&self, name: &str) -> String {
+        self.name('p', &format!("{:032x}", xxh3_128(name.as_bytes())))
+    }
+
+    /// The name of the claim on a record that stays in use while one process renews it.
+    pub(crate) fn claim_beside(&self, record: &str) -> String {
+        self.name('c', record.strip_prefix(&self.prefix).unwrap_or(record))
+    }
+
+    pub(crate) fn all(&self) -> String {
         format!("{}a", self.prefix)
     }
 
@@ -101,7 +114,10 @@ impl Names {
             CacheInvalidation::Flush => vec![self.all()],
             CacheInvalidation::Position => Vec::new(),
             CacheInvalidation::Batch(batch) => {
-                batch.iter().flat_map(|one| self.of_invalidation(one)).collect()
+                // All its writes have happened, so one change of a marker covers them.
+                let (all, mut seen) =
+                    (batch.iter().flat_map(|one| self.of_invalidation(one)), HashSet::new());
+                all.filter(|name| seen.insert(name.clone())).collect()
             }
         }
     }

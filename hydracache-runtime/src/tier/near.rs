@@ -1,7 +1,7 @@
 //! [`Near`]: what the copy of a value in memory knows of the tier.
 
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -21,15 +21,12 @@ impl SeenMarkers {
         Self(markers.iter().map(|(name, marker)| (Self::hash(name), *marker)).collect())
     }
 
-    /// Those that exist.
+    /// A missing marker counts as one that has changed since.
     pub(crate) fn of_read(names: &[String], markers: &[Option<Marker>]) -> Self {
-        Self(
-            names
-                .iter()
-                .zip(markers)
-                .filter_map(|(name, marker)| Some((Self::hash(name), (*marker)?)))
-                .collect(),
-        )
+        let seen = |(name, marker): (&String, &Option<Marker>)| {
+            (Self::hash(name), marker.unwrap_or_else(Marker::random))
+        };
+        Self(names.iter().zip(markers).map(seen).collect())
     }
 
     pub(crate) fn hash(name: &str) -> u64 {
@@ -46,17 +43,38 @@ impl SeenMarkers {
 #[derive(Debug)]
 pub(crate) struct Near {
     /// The end without a lease.
-    pub(crate) until: Tick,
+    until: AtomicU64,
+    /// The sequence number of the cache before the markers were read.
+    stamp: AtomicU64,
+    /// The sequence number of the cache's latest `catch_up`. An earlier copy needs a lease.
+    caught_up: Arc<AtomicU64>,
     /// Set at the start, or when the value was written to the tier.
     pub(crate) lease: OnceLock<LeaseEnd>,
     /// Set like the lease. Empty if they will never be known.
     pub(crate) markers: OnceLock<SeenMarkers>,
+    /// Identifies the record of the value in the tier, if it has one.
+    pub(crate) record: OnceLock<u64>,
     is_being_stored: AtomicBool,
 }
 
 impl Near {
-    pub(crate) fn new(until: Tick, lease: OnceLock<LeaseEnd>, markers: OnceLock<SeenMarkers>) -> Self {
-        Self { until, lease, markers, is_being_stored: AtomicBool::new(false) }
+    /// A copy whose lease and markers are not known yet.
+    pub(crate) fn new(until: Tick, stamp: u64, caught_up: &Arc<AtomicU64>) -> Self {
+        Self {
+            until: until.raw().into(),
+            stamp: stamp.into(),
+            caught_up: Arc::clone(caught_up),
+            lease: OnceLock::new(),
+            markers: OnceLock::new(),
+            record: OnceLock::new(),
+            is_being_stored: AtomicBool::new(false),
+        }
+    }
+
+    /// Records that the markers were still the current ones after `stamp`.
+    pub(crate) fn confirm(&self, until: Tick, stamp: u64) {
+        self.until.fetch_max(until.raw(), Ordering::AcqRel);
+        self.stamp.fetch_max(stamp, Ordering::AcqRel);
     }
 
     /// Wraps the write of a value to the tier. It may learn the markers, from this call until its end.
@@ -83,7 +101,18 @@ impl Near {
         if planted(PlantedBug::EndlessLease) {
             return Tick::NEVER;
         }
-        self.lease.get().map_or(self.until, |lease| self.until.max(lease.now()))
+        let until = if self.is_before_catch_up() { 0 } else { self.until.load(Ordering::Acquire) };
+        Tick::from_raw(until).max(self.leased_until())
+    }
+
+    /// The part of [`end`](Self::end) that only moves forward.
+    pub(crate) fn leased_until(&self) -> Tick {
+        self.lease.get().map_or(Tick::ALWAYS, LeaseEnd::now)
+    }
+
+    pub(crate) fn is_before_catch_up(&self) -> bool {
+        self.stamp.load(Ordering::Acquire) < self.caught_up.load(Ordering::Acquire)
+            && !planted(PlantedBug::CatchUpKeepsUnreported)
     }
 
     /// One for each lease, which expires with the first of its copies. Their markers are lost.
@@ -91,10 +120,13 @@ impl Near {
         let mut merged: Vec<Self> = Vec::new();
         for copy in copies {
             let lease = copy.lease.clone();
-            match merged.iter_mut().find(|known| known.lease == lease) {
-                Some(known) => known.until = known.until.min(copy.until),
-                None => merged.push(Self::new(copy.until, lease, SeenMarkers::default().into())),
-            }
+            let at = merged.iter().position(|known| known.lease == lease).unwrap_or_else(|| {
+                let all = Self::new(Tick::NEVER, u64::MAX, &copy.caught_up);
+                merged.push(Self { lease, markers: SeenMarkers::default().into(), ..all });
+                merged.len() - 1
+            });
+            merged[at].stamp.fetch_min(copy.stamp.load(Ordering::Acquire), Ordering::Relaxed);
+            merged[at].until.fetch_min(copy.until.load(Ordering::Acquire), Ordering::Relaxed);
         }
         merged.into_iter().map(Arc::new).collect()
     }

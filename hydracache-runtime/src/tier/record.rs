@@ -7,9 +7,11 @@
 //! Large payloads are compressed with LZ4. It is faster than a network, also for data that does not become
 //! much smaller.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use lz4_flex::block::{compress_prepend_size, decompress, uncompressed_size};
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use super::marker::Marker;
 
@@ -17,6 +19,7 @@ use super::marker::Marker;
 const TOKEN: usize = 17;
 
 const CLAIM: u8 = b'L';
+const CHECKPOINT: u8 = b'P';
 const VALUE: u8 = b'W';
 const COMPRESSED: u8 = b'Y';
 
@@ -43,8 +46,18 @@ impl Token {
         Self(stored.slice(..stored.len().min(TOKEN)))
     }
 
+    /// The token of what a read has found.
+    pub(crate) fn of_present(present: Option<&(Bytes, Duration)>) -> Self {
+        present.map_or(Self::ABSENT, |(stored, _)| Self::of(stored))
+    }
+
     pub(crate) fn as_bytes(&self) -> &[u8] {
         &self.0
+    }
+
+    /// A short form that keeps no record in memory.
+    pub(crate) fn id(&self) -> u64 {
+        xxh3_64(&self.0)
     }
 }
 
@@ -163,6 +176,18 @@ impl Claim {
         out.extend_from_slice(&self.digest.to_le_bytes());
         out.into()
     }
+}
+
+/// A new record of a checkpoint.
+pub(crate) fn write_checkpoint(position: &str) -> Bytes {
+    let mut out = begin(CHECKPOINT, position.len());
+    out.extend_from_slice(position.as_bytes());
+    out.into()
+}
+
+/// The position in the record of a checkpoint. `None` if the bytes are none.
+pub(crate) fn read_checkpoint(stored: &[u8]) -> Option<&str> {
+    std::str::from_utf8(stored.strip_prefix(&[CHECKPOINT])?.get(TOKEN - 1..)?).ok()
 }
 
 #[cfg(test)]

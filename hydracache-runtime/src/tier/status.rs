@@ -12,8 +12,8 @@ use crate::event::Durations;
 pub struct TierStatus {
     /// The name of the tier, such as `Redis`.
     pub name: String,
-    /// Whether calls reach the tier. `false` while the circuit breaker is open, or while invalidations wait
-    /// that the tier has not accepted. Reads then go to the source.
+    /// Whether calls reach the tier. `false` while the circuit breaker is open, while invalidations wait that
+    /// the tier has not accepted, or while a follower of an outbox is behind. Reads then go to the source.
     pub available: bool,
     /// The last error of the tier, since the start of the cache.
     pub last_error: Option<String>,

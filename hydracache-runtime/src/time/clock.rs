@@ -127,7 +127,6 @@ impl Tick {
     pub(crate) const NEVER: Self = Self(u64::MAX);
 
     /// Earlier than or equal to every time of a clock.
-    #[cfg(any(test, feature = "test-util"))]
     pub(crate) const ALWAYS: Self = Self(0);
 
     pub(crate) fn of(clock: &dyn Clock) -> Self {

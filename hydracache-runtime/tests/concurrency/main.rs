@@ -13,3 +13,4 @@ mod interleavings;
 mod leases;
 mod single_flight;
 mod staleness;
+mod tier_waits;

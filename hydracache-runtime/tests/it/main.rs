@@ -26,6 +26,7 @@ mod bus_with_a_stopped_clock;
 mod bus_with_wrong_data;
 mod byte_bounds;
 mod bytes;
+mod catch_up;
 #[cfg(feature = "test-util")]
 mod changed_types;
 mod cluster;

@@ -428,3 +428,25 @@ fn a_tier_and_a_bus_are_refused() {
     assert_eq!(error.kind(), ErrorKind::Configuration);
     assert!(error.to_string().contains("remove the bus"), "{error}");
 }
+
+#[test]
+fn a_limit_for_the_time_to_live_that_makes_no_sense_is_refused() {
+    for limit in [Duration::ZERO, Duration::MAX] {
+        let error = HydraCache::local().tier_max_ttl(limit).try_build().unwrap_err();
+        assert!(error.to_string().contains("`tier_max_ttl`"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_caller_that_holds_a_connection_does_not_wait_for_another_process() {
+    let (tier, numbers) = (InMemoryTier::new(), Numbers::default());
+    let [here, there] = [(); 2].map(|()| process(&tier));
+    let (holder, reads) = (there.clone(), numbers.clone());
+    // The load of one process needs what the caller in the other one holds.
+    let load = || async move {
+        let alone = RefreshOptions::new().single_flight(false);
+        holder.get_or_load_with_refresh("key", tagged(), alone, || reads.read()).await
+    };
+    soon(Box::pin(here.get_or_load("key", tagged(), load))).await.unwrap();
+    assert_eq!(there.tier_status().unwrap().waits, 0);
+}

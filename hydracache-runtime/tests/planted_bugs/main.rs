@@ -66,6 +66,7 @@ fn every_bug_has_a_test() {
                 leases::COVERED.contains(&bug)
             }
             PlantedBug::EndlessLease
+            | PlantedBug::CatchUpKeepsUnreported
             | PlantedBug::TierReadBeforeInvalidation
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad

@@ -14,6 +14,7 @@ use crate::support::source::Source;
 /// The bugs that the tests in this file detect.
 pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::EndlessLease,
+    PlantedBug::CatchUpKeepsUnreported,
     PlantedBug::TierReadBeforeInvalidation,
     PlantedBug::NoMarkerCheck,
     PlantedBug::MarkersAfterLoad,
@@ -81,6 +82,21 @@ fn copies_without_the_end_of_their_lease() {
             all.connection.disconnect();
             let version = all.write(declared_tag(KEY)).await;
             all.clock.advance(Duration::from_secs(1));
+            u64::from(all.read(&all.here).await < version)
+        })
+    });
+}
+
+#[test]
+fn copies_that_outlive_a_catch_up() {
+    must_go_red(PlantedBug::CatchUpKeepsUnreported, || {
+        run(async |all: Processes| {
+            // Often enough for the thread-local cache.
+            for _ in 0..100 {
+                all.read(&all.here).await;
+            }
+            let version = all.write(declared_tag(KEY)).await;
+            all.here.cache.catch_up().await.expect("it has a tier");
             u64::from(all.read(&all.here).await < version)
         })
     });

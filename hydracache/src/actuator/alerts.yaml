@@ -25,3 +25,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not reach the second tier of {{ $labels.cache }}."
+      - alert: HydraCacheBusUnreadable
+        expr: hydracache_bus_readable == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the invalidation bus of {{ $labels.cache }}, and keeps flushing that cache."

@@ -49,6 +49,7 @@ pub mod slow_source {}
 pub mod testing {}
 
 #[cfg(not(doctest))]
+/// [`catch_up`]: crate::HydraCache::catch_up
 /// [`cluster_cache`]: crate::RuntimeBuilder::cluster_cache
 /// [`sharing`]: crate::sharing
 ///

@@ -10,16 +10,13 @@ use opentelemetry::metrics::Meter;
 use super::Export;
 use super::load_times::Exported;
 
-/// The most values that are recorded for one load time and interval. OpenTelemetry takes them one by one.
-const MOST_VALUES: u64 = 1_000;
-
 /// Reports all numbers to an OpenTelemetry meter.
 ///
 /// | instrument | kind | unit | attributes |
 /// |---|---|---|---|
-/// | `cache.event.count` | counter | event | `cache.name`, `cache.function`, `cache.operation`, `cache.activity` |
-/// | `cache.operation.duration` | histogram | s | `cache.name`, `cache.function`, `cache.operation` = `cache.load` |
-/// | `cache.size` | gauge | entry | `cache.name` |
+/// | `cache.event.count` | counter | `{event}` | `cache.name`, `cache.function`, `cache.operation`, `cache.activity` |
+/// | `cache.operation.duration` | histogram | `s` | `cache.name`, `cache.function`, `cache.operation` = `cache.load` |
+/// | `cache.size` | gauge | `{entry}` | `cache.name` |
 ///
 /// Activities of the operation `cache.get`: `cache.hit`, `cache.miss`, `cache.stale`. Of `cache.load`:
 /// `cache.ok`, `cache.error`. Of `cache.invalidate`: `cache.invalidated`. The durations are off by at most an
@@ -37,7 +34,7 @@ pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> E
     let (events, sizes) = (Arc::downgrade(&insight), Arc::downgrade(&insight));
     let _ = meter
         .u64_observable_counter("cache.event.count")
-        .with_unit("event")
+        .with_unit("{event}")
         .with_description("Cache operations, by activity")
         .with_callback(move |observer| {
             for Activity { cache, function, operation, activity, count } in
@@ -57,7 +54,7 @@ pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> E
         .build();
     let _ = meter
         .u64_observable_gauge("cache.size")
-        .with_unit("entry")
+        .with_unit("{entry}")
         .with_description("Entries in the cache")
         .with_callback(move |observer| {
             for (cache, entries) in sizes.upgrade().iter().flat_map(|insight| insight.sizes()) {
@@ -83,7 +80,8 @@ pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> E
                 KeyValue::new("cache.function", function.to_owned()),
                 KeyValue::new("cache.operation", "cache.load"),
             ];
-            (0..count.min(MOST_VALUES)).for_each(|_| durations.record(seconds, &attributes));
+            // OpenTelemetry takes the values one by one.
+            (0..count).for_each(|_| durations.record(seconds, &attributes));
         });
     })
 }

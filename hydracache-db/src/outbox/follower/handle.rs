@@ -29,12 +29,15 @@ pub struct FollowerStatus {
     /// How often everything was invalidated because the database had moved to another server or into an
     /// earlier state, as after a failover or a restore.
     pub server_changes: u64,
+    /// How often everything was invalidated because a table with triggers was replaced or rewritten, or its
+    /// partitions or triggers have changed.
+    pub schema_changes: u64,
     /// The most recent error.
     pub last_error: Option<DbError>,
     /// Whether the last pass succeeded.
     pub connected: bool,
-    /// Why a change feed of PostgreSQL polls instead of waiting for notifications, and the fix. It loses no
-    /// change by that.
+    /// What needs attention in PostgreSQL, and the fix: a table lacks its triggers, any role may use their
+    /// function, or a change feed polls instead of waiting for notifications. Only the first loses changes.
     pub limitation: Option<&'static str>,
     /// The former name of [`unknown`](Self::unknown).
     #[deprecated(note = "use `unknown`")]
@@ -71,8 +74,8 @@ impl Shared {
 /// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower). Dropping it stops the follower,
 /// which is logged as a warning.
 ///
-/// Without the follower, the caches learn nothing of other processes. So everything in them is invalidated
-/// when it stops. What is cached later may become stale.
+/// Without the follower, the caches learn nothing of other processes. So everything in their memory is
+/// invalidated when it stops. What is cached or read from a second tier later may be stale.
 #[derive(Debug)]
 #[must_use = "a follower stops when its handle is dropped"]
 pub struct FollowerHandle {
@@ -138,7 +141,7 @@ impl FollowerHandle {
 impl Drop for FollowerHandle {
     fn drop(&mut self) {
         self.task.abort();
-        self.targets.invalidate_all();
+        self.targets.distrust_memory();
         if !self.is_stopping {
             tracing::warn!(
                 "the handle of an outbox follower was dropped, so its caches no longer learn of other processes; keep the \

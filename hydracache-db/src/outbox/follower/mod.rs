@@ -1,7 +1,9 @@
 //! Applies the commits of all processes to the caches of this process.
 
 mod handle;
+mod schema;
 mod task;
+mod tier;
 
 use std::fmt;
 use std::sync::Arc;
@@ -64,6 +66,20 @@ const START_TIMEOUT: Duration = Duration::from_secs(10);
 /// While the outbox cannot be read, the caches may become stale. After [`max_lag`](Self::max_lag), everything
 /// in them is invalidated, again with each failed attempt. As soon as the outbox can be read, the follower
 /// continues where it was.
+///
+/// # With a second tier
+///
+/// A follower that starts, lags or stops empties only the memory of its own process. One follower applies
+/// each row to the tier, and stores there how far it has got. A new one continues from there, so a deploy
+/// keeps the values. While a follower is behind, its process loads from the source.
+///
+/// The tier is emptied if the missing rows are not known: for the first follower, when the database may have
+/// lost commits, when a table was rewritten, and when the caches and namespaces of the follower change.
+///
+/// # In a cluster
+///
+/// A node with a follower does not ask the owners of keys, whose followers may be behind its own. To load
+/// each key once, use an [`OutboxRelay`](super::OutboxRelay) instead.
 #[must_use = "a follower does nothing until it is started"]
 pub struct OutboxFollower<DB: OutboxDatabase> {
     pool: Pool<DB>,
@@ -143,7 +159,8 @@ impl<DB: OutboxDatabase> OutboxFollower<DB> {
         self
     }
 
-    /// Starts to follow the outbox in a tokio task. Everything that was cached before is invalidated.
+    /// Starts to follow the outbox in a tokio task. Everything that was cached in memory before is
+    /// invalidated.
     ///
     /// # Errors
     ///
@@ -159,12 +176,9 @@ impl<DB: OutboxDatabase> OutboxFollower<DB> {
         }
         let own_pool = reader_pool(&self.pool);
         let reader = Reader::new(&own_pool, None, self.max_lag.max(START_TIMEOUT)).await?;
-        // What is loaded after this point is as new as the position of the reader.
-        self.targets.invalidate_all();
-        let shared = Arc::new(Shared::default());
+        let (shared, targets) = (Arc::new(Shared::default()), self.targets.clone());
         let (requests, requested) = watch::channel(0);
-        let (shared_by_task, targets) = (Arc::clone(&shared), self.targets.clone());
-        let task = FollowerTask { follower: self, own_pool, reader, shared: shared_by_task, requested };
+        let task = FollowerTask::start(self, own_pool, reader, Arc::clone(&shared), requested).await;
         Ok(FollowerHandle::new(shared, requests, tokio::spawn(task.run()), targets))
     }
 }

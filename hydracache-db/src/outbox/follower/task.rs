@@ -4,30 +4,57 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
+use hydracache_runtime::HydraCache;
+use hydracache_runtime::db_support::add_follower;
 use tokio::sync::watch;
 
 use super::OutboxFollower;
 use super::handle::Shared;
+use super::schema::Schema;
+use super::tier::{Outbox, SharedTier};
 use crate::error::{Context, DbError, DbErrorKind, Result};
 use crate::outbox::own_pool::reader_pool;
 use crate::outbox::reader::{Found, Reader, Row, Skipped};
-use crate::outbox::targets::Applied;
+use crate::outbox::targets::{Applied, Reach, Sent};
 use crate::outbox::{OutboxDatabase, OutboxKind};
 
 /// The lower limit for timeouts and pauses that are derived from a very short maximum lag.
 const MIN_LIMIT: Duration = Duration::from_millis(100);
 
 pub(super) struct FollowerTask<DB: OutboxDatabase> {
-    pub(super) follower: OutboxFollower<DB>,
+    follower: OutboxFollower<DB>,
     /// The connection of the follower.
-    pub(super) own_pool: Pool<DB>,
-    pub(super) reader: Reader,
-    pub(super) shared: Arc<Shared>,
+    own_pool: Pool<DB>,
+    reader: Reader,
+    schema: Schema,
+    tiers: Vec<SharedTier>,
+    /// Why a change feed polls.
+    polls_because: Option<&'static str>,
+    shared: Arc<Shared>,
     /// The number of the last pass that a caller waits for.
-    pub(super) requested: watch::Receiver<u64>,
+    requested: watch::Receiver<u64>,
 }
 
 impl<DB: OutboxDatabase> FollowerTask<DB> {
+    /// Makes the caches as new as the position of the reader.
+    pub(super) async fn start(
+        follower: OutboxFollower<DB>,
+        own_pool: Pool<DB>,
+        reader: Reader,
+        shared: Arc<Shared>,
+        requested: watch::Receiver<u64>,
+    ) -> Self {
+        follower.targets.caches().iter().for_each(add_follower);
+        let tiers = follower.targets.caches().iter().filter_map(SharedTier::new).collect();
+        let schema = Schema::default();
+        let mut task =
+            Self { follower, own_pool, reader, schema, tiers, polls_because: None, shared, requested };
+        task.check_schema().await;
+        task.follower.targets.distrust_memory();
+        task.join_tiers().await;
+        task
+    }
+
     pub(super) async fn run(mut self) {
         let mut last_success = Instant::now();
         loop {
@@ -57,20 +84,79 @@ impl<DB: OutboxDatabase> FollowerTask<DB> {
         }
         let (limit, mut has_changes) = (self.lag_limit(), false);
         loop {
-            match self.reader.next(&self.own_pool, limit).await? {
-                Found::Rows(rows) => {
-                    has_changes = true;
-                    for row in &rows {
-                        self.apply(row);
-                    }
-                }
-                Found::End => return Ok(has_changes),
+            let rows = match self.reader.next(&self.own_pool, limit).await? {
+                Found::Rows(rows) => rows,
+                Found::End => break,
                 Found::Skipped(skipped) => {
                     self.handle_skipped(skipped);
-                    return Ok(true);
+                    has_changes = true;
+                    break;
                 }
-            }
+            };
+            has_changes = true;
+            self.apply_all(&rows).await;
         }
+        self.check_schema().await;
+        // Without rows, this only keeps the second tiers up to date.
+        self.apply_all(&[]).await;
+        Ok(has_changes)
+    }
+
+    async fn apply_all(&mut self, rows: &[Row]) {
+        self.join_tiers().await;
+        let mut shares = Vec::with_capacity(self.tiers.len());
+        for tier in &mut self.tiers {
+            shares.push(tier.begin::<DB>(rows, &self.reader).await);
+        }
+        let mut sent = Sent::default();
+        for row in rows {
+            self.apply(row, &mut sent, |cache| {
+                let share = self.tiers.iter().zip(&shares).find(|(tier, _)| tier.is_of(cache));
+                Some(share.map_or(Reach::Memory, |(_, share)| share.reach(row)))
+            });
+        }
+        for (tier, share) in self.tiers.iter_mut().zip(shares) {
+            tier.finish::<DB>(share, &self.reader).await;
+        }
+    }
+
+    async fn join_tiers(&mut self) {
+        if self.tiers.iter().all(SharedTier::has_joined) {
+            return;
+        }
+        let (pool, limit) = (&self.own_pool, self.lag_limit());
+        // A guess would name another checkpoint, and so empty the tier for all.
+        let Some(state) = &self.schema.state(pool, limit).await else {
+            return self
+                .tiers
+                .iter_mut()
+                .filter(|tier| !tier.has_joined())
+                .for_each(|tier| tier.distrust(false));
+        };
+        let outbox = Outbox { pool, reader: &self.reader, targets: &self.follower.targets, state, limit };
+        for tier in self.tiers.iter_mut().filter(|tier| !tier.has_joined()) {
+            tier.join(&outbox).await;
+        }
+    }
+
+    async fn check_schema(&mut self) {
+        // A caller waits for this pass.
+        if *self.requested.borrow() > self.shared.update(|status| status.passes) {
+            self.schema.make_due();
+        }
+        if self.schema.check(&self.own_pool, self.lag_limit()).await {
+            tracing::info!("a table with triggers was replaced or rewritten; all caches were invalidated");
+            self.distrust(false);
+            self.shared.update(|status| status.schema_changes += 1);
+        }
+        self.show_limitation();
+    }
+
+    /// Forgets what this process has cached. What the second tiers have missed is found out when they are
+    /// joined again.
+    fn distrust(&mut self, has_lost_commits: bool) {
+        self.tiers.iter_mut().for_each(|tier| tier.distrust(has_lost_commits));
+        self.follower.targets.distrust_memory();
     }
 
     /// The time after which a pass has failed.
@@ -93,22 +179,28 @@ impl<DB: OutboxDatabase> FollowerTask<DB> {
         };
         tokio::select! {
             limitation = due => {
-                self.record_limitation(limitation);
+                self.record_polling(limitation);
                 true
             }
             requested = self.requested.changed() => requested.is_ok(),
         }
     }
 
-    fn record_limitation(&self, now: Option<&'static str>) {
-        let before = self.shared.update(|status| std::mem::replace(&mut status.limitation, now));
-        if let Some(limitation) = now.filter(|_| now != before) {
+    fn record_polling(&mut self, because: Option<&'static str>) {
+        let before = std::mem::replace(&mut self.polls_because, because);
+        if let Some(limitation) = because.filter(|_| because != before) {
             tracing::warn!("{limitation}");
         }
+        self.show_limitation();
     }
 
-    fn handle_skipped(&self, skipped: Skipped) {
-        self.follower.targets.invalidate_all();
+    fn show_limitation(&self) {
+        self.shared.update(|status| status.limitation = self.schema.limitation().or(self.polls_because));
+    }
+
+    fn handle_skipped(&mut self, skipped: Skipped) {
+        self.distrust(skipped == Skipped::OtherServer);
+        self.schema.make_due();
         let (kind, message) = match skipped {
             Skipped::Trimmed => (
                 DbErrorKind::OutboxTrimmed,
@@ -138,8 +230,9 @@ impl<DB: OutboxDatabase> FollowerTask<DB> {
     fn handle_failure(&mut self, error: DbError, since_success: Duration) {
         tracing::warn!(%error, "cannot read the outbox; trying again");
         let lagged = since_success >= self.follower.max_lag;
+        self.tiers.iter_mut().for_each(SharedTier::leave);
         if lagged {
-            self.follower.targets.invalidate_all();
+            self.distrust(false);
         }
         self.shared.update(|status| {
             status.failures += 1;
@@ -153,23 +246,25 @@ impl<DB: OutboxDatabase> FollowerTask<DB> {
         self.reader.reconnected();
     }
 
-    fn apply(&self, row: &Row) {
+    fn apply(&self, row: &Row, sent: &mut Sent, reach: impl Fn(&HydraCache) -> Option<Reach>) {
         match &row.record {
             Ok(record) if record.kind == OutboxKind::Message => {}
             Ok(record) => {
-                let applied = self.follower.targets.apply(record, self.follower.own_rows_too);
+                let applied = self.follower.targets.apply(record, self.follower.own_rows_too, reach, sent);
                 self.shared.update(|status| {
                     status.applied += u64::from(applied == Applied::Now);
                     status.unknown += u64::from(applied == Applied::ToNothing);
                 });
             }
-            Err(kind) => self.handle_unknown(row.id, kind),
+            // A later version may have written the row, and it may concern anything.
+            Err(kind) => {
+                self.follower.targets.invalidate_all(reach);
+                self.record_unknown(row.id, kind);
+            }
         }
     }
 
-    /// A later version may have written the row, and it may concern anything.
-    fn handle_unknown(&self, id: i64, kind: &str) {
-        self.follower.targets.invalidate_all();
+    fn record_unknown(&self, id: i64, kind: &str) {
         let message = format!(
             "outbox row {id} has the unknown kind `{kind}`; all caches of the follower were invalidated"
         );

@@ -1,5 +1,6 @@
 //! Reads every outbox row exactly once, in whatever order transactions commit.
 
+mod bookmark;
 mod floor;
 mod page;
 mod position;
@@ -15,6 +16,7 @@ use super::{Dialect, OutboxDatabase};
 use crate::error::{Context, DbError, DbErrorKind, Result};
 use crate::fault_injection::{PlantedBug, planted};
 
+pub(super) use bookmark::Bookmark;
 use floor::Floor;
 pub(super) use page::Row;
 use page::{Cursor, State};
@@ -108,6 +110,35 @@ impl Reader {
             floor: Floor::new(),
             pass: None,
         })
+    }
+
+    /// A reader that continues the work of another one.
+    pub(super) async fn resume<DB: OutboxDatabase>(
+        pool: &Pool<DB>,
+        from: &Bookmark,
+        limit: Duration,
+    ) -> Result<Self> {
+        let reader = Self::new(pool, Some(&from.position.text()), limit).await?;
+        Ok(Self { last: from.last.clone(), ..reader })
+    }
+
+    /// How far the rows reach that were returned. `None` if the pass has more.
+    pub(super) fn bookmark<DB: OutboxDatabase>(&self) -> Option<Bookmark> {
+        let Some(pass) = &self.pass else {
+            return Some(Bookmark { position: self.position.clone(), last: self.last.clone() });
+        };
+        let position = Position::new(DB::DIALECT, &pass.until.position, pass.until.is_unsettled);
+        pass.is_complete.then(|| Bookmark { position, last: pass.newest.clone() })
+    }
+
+    /// Identifies the outbox and its server. Positions of different ones cannot be compared.
+    pub(super) fn identity(&self) -> String {
+        format!("{} {:?}", self.epoch, self.server)
+    }
+
+    /// Whether it reads a standby of PostgreSQL.
+    pub(super) fn is_on_standby(&self) -> bool {
+        self.server.as_deref().is_some_and(|server| server.ends_with(":standby"))
     }
 
     /// Everything up to this position was read.

@@ -61,6 +61,25 @@ impl Position {
         }
     }
 
+    /// Whether a row at `position` is sure to have been read.
+    pub(super) fn has_read(&self, position: i64) -> bool {
+        match self {
+            Self::Number(number) => position <= *number,
+            Self::Snapshot { next, .. } => position < *next && self.running().all(|id| id != position),
+        }
+    }
+
+    /// Whether all rows up to `other` have been read.
+    pub(super) fn includes(&self, other: &Self) -> bool {
+        !self.is_earlier_than(other) && self.running().all(|id| !other.has_read(id))
+    }
+
+    /// The transactions that had not ended.
+    fn running(&self) -> impl Iterator<Item = i64> {
+        let list = if let Self::Snapshot { text, .. } = self { text.rsplit(':').next() } else { None };
+        list.unwrap_or_default().split(',').filter_map(|id| id.parse().ok())
+    }
+
     /// Whether this position is in an earlier state of the database than `other`.
     pub(super) fn is_earlier_than(&self, other: &Self) -> bool {
         match (self, other) {

@@ -31,16 +31,20 @@ const ROW_LIMIT: u32 = 1000;
 /// Ids are written as text. For integers, `text`, `uuid` and `boolean`, PostgreSQL writes the same text as
 /// the cache key contains. For other column types, the id of the entity must produce that text itself.
 ///
-/// The trigger function is `security definer`, so writers need no rights on the outbox tables. It reads no
-/// table, so it causes no serialization failures. If a column of the entity is renamed or dropped, each write
-/// invalidates the whole table.
+/// The trigger function is `security definer`, so writers need no rights on the outbox tables. Only its owner
+/// may attach it to a table, and it calls no cast or other code of a writer. It reads no table, so it causes
+/// no serialization failures. If a column of the entity is renamed or dropped, each write invalidates the
+/// whole table.
 ///
-/// PostgreSQL does not fire the triggers for:
+/// The partitions of the table get the triggers too, and so do the tables of which it is a partition. The
+/// same holds for inheritance. Some changes fire no trigger. Followers look for them in the catalog every
+/// five seconds:
 ///
-/// - writes to a partition or an inheriting table by its own name,
-/// - partitions that are attached or detached,
-/// - rows that logical replication applies,
-/// - sessions with `session_replication_role = replica`.
+/// | change | a follower |
+/// |---|---|
+/// | `alter column .. using`, another rewrite such as `vacuum full`, a dropped or detached partition | invalidates everything |
+/// | a new partition, a table that has taken the name, disabled triggers | invalidates everything, and reports a `limitation` until the triggers are installed or enabled again. Until then, it misses writes that name that table |
+/// | rows that logical replication applies, sessions with `session_replication_role = replica`, writes to a foreign partition by its name | does not notice it |
 #[derive(Debug, Clone)]
 #[must_use = "the SQL of the triggers must be run"]
 pub struct Triggers {
@@ -181,9 +185,9 @@ mod tests {
     #[test]
     fn identifiers_and_literals_are_quoted() {
         let sql = triggers::<Order>().unwrap().to_string();
-        assert!(sql.contains("on \"app\".\"Orders \"\"2\"\"\""), "{sql}");
+        assert!(sql.contains("'\"app\".\"Orders \"\"2\"\"\"'::regclass"), "{sql}");
         assert!(sql.contains("'o''rder' || ':'"), "{sql}");
-        assert!(sql.contains("\"order id\"::text"), "{sql}");
+        assert!(sql.contains("concat(new_rows.\"order id\")"), "{sql}");
     }
 
     #[test]

@@ -109,8 +109,9 @@ $hydracache$;",
     fn collect(&self, column: &str, into: &str) -> String {
         let limit = u64::from(self.limit) + 1;
         // The collation of the column may equate ids that have different keys.
-        let [old, new] = ["old_rows", "new_rows"]
-            .map(|rows| format!("select {rows}.{}::text collate \"C\" from {rows}", identifier(column)));
+        let [old, new] = ["old_rows", "new_rows"].map(|rows| {
+            format!("select {} collate \"C\" from {rows}", as_text(&format!("{rows}.{}", identifier(column))))
+        });
         let branch = |(operation, rows): (&str, &str)| {
             format!(
                 "        if tg_op = '{operation}' then
@@ -156,15 +157,32 @@ $hydracache$;",
     }
 
     /// A function that is replaced keeps its owner, who need not be the one who installs it.
+    ///
+    /// Any role may use a new function, and could attach it to a table of its own. Writers do not need that
+    /// right. Earlier releases left it, also on functions that the program no longer installs.
     fn rights(&self) -> String {
-        let [function, outbox, sequence, schema] =
-            [self.quoted_function(), self.outbox(), self.sequence(), self.schema.clone()]
-                .map(|name| literal(&name));
+        let [function, outbox, sequence, schema, table] = [
+            self.quoted_function(),
+            self.outbox(),
+            self.sequence(),
+            self.schema.clone(),
+            self.quoted_table(),
+        ]
+        .map(|name| literal(&name));
         format!(
             "do $hydracache$
 declare
     owner oid := (select proowner from pg_proc where oid = {function}::regproc);
+    exposed regproc;
 begin
+    for exposed in select oid from pg_proc where proname like 'hydracache\\_%' and prosecdef and prorettype = 'trigger'::regtype
+        and pronamespace = (select pronamespace from pg_proc where oid = {function}::regproc)
+        and pg_has_role(proowner, 'usage') and has_function_privilege('public', oid, 'execute') loop
+        execute format('revoke execute on function %s() from public', exposed);
+    end loop;
+    -- Followers check that the table of this name has the triggers.
+    execute format('comment on function %s() is %L', {function}, (select format('Reports the changes of %I.%I', nspname, relname)
+        from pg_class join pg_namespace on pg_namespace.oid = relnamespace where pg_class.oid = {table}::regclass));
     if not (has_table_privilege(owner, {outbox}, 'insert') and has_schema_privilege(owner, {schema}, 'usage')) then
         raise 'the triggers run as %: grant this role `insert` on % and `usage` on its schema', owner::regrole, {outbox};
     end if;
@@ -178,15 +196,18 @@ $hydracache$;"
 
     /// Creating a trigger waits for writers, and dropping one for readers too. So only missing ones are
     /// created. Triggers with another definition need another name.
+    ///
+    /// They fire only for the table that a statement names. So its partitions need them too, and so do the
+    /// tables of which it is a partition. The same holds for inheritance.
     fn creation(&self) -> String {
-        let (name, function, table) = (self.name(), self.quoted_function(), self.quoted_table());
-        let table_name = literal(&table);
+        let (name, function) = (self.name(), literal(&self.quoted_function()));
+        let table_name = literal(&self.quoted_table());
         let create = |(operation, rows)| {
             format!(
-                "            if not exists (select from pg_trigger where tgrelid = {table_name}::regclass and tgname = '{name}_{operation}') then
-                create trigger {name}_{operation} after {operation} on {table}{rows}
-                    for each statement execute function {function}();
-            end if;
+                "                if not exists (select from pg_trigger where tgrelid = member and tgname = '{name}_{operation}') then
+                    execute format('create trigger {name}_{operation} after {operation} on %s{rows} \
+                        for each statement execute function %s()', member, {function});
+                end if;
 "
             )
         };
@@ -200,12 +221,20 @@ $hydracache$;"
             "do $hydracache$
 declare
     usual text := current_setting('lock_timeout');
+    root oid := {table_name}::regclass;
+    member regclass;
 begin
     -- Later writers queue behind a statement that waits for the table.
     perform set_config('lock_timeout', '100ms', true);
     for attempt in 1..300 loop
         begin
-{}            perform set_config('lock_timeout', usual, true);
+            for member in with recursive
+                below as (select root as id union select inhrelid from below join pg_inherits on inhparent = id),
+                above as (select root as id union select inhparent from above join pg_inherits on inhrelid = id)
+                select oid from pg_class where oid in (select id from below union select id from above)
+                and (oid = root or (relkind in ('r', 'p') and has_table_privilege(oid, 'trigger'))) order by oid loop
+{}            end loop;
+            perform set_config('lock_timeout', usual, true);
             return;
         exception when lock_not_available then
             if exists (select from pg_locks where not granted and locktype = 'relation' and pg_backend_pid() = any(pg_blocking_pids(pid))) then
@@ -264,6 +293,18 @@ end; $hydracache$;"
     fn tenant_column(&self) -> Option<&'static str> {
         self.tenant.filter(|_| self.with_tenant)
     }
+}
+
+/// The same text as `value::text`, without a cast. The owner of a type can define its casts, which would run
+/// with the rights of the function. Only a superuser can define the output function that `concat` calls.
+///
+/// `coalesce` turns a domain into its base type.
+fn as_text(value: &str) -> String {
+    format!(
+        "case when {value} is null then null else case pg_typeof(coalesce({value}, null)) \
+         when 'boolean'::regtype then concat({value})::boolean::text when 'inet'::regtype then concat({value})::inet::text \
+         when 'character'::regtype then rtrim(concat({value})) else concat({value}) end end"
+    )
 }
 
 /// Quotes an identifier.

@@ -3,10 +3,12 @@
 
 mod delivery;
 mod installation;
+mod lost_login;
 mod other_programs;
 mod own_server;
 mod poolers;
 mod restore;
+mod schema_changes;
 use crate::servers;
 mod tls;
 mod triggers;

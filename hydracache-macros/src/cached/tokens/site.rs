@@ -110,6 +110,9 @@ impl Expansion<'_> {
         if !self.signature.is_async() {
             fact("is_async", quote!(false));
         }
+        if self.signature.is_boxed {
+            fact("is_lazy", quote!(false));
+        }
         if args.memory_only {
             fact("memory_only", quote!(true));
         }

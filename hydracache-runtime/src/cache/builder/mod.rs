@@ -28,6 +28,9 @@ const DEFAULT_ABANDONED_WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default time limit for one call of the second tier.
 const DEFAULT_TIER_TIMEOUT: Duration = Duration::from_millis(250);
 
+/// Default limit for the time to live of values in the second tier.
+const DEFAULT_TIER_MAX_TTL: Duration = Duration::from_secs(24 * 3600);
+
 /// Default lease of copies in memory.
 const DEFAULT_NEAR_LEASE: Duration = Duration::from_secs(1);
 
@@ -79,6 +82,7 @@ pub struct LocalBuilder {
     node_id: Option<String>,
     tier: Option<Arc<dyn Tier>>,
     tier_timeout: Duration,
+    tier_max_ttl: Duration,
     near_lease: Duration,
     compress_from: usize,
     near_ttl: Duration,
@@ -112,6 +116,7 @@ impl LocalBuilder {
             node_id: None,
             tier: None,
             tier_timeout: DEFAULT_TIER_TIMEOUT,
+            tier_max_ttl: DEFAULT_TIER_MAX_TTL,
             near_lease: DEFAULT_NEAR_LEASE,
             compress_from: DEFAULT_COMPRESS_FROM,
             near_ttl: Duration::MAX,
@@ -341,6 +346,22 @@ impl LocalBuilder {
     /// Sets how long a call of the second tier may take (default 250 milliseconds). Then the value is loaded.
     pub fn tier_timeout(mut self, limit: Duration) -> Self {
         self.tier_timeout = limit;
+        self
+    }
+
+    /// Sets how long the second tier keeps a value at most (default 24 hours, at most ten years). It also
+    /// applies to values with a longer time to live, or without one.
+    ///
+    /// The markers of keys and tags live twice as long, and at least 48 hours. A value is lost earlier if one
+    /// of its markers expires first. Use the same setting in all processes.
+    ///
+    /// ```
+    /// let a_month = std::time::Duration::from_secs(30 * 24 * 3600);
+    /// let cache = hydracache_runtime::HydraCache::local().tier_max_ttl(a_month);
+    /// # drop(cache.build());
+    /// ```
+    pub fn tier_max_ttl(mut self, limit: Duration) -> Self {
+        self.tier_max_ttl = limit;
         self
     }
 

@@ -1,5 +1,7 @@
 //! Checks the settings of a cache, and builds it from them.
 
+use std::time::Duration;
+
 use super::LocalBuilder;
 use crate::cache::HydraCache;
 use crate::engine::{CacheConfig, Engine, TierConfig, check_idle, check_jitter, check_ttl};
@@ -19,6 +21,8 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 
 /// Default capacity, in entries.
 const DEFAULT_CAPACITY: u64 = 10_000;
+
+const LONGEST_TIER_TTL: Duration = Duration::from_secs(10 * 366 * 24 * 3600);
 
 impl LocalBuilder {
     /// Builds the cache with its own settings alone.
@@ -82,7 +86,13 @@ impl LocalBuilder {
         if let Some(tier) = self.tier {
             let (timeout, near_lease, compress_from) =
                 (self.tier_timeout, self.near_lease, self.compress_from);
-            engine.join_tier(TierConfig { tier, timeout, near_lease, compress_from })?;
+            engine.join_tier(TierConfig {
+                tier,
+                timeout,
+                near_lease,
+                compress_from,
+                max_ttl: self.tier_max_ttl,
+            })?;
         }
         Ok(HydraCache { engine })
     }
@@ -149,7 +159,14 @@ impl LocalBuilder {
                 problems.push(format!("`tier`: {error}"));
             }
         }
-        for (name, span) in [("tier_timeout", self.tier_timeout), ("near_lease", self.near_lease)] {
+        if self.tier_max_ttl > LONGEST_TIER_TTL {
+            problems.push(format!("`tier_max_ttl` is {:?}; use at most ten years", self.tier_max_ttl));
+        }
+        for (name, span) in [
+            ("tier_timeout", self.tier_timeout),
+            ("tier_max_ttl", self.tier_max_ttl),
+            ("near_lease", self.near_lease),
+        ] {
             if span.is_zero() {
                 problems.push(format!("`{name}` is zero but must be longer"));
             }

@@ -13,6 +13,7 @@
 //!   affected.
 
 mod guard;
+mod lag;
 mod publisher;
 mod subscriber;
 
@@ -29,9 +30,10 @@ use super::Engine;
 use super::unsent::Unsent;
 use crate::error::{Error, ErrorKind};
 use crate::invalidation::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceiver, Positions, PublishQueue, Ticket,
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceiver, Positions, PublishQueue,
+    ReadProgress, Ticket,
 };
-use crate::sync::Arc;
+use crate::sync::{Arc, PlainMutex};
 use crate::tier::Marker;
 
 use publisher::Publisher;
@@ -54,6 +56,7 @@ pub(super) struct Link {
     queue: Arc<PublishQueue>,
     /// See [`CacheInvalidationBus::needs_thread`].
     needs_thread: Option<ThreadId>,
+    progress: lag::Progress,
 }
 
 impl Link {
@@ -70,6 +73,10 @@ impl Link {
     /// The number of invalidations that are not published yet.
     pub(super) fn waiting(&self) -> u64 {
         self.queue.len()
+    }
+
+    pub(super) fn progress(&self) -> Option<ReadProgress> {
+        self.progress.lock().clone()
     }
 
     /// Why the bus did not accept the last message. `None` if it did.
@@ -147,6 +154,8 @@ impl Engine {
             let _in_runtime = runtime.enter();
             bus.subscribe()
         };
+        let progress = Arc::new(PlainMutex::new(receiver.progress()));
+        runtime.spawn(lag::limit(Arc::downgrade(self), Arc::clone(&progress)));
         let mut positions = Positions::new(&node, generation);
         positions.rebase(&receiver.positions());
         let publisher = Publisher {
@@ -161,11 +170,12 @@ impl Engine {
             clock: Arc::clone(&self.config.clock),
             bus,
             positions,
+            progress: Arc::clone(&progress),
         };
         // None can fail: the thread waits in `recv`, and the builder calls this function once.
         let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver, unsent }));
         let _ = self.unsent().invalidations.set(Arc::clone(&queue));
-        let _ = self.link.set(Link { queue, needs_thread });
+        let _ = self.link.set(Link { queue, needs_thread, progress });
         Ok(())
     }
 }

@@ -31,6 +31,7 @@ pub(super) struct Subscriber {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) bus: Arc<dyn CacheInvalidationBus>,
     pub(super) positions: Positions,
+    pub(super) progress: super::lag::Progress,
 }
 
 impl Subscriber {
@@ -62,6 +63,9 @@ impl Subscriber {
             let subscribe = || {
                 let receiver = self.bus.subscribe();
                 let baseline = receiver.positions();
+                if let Some(progress) = receiver.progress() {
+                    *self.progress.lock() = Some(progress);
+                }
                 (receiver, baseline)
             };
             let Ok((new_receiver, baseline)) = catch_unwind(AssertUnwindSafe(subscribe)) else {

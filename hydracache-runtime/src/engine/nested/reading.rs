@@ -43,7 +43,8 @@ impl Engine {
         }
     }
 
-    /// The same without the whole key. Returns `false` unless a loader has read the entry in the store before.
+    /// The same without the whole key. Returns `false` unless a loader has read the entry in the store
+    /// before.
     #[inline]
     pub(in crate::engine) fn track_hot_entry(&self, stamp: u64, name: &str, entry: &Entry) -> bool {
         entry
@@ -138,7 +139,7 @@ impl Engine {
     /// Tracks a read that skipped the second tier, which therefore will not report its changes.
     pub(crate) fn track_unreported(&self) {
         track(|all| {
-            if let Some(near) = self.near(self.now(), &CopyUse::Once, Some(SeenMarkers::default())) {
+            if let Some(near) = self.near(self.read_stamp(), &CopyUse::Once, Some(SeenMarkers::default())) {
                 all.of_cache(self.version_table()).add_copy(&near);
             }
         });

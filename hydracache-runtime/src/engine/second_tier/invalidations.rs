@@ -9,7 +9,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use async_trait::async_trait;
 
-use super::{MARKER_TTL, SecondTier, TierConfig};
+use super::{SecondTier, TierConfig};
 use crate::engine::{Engine, Initiator};
 use crate::error::{CacheResult, Error};
 use crate::invalidation::{
@@ -20,13 +20,14 @@ use crate::tier::{Counts, Names, NearCopies};
 use crate::time::clock::{SystemClock, Tick};
 
 /// The publisher of events about invalidations in other processes.
-const TIER: &str = "second tier";
+pub(super) const TIER: &str = "second tier";
 
 impl Engine {
     /// Connects the cache to its second tier and starts the thread that sends invalidations.
     pub(crate) fn join_tier(self: &Arc<Self>, config: TierConfig) -> Result<(), Error> {
         self.version_table();
         let names = Names::new(&self.config().name);
+        let near = self.near_copies(&config);
         self.join_tier_bus(|worker| {
             let tier = Arc::new(SecondTier {
                 names,
@@ -36,13 +37,19 @@ impl Engine {
                 last_error: PlainMutex::default(),
                 counts: Counts::default(),
                 unqueued: AtomicU64::new(0),
+                pauses: AtomicU64::new(0),
+                near: near.clone(),
+                caught_up: Arc::default(),
                 worker,
                 unsent: Arc::clone(self.unsent()),
             });
             let _ = self.second_tier.set(Arc::clone(&tier));
             Arc::new(Publisher(tier))
         })?;
-        let tier = self.second_tier.get().expect("it was just set");
+        self.second_tier.get().expect("it was just set").config.tier.start(near)
+    }
+
+    fn near_copies(self: &Arc<Self>, config: &TierConfig) -> NearCopies {
         let engine = Arc::downgrade(self);
         let report = move |marker: Option<&str>| {
             let Some(engine) = engine.upgrade() else { return };
@@ -54,8 +61,7 @@ impl Engine {
                 );
             }
         };
-        let clock = Arc::clone(&self.config().clock);
-        tier.config.tier.start(NearCopies::new(clock, tier.config.near_lease, Arc::new(report)))
+        NearCopies::new(Arc::clone(&self.config().clock), config.near_lease, Arc::new(report))
     }
 
     /// Invalidates what depends on a marker of the tier that has changed.
@@ -84,7 +90,7 @@ impl CacheInvalidationBus for Publisher {
             return Ok(());
         }
         // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
-        tier.observe(Tick::of(&tier.clock), tier.config.tier.change(&markers, MARKER_TTL)).await
+        tier.observe(Tick::of(&tier.clock), tier.config.tier.change(&markers, tier.config.marker_ttl())).await
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

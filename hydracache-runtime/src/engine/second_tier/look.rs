@@ -5,29 +5,21 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::SecondTier;
+use super::claims::{CLAIM_ATTEMPTS, HeldClaim, Wait, is_alive};
 use super::store::{Target, TierWrite};
-use super::{CLAIM_TTL, MARKER_TTL, SecondTier};
 use crate::engine::{Engine, EntrySettings, EntrySpec};
+use crate::entry::Entry;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::is_private;
 use crate::nested::Name;
-use crate::sync::{Arc, Ordering};
+use crate::sync::Arc;
 use crate::tag::MAX_TAGS;
 use crate::tier::{Claim, CopyUse, Counts, Marker, Record, SeenMarkers, TierRead, Token, Value};
-use crate::time::sleep::{first_of, system_sleep};
-
-/// How long a call waits for the load of another process. Then it loads itself.
-const LONGEST_WAIT: Duration = Duration::from_secs(1);
-
-/// How often a call tries to claim a load. Usually the second attempt finds the claim of the process that was
-/// faster. But the name of the value can also hold something that the tier never replaces.
-const CLAIM_ATTEMPTS: u32 = 4;
-
-const FIRST_PAUSE: Duration = Duration::from_millis(1);
-const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+use crate::time::clock::Tick;
 
 /// What to look for.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub(crate) struct TierLookup<'a> {
     pub(crate) key: &'a str,
     /// Identifies the type of the value and the version of its function. `None` for values that are kept in
@@ -38,8 +30,38 @@ pub(crate) struct TierLookup<'a> {
     pub(crate) may_add_tags: bool,
     /// The caller wants a new value, whatever the tier has.
     pub(crate) reloads: bool,
-    /// The caller may wait for the load of another process.
-    pub(crate) waits: bool,
+    /// The caller refreshes a copy in the background, and wants a newer value.
+    pub(crate) refreshes: Option<Refreshed>,
+    /// How long the caller may wait for the loads of other processes.
+    pub(crate) patience: &'a (dyn Fn() -> Duration + Sync),
+}
+
+/// The copy that a background refresh replaces.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Refreshed {
+    record: Option<u64>,
+    remaining: Duration,
+}
+
+impl Refreshed {
+    pub(crate) fn new(entry: &Entry, now: Tick) -> Self {
+        let record = entry.near().and_then(|near| near.record.get().copied());
+        Self { record, remaining: entry.fresh_until().since(now) }
+    }
+
+    fn is_renewed_by(self, found: &FoundInTier) -> bool {
+        self.record != Some(found.record) && self.remaining < found.remaining
+    }
+}
+
+/// What the name of a value holds for a caller.
+enum Present {
+    Value(FoundInTier),
+    /// The valid value that the caller wants to refresh.
+    SameValue,
+    /// The claim of a living process.
+    Claim,
+    NothingOfUse,
 }
 
 /// Decodes the envelope of a value, and returns whether that has worked.
@@ -63,6 +85,8 @@ pub(crate) struct FoundInTier {
     pub(crate) tags: Vec<String>,
     /// What the record depends on, besides what the caller has declared.
     pub(crate) inner: Vec<Name>,
+    /// Identifies the record.
+    pub(crate) record: u64,
     markers: SeenMarkers,
 }
 
@@ -77,26 +101,6 @@ impl FoundInTier {
 }
 
 impl SecondTier {
-    /// Whether the tier has accepted all invalidations of this process. Waits for those that are on their
-    /// way.
-    async fn is_up_to_date(&self, engine: &Engine) -> bool {
-        if planted(PlantedBug::TierReadBeforeInvalidation) {
-            return true;
-        }
-        // In this order: an invalidation enters the queue before it leaves this count.
-        let up_to_date = self.unqueued.load(Ordering::Acquire) == 0
-            && match engine.link.get().and_then(|link| link.last_ticket()) {
-                None => true,
-                Some(ticket) => {
-                    first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
-                }
-            };
-        if !up_to_date {
-            Counts::increment(&self.counts.skipped);
-        }
-        up_to_date
-    }
-
     /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed
     /// it. A value that cannot be decoded is replaced by the load.
     pub(crate) async fn look(
@@ -123,99 +127,111 @@ impl SecondTier {
         let fingerprint = lookup.fingerprint.filter(|_| !is_private(lookup.key));
         let name = fingerprint.map(|fingerprint| self.names.value(fingerprint, codec, lookup.key));
         let markers = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
-        let (mut waited, mut pause, mut attempts) = (Duration::ZERO, FIRST_PAUSE, 0);
+        let (mut wait, mut claims) = (Wait::new(lookup.patience), Vec::new());
+        let (mut attempts, mut has_turn) = (0, false);
         loop {
+            let waited = wait.so_far(self);
             let mut read = self.call(self.config.tier.read(name.as_deref(), &markers)).await.ok()?;
-            let present = read.value.take();
-            let replaces = present.as_ref().map_or(Token::ABSENT, |(stored, _)| Token::of(stored));
-            let record = present.as_ref().map(|(stored, _)| Record::read(stored));
-            match record {
-                Some(Some(Record::Value(value))) if !lookup.reloads => {
-                    let remaining = present.map_or(Duration::ZERO, |(_, remaining)| remaining);
-                    if let Some(found) = self.check(value, remaining, &markers, &read).await {
-                        if decodes(&found.payload) {
-                            Counts::increment(&self.counts.hits);
-                            return Some(TierAnswer::Found(found));
-                        }
-                        self.record_unreadable();
-                    }
+            let replaces = Token::of_present(read.value.as_ref());
+            // Without a claim of its own, the first load that returns replaces what is there.
+            let needs_claim = match self.examine(&mut read, &markers, lookup).await {
+                Present::Value(mut found) if decodes(&found.payload) => {
+                    Counts::increment(&self.counts.hits);
+                    // The life of the copy counts from before the wait.
+                    found.remaining = found.remaining.saturating_add(waited);
+                    return Some(TierAnswer::Found(found));
                 }
-                // A load that began before the latest invalidation is of no use to this caller.
-                Some(Some(Record::Claim(claim))) if !lookup.reloads && claim == Claim::new(&read.markers) => {
-                    if !lookup.waits || waited >= LONGEST_WAIT {
-                        Counts::increment(&self.counts.misses);
-                        return Some(TierAnswer::Load(TierWrite::unclaimed(&markers, &read)));
-                    }
-                    if waited.is_zero() {
-                        Counts::increment(&self.counts.waits);
-                    }
-                    system_sleep(pause).await;
-                    waited += pause;
-                    pause = (2 * pause).min(LONGEST_PAUSE);
+                Present::Value(_) => {
+                    self.record_unreadable();
+                    true
+                }
+                Present::SameValue if !has_turn => {
+                    claims.extend(self.claim_beside(name.as_ref()?, &mut wait).await);
+                    has_turn = true;
                     continue;
                 }
-                Some(None) => Counts::increment(&self.counts.unreadable),
-                _ => {}
-            }
-            let unclaimed = TierWrite::unclaimed(&markers, &read);
-            let write = self.begin_load(name.as_ref(), &markers, read, replaces, lookup).await?;
+                Present::Claim if self.pause_for(&replaces, &mut wait).await => continue,
+                Present::SameValue | Present::Claim => false,
+                Present::NothingOfUse => !lookup.reloads,
+            };
             attempts += 1;
-            if write.is_some() || attempts == CLAIM_ATTEMPTS {
-                Counts::increment(&self.counts.misses);
-                return Some(TierAnswer::Load(write.unwrap_or(unclaimed)));
+            let claim_at = name.as_deref().filter(|_| needs_claim && attempts <= CLAIM_ATTEMPTS);
+            let read = self.complete(read, &markers, lookup).await?;
+            if let Some(name) = claim_at.filter(|_| !read.markers.contains(&None)) {
+                let claim = Claim::new(&read.markers[..markers.len()]);
+                let Some(held) = self.claim(name, &replaces, claim).await.ok()? else { continue };
+                claims.push(held);
             }
+            let replaces =
+                claims.last().filter(|_| claim_at.is_some()).and_then(HeldClaim::token).unwrap_or(&replaces);
+            Counts::increment(&self.counts.misses);
+            let place = (name, replaces.clone(), claims);
+            return Some(TierAnswer::Load(self.begin_load(place, &markers, read, lookup)));
         }
     }
 
-    /// Reads the markers before the load, and claims it. `Some(None)` if another process was faster.
-    async fn begin_load(
-        self: &Arc<Self>,
-        name: Option<&String>,
-        markers: &[String],
-        mut read: TierRead,
-        replaces: Token,
-        lookup: TierLookup<'_>,
-    ) -> Option<Option<TierWrite>> {
+    async fn examine(&self, read: &mut TierRead, markers: &[String], lookup: TierLookup<'_>) -> Present {
+        let Some((stored, remaining)) = read.value.take() else { return Present::NothingOfUse };
+        match Record::read(&stored) {
+            None => self.record_unreadable(),
+            Some(_) if lookup.reloads => {}
+            Some(Record::Value(value)) => {
+                if let Some(found) = self.check(value, (&stored, remaining), markers, read).await {
+                    let is_new = lookup.refreshes.is_none_or(|own| own.is_renewed_by(&found));
+                    return if is_new { Present::Value(found) } else { Present::SameValue };
+                }
+            }
+            // A load that began before the latest invalidation is of no use to this caller.
+            Some(Record::Claim(claim)) if claim == Claim::new(&read.markers) && is_alive(remaining) => {
+                return Present::Claim;
+            }
+            Some(Record::Claim(_)) => {}
+        }
+        Present::NothingOfUse
+    }
+
+    /// As [`Wait::pause`], and counts the wait.
+    async fn pause_for(&self, claim: &Token, wait: &mut Wait<'_>) -> bool {
+        let is_first = wait.so_far(self).is_zero();
+        let has_paused = wait.pause(self, claim).await;
+        if is_first && has_paused {
+            Counts::increment(&self.counts.waits);
+        }
+        has_paused
+    }
+
+    /// The markers before a load, with missing ones created. The epochs follow, if the value may add tags.
+    async fn complete(&self, read: TierRead, markers: &[String], lookup: TierLookup<'_>) -> Option<TierRead> {
+        if !lookup.may_add_tags && !read.markers.contains(&None) {
+            return Some(read);
+        }
         let mut names = markers.to_vec();
         if lookup.may_add_tags {
             names.extend(self.names.epochs());
         }
-        if names.len() > markers.len() || read.markers.contains(&None) {
-            read = self.call(self.config.tier.create(&names, MARKER_TTL)).await.ok()?;
-        }
+        self.create(&names).await.ok()
+    }
+
+    fn begin_load(
+        self: &Arc<Self>,
+        (name, replaces, claims): (Option<String>, Token, Vec<HeldClaim>),
+        markers: &[String],
+        read: TierRead,
+        lookup: TierLookup<'_>,
+    ) -> TierWrite {
         // A value that stays in memory needs the tier only for the markers of the tags that it adds.
         if name.is_none() && !lookup.may_add_tags {
-            return Some(Some(TierWrite::unclaimed(markers, &read)));
+            return TierWrite::in_memory(markers, &read);
         }
         let Some(before) = read.markers.iter().copied().collect::<Option<Vec<Marker>>>() else {
             // A marker was evicted at this moment. The value can be loaded, but not stored.
-            return Some(Some(TierWrite::without_copy()));
+            return TierWrite::without_copy();
         };
         let (before, epochs) = before.split_at(markers.len());
-        let claim = Claim::new(&read.markers[..markers.len()]).write();
-        let claimed = !lookup.reloads && name.is_some();
-        let replaces = if let Some(name) = name.filter(|_| claimed) {
-            let token = Token::of(&claim);
-            let new = Some((claim, CLAIM_TTL));
-            if !self.call(self.config.tier.replace(name, replaces.as_bytes(), new)).await.ok()? {
-                return Some(None);
-            }
-            token
-        } else {
-            replaces
-        };
         let markers = markers.iter().cloned().zip(before.iter().copied()).collect();
-        Some(Some(TierWrite::new(
-            Target {
-                tier: Arc::clone(self),
-                name: name.cloned(),
-                markers,
-                epochs: epochs.to_vec(),
-                replaces,
-                claimed,
-            },
-            CopyUse::under(read.lease),
-        )))
+        let target =
+            Target { tier: Arc::clone(self), name, markers, epochs: epochs.to_vec(), replaces, claims };
+        TierWrite::new(target, CopyUse::under(read.lease))
     }
 
     /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
@@ -223,11 +239,11 @@ impl SecondTier {
     async fn check(
         &self,
         value: Value,
-        remaining: Duration,
+        (stored, remaining): (&Bytes, Duration),
         declared: &[String],
         read: &TierRead,
     ) -> Option<FoundInTier> {
-        let Value { markers, payload, has_many_tags } = value;
+        let (Value { markers, payload, has_many_tags }, record) = (value, Token::of(stored).id());
         let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
         let in_record: HashMap<&String, Marker> =
             markers.iter().map(|(name, marker)| (name, *marker)).collect();
@@ -259,7 +275,15 @@ impl SecondTier {
             .filter(|(name, _)| !positions.contains_key(name))
             .filter_map(|(name, _)| self.name_of(name))
             .collect();
-        Some(FoundInTier { payload, remaining, copy_use, tags, inner, markers: SeenMarkers::new(&markers) })
+        Some(FoundInTier {
+            payload,
+            remaining,
+            copy_use,
+            tags,
+            inner,
+            record,
+            markers: SeenMarkers::new(&markers),
+        })
     }
 
     /// The valid value of a key, for a caller that will not load it.
@@ -272,7 +296,7 @@ impl SecondTier {
         let mut read = self.call(self.config.tier.read(Some(&name), &markers)).await.ok()?;
         let found = match read.value.take() {
             Some((stored, remaining)) => match Record::read(&stored) {
-                Some(Record::Value(value)) => self.check(value, remaining, &markers, &read).await,
+                Some(Record::Value(value)) => self.check(value, (&stored, remaining), &markers, &read).await,
                 Some(Record::Claim(_)) => None,
                 None => {
                     Counts::increment(&self.counts.unreadable);

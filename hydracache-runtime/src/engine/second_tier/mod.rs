@@ -8,9 +8,12 @@
 //! | file | contains |
 //! |---|---|
 //! | `look.rs` | finds a valid value in the tier, or claims the load of the key |
+//! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
 //! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
 //! | `inner.rs` | the markers of the values that a value was made of |
 //! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
+//! | `copies.rs` | compares copies in memory with the tier: one that has no lease, or all of them |
+//! | `checkpoint.rs` | lets followers of an outbox apply each row to the tier once |
 //!
 //! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see
 //! `tier/lease.rs`.
@@ -18,6 +21,9 @@
 //! After an invalidation in this process, the tier is not read until it has accepted the invalidation.
 //! Otherwise the next read would bring the old value back. See [`SecondTier::is_up_to_date`].
 
+mod checkpoint;
+mod claims;
+mod copies;
 mod inner;
 mod invalidations;
 mod look;
@@ -26,30 +32,30 @@ mod store;
 use std::error::Error as _;
 use std::fmt;
 use std::future::Future;
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-use super::Engine;
 use super::unsent::Unsent;
+use super::{Engine, ReadStamp};
 use crate::error::{CacheResult, Error, ErrorKind};
+use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
-use crate::tier::{Breaker, CopyUse, Counts, Names, Near, SeenMarkers, Tier, TierStatus};
+use crate::tier::{
+    Breaker, CopyUse, Counts, Names, Near, NearCopies, SeenMarkers, Tier, TierRead, TierStatus,
+};
 use crate::time::clock::{SystemClock, Tick, nanos};
 use crate::time::sleep::{first_of, system_sleep};
 
-pub(crate) use look::{FoundInTier, TierAnswer, TierLookup};
+pub use checkpoint::{Checkpoint, TierPause, Turn};
+pub(crate) use look::{FoundInTier, Refreshed, TierAnswer, TierLookup};
 pub(crate) use store::TierWrite;
 
-/// How long a claim lasts if its process dies. A load that takes longer is not stored in the tier.
-const CLAIM_TTL: Duration = Duration::from_secs(10);
-
-/// How long markers live, unless the tier keeps those longer on which many values depend.
+/// How long markers live at least. The tier may keep those longer on which many values depend.
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 
-/// The longest time to live of a value in a tier, also for values without one.
-const LONGEST_TTL: Duration = Duration::from_secs(24 * 3600);
+const PAUSED: &str = "a follower of the outbox is behind, so this process loads from the source until it has caught up; \
+    see `last_error` in the status of the follower";
 
 /// The settings of a cache with a second tier.
 #[derive(Debug, Clone)]
@@ -61,6 +67,15 @@ pub(crate) struct TierConfig {
     pub(crate) near_lease: Duration,
     /// The size in bytes from which values are compressed.
     pub(crate) compress_from: usize,
+    /// The longest time to live of a value, also for values without one.
+    pub(crate) max_ttl: Duration,
+}
+
+impl TierConfig {
+    /// A value expires with the first of its markers, which may be older than the value.
+    fn marker_ttl(&self) -> Duration {
+        MARKER_TTL.max(2 * self.max_ttl)
+    }
 }
 
 /// The second tier of one cache.
@@ -74,6 +89,11 @@ pub(crate) struct SecondTier {
     counts: Counts,
     /// Invalidations that have begun in memory and are not in the queue of the tier yet.
     unqueued: AtomicU64,
+    /// The number of [`TierPause`]s.
+    pauses: AtomicU64,
+    near: NearCopies,
+    /// The sequence number of the latest [`catch_up`](Engine::catch_up).
+    caught_up: Arc<std::sync::atomic::AtomicU64>,
     /// The runtime of the thread that sends invalidations. It also stores loaded values.
     worker: Handle,
     unsent: Arc<Unsent>,
@@ -104,6 +124,10 @@ impl Engine {
         self.second_tier.get().filter(|_| !self.validity.is_off())
     }
 
+    pub(crate) fn has_second_tier(&self) -> bool {
+        self.second_tier.get().is_some()
+    }
+
     /// Call it before an invalidation begins in memory, and drop the result after
     /// [`announced`](Self::announced).
     ///
@@ -117,23 +141,24 @@ impl Engine {
         Unqueued(tier.map(|tier| &**tier))
     }
 
-    /// Until when an entry may be used without asking the second tier. `read_at` is when its source was read.
-    /// `None` without a second tier.
+    /// Until when an entry may be used without asking the second tier. `None` without a second tier.
     #[inline]
     pub(crate) fn near(
         &self,
-        read_at: Tick,
+        read_stamp: ReadStamp,
         copy_use: &CopyUse,
         markers: Option<SeenMarkers>,
     ) -> Option<Arc<Near>> {
         let tier = self.second_tier.get()?;
-        let one_lease = read_at.plus(nanos(tier.config.near_lease));
-        let (until, lease) = match copy_use {
-            CopyUse::Once => (one_lease, OnceLock::new()),
-            CopyUse::Leased(lease) => (one_lease, lease.end().into()),
-            CopyUse::NotYet => (read_at, OnceLock::new()),
-        };
-        Some(Arc::new(Near::new(until, lease, markers.map(OnceLock::from).unwrap_or_default())))
+        let length = if let CopyUse::NotYet = copy_use { 0 } else { nanos(tier.config.near_lease) };
+        let mut near = Near::new(read_stamp.at.plus(length), read_stamp.stamp, &tier.caught_up);
+        if let CopyUse::Leased(lease) = copy_use {
+            near.lease = lease.end().into();
+        }
+        if let Some(markers) = markers {
+            near.markers = markers.into();
+        }
+        Some(Arc::new(near))
     }
 
     pub(crate) fn tier_status(&self) -> Option<TierStatus> {
@@ -143,9 +168,12 @@ impl Engine {
             let breaker = tier.breaker.lock();
             (breaker.is_open(), breaker.openings())
         };
-        let available = !is_open && self.bus_failure().is_none();
+        let is_paused = tier.is_paused();
+        let available = !is_open && !is_paused && self.bus_failure().is_none();
         let last_error = tier.last_error.lock().as_ref().map(with_causes);
-        Some(tier.counts.status(&*tier.config.tier, available, waiting, last_error, openings))
+        let mut status = tier.counts.status(&*tier.config.tier, available, waiting, last_error, openings);
+        status.limitations.extend(is_paused.then(|| PAUSED.to_owned()));
+        Some(status)
     }
 }
 
@@ -160,6 +188,36 @@ fn with_causes(error: &Error) -> String {
 }
 
 impl SecondTier {
+    /// Whether the tier has accepted all invalidations that this process knows of. Waits for those that are
+    /// on their way.
+    async fn is_up_to_date(&self, engine: &Engine) -> bool {
+        if planted(PlantedBug::TierReadBeforeInvalidation) {
+            return true;
+        }
+        // In this order: an invalidation enters the queue before it leaves this count.
+        let up_to_date = !self.is_paused()
+            && self.unqueued.load(Ordering::Acquire) == 0
+            && match engine.link.get().and_then(|link| link.last_ticket()) {
+                None => true,
+                Some(ticket) => {
+                    first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
+                }
+            };
+        if !up_to_date {
+            Counts::increment(&self.counts.skipped);
+        }
+        up_to_date
+    }
+
+    fn is_paused(&self) -> bool {
+        self.pauses.load(Ordering::Acquire) > 0
+    }
+
+    /// Creates the missing markers, and returns all of them.
+    async fn create(&self, markers: &[String]) -> CacheResult<TierRead> {
+        self.call(self.config.tier.create(markers, self.config.marker_ttl())).await
+    }
+
     /// Calls the tier, unless the circuit breaker is open. Cancels the call at the timeout.
     async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let begin = Tick::of(&self.clock);

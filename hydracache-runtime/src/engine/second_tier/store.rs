@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{CLAIM_TTL, LONGEST_TTL, MARKER_TTL, SecondTier};
+use super::SecondTier;
+use super::claims::HeldClaim;
 use crate::engine::Engine;
 use crate::engine::claim::Claim;
 use crate::engine::frame::is_tracked;
@@ -36,6 +37,8 @@ pub(crate) struct TierWrite {
     copy_use: CopyUse,
     /// The markers before the load.
     seen: Option<SeenMarkers>,
+    /// Something was invalidated after the read stamp, but before the loader can have read its source.
+    pub(crate) began_late: bool,
 }
 
 /// Where the value of a load is stored.
@@ -48,28 +51,35 @@ pub(super) struct Target {
     pub(super) markers: Vec<(String, Marker)>,
     /// The epochs before the load; empty if the value cannot add tags.
     pub(super) epochs: Vec<Marker>,
-    /// The record that the value replaces: the claim of this load, or what was there before a reload.
+    /// The record that the value replaces: the claim of this load, or what was there before the load.
     pub(super) replaces: Token,
-    pub(super) claimed: bool,
+    /// Other processes wait until they are dropped.
+    pub(super) claims: Vec<HeldClaim>,
 }
 
 impl TierWrite {
     pub(super) fn new(target: Target, copy_use: CopyUse) -> Self {
-        Self { seen: Some(SeenMarkers::new(&target.markers)), target: Some(Box::new(target)), copy_use }
+        Self {
+            seen: Some(SeenMarkers::new(&target.markers)),
+            target: Some(Box::new(target)),
+            copy_use,
+            began_late: false,
+        }
     }
 
-    /// For a load whose value is not stored, for example because another process loads it as well.
-    pub(super) fn unclaimed(names: &[String], read: &TierRead) -> Self {
+    /// For a load whose value stays in this process.
+    pub(super) fn in_memory(names: &[String], read: &TierRead) -> Self {
         Self {
             target: None,
             copy_use: CopyUse::under(read.lease.clone()),
             seen: Some(SeenMarkers::of_read(names, &read.markers)),
+            began_late: false,
         }
     }
 
     /// For a load whose value is not even used from memory.
     pub(super) fn without_copy() -> Self {
-        Self { target: None, copy_use: CopyUse::NotYet, seen: None }
+        Self { copy_use: CopyUse::NotYet, ..Self::default() }
     }
 
     /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
@@ -99,13 +109,6 @@ impl TierWrite {
             let stays_out = |why: &&str| claim.report_obstacle(Obstacle::InnerValues, why);
             let inner =
                 target.name.as_ref().and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
-            if inner.is_some() && target.claimed && claim.engine.now().since(claim.read_stamp.at) > CLAIM_TTL
-            {
-                claim.report_obstacle(
-                    Obstacle::SlowerThanClaim,
-                    &format_args!("its load took more than {CLAIM_TTL:?}"),
-                );
-            }
             let shared = inner.map(|inner| (inner, Encoder::new(&claim.engine, claim.counters.clone())));
             self.store_at(target, &claim.engine, Arc::clone(entry), shared);
         }
@@ -122,22 +125,22 @@ impl TierWrite {
 
     fn store_at(
         &mut self,
-        target: Box<Target>,
+        mut target: Box<Target>,
         engine: &Engine,
         entry: Arc<Entry>,
         shared: Option<(BTreeSet<String>, Encoder)>,
     ) {
-        let ttl = remaining(&entry, engine.now());
+        let ttl = target.tier.remaining(&entry, engine.now());
         if ttl.is_zero() {
             return target.remove();
         }
         let (tier, copy_use) = (Arc::clone(&target.tier), std::mem::take(&mut self.copy_use));
         tier.in_background(Near::storing(entry.near().cloned(), async move {
             let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
-            match target.store(&entry, shared, copy_use, ttl).await {
+            let stored = target.store(&entry, shared, copy_use, ttl).await;
+            match stored {
                 _ if target.name.is_none() => {}
                 Ok(true) => Counts::increment(&target.tier.counts.stores),
-                // The claim, if there still is one, expires by itself.
                 Ok(false) | Err(_) => Counts::increment(&target.tier.counts.refused_stores),
             }
         }));
@@ -151,19 +154,11 @@ impl TierWrite {
     }
 }
 
-impl Drop for TierWrite {
-    fn drop(&mut self) {
-        if let Some(target) = self.target.take().filter(|target| target.claimed) {
-            target.remove();
-        }
-    }
-}
-
 impl Target {
     /// `shared` has the names of the markers of what the value was made of, and its bytes. Without them, only
     /// the lease of the entry begins.
     async fn store(
-        &self,
+        &mut self,
         entry: &Entry,
         shared: Option<(BTreeSet<String>, Bytes)>,
         copy_use: CopyUse,
@@ -172,17 +167,18 @@ impl Target {
         let mut markers = self.markers.clone();
         if planted(PlantedBug::MarkersAfterLoad) {
             let wanted: Vec<String> = markers.iter().map(|(name, _)| name.clone()).collect();
-            let now = self.tier.call(self.tier.config.tier.create(&wanted, MARKER_TTL)).await?.markers;
+            let now = self.tier.create(&wanted).await?.markers;
             markers = wanted.into_iter().zip(now.into_iter().flatten()).collect();
         }
-        let (tier, names) = (&self.tier, &self.tier.names);
+        let tier = Arc::clone(&self.tier);
+        let names = &tier.names;
         let known: BTreeSet<&str> = markers.iter().filter_map(|(name, _)| names.tag_of(name)).collect();
         let added: Vec<&str> = entry.tag_versions.tag_names().filter(|tag| !known.contains(tag)).collect();
         if !added.is_empty() {
             // The markers first, then the epochs: an invalidation changes them in the opposite order.
             let mut wanted: Vec<String> = added.iter().map(|tag| names.tag(tag)).collect();
             wanted.extend(names.epochs());
-            let now = tier.call(tier.config.tier.create(&wanted, MARKER_TTL)).await?;
+            let now = tier.create(&wanted).await?;
             let (added_markers, epochs) = now.markers.split_at(added.len());
             let undisturbed = added.iter().all(|tag| {
                 let epoch = Names::epoch_of(tag);
@@ -198,15 +194,16 @@ impl Target {
             } else {
                 None
             };
+            // A missing one counts as changed.
             markers.extend(
-                wanted.into_iter().zip(added_markers).filter_map(|(name, marker)| Some((name, (*marker)?))),
+                wanted.into_iter().zip(added_markers.iter().map(|one| one.unwrap_or_else(Marker::random))),
             );
             entry.begin_lease(lease, SeenMarkers::new(&markers));
             if added_markers.contains(&None) {
                 return Ok(false);
             }
         }
-        let (Some(name), Some((inner, payload))) = (&self.name, shared) else {
+        let Some((inner, payload)) = shared.filter(|_| self.name.is_some()) else {
             return self.give_back().await.map(|_| false);
         };
         if let Some(all) = entry.dependencies()
@@ -216,17 +213,27 @@ impl Target {
         }
         let has_many_tags = counted(markers.iter().filter_map(|(name, _)| names.tag_of(name))) > MAX_TAGS;
         let record = Value { markers, payload, has_many_tags }.write(tier.config.compress_from);
-        let expected = self.replaces.as_bytes();
-        tier.call(tier.config.tier.replace(name, expected, Some((record, ttl)))).await
+        let id = Token::of(&record).id();
+        let stored = self.replace(Some((record, ttl))).await?;
+        if stored {
+            entry.set_record(id);
+        }
+        Ok(stored)
     }
 
-    async fn give_back(&self) -> CacheResult<bool> {
-        let (tier, Some(name)) = (&self.tier, &self.name) else { return Ok(false) };
-        tier.call(tier.config.tier.replace(name, self.replaces.as_bytes(), None)).await
+    async fn give_back(&mut self) -> CacheResult<bool> {
+        if self.replaces == Token::ABSENT { Ok(false) } else { self.replace(None).await }
+    }
+
+    async fn replace(&mut self, new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
+        let Some(name) = &self.name else { return Ok(false) };
+        let replaced = self.tier.replace(name, &self.replaces, new).await?;
+        self.claims.iter_mut().for_each(|claim| claim.replaced(&self.replaces));
+        Ok(replaced)
     }
 
     /// Removes the record that the value would have replaced.
-    fn remove(self) {
+    fn remove(mut self) {
         if self.replaces == Token::ABSENT {
             return;
         }
@@ -251,7 +258,7 @@ impl Engine {
         let (ticket, resolver) = ticket(invalidated.position().clone());
         let put = Put {
             key: key.to_owned(),
-            ttl: remaining(&entry, self.now()),
+            ttl: tier.remaining(&entry, self.now()),
             encoder: Encoder::new(self, None),
             entry,
         };
@@ -305,19 +312,16 @@ impl Encoder {
     }
 }
 
-/// How long the tier keeps the value of an entry.
-fn remaining(entry: &Entry, now: Tick) -> Duration {
-    match entry.end(0) {
-        Tick::NEVER => LONGEST_TTL,
-        end => end.since(now).min(LONGEST_TTL),
-    }
-}
-
 impl SecondTier {
+    /// How long the tier keeps the value of an entry.
+    fn remaining(&self, entry: &Entry, now: Tick) -> Duration {
+        entry.end(0).since(now).min(self.config.max_ttl)
+    }
+
     async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
         let Put { key, entry, ttl, encoder } = put;
         let names = self.names.of_entry(key.as_str(), entry.tag_versions.tag_names());
-        let created = self.call(self.config.tier.create(&names, MARKER_TTL)).await?;
+        let created = self.create(&names).await?;
         // In this order: an invalidation in this process comes to the memory first and then changes the
         // markers.
         if !encoder.engine.upgrade().is_some_and(|engine| engine.holds(key.as_ref(), &entry)) {
@@ -337,12 +341,12 @@ impl SecondTier {
         let fingerprint = Envelope::open(&payload)?.fingerprint;
         let name = self.names.value(fingerprint, encoder.codec.id(), key.as_str());
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
-        let replaces = present.map_or(Token::ABSENT, |(stored, _)| Token::of(&stored));
+        let replaces = Token::of_present(present.as_ref());
         let value =
             Value { markers: names.into_iter().zip(markers).collect(), payload, has_many_tags: false };
         let record = value.write(self.config.compress_from);
-        let stored =
-            self.call(self.config.tier.replace(&name, replaces.as_bytes(), Some((record, ttl)))).await?;
+        entry.set_record(Token::of(&record).id());
+        let stored = self.replace(&name, &replaces, Some((record, ttl))).await?;
         Counts::increment(if stored { &self.counts.stores } else { &self.counts.refused_stores });
         Ok(())
     }

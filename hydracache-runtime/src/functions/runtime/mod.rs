@@ -131,6 +131,26 @@ impl Runtime {
         self.0.named.keys().map(String::as_str)
     }
 
+    /// Calls [`HydraCache::catch_up`] for the default cache and all named ones, so that the next calls see
+    /// the writes that have returned in other processes.
+    ///
+    /// # Errors
+    ///
+    /// The first error of a cache, after all have been asked.
+    ///
+    /// ```
+    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
+    /// hydracache_runtime::Runtime::current().catch_up().await
+    /// # }
+    /// ```
+    pub async fn catch_up(&self) -> crate::CacheResult<()> {
+        let mut result = Ok(());
+        for cache in self.caches().collect::<Vec<_>>() {
+            result = result.and(cache.catch_up().await);
+        }
+        result
+    }
+
     /// The default cache and all named ones.
     pub(crate) fn caches(&self) -> impl Iterator<Item = &HydraCache> {
         std::iter::once(&self.0.default).chain(self.0.named.values())

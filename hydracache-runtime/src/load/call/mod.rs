@@ -162,7 +162,8 @@ impl<T: MemoryValue, E> Call<T, E> {
             return None;
         };
         self.count(Count::Refresh);
-        Some(Leader::new(self.own, (self.request, self.extras), Some(entry), true))
+        let reloads = self.request.mode.reloads();
+        Some(Leader::new(self.own, (self.request, self.extras), Some(entry), reloads))
     }
 
     /// See [`Recursions`](crate::nested::Recursions).

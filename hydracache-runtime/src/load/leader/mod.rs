@@ -149,6 +149,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
 
     /// For a key for which a bulk loader returned nothing.
     pub(super) fn commit_absence(mut self) {
+        self.claim.count(Count::LoadSuccess);
         let record = self.record_without_value(Outcome::Absent, true);
         commit(&mut self, record);
     }

@@ -14,7 +14,7 @@ use crate::entry::cached::Source;
 use crate::entry::content::of_error;
 use crate::entry::validity::ReadStamp;
 use crate::error::{Error, SharedError};
-use crate::event::{CacheEventKind, Obstacle};
+use crate::event::{CacheEventKind, Count, Obstacle};
 use crate::load::value_hook::EntryOverrides;
 use crate::sync::Arc;
 use crate::tier::{CopyUse, SeenMarkers};
@@ -113,7 +113,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             Err((entry, error)) => (entry, wanted.and(Err(error))),
         };
         let place = self.place(&entry, wanted, source, tier_only);
-        if place != Place::Waiters && entry.fresh_until() <= now {
+        if source == Source::Loaded && place != Place::Waiters && entry.fresh_until() <= now {
             let took = now.since(claim.read_stamp.at);
             claim.report_obstacle(Obstacle::ExpiresWhileLoading, &format_args!("it took {took:?}"));
         }
@@ -164,6 +164,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         match found {
             Found::Nowhere => {
                 let took = now.nanos_since(read_stamp.at);
+                self.claim.count(Count::LoadSuccess);
                 engine.load_times(counters.as_ref()).add(took);
                 engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
                 (spec.copy_use, spec.markers) =
@@ -190,16 +191,14 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     #[inline]
     fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
-        let is_in_tier =
-            || source == Source::Tier || self.user_code(|| self.tier_write.stores(engine, entry));
+        let is_in_tier = || match source {
+            Source::Tier => !engine.is_unconfirmed(key.as_str(), &entry.tag_versions),
+            _ => self.fits_in_tier(entry),
+        };
         match wanted {
             _ if self.is_private(entry) => Place::Caller,
             Ok(true) if source == Source::Owner && engine.config().near_ttl.is_zero() => Place::Waiters,
-            Ok(true)
-                if tier_only && is_in_tier() && !engine.is_unconfirmed(key.as_str(), &entry.tag_versions) =>
-            {
-                Place::Tier
-            }
+            Ok(true) if tier_only && is_in_tier() => Place::Tier,
             Ok(true) => Place::Memory,
             Ok(false) => Place::Waiters,
             Err(error) => {

@@ -140,8 +140,8 @@ pub enum Eviction {
     /// hit ratio for some workloads, but hits cost several times as much.
     TinyLfu,
     /// A window for new entries and a clock for the others. A key that returns soon after its eviction skips
-    /// the window, as in LIRS. Resistant to scans and loops, and has no setting. The fastest one, because only
-    /// it has thread-local caches for hot keys.
+    /// the window, as in LIRS. Resistant to scans and loops, and has no setting. The fastest one, because
+    /// only it has thread-local caches for hot keys.
     #[default]
     Clock,
 }

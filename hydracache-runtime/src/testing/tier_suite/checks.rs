@@ -194,6 +194,21 @@ pub fn a_changed_marker_is_reported_to_other_connections(make: Make<'_>) {
     }
 }
 
+/// `catch_up` relies on it.
+pub fn a_read_with_a_lease_follows_the_reports_of_earlier_changes(make: Make<'_>) {
+    let (send, reported) = mpsc::channel();
+    let near = connect_with(make, move |marker| drop(send.send(marker.map(str::to_owned))));
+    let (far, changed, other) = (connect(make), names(1), names(1));
+    for _ in 0..20 {
+        let created = run(near.create(&changed, TTL));
+        run(far.change(&changed, TTL));
+        if created.lease.and(run(near.read(None, &other)).lease).is_some() {
+            let reports: Vec<_> = reported.try_iter().collect();
+            assert!(reports.contains(&None) || reports.contains(&Some(changed[0].clone())), "{reports:?}");
+        }
+    }
+}
+
 /// Otherwise the markers that a load creates would invalidate its value, and a changed one the value that was
 /// just put.
 pub fn a_connection_is_not_told_of_its_own_changes(make: Make<'_>) {

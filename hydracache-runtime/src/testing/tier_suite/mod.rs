@@ -40,6 +40,7 @@ macro_rules! tier_suite {
             a_change_gives_each_marker_a_new_value,
             values_and_markers_expire,
             a_changed_marker_is_reported_to_other_connections,
+            a_read_with_a_lease_follows_the_reports_of_earlier_changes,
             a_connection_is_not_told_of_its_own_changes,
             the_tier_works_inside_a_tokio_runtime,
         }

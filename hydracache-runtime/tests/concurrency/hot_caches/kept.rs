@@ -14,9 +14,9 @@ fn an_invalidation_drops_the_value_before_it_returns() {
 #[test]
 fn an_eviction_drops_the_value() {
     let (reader, value) = (Reader::new(100), Arc::new(()));
-    let reads = (0..1_000).flat_map(|key| [key; 3]);
-    let hot_hits = reads.filter(|&key| reader.read_with_place(key, || Arc::clone(&value)).1).count();
-    assert!(hot_hits > 64, "{hot_hits} thread-local hits");
+    let becomes_hot = |key: &u64| (0..1_000).any(|_| reader.read_with_place(*key, || Arc::clone(&value)).1);
+    let hot_keys = (0..300).filter(becomes_hot).count();
+    assert!(hot_keys > 200, "only {hot_keys} keys had thread-local hits, so few of them were evicted");
     assert_eq!(Arc::strong_count(&value), 101);
 }
 

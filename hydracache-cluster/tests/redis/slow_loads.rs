@@ -1,0 +1,158 @@
+//! Slow loads and background refreshes run in one process for all.
+
+use std::convert::Infallible;
+use std::future::{pending, ready};
+use std::process::Command;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use hydracache_cluster::RedisTier;
+use hydracache_runtime::testing::ManualClock;
+use hydracache_runtime::{CacheOptions, HydraCache, LocalBuilder, RefreshOptions};
+use tokio::sync::Semaphore;
+
+use crate::process::{PATIENT, run, until};
+use crate::server::Server;
+use crate::turn;
+
+/// The variable with the URL of a server. It marks a process that a test has started.
+const URL: &str = "HYDRACACHE_HANGING_LOADER";
+
+fn on(url: &str) -> LocalBuilder {
+    HydraCache::local().tier(RedisTier::connect(url)).tier_timeout(PATIENT)
+}
+
+fn loads(caches: &[HydraCache]) -> u64 {
+    caches.iter().map(|cache| cache.stats().loads).sum()
+}
+
+fn stores(caches: &[HydraCache]) -> u64 {
+    caches.iter().map(|cache| cache.tier_status().unwrap().stores).sum()
+}
+
+async fn hang(cache: HydraCache) {
+    cache.get_or_load("key", CacheOptions::new(), pending::<Result<u32, Infallible>>).await.unwrap();
+}
+
+fn has_claim(server: &Server) -> bool {
+    server.command(&["KEYS", "*:v:*"]).starts_with("*1")
+}
+
+#[test]
+fn a_load_that_takes_longer_than_its_claim_lives_runs_once_and_is_stored() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let caches = [(); 5].map(|()| on(&server.url()).build());
+    let read = async |cache: &HydraCache| {
+        let load = || async {
+            tokio::time::sleep(Duration::from_millis(10_500)).await;
+            Ok::<_, Infallible>(())
+        };
+        cache.get_or_load("report", CacheOptions::new(), load).await.unwrap();
+    };
+    run(async {
+        let others = async {
+            until(async || has_claim(&server)).await;
+            join_all(caches[1..4].iter().map(read)).await
+        };
+        tokio::join!(read(&caches[0]), others);
+        read(&caches[4]).await;
+    });
+    assert_eq!(loads(&caches), 1);
+}
+
+#[test]
+fn a_killed_loader_costs_about_a_second() {
+    if let Ok(url) = std::env::var(URL) {
+        return run(hang(on(&url).build()));
+    }
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let mut loader = Command::new(std::env::current_exe().unwrap());
+    loader.args(["--exact", "slow_loads::a_killed_loader_costs_about_a_second"]);
+    let mut loader = loader.env(URL, server.url()).spawn().unwrap();
+    let cache = on(&server.url()).build();
+    run(until(async || has_claim(&server)));
+    loader.kill().unwrap();
+    loader.wait().unwrap();
+    let killed = Instant::now();
+    run(async {
+        cache.get_or_insert_with("key", CacheOptions::new(), || ready(1_u32)).await.unwrap();
+        // With room for a busy machine, but well below the life of the claim.
+        assert!(killed.elapsed() < Duration::from_secs(4), "{:?}", killed.elapsed());
+        until(async || cache.tier_status().unwrap().stores == 1).await;
+    });
+}
+
+#[test]
+fn a_load_that_hangs_is_waited_for_until_the_wait_timeout_and_then_replaced() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let caches = [(); 3].map(|()| on(&server.url()).build());
+    run(async {
+        tokio::spawn(hang(caches[0].clone()));
+        until(async || has_claim(&server)).await;
+        let (timeout, begin) = (Duration::from_millis(1_500), Instant::now());
+        let (options, load) =
+            (RefreshOptions::new().wait_timeout(timeout), || ready(Ok::<_, Infallible>(7_u32)));
+        caches[1].get_or_load_with_refresh("key", CacheOptions::new(), options, load).await.unwrap();
+        assert!(begin.elapsed() >= timeout, "{:?}", begin.elapsed());
+        until(async || stores(&caches) == 1).await;
+        assert_eq!(caches[2].get::<u32>("key").await.unwrap(), Some(7));
+    });
+}
+
+#[test]
+fn one_of_four_replicas_runs_a_refresh() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let (clock, hour) = (ManualClock::new(), Duration::from_secs(3600));
+    // The lease must outlast the jumps of the clock.
+    let caches = [(); 4].map(|()| on(&server.url()).clock(clock.clone()).near_lease(100 * hour).build());
+    let gate = Arc::new(Semaphore::new(1));
+    let read = async |cache: &HydraCache, round: u64| {
+        let gate = Arc::clone(&gate);
+        let load = move || async move { gate.acquire().await.map(|turn| (turn.forget(), round).1) };
+        let (options, ahead) =
+            (CacheOptions::new().ttl(4 * hour), RefreshOptions::new().refresh_ahead(2 * hour));
+        cache.get_or_load_with_refresh("key", options, ahead, load).await.unwrap()
+    };
+    run(async {
+        for round in 1..=3 {
+            for cache in &caches {
+                assert_eq!(read(cache, round).await, 1.max(round - 1), "no caller waits for a refresh");
+            }
+            // All four refreshes are running, and one load may return.
+            gate.add_permits((round > 1).into());
+            for cache in &caches {
+                until(async || cache.peek("key").unwrap() == Some(round)).await;
+            }
+            assert_eq!(loads(&caches), round);
+            clock.advance(3 * hour);
+        }
+    });
+}
+
+#[test]
+fn a_value_lives_on_the_server_as_long_as_the_cache_allows() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let day = Duration::from_secs(24 * 3600);
+    let days_left = |pattern: &str| {
+        let script = "return math.ceil(redis.call('TTL', redis.call('KEYS', ARGV[1])[1]) / 86400)";
+        server.command(&["EVAL", script, "0", pattern])
+    };
+    for (cache, value, marker) in [
+        (on(&server.url()), ":1\r\n", ":2\r\n"),
+        (on(&server.url()).tier_max_ttl(30 * day), ":7\r\n", ":60\r\n"),
+    ] {
+        server.command(&["FLUSHALL"]);
+        let cache = cache.build();
+        run(async {
+            cache.get_or_insert_with("key", CacheOptions::new().ttl(7 * day), || ready(1)).await.unwrap();
+            cache.drain(PATIENT).await.unwrap();
+        });
+        assert_eq!([days_left("*:v:*"), days_left("*:k:*")], [value, marker]);
+    }
+}

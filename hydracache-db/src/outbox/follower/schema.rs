@@ -1,0 +1,120 @@
+//! Changes of tables with triggers that fire no trigger: in PostgreSQL, a follower finds them in the catalog.
+
+use std::time::{Duration, Instant};
+
+use ::sqlx::Pool;
+use tokio::time::timeout;
+
+use crate::outbox::statement::Statement;
+use crate::outbox::{Dialect, OutboxDatabase};
+
+/// The time between two looks at the catalog.
+const CHECK_EVERY: Duration = Duration::from_secs(5);
+
+/// A new connection needs some time to read the catalog, however short the maximum lag is.
+const LEAST_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// A hash of all that identifies the content of the tables, and the first problem.
+///
+/// The comment of a trigger function names its table, also after another one has taken that name. Functions
+/// of earlier releases have none. A rewrite gives a table a new `relfilenode`. The `xmin` of a catalog row
+/// shows a change that was undone, such as a trigger that was disabled for a while. `to_regclass` would need
+/// the right to use the schema of the table.
+const TABLES: &str = "with recursive functions as (\
+    select oid, proname, coalesce((select pg_class.oid from pg_class join pg_namespace on pg_namespace.oid = relnamespace, \
+    parse_ident(substring(obj_description(pg_proc.oid, 'pg_proc') from '^Reports the changes of (.*)$')) parts \
+    where nspname = parts[1]::name and relname = parts[2]::name), \
+    (select min(tgrelid) from pg_trigger where tgfoid = pg_proc.oid)) as root \
+    from pg_proc where proname like 'hydracache\\_%' and prosecdef and prorettype = 'trigger'::regtype \
+    and pronamespace = (select relnamespace from pg_class where oid = 'hydracache_outbox'::regclass)), \
+    below as (select oid as function, root as member, '' as link from functions union all \
+    select function, inhrelid, pg_inherits.xmin::text from below join pg_inherits on inhparent = member), \
+    above as (select oid as function, root as member from functions union all \
+    select function, inhparent from above join pg_inherits on inhrelid = member), \
+    tables as (select function, member, link, relfilenode, triggers.* \
+    from (select * from below union select *, '' from above) members join pg_class on pg_class.oid = member, \
+    lateral (select count(*) filter (where tgenabled in ('O', 'A')) as enabled, \
+    string_agg(pg_trigger.xmin::text, ' ' order by tgname) as versions \
+    from pg_trigger where tgrelid = member and tgfoid = function) triggers where relkind in ('r', 'p')) \
+    select (select md5(coalesce(string_agg(tables::text, ' ' order by function, member, link), '')) from tables), \
+    coalesce((select 'table ' || min(member::regclass::text) from tables where enabled < 4), \
+    (select 'function ' || min(proname::text) from functions where has_function_privilege('public', oid, 'execute')))";
+
+/// Recovery from a crash resets the statistics.
+const LAST_CRASH: &str =
+    "select coalesce(extract(epoch from stats_reset)::text, ''), null::text from pg_stat_bgwriter";
+
+const NO_TRIGGERS: &str = "a table lacks its triggers, so writes that name it do not reach the caches; run \
+    `install_triggers` again after replacing a table, adding a partition or disabling triggers";
+const PUBLIC_FUNCTION: &str = "any role may use the function of the triggers, and so write to the outbox; run \
+    `install_triggers` of this release";
+
+const NO_CATALOG: &str = "the follower cannot read the catalog, so it does not notice replaced or rewritten tables; \
+    grant it `select` on the tables of `pg_catalog`";
+
+/// What a follower knows of the tables with triggers.
+#[derive(Debug, Default)]
+pub(super) struct Schema {
+    hash: Option<String>,
+    problem: Option<String>,
+    checked_at: Option<Instant>,
+}
+
+impl Schema {
+    /// Makes the next [`check`](Self::check) look at the catalog.
+    pub(super) fn make_due(&mut self) {
+        self.checked_at = None;
+    }
+
+    /// Returns whether a table has changed since the last check.
+    pub(super) async fn check<DB: OutboxDatabase>(&mut self, pool: &Pool<DB>, limit: Duration) -> bool {
+        if self.hash.is_some() && self.checked_at.is_some_and(|at| at.elapsed() < CHECK_EVERY) {
+            return false;
+        }
+        self.checked_at = Some(Instant::now());
+        let Some((hash, problem)) = ask(pool, TABLES, limit).await else { return false };
+        let is_new = std::mem::replace(&mut self.problem, problem) != self.problem;
+        if let Some(limitation) = self.limitation().filter(|_| is_new) {
+            tracing::warn!(first = self.problem, "{limitation}");
+        }
+        self.hash.replace(hash).is_some_and(|before| Some(before) != self.hash)
+    }
+
+    pub(super) fn limitation(&self) -> Option<&'static str> {
+        Some(match self.problem.as_ref()?.split(' ').next() {
+            Some("table") => NO_TRIGGERS,
+            Some("function") => PUBLIC_FUNCTION,
+            _ => NO_CATALOG,
+        })
+    }
+
+    /// A text that changes with the tables, and with a crash, after which transaction ids may be used again.
+    /// `None` if it is not known at the moment.
+    pub(super) async fn state<DB: OutboxDatabase>(&self, pool: &Pool<DB>, limit: Duration) -> Option<String> {
+        Some(format!("{} {}", self.hash.as_ref()?, ask(pool, LAST_CRASH, limit).await?.0))
+    }
+}
+
+/// The text is empty in other databases, and in those that never answer this question. `None` if a later
+/// attempt may succeed.
+async fn ask<DB: OutboxDatabase>(
+    pool: &Pool<DB>,
+    sql: &'static str,
+    limit: Duration,
+) -> Option<(String, Option<String>)> {
+    if DB::DIALECT != Dialect::Postgres {
+        return Some(Default::default());
+    }
+    // A part of the limit, so that a connection that hangs hardly delays the pass that notices it.
+    let error = match timeout(LEAST_TIMEOUT.max(limit / 4), DB::fetch_texts(pool, Statement::new(sql, [])))
+        .await
+        .ok()?
+    {
+        Ok(answer) => return Some(answer),
+        Err(error) => error,
+    };
+    // The classes of missing rights, objects and features.
+    let code = error.as_database_error()?.code()?;
+    (code.starts_with("42") || code.starts_with("0A"))
+        .then(|| (String::new(), Some(format!("error {error}"))))
+}
