@@ -10,7 +10,7 @@
 //! The store marks an entry as removed while it still has the lock of its shard. A hit checks that mark, and
 //! all else that a hit in the store checks. So it returns what the store would return.
 //!
-//! An entry knows the tables that hold it (`entry/holders.rs`), and whoever removes it empties their slots.
+//! An entry lists the tables that hold it (`entry/holders.rs`). Removing the entry empties those slots.
 //! So an idle thread keeps no value alive. If a call is reading the slot just then, the sweeper empties it.
 //!
 //! Only the default store marks its entries. Other stores see every read.
@@ -109,7 +109,7 @@ impl HotCaches {
         let position = self.position(space, compact.hash());
         let (set, slots) = table.at(position);
         if let Some(way) = set.way_for(position.print) {
-            // In this order: whoever finds this table among the holders finds the print too.
+            // The fingerprint is set first, because a removal needs it as soon as the table is a holder.
             let register = || {
                 set.assign(way, position.print);
                 entry.holders.add(number, position)
