@@ -13,7 +13,7 @@ use crate::sync::{Arc, Ordering};
 use crate::tier::{Token, read_checkpoint, write_checkpoint};
 
 /// How long a process waits for the turn of another one. Then both apply the same invalidations.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TURN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A position in a log, stored in the second tier of a cache. The tier may lose it.
 #[derive(Debug)]
@@ -71,7 +71,7 @@ impl Checkpoint {
     ///
     /// If the tier does not answer.
     pub async fn take_turn(&self) -> CacheResult<Turn> {
-        let claim = self.tier.claim_beside(&self.name, &mut Wait::new(&|| PATIENCE)).await;
+        let claim = self.tier.claim_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT)).await;
         self.read(claim).await
     }
 

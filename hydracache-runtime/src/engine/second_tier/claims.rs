@@ -75,7 +75,7 @@ impl Drop for HeldClaim {
 /// The wait of one caller for claims of other processes.
 pub(super) struct Wait<'a> {
     /// How long it may take. Asked at the first pause.
-    patience: &'a (dyn Fn() -> Duration + Sync),
+    timeout: &'a (dyn Fn() -> Duration + Sync),
     /// When the wait began, and its limit.
     begun: Option<(Tick, Duration)>,
     pause: Duration,
@@ -83,8 +83,8 @@ pub(super) struct Wait<'a> {
 }
 
 impl<'a> Wait<'a> {
-    pub(super) fn new(patience: &'a (dyn Fn() -> Duration + Sync)) -> Self {
-        Self { patience, begun: None, pause: FIRST_PAUSE, claims: Vec::new() }
+    pub(super) fn new(timeout: &'a (dyn Fn() -> Duration + Sync)) -> Self {
+        Self { timeout, begun: None, pause: FIRST_PAUSE, claims: Vec::new() }
     }
 
     /// How long the caller has waited.
@@ -95,7 +95,7 @@ impl<'a> Wait<'a> {
     /// Pauses before the next look at a claim. Returns `false` at once if the caller has waited enough.
     pub(super) async fn pause(&mut self, tier: &SecondTier, claim: &Token) -> bool {
         let waited = self.so_far(tier);
-        let (_, limit) = *self.begun.get_or_insert_with(|| (Tick::of(&tier.clock), (self.patience)()));
+        let (_, limit) = *self.begun.get_or_insert_with(|| (Tick::of(&tier.clock), (self.timeout)()));
         if !self.claims.contains(claim) {
             self.claims.push(claim.clone());
         }

@@ -33,7 +33,7 @@ pub(crate) struct TierLookup<'a> {
     /// The caller refreshes a copy in the background, and wants a newer value.
     pub(crate) refreshes: Option<Refreshed>,
     /// How long the caller may wait for the loads of other processes.
-    pub(crate) patience: &'a (dyn Fn() -> Duration + Sync),
+    pub(crate) wait_limit: &'a (dyn Fn() -> Duration + Sync),
 }
 
 /// The copy that a background refresh replaces.
@@ -127,7 +127,7 @@ impl SecondTier {
         let fingerprint = lookup.fingerprint.filter(|_| !is_private(lookup.key));
         let name = fingerprint.map(|fingerprint| self.names.value(fingerprint, codec, lookup.key));
         let markers = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
-        let (mut wait, mut claims) = (Wait::new(lookup.patience), Vec::new());
+        let (mut wait, mut claims) = (Wait::new(lookup.wait_limit), Vec::new());
         let (mut attempts, mut has_turn) = (0, false);
         loop {
             let waited = wait.so_far(self);

@@ -85,7 +85,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 may_add_tags: self.request.value_hook.is_some(),
                 reloads: self.needs_source(false),
                 refreshes: self.claim.refreshes.as_ref().map(|entry| Refreshed::new(entry, engine.now())),
-                patience: &|| if waits { patience(claim) } else { Duration::ZERO },
+                wait_limit: &|| if waits { wait_limit(claim) } else { Duration::ZERO },
             };
             tier.look(&engine, lookup, &mut decodes).await
         };
@@ -191,7 +191,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 }
 
 /// How long a load waits for that of another process.
-fn patience(claim: &Claim) -> Duration {
+fn wait_limit(claim: &Claim) -> Duration {
     let timeout = Duration::from_nanos(claim.policy.wait_timeout);
     if claim.may_block_others() { timeout.min(SHORT_WAIT) } else { timeout }
 }
