@@ -49,8 +49,8 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
 
 /// The constructor of the test's `Audit`, with its settings.
 fn read_audit(input: ParseStream<'_>) -> syn::Result<Option<TokenStream>> {
-    const KNOWN: &str =
-        "`#[hydracache::test]` takes `audit`, `audit = false`, or `audit(max_age = \"30s\", grace = \"1s\")`";
+    const KNOWN: &str = "`#[hydracache::test]` takes `audit`, `audit = false`, or `audit(max_age = \"30s\", grace = \"1s\", \
+         after_writes = false)`";
     let mut audit = None;
     let option = syn::meta::parser(|option| {
         if !option.path.is_ident("audit") {
@@ -60,6 +60,12 @@ fn read_audit(input: ParseStream<'_>) -> syn::Result<Option<TokenStream>> {
         if option.input.peek(syn::token::Paren) {
             return option.parse_nested_meta(|setting| {
                 let name = &setting.path;
+                if name.is_ident("after_writes") {
+                    let checks: syn::LitBool =
+                        setting.value().and_then(|value| value.parse()).map_err(|_| setting.error(KNOWN))?;
+                    audit.extend(quote!(.#name(#checks)));
+                    return Ok(());
+                }
                 if !name.is_ident("max_age") && !name.is_ident("grace") {
                     return Err(setting.error(KNOWN));
                 }

@@ -118,6 +118,7 @@ pub use functions::cache_registry::{CacheSnapshot, HydraCacheRegistry};
 pub use functions::call_site::{CacheChoice, CallSite};
 pub use functions::config::HydraCacheConfig;
 pub use functions::config::of_caches::RuntimeCache;
+pub use functions::coverage::AuditCoverage;
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use functions::deprecated::Applied;
 pub use functions::entity::{CacheEntity, EntityDescriptor};

@@ -40,7 +40,12 @@ async fn a_sample_finds_the_write_without_an_attribute() {
 async fn a_dry_run_says_what_would_have_happened() {
     Browser::test_of(forgetful("dry-run"), async |browser| {
         let verdict = r"[1-9]\S* of \S+ checked answers would have been outdated";
-        expect(browser, "dry-run", &[verdict, "would have saved [1-9]", "airport:EGLL", "New key"]).await;
+        expect(
+            browser,
+            "dry-run",
+            &[verdict, "would have saved [1-9]", "airport:EGLL", "New key", "Not checked so far"],
+        )
+        .await;
     })
     .await;
 }

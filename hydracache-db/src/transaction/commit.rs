@@ -1,6 +1,6 @@
 //! Applies the invalidations of a commit once its outcome is known, or when it can no longer be known.
 
-use hydracache_runtime::{CacheResult, CommitList, WriteReceipt};
+use hydracache_runtime::{CacheResult, CommitList, WriteReceipt, db_support};
 
 use crate::error::{DbError, DbErrorKind, Result};
 use crate::fault_injection::{PlantedBug, planted};
@@ -64,12 +64,14 @@ fn apply_unconfirmed(list: &CommitList) {
 )]
 pub(crate) async fn wait_for_other_processes(invalidated: WriteReceipt) {
     log_failure(invalidated.await);
+    db_support::after_commit().await;
 }
 
 /// The same on a thread that may block.
 #[cfg(feature = "diesel")]
 pub(crate) fn block_for_other_processes(invalidated: WriteReceipt) {
     log_failure(invalidated.wait_blocking());
+    db_support::after_commit_blocking();
 }
 
 fn log_failure(published: CacheResult<()>) {

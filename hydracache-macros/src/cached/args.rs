@@ -39,6 +39,7 @@ pub(crate) struct Args {
     pub(crate) jitter: Option<u8>,
     pub(crate) refresh: Refresh,
     pub(crate) stale_if: Option<ExprClosure>,
+    pub(crate) expected_error: Option<ExprClosure>,
     pub(crate) when: Option<Expr>,
     pub(crate) unless: Option<ExprClosure>,
     pub(crate) none: Option<OnNone>,

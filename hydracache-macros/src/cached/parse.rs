@@ -52,6 +52,7 @@ const ACCEPTED: Accepted = Accepted {
         ("tier_only", "tier_only = |value| value.is_large()"),
         ("independent", "independent"),
         ("inherit_ttl", "inherit_ttl"),
+        ("expected_error", "expected_error = |error| matches!(error, Error::NotFound)"),
         ("audit", "audit = false"),
         ("audit_by", "audit_by = |user| user.version"),
         ("bulk", "bulk = ids"),
@@ -66,7 +67,7 @@ const ACCEPTED: Accepted = Accepted {
 };
 
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 24] = [
+const SHOWN: [&str; 25] = [
     "idle",
     "jitter",
     "refresh_ahead",
@@ -89,6 +90,7 @@ const SHOWN: [&str; 24] = [
     "by",
     "entries",
     "tier_only",
+    "expected_error",
     "audit",
     "audit_by",
 ];
@@ -176,6 +178,10 @@ impl Args {
             "audit_by" => self.audit_by = closure()?,
             "stale_if" => {
                 self.stale_if = Some(read_closure(input, &takes("a closure of the error"), option.example)?);
+            }
+            "expected_error" => {
+                self.expected_error =
+                    Some(read_closure(input, &takes("a closure of the error"), option.example)?);
             }
             "by" => self.by = closure()?,
             "none" => self.none = Some(read_none(option, input)?),

@@ -56,7 +56,12 @@ impl Wrapping {
         let facts = facts(shown, args.all_tags().map(Tag::shown).collect(), args.at, false);
         let publish = publish(signature);
         if args.at == At::Before {
-            let before = quote_spanned!(span=> #runtime::Guard::new(#early).apply([]) #publish;);
+            let wait = if signature.is_async() {
+                quote!(.wait_before_write().await)
+            } else {
+                quote!(.wait_blocking_before_write())
+            };
+            let before = quote_spanned!(span=> #runtime::Guard::new(#early).apply([]) #wait;);
             let nothing = TokenStream::new();
             return Self {
                 facade,

@@ -1,12 +1,14 @@
-//! [`Auditor`]: the audit of one cache. It limits the checks, and keeps differences during their grace
-//! period.
+//! [`Auditor`]: the audit of one cache. It limits the checks, and counts their results.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::pace;
-use super::report::{AuditFinding, AuditReport, AuditedFunction};
+use super::arguments::{LoadFacts, Origin, Replay};
+use super::failures::{Failures, SourceHealth};
+use super::report::{AuditReport, AuditedFunction};
 use super::settings::{Audit, Mode};
+use super::suspects::{MAX_WATCHED, Suspect, Suspects, Verdict};
+use super::{pace, process};
 use crate::entry::Entry;
 use crate::key::StoreKey;
 use crate::sync::{Arc, PlainMutex};
@@ -18,16 +20,18 @@ const PER_SECOND: u8 = 5;
 /// The limit of names in a report. Keys of the manual API may have any number of first segments.
 const MAX_NAMES: usize = 2_000;
 
-/// The most entries that wait for the end of their grace period.
-const MAX_SUSPECTS: usize = 10_000;
-
+/// `functions` may be locked under the other locks, and nothing under it.
 #[derive(Debug)]
 pub(crate) struct Auditor {
     pub(crate) settings: Audit,
     pub(crate) grace: Duration,
     functions: PlainMutex<BTreeMap<String, Tally>>,
-    /// By the number of the load of their entry, with the number of its answers.
-    suspects: PlainMutex<HashMap<(u64, StoreKey), (Suspect, u32)>>,
+    suspects: PlainMutex<Suspects>,
+    failures: PlainMutex<Failures>,
+    /// The latest loads, by their number.
+    loads: PlainMutex<BTreeMap<u64, LoadFacts>>,
+    /// The functions whose repeated call did not return.
+    stuck: PlainMutex<BTreeSet<&'static str>>,
 }
 
 #[derive(Debug, Default)]
@@ -35,24 +39,14 @@ struct Tally {
     found: AuditedFunction,
     /// The current second, and the checks in it.
     recent: (u64, u8),
-}
-
-/// An answer that differs from the source. Its invalidation may be on its way.
-#[derive(Debug)]
-pub(crate) struct Suspect {
-    pub(crate) function: String,
-    pub(crate) key: StoreKey,
-    pub(crate) entry: Arc<Entry>,
-    /// The value is from another process, so it need not be in the store.
-    pub(crate) is_remote: bool,
-    pub(crate) noticed: Tick,
-    /// Tells the values of two runs apart.
-    pub(crate) difference: String,
-    pub(crate) finding: Option<AuditFinding>,
+    /// Whether the source has ever returned the cached value.
+    has_agreed: bool,
+    health: SourceHealth,
 }
 
 impl Auditor {
     pub(crate) fn new(settings: Audit, has_own_clock: bool) -> Self {
+        process::record_use();
         let usual = if has_own_clock && settings.mode == Mode::Test {
             Duration::ZERO
         } else {
@@ -63,11 +57,19 @@ impl Auditor {
             settings,
             functions: PlainMutex::default(),
             suspects: PlainMutex::default(),
+            failures: PlainMutex::default(),
+            loads: PlainMutex::default(),
+            stuck: PlainMutex::default(),
         }
     }
 
     pub(crate) fn is_dry_run(&self) -> bool {
         self.settings.mode == Mode::DryRun
+    }
+
+    #[inline]
+    pub(crate) fn is_test(&self) -> bool {
+        self.settings.mode == Mode::Test
     }
 
     /// One in this many hits is checked.
@@ -93,51 +95,90 @@ impl Auditor {
         })
     }
 
-    pub(crate) fn record_checked(&self, function: &str) {
-        self.tally(function, |tally| tally.found.checked += 1);
+    /// Changes the counts of a function.
+    pub(crate) fn count(&self, function: &str, change: impl FnOnce(&mut AuditedFunction)) {
+        self.tally(function, |tally| change(&mut tally.found));
     }
 
-    pub(crate) fn record_not_repeatable(&self, function: &str, answers: u32) {
-        self.tally(function, |tally| tally.found.not_repeatable += u64::from(answers));
+    /// The loader of a check has returned a value. `agreeing` is the number of that check, if the value is
+    /// the cached one.
+    pub(crate) fn record_value(&self, function: &str, key: &StoreKey, entry: &Entry, agreeing: Option<u64>) {
+        let id = (entry.reading, key.clone());
+        let has_recovered = self.failures.lock().recover(&id);
+        self.tally(function, |tally| {
+            tally.has_agreed |= agreeing.is_some();
+            tally.health.successes += 1;
+            tally.health.recoveries += u64::from(has_recovered);
+        });
+        let judged = agreeing.and_then(|check| self.suspects.lock().agree(&id, check));
+        self.record_all(judged);
     }
 
-    /// Whether an earlier answer with this entry waits for the end of its grace period.
+    /// The loader of a check has returned an error that may be an outage. If it is none, returns the number
+    /// of answers with it, which now count as checked.
+    pub(crate) fn record_failure(&self, answer: &Suspect) -> Option<u32> {
+        let health = self.tally(&answer.function, |tally| {
+            tally.found.failed += 1;
+            tally.health
+        });
+        let answers =
+            self.failures.lock().add(answer, health, (!self.is_test()).then(|| nanos(self.grace)))?;
+        self.count(&answer.function, |found| {
+            found.failed = found.failed.saturating_sub(answers.into());
+            found.checked += u64::from(answers);
+        });
+        Some(answers)
+    }
+
+    /// Whether an earlier answer with this entry has differed.
     pub(crate) fn is_suspect(&self, key: &StoreKey, entry: &Entry) -> bool {
-        self.suspects.lock().contains_key(&(entry.reading, key.clone()))
+        self.suspects.lock().contains(&(entry.reading, key.clone()))
     }
 
-    /// Begins the grace period of an answer. `is_repeatable`: a second run gave the same value.
-    pub(crate) fn suspect(&self, suspect: Suspect, is_repeatable: bool) {
-        let (id, mut suspects) = ((suspect.entry.reading, suspect.key.clone()), self.suspects.lock());
-        let has_room = suspects.len() < MAX_SUSPECTS;
-        match suspects.get_mut(&id) {
-            Some((known, answers)) if is_repeatable || known.difference == suspect.difference => {
-                *answers += 1;
-            }
-            Some((known, answers)) => {
-                self.record_not_repeatable(&suspect.function, std::mem::take(answers) + 1);
-                known.difference.clone_from(&suspect.difference);
-            }
-            None if has_room => _ = suspects.insert(id, (suspect, 1)),
-            // It cannot be judged, so it does not count as checked either.
-            None => self.tally(&suspect.function, |tally| tally.found.checked -= 1),
-        }
+    /// Begins the grace period of an answer. `is_explained` runs under the lock, so that each invalidation is
+    /// seen either there or by [`excuse`](Self::excuse).
+    pub(crate) fn suspect(&self, suspect: Suspect, is_explained: impl FnOnce(&Suspect) -> bool) {
+        let judged = self.suspects.lock().add(suspect, is_explained);
+        self.record_all(judged);
+    }
+
+    /// For an invalidation of which the audit did not know before.
+    pub(crate) fn excuse(&self, now: Tick, is_reached: impl Fn(&Suspect) -> bool) {
+        let is_in_time = |suspect: &Suspect| now <= suspect.noticed.plus(nanos(self.grace));
+        let judged = self.suspects.lock().excuse(|suspect| is_in_time(suspect) && is_reached(suspect));
+        self.record_all(judged);
     }
 
     /// Judges the answers whose grace period is over.
     pub(crate) fn judge(&self, now: Tick, is_served: impl Fn(&Suspect) -> bool) {
         let is_due = |suspect: &Suspect| suspect.noticed.plus(nanos(self.grace)) <= now;
-        let due: Vec<_> = self.suspects.lock().extract_if(|_, (suspect, _)| is_due(suspect)).collect();
-        for (_, (suspect, answers)) in due {
-            if answers > 0 && is_served(&suspect) {
-                self.record_outdated(&suspect, answers);
+        let is_repeatable = |function: &str| self.tally(function, |tally| tally.has_agreed);
+        let judged = self.suspects.lock().judge(is_due, is_repeatable, &is_served);
+        self.record_all(judged);
+        let _gone = self.failures.lock().prune(is_served);
+    }
+
+    fn record_all(&self, judged: impl IntoIterator<Item = (Verdict, Suspect)>) {
+        for (verdict, suspect) in judged {
+            let (function, answers) = (&suspect.function, u64::from(suspect.answers));
+            match verdict {
+                Verdict::Outdated => self.record_outdated(&suspect),
+                Verdict::DuringWrite => self.count(function, |found| found.during_write += answers),
+                Verdict::Undecided => self.count(function, |found| found.undecided += answers),
+                Verdict::NotRepeatable => self.count(function, |found| found.not_repeatable += answers),
+            }
+            if let Some(alarm) = suspect.alarm.filter(|_| verdict != Verdict::Outdated) {
+                alarm.clear();
             }
         }
     }
 
-    pub(crate) fn record_outdated(&self, suspect: &Suspect, answers: u32) {
+    pub(crate) fn record_outdated(&self, suspect: &Suspect) {
+        if suspect.answers == 0 {
+            return;
+        }
         let is_first = self.tally(&suspect.function, |Tally { found, .. }| {
-            found.add_outdated(answers, suspect.noticed.since(suspect.entry.created));
+            found.add_outdated(suspect.answers, suspect.noticed.since(suspect.entry.created));
             suspect.finding.clone().is_some_and(|finding| found.latest.replace(finding).is_none())
         });
         if is_first {
@@ -148,16 +189,45 @@ impl Auditor {
         }
     }
 
+    /// Changes what is known about the load with this number.
+    pub(crate) fn record_load<R>(&self, load: u64, change: impl FnOnce(&mut LoadFacts) -> R) -> R {
+        // Dropped after the lock, because it holds arguments.
+        let _oldest;
+        let mut loads = self.loads.lock();
+        _oldest = if loads.len() < MAX_WATCHED { None } else { loads.pop_first() };
+        change(loads.entry(load).or_default())
+    }
+
+    pub(crate) fn facts_of(&self, entry: &Entry) -> Option<LoadFacts> {
+        self.loads.lock().get(&entry.reading).cloned()
+    }
+
+    /// The calls of a test that can be repeated, with the numbers of their loads. The latest comes first.
+    pub(crate) fn replays(&self, origin: Origin) -> Vec<(u64, Arc<Replay>)> {
+        let loads = self.loads.lock();
+        let all = loads.iter().rev().filter_map(|(load, facts)| Some((*load, facts.replay.as_ref()?)));
+        all.filter(|(_, replay)| replay.origin == origin)
+            .map(|(load, replay)| (load, Arc::clone(replay)))
+            .collect()
+    }
+
+    /// For a load whose entry is gone.
+    pub(crate) fn forget_load(&self, load: u64) {
+        let _facts = self.loads.lock().remove(&load);
+    }
+
+    pub(crate) fn record_stuck(&self, function: &'static str) {
+        self.stuck.lock().insert(function);
+    }
+
+    pub(crate) fn is_stuck(&self, function: &str) -> bool {
+        self.stuck.lock().contains(function)
+    }
+
     pub(crate) fn report(&self) -> AuditReport {
         let named =
             |(name, tally): (&String, &Tally)| AuditedFunction { name: name.clone(), ..tally.found.clone() };
-        let functions: Vec<_> = self.functions.lock().iter().map(named).collect();
-        AuditReport {
-            dry_run: self.is_dry_run(),
-            checked: functions.iter().map(|function| function.checked).sum(),
-            outdated: functions.iter().map(|function| function.outdated).sum(),
-            functions,
-        }
+        AuditReport::new(self.is_dry_run(), self.functions.lock().iter().map(named).collect())
     }
 
     fn tally<R>(&self, function: &str, work: impl FnOnce(&mut Tally) -> R) -> R {

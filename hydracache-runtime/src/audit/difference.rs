@@ -4,6 +4,7 @@ use std::fmt::{self, Debug};
 
 use erased_serde::Serialize;
 
+use super::noise::{are_alike, looks_like};
 use super::tree::Tree;
 
 /// The most differences that are listed.
@@ -20,7 +21,7 @@ pub type Compare<T> = fn(&T, &T) -> Comparison;
 pub enum Comparison {
     /// Nothing differs.
     Same,
-    /// Only the order in lists differs, which may be sets.
+    /// Only the order in lists or joined strings differs, which may be sets, or the rounding of floats.
     Reordered,
     /// The first parts that differ, if they are known.
     Differs(Vec<Part>),
@@ -32,6 +33,8 @@ pub struct Part {
     pub(crate) path: String,
     cached: String,
     now: String,
+    /// Such as "a time", if the source may not have changed.
+    pub(crate) looks_like: Option<&'static str>,
 }
 
 impl Part {
@@ -43,7 +46,12 @@ impl Part {
             let shown: String = text.chars().skip(skipped).take(SHOWN).collect();
             format!("{}{shown}{}", dots(skipped > 0), dots(text.chars().nth(skipped + SHOWN).is_some()))
         };
-        Self { path: path.to_owned(), cached: excerpt(cached), now: excerpt(now) }
+        Self {
+            path: path.to_owned(),
+            cached: excerpt(cached),
+            now: excerpt(now),
+            looks_like: looks_like(cached, now),
+        }
     }
 }
 
@@ -81,12 +89,12 @@ impl Comparison {
         }
         cached.sort();
         now.sort();
-        Some(if cached == now { Self::Reordered } else { Self::Differs(parts) })
+        Some(if are_alike(&cached, &now) { Self::Reordered } else { Self::Differs(parts) })
     }
 
-    /// For a value that the source no longer has.
-    pub(crate) fn gone() -> Self {
-        Self::Differs(vec![Part::new("value", "a value", "nothing")])
+    /// For a value that the source no longer has. It returns something else `instead`.
+    pub(crate) fn gone(instead: &str) -> Self {
+        Self::Differs(vec![Part::new("value", "a value", instead)])
     }
 }
 

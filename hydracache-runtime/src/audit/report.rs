@@ -12,8 +12,11 @@ pub struct AuditReport {
     pub dry_run: bool,
     /// The answers that were compared with the source.
     pub checked: u64,
-    /// Those that differed, and were still served after the grace period.
+    /// Those that differed although no write explains it.
     pub outdated: u64,
+    /// The answers that may or may not have been outdated: the sum of `undecided`, `not_repeatable`, `failed`
+    /// and `skipped` of all functions.
+    pub inconclusive: u64,
     /// The same for each function, sorted by name.
     pub functions: Vec<AuditedFunction>,
 }
@@ -26,10 +29,20 @@ pub struct AuditedFunction {
     pub name: String,
     /// The answers that were compared with the source.
     pub checked: u64,
-    /// Those that differed, and were still served after the grace period.
+    /// Those that differed although no write explains it.
     pub outdated: u64,
-    /// Those that say nothing, because two runs in a row differed, or only the order in a list did.
+    /// Those that differed while a write was running that invalidates them. They are right.
+    pub during_write: u64,
+    /// Those that differed, and were invalidated within the grace period by a manual call or by another
+    /// process. That may belong to the change, or to a later one. Also a single difference of a function that
+    /// has never agreed with its cached value.
+    pub undecided: u64,
+    /// Those that say nothing, because two runs in a row differed, or only an order or the rounding did.
     pub not_repeatable: u64,
+    /// Answers that were not compared, because the source returned an error that may be an outage.
+    pub failed: u64,
+    /// Answers that were not compared, because that could run a function with `audit = false`.
+    pub skipped: u64,
     /// The outdated answers by their age: up to each of [`AGES`](Self::AGES), and then all older ones.
     pub ages: [u64; Self::AGES.len() + 1],
     /// The sum of these ages in seconds.
@@ -48,10 +61,23 @@ pub struct AuditFinding {
     pub key: String,
     /// The parts that differ, such as `value.name`.
     pub parts: Vec<String>,
-    /// The write that has probably changed the source.
+    /// The probable cause: the write that has changed the source, or an argument that the key lacks.
     pub likely_write: String,
-    /// What that write must do.
+    /// The fix.
     pub cure: String,
+}
+
+impl AuditReport {
+    pub(crate) fn new(dry_run: bool, functions: Vec<AuditedFunction>) -> Self {
+        let sum = |of: fn(&AuditedFunction) -> u64| functions.iter().map(of).sum();
+        Self {
+            dry_run,
+            checked: sum(|one| one.checked),
+            outdated: sum(|one| one.outdated),
+            inconclusive: sum(|one| one.undecided + one.not_repeatable + one.failed + one.skipped),
+            functions,
+        }
+    }
 }
 
 impl AuditedFunction {

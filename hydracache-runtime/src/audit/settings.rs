@@ -25,6 +25,7 @@ pub struct Audit {
     pub(crate) mode: Mode,
     pub(crate) grace: Option<Duration>,
     pub(crate) max_age: Option<Duration>,
+    pub(crate) only_hits: bool,
     /// The first message with which a call has panicked. The test may not see the panic of a task.
     pub(crate) failure: Arc<OnceLock<String>>,
 }
@@ -44,7 +45,8 @@ impl Audit {
         Self::default()
     }
 
-    /// Checks every hit. The call returns the cached value, or panics if that is outdated.
+    /// Checks every hit. The call returns the cached value, or panics if that is outdated. After an annotated
+    /// write it also checks the entries that the test has cached.
     pub fn test() -> Self {
         Self { mode: Mode::Test, ..Self::default() }
     }
@@ -59,7 +61,8 @@ impl Audit {
         Self { mode: if hits == 0 { Mode::Off } else { Mode::OneIn(hits) }, ..Self::default() }
     }
 
-    /// How long an invalidation may be on its way. Only a value that is still served after that is outdated.
+    /// How long an invalidation may be on its way that the cache cannot expect: a manual one, or one of
+    /// another process. An annotated write may take any time.
     ///
     /// Default: 1 second, or none in a test whose cache has a clock of its own.
     pub fn grace(self, period: Duration) -> Self {
@@ -72,9 +75,17 @@ impl Audit {
     pub fn max_age(self, age: Duration) -> Self {
         Self { max_age: Some(age), ..self }
     }
+
+    /// In a test: whether each annotated write is followed by a check of the cached entries. Default: `true`.
+    ///
+    /// These checks keep copies of the arguments of each call.
+    pub fn after_writes(self, checks: bool) -> Self {
+        Self { only_hits: !checks, ..self }
+    }
 }
 
-/// Reads `off`, `test`, `dry-run`, or a percentage of the hits such as `0.1%`.
+/// Reads `off`, `test`, `test-hits` (without checks after writes), `dry-run`, or a percentage of the hits
+/// such as `0.1%`.
 impl FromStr for Audit {
     type Err = Error;
 
@@ -88,10 +99,11 @@ impl FromStr for Audit {
         match (word.as_str(), percent) {
             ("off" | "false" | "no" | "0", _) | (_, Some(0.0)) => Ok(Self::off()),
             ("test", _) => Ok(Self::test()),
+            ("testhits", _) => Ok(Self::test().after_writes(false)),
             ("dryrun", _) => Ok(Self::dry_run()),
             (_, Some(percent @ 0.0..=100.0)) => Ok(Self::one_in((100.0 / percent).round() as u32)),
             _ => {
-                let known = "`off`, `test`, `dry-run`, or a share of the hits such as `0.1%`";
+                let known = "`off`, `test`, `test-hits`, `dry-run`, or a share of the hits such as `0.1%`";
                 Err(Error::new(
                     ErrorKind::Configuration,
                     format!("`{}` is no kind of audit; use {known}", preview(text)),

@@ -9,6 +9,8 @@ use serde::ser::{self, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tree {
     Leaf(String),
+    /// With whether it is an `f32`.
+    Float(String, bool),
     List(Vec<Tree>),
     /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are
     /// sorted, so the order of a map means nothing.
@@ -23,7 +25,7 @@ impl Tree {
     /// Sorts all lists. serde does not say which of them are sets.
     pub(super) fn sort(&mut self) {
         match self {
-            Self::Leaf(_) => {}
+            Self::Leaf(_) | Self::Float(..) => {}
             Self::Parts(_, parts) => parts.iter_mut().for_each(|(_, part)| part.sort()),
             Self::List(items) => {
                 items.iter_mut().for_each(Self::sort);
@@ -40,7 +42,7 @@ impl fmt::Display for Tree {
             name => format!("{name}: {part}"),
         };
         match self {
-            Self::Leaf(text) => f.write_str(text),
+            Self::Leaf(text) | Self::Float(text, _) => f.write_str(text),
             Self::List(items) => {
                 write!(f, "[{}]", items.iter().map(Self::to_string).collect::<Vec<_>>().join(", "))
             }
@@ -94,8 +96,16 @@ impl ser::Serializer for Builder {
 
     leaves!(serialize_i8 i8, serialize_i16 i16, serialize_i32 i32, serialize_i64 i64, serialize_i128 i128);
     leaves!(serialize_u8 u8, serialize_u16 u16, serialize_u32 u32, serialize_u64 u64, serialize_u128 u128);
-    leaves!(serialize_bool bool, serialize_f32 f32, serialize_f64 f64, serialize_char char);
+    leaves!(serialize_bool bool, serialize_char char);
     leaves!(serialize_str & str, serialize_bytes & [u8]);
+
+    fn serialize_f32(self, value: f32) -> Built {
+        Ok(Tree::Float(format!("{value:?}"), true))
+    }
+
+    fn serialize_f64(self, value: f64) -> Built {
+        Ok(Tree::Float(format!("{value:?}"), false))
+    }
 
     fn serialize_none(self) -> Built {
         self.serialize_unit_struct("None")

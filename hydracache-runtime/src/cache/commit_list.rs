@@ -5,9 +5,10 @@ use std::fmt;
 use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
+use crate::audit::process;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
+use crate::engine::{AsOne, Engine, Initiator, OpenWrite, UnconfirmedWrite};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::{Arc, Mutex};
@@ -43,6 +44,8 @@ struct Items {
     all: Vec<Item>,
     /// For the duplicate check. A cache is identified by the address of its engine.
     known: HashSet<(usize, CacheInvalidation)>,
+    /// The database shows a commit before it has answered it.
+    open: Vec<OpenWrite>,
 }
 
 /// One invalidation in one cache.
@@ -96,6 +99,9 @@ impl CommitList {
         let mut items = self.0.lock();
         let engine = Arc::as_ptr(&item.engine).addr();
         if items.known.insert((engine, item.what.clone())) {
+            if process::is_used() {
+                items.open.push(OpenWrite::begin(Some(item.place), [(&item.engine, &item.what)].into_iter()));
+            }
             items.all.push(item);
         }
     }
@@ -133,7 +139,7 @@ impl CommitList {
     /// This process is up to date when the function returns. Await the result to wait for the invalidation
     /// bus, too. It returns the first error.
     pub fn commit(&self) -> WriteReceipt {
-        let items = mem::take(&mut *self.0.lock()).all;
+        let Items { all: items, open: _open, .. } = mem::take(&mut *self.0.lock());
         let _as_one = AsOne::new(items.iter().map(|item| (&item.engine.invalidating, &item.what)));
         let mut panicked = None;
         let applied = items.into_iter().filter_map(|Item { engine, what, place }| {

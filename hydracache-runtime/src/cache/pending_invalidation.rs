@@ -2,8 +2,9 @@
 
 use std::panic::Location;
 
+use crate::audit::process;
 use crate::cache::HydraCache;
-use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
+use crate::engine::{AsOne, Engine, Initiator, OpenWrite, UnconfirmedWrite};
 use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -54,8 +55,18 @@ impl PendingInvalidation {
 
     /// Makes the invalidations of one write act as one.
     pub(crate) fn as_one(all: &[Self]) -> AsOne {
-        let each = all.iter().flat_map(|pending| pending.0.iter().flatten());
-        AsOne::new(each.map(|(engine, what)| (&engine.invalidating, what)))
+        AsOne::new(Self::parts(all).map(|(engine, what)| (&engine.invalidating, what)))
+    }
+
+    /// Tells the audit of the write at `place`.
+    #[inline]
+    pub(crate) fn open(all: &[Self], place: &'static Location<'static>) -> OpenWrite {
+        process::record_write(place);
+        OpenWrite::begin(Some(place), Self::parts(all))
+    }
+
+    fn parts(all: &[Self]) -> impl Iterator<Item = (&Arc<Engine>, &CacheInvalidation)> + Clone {
+        all.iter().flat_map(|pending| pending.0.iter().flatten()).map(|(engine, what)| (engine, what))
     }
 
     /// The caches and what to invalidate in each.

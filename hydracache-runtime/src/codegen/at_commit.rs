@@ -3,6 +3,7 @@
 use std::mem;
 use std::panic::Location;
 
+use crate::audit::process;
 use crate::cache::commit_list::{AtCommit, CommitList};
 use crate::cache::pending_invalidation::PendingInvalidation;
 
@@ -29,6 +30,7 @@ impl CommitGuard {
     #[track_caller]
     pub fn adding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
         let place = Location::caller();
+        process::record_write(place);
         for pending in pending {
             list.add_pending(pending, place);
         }
@@ -38,6 +40,7 @@ impl CommitGuard {
     /// For invalidations that depend on the outcome of the write. They are added when it is known.
     #[track_caller]
     pub fn holding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
+        process::record_write(Location::caller());
         Self { list: list.clone(), held: Vec::from_iter(pending), place: Location::caller() }
     }
 

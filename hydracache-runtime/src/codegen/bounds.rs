@@ -173,7 +173,7 @@ pub fn again<T: GivenAgain>(argument: &T) -> T {
 /// A return type that can hold an error.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a `Result`",
-    label = "`stale_on_error`, `stale_if`, `errors` and `share_error` need a function that returns a `Result`",
+    label = "`stale_on_error`, `stale_if`, `expected_error`, `errors` and `share_error` need a function that returns a `Result`",
     note = "return a `Result`, or remove the option"
 )]
 pub trait GivenResult {}

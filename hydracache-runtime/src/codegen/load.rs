@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 use futures_util::future::{Either, FutureExt as _};
 
 use super::audit::{Again, Once, Runs};
+use super::audit_arguments::AuditedCall;
 use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
 use super::locate::{Missed, ops_of};
@@ -63,6 +64,7 @@ impl<V: MemoryValue> Values<V> {
         error_cloner: ErrorCloner<E>,
         mode: LoadMode,
     ) -> Result<Call<V, E>, Bypassed<V>> {
+        load::before_body(self.site);
         let miss = match miss {
             Ok(miss) => miss,
             Err(None) => return Err(Bypassed(None)),
@@ -191,6 +193,19 @@ impl<F: CachedFn, R> Load<F, R> {
         if let Some(missed) = self.miss.as_mut().ok().filter(|_| self.request != Some(Request::Refresh)) {
             Request::report_key(self.request, missed.missing.key.as_str());
             missed.find_owner(self.function.describe().values.site, write);
+        }
+        self
+    }
+
+    /// Lets `describe` tell the audit about the arguments, if the cache has one.
+    #[inline]
+    #[must_use]
+    pub fn audited(mut self, describe: impl FnOnce(&mut AuditedCall)) -> Self {
+        if let Ok(miss) = &mut self.miss
+            && let Some(mut call) = miss.audited_call(self.function.describe().values.site)
+        {
+            describe(&mut call);
+            miss.extras().arguments = Some(Box::new(call.arguments));
         }
         self
     }

@@ -1,6 +1,8 @@
 //! Finds the cache and the key of a call.
 
+use super::audit_arguments::AuditedCall;
 use super::named_loader::ArgumentsToSend;
+use crate::audit::Arguments;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cluster::{PeerCall, Session};
@@ -12,7 +14,7 @@ use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef};
-use crate::load::{Bypass, Miss};
+use crate::load::{Bypass, Function as _, Miss};
 use crate::memory::InsertionCount;
 use crate::sync::{Arc, PlainMutex};
 
@@ -38,6 +40,15 @@ impl Miss {
             }
             Err(error) => ops_of(&self.missing, site).report_obstacle(Obstacle::Arguments, &error),
         }
+    }
+
+    #[inline]
+    pub(super) fn audited_call(&self, site: &CallSite) -> Option<AuditedCall> {
+        let auditor = self.missing.engine.auditor().filter(|_| site.is_audited())?;
+        Some(AuditedCall {
+            arguments: Arguments::default(),
+            keeps: auditor.is_test() && !auditor.settings.only_hits,
+        })
     }
 
     /// Lets a background load check that its context gives the same key.

@@ -31,6 +31,7 @@
 mod all_entries;
 mod at_commit;
 mod audit;
+mod audit_arguments;
 pub(crate) mod bounds;
 mod bulk;
 mod captures;
@@ -58,6 +59,7 @@ mod write_body;
 
 // Names of the standard library, because the user's code may give these names another meaning.
 pub use std::any::type_name;
+pub use std::boxed::Box;
 pub use std::clone::Clone;
 pub use std::future::Future;
 pub use std::iter::IntoIterator;
@@ -74,6 +76,7 @@ pub use tokio::sync::Mutex as Lender;
 pub use self::all_entries::{AllEntries, clear, pending_all, stats};
 pub use self::at_commit::{CommitGuard, commit_list};
 pub use self::audit::{Again, Once, Runs};
+pub use self::audit_arguments::{AuditedCall, Keeping, Printed, repeated};
 pub use self::bulk::{
     Awaited, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Map, MapOf, keys_of,
     list, load_many, load_many_blocking, map,
@@ -106,7 +109,7 @@ pub use self::transaction::{TransactionState, TransactionWatch};
 pub use self::value_members::members_of;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
-pub use crate::audit::{Audit, Compare, Comparison, compare_by};
+pub use crate::audit::{Audit, Compare, Comparison, Fingerprint, KeptArguments, Repeating, compare_by};
 pub use crate::cache::fan_out::{Warmed, load_each, warm as warm_each};
 pub use crate::cache::pending_invalidation::PendingInvalidation;
 pub use crate::codegen::bounds::{

@@ -2,6 +2,9 @@
 //! glob import hides no name of the user's code.
 
 pub use super::audit::{CanCompare as _, CannotCompare as _};
+pub use super::audit_arguments::{
+    CanKeep as _, CanPrint as _, CannotKeep as _, CannotPrint as _, IsData as _,
+};
 pub use super::captures::CannotCopy as _;
 pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasPartialEq as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};

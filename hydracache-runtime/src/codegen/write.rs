@@ -6,10 +6,11 @@ use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use super::function::Values;
 use super::transaction::{Connections, TransactionState, TransactionWatch};
 use super::write_body::WriteTargets;
+use crate::audit::process;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Engine, Intent, UnconfirmedWrite};
+use crate::engine::{Engine, Intent, OpenWrite, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::{CacheChoice, CallSite};
@@ -17,6 +18,7 @@ use crate::functions::db_tags;
 use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
+use crate::load::{replay_after_write, replay_after_write_blocking};
 use crate::sync::Arc;
 use crate::tag::Tag;
 
@@ -52,17 +54,16 @@ pub struct Guard {
     connections: Connections,
     /// The attribute, for operators.
     place: &'static Location<'static>,
+    open: OpenWrite,
 }
 
 impl Guard {
     /// A guard with the invalidations that are known before the write.
     #[track_caller]
     pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
-        Self {
-            pending: Vec::from_iter(pending),
-            connections: Connections::default(),
-            place: Location::caller(),
-        }
+        let (pending, place) = (Vec::from_iter(pending), Location::caller());
+        let open = PendingInvalidation::open(&pending, place);
+        Self { pending, connections: Connections::default(), place, open }
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -79,7 +80,13 @@ impl Guard {
 
     /// Its targets, with the functions and the starts of the tags that depend on the result.
     pub fn targets(&self, functions: &[&'static CallSite], tags: &[&'static str]) -> WriteTargets {
-        WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags)
+        let targets =
+            WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags);
+        if !(functions.is_empty() && tags.is_empty()) {
+            let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
+            self.open.add(|| (targets.write(), caches()));
+        }
+        targets
     }
 
     /// The write did not happen: invalidates nothing.
@@ -133,6 +140,12 @@ pub struct Published(Vec<WriteReceipt>);
 impl Published {
     /// Waits for other processes. An error is logged and does not change the result of the function.
     pub async fn wait(self) {
+        self.wait_before_write().await;
+        replay_after_write().await;
+    }
+
+    /// The same for `at = "before"`.
+    pub async fn wait_before_write(self) {
         for applied in self.0 {
             log_failure(applied.await);
         }
@@ -140,6 +153,12 @@ impl Published {
 
     /// The same in a blocking function.
     pub fn wait_blocking(self) {
+        self.wait_blocking_before_write();
+        replay_after_write_blocking();
+    }
+
+    /// The same for `at = "before"`.
+    pub fn wait_blocking_before_write(self) {
         self.0.into_iter().map(WriteReceipt::wait_blocking).for_each(log_failure);
     }
 
@@ -242,7 +261,9 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 
 impl<V> Writing<V> {
     /// Its key.
+    #[track_caller]
     pub fn targets(&self) -> WriteTargets {
+        process::record_write(Location::caller());
         if let Some(all) = &self.instead {
             return all.targets(&[], &[]);
         }

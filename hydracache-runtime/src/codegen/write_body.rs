@@ -27,6 +27,10 @@ impl WriteTargets {
         Self(Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))))
     }
 
+    pub(super) fn write(&self) -> Arc<Write> {
+        Arc::clone(&self.0)
+    }
+
     /// Runs a blocking body.
     pub fn run<R>(self, body: impl FnOnce() -> R) -> R {
         Frame::current().for_write(&self.0).enter(body)

@@ -13,7 +13,7 @@ use tokio::task;
 
 use super::claim::Claim;
 use super::write_targets::{Write, Writes};
-use crate::audit::AuditScope;
+use crate::audit::{AuditScope, Auditor, Purpose};
 use crate::nested::Reads;
 use crate::sync::{Arc, thread_local};
 
@@ -104,7 +104,16 @@ impl Frame {
     pub(crate) fn for_load(mut self, claim: &Arc<Claim>) -> Self {
         (self.load, self.reads) = (Some(Arc::clone(claim)), None);
         self.is_tracked = !claim.settings.independent;
+        if self.audit.is_some() || claim.engine.auditor().is_some_and(Auditor::is_test) {
+            self.record_load(claim);
+        }
         self
+    }
+
+    /// A value that is loaded inside a call needs no check there.
+    #[cold]
+    fn record_load(&mut self, claim: &Claim) {
+        self.audit.get_or_insert_with(|| AuditScope::new(Purpose::Load)).see(claim.key.as_ref(), claim.id());
     }
 
     /// For the body of an annotated write.
@@ -281,9 +290,10 @@ pub(crate) fn with_writes<R>(work: impl FnOnce(&Writes) -> R) -> Option<R> {
     })?
 }
 
-/// The audit check around this call.
+/// The audit check around this call, or the outermost load of an audited test.
+#[inline]
 pub(crate) fn audit_scope() -> Option<Arc<AuditScope>> {
-    with_frame(IS_SET, |frame| frame.audit.clone())?
+    with_frame(IS_IN_AUDIT, |frame| frame.audit.clone())?
 }
 
 #[inline]

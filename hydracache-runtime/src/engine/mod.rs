@@ -31,7 +31,7 @@
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
-//! | `auditing.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
+//! | `auditing.rs`, `open_writes.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
 
 mod auditing;
 mod broadcast;
@@ -52,6 +52,7 @@ mod lookup;
 mod nested;
 mod new_entry;
 mod observation;
+mod open_writes;
 mod put;
 mod queue;
 mod second_tier;
@@ -90,6 +91,7 @@ use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::{Clock, SystemClock, Tick};
 use crate::time::sleep::Sleep;
 
+pub(crate) use auditing::audited_engines;
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Completion;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
@@ -101,6 +103,7 @@ pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use nested::{track_stale, tracked_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
+pub(crate) use open_writes::OpenWrite;
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
 pub use second_tier::{Checkpoint, TierPause, Turn};

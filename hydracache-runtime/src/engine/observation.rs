@@ -186,6 +186,11 @@ impl Engine {
         match (self.memory.store().peek(key), absence) {
             (Some(entry), _) => match self.why_unusable(&entry, now) {
                 Some(MissReason::Expired) => (MissReason::Expired, Some(entry.created)),
+                Some(reason @ MissReason::Invalidated) => {
+                    let found = || Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() };
+                    recorder.invalidated.push(found);
+                    (reason, None)
+                }
                 Some(reason) => (reason, None),
                 // The caller does not accept the value: it has another type, for example.
                 None => (MissReason::Bypassed, None),
@@ -216,7 +221,11 @@ impl Engine {
         let at = if reason == MissReason::Expired { entry.created } else { now };
         recorder.absences.record(key.hash(), Absence { reason, at });
         recorder.broken.record(key.hash(), self.broken_of(entry));
-        recorder.removed.push(|| Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() });
+        let removed = || Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() };
+        recorder.removed.push(removed);
+        if reason == MissReason::Invalidated {
+            recorder.invalidated.push(removed);
+        }
     }
 
     /// Records that an entry is about to be stored.
@@ -277,6 +286,7 @@ impl Engine {
         entries: Option<u64>,
         by: Initiator<'_>,
     ) {
+        self.excuse_suspects(scope, target, by);
         if self.recorder().is_none() {
             return;
         }

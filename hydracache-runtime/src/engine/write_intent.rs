@@ -4,9 +4,11 @@
 //! opens an intent before it writes. If another intent, write, load or invalidation of the key came in
 //! between, the cache cannot know which value is the latest, and removes the key instead.
 
-use super::{Change, Engine, Initiator, ReadStamp, next_id};
+use super::{Change, Engine, Initiator, OpenWrite, ReadStamp, next_id};
+use crate::audit::process;
 use crate::entry::Entry;
 use crate::event::{Count, MissReason};
+use crate::invalidation::CacheInvalidation;
 use crate::key::StoreKey;
 use crate::nested::Written;
 use crate::sync::Arc;
@@ -18,6 +20,7 @@ pub(crate) struct Intent {
     pub(crate) key: StoreKey,
     read_stamp: ReadStamp,
     epoch: u64,
+    _open: OpenWrite,
 }
 
 impl Intent {
@@ -32,9 +35,11 @@ impl Intent {
 
 impl Engine {
     /// Opens an intent. Call it before the source is written.
-    pub(crate) fn open_intent(&self, key: StoreKey) -> Intent {
+    pub(crate) fn open_intent(self: &Arc<Self>, key: StoreKey) -> Intent {
         let epoch = self.locked(key.as_ref(), |shard, _| shard.open_intent(&key));
-        Intent { read_stamp: self.read_stamp(), key, epoch }
+        let target = process::is_used().then(|| CacheInvalidation::Key(key.as_str().to_owned()));
+        let open = OpenWrite::begin(None, target.iter().map(|what| (self, what)));
+        Intent { read_stamp: self.read_stamp(), key, epoch, _open: open }
     }
 
     /// Closes an intent after the write. Stores the entry if nothing came in between, and removes the key

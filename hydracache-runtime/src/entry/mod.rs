@@ -253,16 +253,19 @@ impl Entry {
         self.stored_by.store(by as u8, Ordering::Relaxed);
     }
 
-    pub(crate) fn facts(&self) -> EntryFacts {
-        let stored_by = match self.stored_by.load(Ordering::Relaxed) {
+    pub(crate) fn stored_by(&self) -> StoredBy {
+        match self.stored_by.load(Ordering::Relaxed) {
             by if by == StoredBy::Load as u8 => StoredBy::Load,
             by if by == StoredBy::Refresh as u8 => StoredBy::Refresh,
             _ => StoredBy::Put,
-        };
+        }
+    }
+
+    pub(crate) fn facts(&self) -> EntryFacts {
         EntryFacts {
             created: self.created,
             fresh_until: self.fresh_until(),
-            stored_by,
+            stored_by: self.stored_by(),
             hits: self.hits(),
             weight: self.weight,
             tag_versions: self.tag_versions.clone(),

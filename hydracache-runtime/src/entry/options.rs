@@ -72,6 +72,7 @@ impl Absent {
 pub struct CacheOptions {
     pub(crate) ttl: Ttl,
     pub(crate) tags: SmallVec<[Tag; 2]>,
+    pub(crate) expected_error: Option<fn(&Error) -> bool>,
     pub(crate) weight: Option<u32>,
     pub(crate) idle: Option<Duration>,
     pub(crate) jitter: Option<u8>,
@@ -165,6 +166,23 @@ impl CacheOptions {
     #[inline]
     pub fn cache_errors(mut self, ttl: Duration) -> Self {
         self.errors = Some(ttl);
+        self
+    }
+
+    /// Says which errors of the loader are ordinary answers, such as "not found". By default none are.
+    ///
+    /// Callers get them as before. They raise no alarm on the live page, and the [`Audit`](crate::Audit)
+    /// knows that they contradict a cached value, and that other errors do not.
+    ///
+    /// ```
+    /// use std::io;
+    ///
+    /// let options = hydracache_runtime::CacheOptions::new()
+    ///     .expected_error(|error| error.downcast_ref::<io::Error>().is_some_and(|io| io.kind() == io::ErrorKind::NotFound));
+    /// ```
+    #[inline]
+    pub fn expected_error(mut self, is_expected: fn(&Error) -> bool) -> Self {
+        self.expected_error = Some(is_expected);
         self
     }
 

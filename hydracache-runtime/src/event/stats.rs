@@ -23,6 +23,8 @@ pub struct CacheStats {
     pub refreshes: u64,
     /// Loads that returned an error.
     pub load_failures: u64,
+    /// Those of `load_failures` whose error is marked by `expected_error`.
+    pub expected_errors: u64,
     /// Loads that panicked, in the loader or in the task that ran it.
     pub load_panics: u64,
     /// Loads that timed out.
@@ -36,6 +38,8 @@ pub struct CacheStats {
     /// Values that came from the owner of their key, another node of the cluster. Such calls are misses
     /// without a load.
     pub loaded_by_owner: u64,
+    /// Misses that the second tier has answered.
+    pub tier_hits: u64,
     /// Runs of a loader with which the [`Audit`](crate::Audit) has checked a hit. They are not counted as
     /// loads.
     pub audit_loads: u64,

@@ -2,10 +2,11 @@
 //! environment.
 
 use std::cell::RefCell;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::config::HydraCacheConfig;
-use crate::audit::Audit;
+use super::coverage;
+use crate::audit::{Audit, Auditor, process};
 use crate::engine::Engine;
 
 thread_local! {
@@ -25,12 +26,15 @@ static OF_ENVIRONMENT: LazyLock<Option<Audit>> = LazyLock::new(|| {
     audit
 });
 
-pub(super) fn start(engine: &Engine, configured: Option<&Audit>) {
+pub(super) fn start(engine: &Arc<Engine>, configured: Option<&Audit>) {
     let of_test = OF_TEST.try_with(|audit| audit.borrow().clone()).ok().flatten();
     let of_process =
         || OF_PROCESS.get().or(OF_ENVIRONMENT.as_ref()).filter(|_| !engine.config().is_standalone);
     if let Some(audit) = configured.or(of_test.as_ref()).or_else(of_process) {
         engine.start_audit(audit);
+    }
+    if engine.auditor().is_some_and(Auditor::is_test) {
+        coverage::report_at_exit();
     }
 }
 
@@ -39,14 +43,18 @@ pub(crate) fn in_test<R>(audit: Option<Audit>, test: impl FnOnce() -> R) -> R {
     struct Restore(Option<Audit>);
     impl Drop for Restore {
         fn drop(&mut self) {
-            OF_TEST.set(self.0.take());
+            let own = OF_TEST.replace(self.0.take());
+            // Those of a test that has panicked.
+            process::take_alarms_of(own.as_ref().map(|audit| &audit.failure));
         }
     }
-    let audit =
-        audit.or_else(|| Some(Audit { failure: std::sync::Arc::default(), ..OF_ENVIRONMENT.clone()? }));
+    let audit = audit.or_else(|| Some(Audit { failure: Arc::default(), ..OF_ENVIRONMENT.clone()? }));
     let _restore = Restore(OF_TEST.replace(audit.clone()));
     let result = test();
-    if let Some(message) = audit.as_ref().and_then(|audit| audit.failure.get()) {
+    let failure = audit.as_ref().map(|audit| &audit.failure);
+    if let Some(message) =
+        failure.and_then(|failure| failure.get().cloned()).or(process::take_alarms_of(failure))
+    {
         panic!("{message}");
     }
     result

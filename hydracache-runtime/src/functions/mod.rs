@@ -17,13 +17,14 @@
 //! | `runtime/`, `install.rs` | caches and instances for annotated functions |
 //! | `name_collisions.rs` | functions that have the same name |
 //! | `process_caches.rs` | caches that belong to the installed runtime without being passed to it |
-//! | `auditing.rs` | which audit a cache gets |
+//! | `auditing.rs`, `coverage.rs` | which audit a cache gets, and what it has not seen |
 //! | `for_peers.rs` | annotated functions that other nodes of a cluster call |
 
 pub(crate) mod auditing;
 pub(crate) mod cache_registry;
 pub(crate) mod call_site;
 pub(crate) mod config;
+pub(crate) mod coverage;
 pub(crate) mod db_tags;
 pub(crate) mod deprecated;
 pub(crate) mod entity;

@@ -58,7 +58,7 @@ impl Runtime {
     pub(super) fn switch_other_caches(&self) {
         if let Some(audit) = self.audit() {
             auditing::OF_PROCESS.get_or_init(|| audit.clone());
-            self.other_caches().iter().for_each(|cache| cache.engine.start_audit(audit));
+            self.other_caches().iter().for_each(|cache| auditing::start(&cache.engine, Some(audit)));
         }
         if !self.is_enabled() {
             self.other_caches().iter().for_each(|cache| cache.engine.switch_off());

@@ -10,12 +10,7 @@ impl Insight {
     pub(super) fn audit(&self) -> Option<AuditReport> {
         let mut all =
             self.caches.iter().filter_map(|known| known.cache.audit_report()).reduce(|one, other| {
-                AuditReport {
-                    dry_run: one.dry_run && other.dry_run,
-                    checked: one.checked + other.checked,
-                    outdated: one.outdated + other.outdated,
-                    functions: [one.functions, other.functions].concat(),
-                }
+                AuditReport::new(one.dry_run && other.dry_run, [one.functions, other.functions].concat())
             })?;
         for finding in all.functions.iter_mut().filter_map(|function| function.latest.as_mut()) {
             finding.key = self.keys.shown(&finding.key).to_owned();

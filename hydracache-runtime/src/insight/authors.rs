@@ -1,6 +1,6 @@
 //! Who invalidates: the attribute or the call behind an invalidation, and how often.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::time::SystemTime;
 
 use serde::Serialize;
@@ -11,7 +11,13 @@ use crate::functions::call_site::CallSite;
 use crate::functions::invalidator::Invalidator;
 use crate::functions::submitted;
 use crate::functions::tag_template::TagTemplate;
-use crate::observe::journal::{self, Author, Happened, Scope};
+use crate::key::covers;
+use crate::observe::Removed;
+use crate::observe::journal::{self, Author, Happened, JournalEvent, Scope};
+use crate::sync::Arc;
+
+/// A file and a line.
+type Place = (&'static str, u32);
 
 /// A place in the source code that invalidates.
 #[derive(Debug, Clone, Default, Serialize)]
@@ -40,6 +46,8 @@ pub(super) struct InvalidatedBy {
     pub(super) file: &'static str,
     pub(super) line: u32,
     pub(super) per_minute: f64,
+    /// How many of the latest invalidated entries of the function it has ended.
+    pub(super) entries_ended: u64,
 }
 
 impl From<&Author> for AuthorReport {
@@ -93,8 +101,8 @@ pub(super) fn scope_name(scope: Scope) -> &'static str {
 }
 
 impl Insight {
-    /// The attributes that invalidate entries of a function, and the calls that did so recently. The most
-    /// frequent first.
+    /// The attributes that invalidate entries of a function, and the calls that did so recently. The one
+    /// that has ended the most entries comes first.
     pub(super) fn invalidated_by(&self, site: &'static CallSite) -> Vec<InvalidatedBy> {
         let recent = journal::after(0);
         let now = SystemTime::now();
@@ -102,7 +110,8 @@ impl Insight {
         let covered = recent.first().map_or(self.started_at, |first| first.at.max(self.started_at));
         let minutes = now.duration_since(covered).unwrap_or_default().as_secs_f64().max(1.0) / 60.0;
         let tags: Vec<_> = site.tag_templates().iter().flat_map(|tag| TagTemplate::all_of(tag)).collect();
-        let mut times: HashMap<(&'static str, u32), (u64, String, &'static str)> = HashMap::new();
+        let mut times: HashMap<Place, (u64, String, &'static str)> = HashMap::new();
+        let (ended, ending) = self.entries_ended(site, &recent);
         for event in recent
             .iter()
             .filter(|event| self.caches.iter().any(|known| known.cache.engine.id() == event.cache))
@@ -119,7 +128,7 @@ impl Insight {
                 Scope::Namespace => target == site.escaped_namespace(),
                 Scope::Everything => true,
             };
-            if concerns {
+            if concerns || ending.contains(&event.id) {
                 let shown = if *scope == Scope::Namespace { site.name() } else { self.keys.shown(target) };
                 let known = times.entry((place.file(), place.line()));
                 known.or_insert_with(|| (0, shown.to_owned(), scope_name(*scope))).0 += 1;
@@ -138,8 +147,51 @@ impl Insight {
             file,
             line,
             per_minute: rounded(float(count) / minutes),
+            entries_ended: 0,
         }));
-        all.sort_by(|one, other| other.per_minute.total_cmp(&one.per_minute));
+        for write in &mut all {
+            write.entries_ended = ended.get(&(write.file, write.line)).copied().unwrap_or(0);
+        }
+        all.sort_by(|one, other| {
+            other.entries_ended.cmp(&one.entries_ended).then(other.per_minute.total_cmp(&one.per_minute))
+        });
         all
+    }
+
+    /// How many entries of a function each place has ended, and the ids of those events. Tags have no list of
+    /// their entries, so each entry that was found invalid is traced to the first event that has reached it.
+    fn entries_ended(
+        &self,
+        site: &CallSite,
+        events: &[Arc<JournalEvent>],
+    ) -> (HashMap<Place, u64>, HashSet<u64>) {
+        let (mut ended, mut ending, mut seen) = (HashMap::new(), HashSet::new(), HashSet::new());
+        for engine in self.caches.iter().map(|known| &known.cache.engine) {
+            let own = engine.observe().invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
+            for one in own.iter().filter(|one| seen.insert((one.key.clone(), one.entry.created.raw()))) {
+                let since_load = |event: &&Arc<JournalEvent>| {
+                    event.cache == engine.id() && event.tick >= one.entry.created
+                };
+                if let Some(event) = events.iter().filter(since_load).find(|event| reaches(event, one))
+                    && let Happened::Invalidated { by: Author::Code(place), .. } = &event.what
+                {
+                    *ended.entry((place.file(), place.line())).or_default() += 1;
+                    ending.insert(event.id);
+                }
+            }
+        }
+        (ended, ending)
+    }
+}
+
+fn reaches(event: &JournalEvent, Removed { key, entry, .. }: &Removed) -> bool {
+    match &event.what {
+        Happened::Invalidated { scope: Scope::Tag, target, .. } => {
+            entry.tag_versions.tag_names().any(|tag| tag == target)
+        }
+        Happened::Invalidated { scope: Scope::Key, target, .. } => key.as_str() == target,
+        Happened::Invalidated { scope: Scope::Everything, .. } => true,
+        Happened::Invalidated { target, .. } => covers(target, key.as_str()),
+        Happened::LoadFailed { .. } => false,
     }
 }

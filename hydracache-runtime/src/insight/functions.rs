@@ -114,7 +114,7 @@ pub(super) struct Counts {
     pub(super) calls: u64,
     pub(super) hits: u64,
     pub(super) misses: u64,
-    /// Misses that a second tier answered. There is none in this release.
+    /// Misses that a second tier answered.
     tier_hits: u64,
     pub(super) loads: u64,
     pub(super) saved_ms: f64,
@@ -316,7 +316,7 @@ impl Counts {
             calls: totals.calls,
             hits: totals.hits,
             misses: totals.misses,
-            tier_hits: 0,
+            tier_hits: totals.tier_hits,
             loads: totals.loads,
             saved_ms: millis(float(totals.hits) * mean_load),
             lost_ms: millis(float(totals.waited) + bypassed),

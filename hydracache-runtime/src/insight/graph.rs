@@ -85,6 +85,7 @@ impl Insight {
                 file: writer.file(),
                 line: writer.line(),
                 per_minute: 0.0,
+                entries_ended: 0,
             })
         };
         // One attribute can name several tags of the function. The first one stands for all.

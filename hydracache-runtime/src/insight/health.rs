@@ -8,6 +8,7 @@ use super::{Insight, Watched};
 use crate::audit::AuditReport;
 use crate::cluster::Session;
 use crate::engine::Engine;
+use crate::functions::coverage::AuditCoverage;
 use crate::observe::Missed;
 use crate::tier::TierStatus;
 use crate::time::clock::nanos;
@@ -20,6 +21,8 @@ pub struct HealthReport {
     warnings: Vec<Warning>,
     #[serde(skip_serializing_if = "Option::is_none")]
     audit: Option<AuditReport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    audit_coverage: Option<AuditCoverage>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -48,11 +51,13 @@ impl Insight {
         let checks: Vec<_> =
             self.caches.iter().flat_map(checks_of).chain(self.session().and_then(check_of_cluster)).collect();
         let all_well = checks.iter().all(|check| check.ok);
+        let audit = self.audit();
         HealthReport {
             status: if all_well { Status::Serving } else { Status::Degraded },
             warnings: (0..self.subjects.len()).flat_map(|at| self.warnings_of(at)).collect(),
             checks,
-            audit: self.audit(),
+            audit_coverage: audit.is_some().then(AuditCoverage::of_this_process),
+            audit,
         }
     }
 

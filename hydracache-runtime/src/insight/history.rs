@@ -125,6 +125,7 @@ mod tests {
 
     const fn calls(calls: u64) -> Totals {
         Totals {
+            tier_hits: 0,
             calls,
             hits: 0,
             misses: 0,

@@ -10,8 +10,11 @@ pub(crate) struct Totals {
     pub(crate) hits: u64,
     /// Calls that waited for the source.
     pub(crate) misses: u64,
+    /// Misses that a second tier has answered.
+    pub(crate) tier_hits: u64,
     /// How often the source was read.
     pub(crate) loads: u64,
+    /// Loads that failed, except with an expected error.
     pub(crate) failures: u64,
     /// The time that callers waited for loads, in nanoseconds.
     pub(crate) waited: u64,
@@ -35,7 +38,10 @@ impl Totals {
             misses,
             // A call that bypasses the cache reads the source as well.
             loads: stats.loads + stats.bypassed,
-            failures: stats.load_failures + stats.load_panics + stats.load_timeouts,
+            tier_hits: stats.tier_hits,
+            failures: stats.load_failures.saturating_sub(stats.expected_errors)
+                + stats.load_panics
+                + stats.load_timeouts,
             ..Self::default()
         };
         if let Some(profile) = counters.profile() {
@@ -63,6 +69,7 @@ impl Totals {
             calls: each(self.calls, other.calls),
             hits: each(self.hits, other.hits),
             misses: each(self.misses, other.misses),
+            tier_hits: each(self.tier_hits, other.tier_hits),
             loads: each(self.loads, other.loads),
             failures: each(self.failures, other.failures),
             waited: each(self.waited, other.waited),

@@ -111,7 +111,7 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
         Some(window) => format!("Callers got a value up to {window} old instead (`stale_on_error`)"),
         None => {
             "Callers got the error. With `stale_on_error = \"1h\"` they would get the last value. A row that \
-             does not exist is no failure: return `Ok(None)` for it"
+             does not exist is no failure: return `Ok(None)` for it, or mark its error with `expected_error`"
                 .to_owned()
         }
     };
@@ -168,7 +168,7 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     let by_invalidation =
         totals.missed_because(MissReason::Invalidated) + totals.missed_because(MissReason::Overtaken);
-    let by = facts.invalidated_by.iter().find(|by| by.per_minute >= 1.0)?;
+    let by = facts.invalidated_by.iter().find(|by| by.per_minute >= 1.0 && by.entries_ended > 0)?;
     if totals.calls < FEWEST_CALLS || totals.misses * 5 < totals.calls || by_invalidation * 2 < totals.misses
     {
         return None;

@@ -86,7 +86,7 @@ struct Keys<K, T, E> {
     /// Whether each of them has claimed its key or joined a flight.
     have_claimed: bool,
     /// Values that the audit checks.
-    checks: Vec<(K, Check<T>)>,
+    checks: Vec<(K, Check<T, E>)>,
     found: Vec<(K, T)>,
     /// The first failure of another caller's load. The error itself may not be `Send`.
     failure: Option<Failure<Option<SharedError>>>,

@@ -29,6 +29,8 @@ pub struct ErrorCloner<E> {
     pub(crate) print: Option<fn(&E) -> String>,
     /// Which errors allow a stale value. `None`: all.
     pub(crate) stale_if: Option<fn(&E) -> bool>,
+    /// Which errors are ordinary answers, such as "not found". `None`: the function does not say.
+    pub(crate) expected: Option<fn(&E) -> bool>,
 }
 
 impl<E> Clone for ErrorCloner<E> {
@@ -48,13 +50,29 @@ impl<E> std::fmt::Debug for ErrorCloner<E> {
 }
 
 impl<E> ErrorCloner<E> {
-    const NOTHING: Self =
-        Self { share: |_| None, clone_out: |_| None, convert: None, print: None, stale_if: None };
+    const NOTHING: Self = Self {
+        share: |_| None,
+        clone_out: |_| None,
+        convert: None,
+        print: None,
+        stale_if: None,
+        expected: None,
+    };
 
     /// The same with the errors that allow a stale value (`stale_if`).
     #[must_use]
     pub fn stale_if(self, allows: fn(&E) -> bool) -> Self {
         Self { stale_if: Some(allows), ..self }
+    }
+
+    /// The same with the errors that are ordinary answers (`expected_error`).
+    #[must_use]
+    pub fn expecting(self, is_expected: fn(&E) -> bool) -> Self {
+        Self { expected: Some(is_expected), ..self }
+    }
+
+    pub(crate) fn is_expected(&self, error: &E) -> bool {
+        self.expected.is_some_and(|is_expected| is_expected(error))
     }
 
     pub(crate) fn allows_stale(&self, error: &E) -> bool {

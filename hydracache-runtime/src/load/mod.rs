@@ -44,7 +44,7 @@ use self::key_ops::HitAction;
 use self::leader::{Place, Record};
 use self::loader::Watched;
 use crate::engine::flights::{FlightResult, Outcome};
-use crate::engine::{Completion, LoadMode, frame};
+use crate::engine::{Completion, Initiator, LoadMode, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
@@ -53,9 +53,10 @@ use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::nested::Written;
+use crate::observe::journal::Scope;
 use crate::sync::{Arc, block_on};
 
-pub(crate) use audit::may_be_due;
+pub(crate) use audit::{before_body, may_be_due, replay_after_write, replay_after_write_blocking};
 pub use bypass::Bypass;
 pub(crate) use call::Call;
 pub(crate) use key_ops::{Function, KeyOps, Namespace};
@@ -109,13 +110,16 @@ pub(crate) fn decide<'e, T: MemoryValue>(
         return ReadAction::Rejected(entry);
     }
     let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
-        ops.hit(key, entry);
-        if audit::is_due(ops.engine, ops.function(), key) {
+        if audit::is_of_a_caller() {
+            ops.hit(key, entry);
+        }
+        if audit::is_due(ops.engine, ops.function(), key, entry) {
             return ReadAction::Check(entry);
         }
         return ReadAction::Value { value, entry, source: Source::Hit, refreshes: false };
     };
-    match ops.serve_expiring(key, entry, *decision, policy, background()) {
+    match ops.serve_expiring(key, entry, *decision, policy, audit::allows_refresh(key, entry) && background())
+    {
         HitAction::Serve(source) => ReadAction::Value { value, entry, source, refreshes: false },
         HitAction::ServeAndRefresh(source) => ReadAction::Value { value, entry, source, refreshes: true },
         HitAction::Load => ReadAction::Load,
@@ -186,9 +190,11 @@ async fn wait_and_load<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future
         Begun::Leads(leader, loading) => keep(leader, loading),
         Begun::Unclaimed((loader, copy)) => {
             if let Some(check) = call.take_check() {
-                let (key, again) = (&call.own.key, copy.map(|copy| copy(&loader)));
-                let run = |loader: L| async move { split(key, Box::pin(loader()).await) };
-                return unanswered.answer(Box::pin(check.run(run(loader), again.map(run))).await);
+                let key = &call.own.key;
+                let run = move |loader: L| async move { split(key, Box::pin(loader()).await) };
+                let again =
+                    copy.map(|copy| (copy(&loader), copy)).map(|(spare, copy)| move || run(copy(&spare)));
+                return unanswered.answer(Box::pin(check.run(run(loader), again)).await);
             }
             // Step 3: wait for the load of another caller (single-flight), or become the leader.
             if let Some(answer) = poll_fn(|context| claim(&mut call, context)).await {
@@ -214,8 +220,9 @@ pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
         call.leader()
     } else {
         if let Some(check) = call.take_check() {
-            let (again, run) = (copy.map(|copy| copy(&loader)), |loader: L| async move { split(loader()) });
-            return block_on(Box::pin(check.run(run(loader), again.map(run))));
+            let run = move |loader: L| async move { split(loader()) };
+            let again = copy.map(|copy| (copy(&loader), copy)).map(|(spare, copy)| move || run(copy(&spare)));
+            return block_on(Box::pin(check.run(run(loader), again)));
         }
         if let Some(answer) = block_on(poll_fn(|context| claim(call, context))) {
             return answer;
@@ -245,7 +252,7 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
     let by = leader.claim.close();
     let (claim, has_value) = (&leader.claim, matches!(outcome, Outcome::Value));
     let (engine, key) = (&claim.engine, claim.key.as_str());
-    let _refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
+    let refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
         engine.outdate_fills(&claim.key);
         Box::new(engine.writing(Written::Value(key)))
     });
@@ -264,6 +271,13 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
         claim.keep_for_recursion(&entry);
     }
     completion.notify();
+    if let Some(auditor) = engine.auditor().filter(|_| stored) {
+        let arguments = leader.extras.as_mut().and_then(|extras| extras.arguments.take());
+        audit::record_load(auditor, claim, leader.request.function, &entry, arguments);
+    }
+    if refresh.is_some() {
+        engine.excuse_suspects(Scope::Key, key, Initiator::Caller);
+    }
     if has_value || !planted(PlantedBug::FailureWithoutRecord) {
         engine.track_entry(key, &entry);
     }

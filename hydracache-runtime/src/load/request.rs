@@ -7,7 +7,7 @@ use super::error_sharing::ErrorCloner;
 use super::key_ops::{Function, KeyOps};
 use super::loaded::Loaded;
 use super::value_hook::ValueHook;
-use crate::audit::Compare;
+use crate::audit::{Arguments, Compare};
 use crate::cluster::PeerCall;
 use crate::engine::{Arrival, Claim, LoadMode, Missing};
 use crate::entry::Entry;
@@ -52,6 +52,8 @@ pub(crate) struct Extras {
     pub(crate) at_owner: Option<PeerCall>,
     /// The entry of a hit that the audit checks.
     pub(crate) checked: Option<Arc<Entry>>,
+    /// In a cache with an audit.
+    pub(crate) arguments: Option<Box<Arguments>>,
     /// For a key that may depend on a task-local.
     pub(crate) same_key: Option<SameKey>,
     /// For such a key: the task in which it was written, which is `None` outside a task of tokio.

@@ -43,6 +43,8 @@ const MISSES: usize = 64;
 pub(crate) struct Recorder {
     pub(crate) absences: Absences,
     pub(crate) removed: Recent<Removed>,
+    /// Entries that were found invalid, by a miss or at their removal. One may be here twice.
+    pub(crate) invalidated: Recent<Removed>,
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
     pub(crate) broken: broken::Broken,
@@ -74,6 +76,7 @@ impl Recorder {
         Self {
             absences: Absences::new(entries),
             removed: Recent::new(REMOVED),
+            invalidated: Recent::new(REMOVED),
             misses: Recent::new(MISSES),
             reloads: Reloads::default(),
             broken: broken::Broken::default(),

@@ -27,8 +27,8 @@ use crate::error::{CacheResult, Error};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyRoom;
-use crate::load::admit;
 use crate::load::background::Adoptable;
+use crate::load::{admit, replay_after_write, replay_after_write_blocking};
 use crate::sync::Arc;
 use crate::tag::Tag;
 
@@ -68,6 +68,16 @@ pub fn begin<V: MemoryValue>(
     request: &Request<'_, V>,
 ) -> CacheResult<ReadThrough<V>> {
     view::start(view, key, request)
+}
+
+/// Call it after the invalidations of a commit. An audited test then checks its cached entries.
+pub async fn after_commit() {
+    replay_after_write().await;
+}
+
+/// The same on a thread that may block.
+pub fn after_commit_blocking() {
+    replay_after_write_blocking();
 }
 
 /// Registers a namespace of query results in a cache. Returns the prefix of its tags.

@@ -97,3 +97,17 @@ async fn outdated_answers_are_reported_without_their_values() {
     };
     shelf.with(test).await;
 }
+
+#[tokio::test]
+async fn values_from_the_tier_are_counted() {
+    let tier = InMemoryTier::new();
+    let [first, second] = [(); 2]
+        .map(|()| shelf_of(HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_secs(60))));
+    let test = async |client: Client| {
+        total(&Shop::default(), 0).await;
+        Runtime::current().default_cache().drain(Duration::from_secs(60)).await.unwrap();
+        client.get("/functions").await["totals"]["tier_hits"].take()
+    };
+    first.with(async |client| assert_eq!(test(client).await, 0)).await;
+    second.with(async |client| assert_eq!(test(client).await, 1)).await;
+}

@@ -122,3 +122,58 @@ async fn a_function_that_works_has_no_warning() {
         })
         .await;
 }
+
+#[cached(name = "shop.offers", tags = ["offers", "owner:{owner}"])]
+fn offers(owner: u64) -> u64 {
+    owner
+}
+
+#[hydracache::invalidates(tags = ["owner:{owner}"])]
+fn harmless(owner: u64) {}
+
+#[hydracache::invalidates(tags = ["offers"])]
+fn culprit() {}
+
+#[tokio::test]
+async fn the_write_that_ends_the_entries_is_blamed_and_not_the_most_frequent() {
+    let shelf = Shelf::new(100);
+    let test = async |client: Client| {
+        for round in 0..20 {
+            (0..10).for_each(|owner| _ = offers(owner));
+            shelf.wait(Duration::from_millis(1));
+            culprit();
+            // One has no entries, and the other only those that are already invalid.
+            [1_000 + round, 1, 2, 3].into_iter().for_each(harmless);
+            shelf.wait(Duration::from_secs(1));
+        }
+        contains(&warning(&client, "shop.offers").await.unwrap(), "cure", "warnings::culprit");
+        let writes = client.get("/functions/shop.offers").await["invalidated_by"].take();
+        assert!(
+            writes[0]["entries_ended"].as_u64() >= Some(100) && writes[1]["entries_ended"] == 0,
+            "{writes}"
+        );
+    };
+    shelf.with(test).await;
+}
+
+#[cached(name = "shop.coupon", expected_error = |error| *error == "unknown")]
+async fn coupon(code: u64) -> Result<u64, &'static str> {
+    Err(if code == 0 { "down" } else { "unknown" })
+}
+
+#[tokio::test]
+async fn an_expected_error_is_no_alarm() {
+    let test = async |client: Client| {
+        assert_eq!(coupon(1).await, Err("unknown"));
+        assert_eq!(warning(&client, "shop.coupon").await, None);
+        assert_eq!(coupon(0).await, Err("down"));
+        assert_eq!(coupon(1).await, Err("unknown"));
+        contains(
+            &warning(&client, "shop.coupon").await.unwrap(),
+            "text",
+            "1 of the last 3 loads failed: down",
+        );
+        assert_eq!((coupon::stats().load_failures, coupon::stats().expected_errors), (3, 2));
+    };
+    Shelf::new(100).with(test).await;
+}

@@ -17,6 +17,8 @@ mod forgetful;
 mod geography;
 mod http;
 mod load;
+#[cfg(test)]
+mod mistakes;
 mod model;
 mod progress;
 mod replay;

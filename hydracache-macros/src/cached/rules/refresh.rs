@@ -32,6 +32,7 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
         errors.at(span, RETRY_AFTER_WITHOUT_STALE);
     }
     check_stale_if(args, signature, has_window, errors);
+    check_expected_error(args, signature, errors);
     if let (Some(span), Some(false)) = (args.span_of("wait_timeout"), refresh.single_flight) {
         errors.at(span, "`wait_timeout` has no effect with `single_flight = false`: remove one of the two");
     }
@@ -51,11 +52,27 @@ fn check_stale_if(args: &Args, signature: &Signature, has_window: bool, errors: 
             "`stale_if` needs an old value that can be returned: add `stale_on_error = \"1h\"`, or remove `stale_if`",
         );
     }
-    let Some(closure) = &args.stale_if else { return };
+    check_uses_only_error("stale_if", args.stale_if.as_ref(), signature, errors);
+}
+
+fn check_expected_error(args: &Args, signature: &Signature, errors: &mut Errors) {
+    if let Some(span) = args.span_of("expected_error").filter(|_| !may_fail(args, signature)) {
+        errors.at(span, needs_result("expected_error"));
+    }
+    check_uses_only_error("expected_error", args.expected_error.as_ref(), signature, errors);
+}
+
+fn check_uses_only_error(
+    option: &str,
+    closure: Option<&syn::ExprClosure>,
+    signature: &Signature,
+    errors: &mut Errors,
+) {
+    let Some(closure) = closure else { return };
     let names = signature.names();
     if let Some(name) = free_variables(closure).iter().find(|name| *name == "self" || names.contains(name)) {
         let message = format!(
-            "`stale_if` gets only the error, so it cannot use `{name}`: put what it needs into the error"
+            "`{option}` gets only the error, so it cannot use `{name}`: put what it needs into the error"
         );
         errors.on(closure, message);
     }

@@ -113,7 +113,7 @@ impl Expansion<'_> {
         if self.is_asked_to_fail() {
             checks.extend(quote_spanned!(span=> #runtime::is_result::<#output>();));
         }
-        if said("stale_on_error") || said("stale_if") || said("errors") || said("share_error") {
+        if ["stale_on_error", "stale_if", "expected_error", "errors", "share_error"].into_iter().any(said) {
             checks.extend(quote_spanned!(span=> #runtime::can_fail::<#output>();));
         }
         if self.args.refresh.load_timeout.is_some() {
@@ -145,6 +145,8 @@ impl Expansion<'_> {
         });
         let stale_if = self.args.stale_if.as_ref();
         let stale_if = stale_if.map(|allows| quote_spanned!(generated(allows.span())=> .stale_if(#allows)));
-        quote!(#error_cloner #by_copy #stale_if)
+        let expected = self.args.expected_error.as_ref();
+        let expected = expected.map(|is_so| quote_spanned!(generated(is_so.span())=> .expecting(#is_so)));
+        quote!(#error_cloner #by_copy #stale_if #expected)
     }
 }

@@ -20,6 +20,8 @@ use crate::parsing::template::{self, Piece};
 pub(crate) struct Written {
     parts: Vec<Part>,
     pub(crate) uses: Uses,
+    /// For each argument: whether a segment has all of it.
+    pub(crate) whole: Vec<bool>,
     /// The parts that may read the context: their position, and the arguments that they use.
     in_context: Vec<(usize, Uses)>,
     /// How it is shown in the registry.
@@ -119,7 +121,7 @@ pub(crate) fn of_function(args: &Args, signature: &Signature, errors: &mut Error
                     continue;
                 }
                 let name = &argument.name;
-                segments.written.uses.arguments[at] = true;
+                (segments.written.uses.arguments[at], segments.written.whole[at]) = (true, true);
                 segments.show(&format!("{{{}}}", argument.name_texts().join(",")));
                 segments.value(quote!(#name), argument.ty.span());
             }
@@ -164,7 +166,9 @@ struct Segments<'a> {
 impl<'a> Segments<'a> {
     fn new(signature: &'a Signature, arguments: Arguments<'a>) -> Self {
         let uses = Uses::nothing(signature);
-        let written = Written { parts: Vec::new(), uses, in_context: Vec::new(), shown: String::new() };
+        let whole = uses.arguments.clone();
+        let written =
+            Written { parts: Vec::new(), uses, whole, in_context: Vec::new(), shown: String::new() };
         Self { signature, arguments, written, begun: false }
     }
 
@@ -200,7 +204,7 @@ impl<'a> Segments<'a> {
     }
 
     fn expr(&mut self, expr: &Expr) {
-        self.written.uses.record(expr, self.signature);
+        self.record(expr);
         self.show(&format!("{{{}}}", expr.to_token_stream()));
         let value = self.reference(expr);
         self.value(value, expr.span());
@@ -209,6 +213,15 @@ impl<'a> Segments<'a> {
             let mut uses = Uses::nothing(self.signature);
             uses.record(expr, self.signature);
             self.written.in_context.push((self.written.parts.len() - 1, uses));
+        }
+    }
+
+    /// Records the arguments that a segment uses.
+    fn record(&mut self, expr: &Expr) {
+        self.written.uses.record(expr, self.signature);
+        let Some(name) = whole(expr) else { return };
+        for (is_whole, argument) in self.written.whole.iter_mut().zip(&self.signature.arguments) {
+            *is_whole |= argument.has_name(name) && argument.names().len() == 1;
         }
     }
 
@@ -247,7 +260,7 @@ impl<'a> Segments<'a> {
             return errors.at(expr.span(), wrong);
         }
         let expr = self.in_scope_of_function(expr);
-        self.written.uses.record(&expr, self.signature);
+        self.record(&expr);
         let value = self.reference(&expr);
         self.written.parts.push(Part::Segment(value, expr.span()));
     }
@@ -290,6 +303,16 @@ impl<'a> Segments<'a> {
             name => self.signature.unknown_argument(name),
         };
         Some(format!("`{{{}}}`: {why}", shown(expr)))
+    }
+}
+
+/// The variable that an expression such as `id`, `&id` or `Serialized(&filter)` has all of.
+fn whole(expr: &Expr) -> Option<&Ident> {
+    match expr {
+        Expr::Path(path) => path.path.get_ident(),
+        Expr::Reference(reference) => whole(&reference.expr),
+        Expr::Call(call) if shown(&call.func).ends_with("Serialized") => whole(call.args.first()?),
+        _ => None,
     }
 }
 

@@ -5,6 +5,7 @@
 //! ([`call`]) and the functions of its handle ([`handle`]). Without a handle, they are inside the function.
 //! The files in `src/golden` contain complete expansions.
 
+mod audit;
 pub(crate) mod bulk;
 mod by_reference;
 mod call;

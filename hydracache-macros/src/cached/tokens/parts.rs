@@ -27,7 +27,8 @@ impl Expansion<'_> {
         }
         let (entries, key) = (self.entries_part(), self.key_part());
         let options = (!self.settings.options.is_empty()).then(|| self.options_part());
-        quote!(#entries #key #options)
+        let repeat = self.repeat_part();
+        quote!(#entries #key #options #repeat)
     }
 
     /// Sets the return type to `output`. An `async fn` becomes a function that returns
@@ -269,7 +270,7 @@ impl Expansion<'_> {
     }
 
     /// The path to a helper function.
-    fn part(&self, part: &str) -> TokenStream {
+    pub(super) fn part(&self, part: &str) -> TokenStream {
         let name = self.part_name(part);
         match self.handle_name().filter(|_| self.signature.owner.is_none()) {
             Some(handle) => {

@@ -64,6 +64,7 @@ pub struct ReadThrough<T>(pub(crate) Started<T>);
 /// A refresh that is about to start, and the entry that it replaces.
 type Refresh<T> = (Call<T, Error>, Arc<Entry>);
 
+#[allow(clippy::large_enum_variant, reason = "a box would cost each miss an allocation")]
 pub(crate) enum Started<T> {
     Hit(T, Option<Box<Refresh<T>>>),
     Miss(Call<T, Error>),
@@ -127,7 +128,11 @@ impl KeyOps<'_> {
             format,
             value_hook: given.value_hook.cloned(),
             compare: None,
-            error_cloner: ErrorCloner { stale_if, ..ErrorCloner::OWN },
+            error_cloner: ErrorCloner {
+                stale_if,
+                expected: given.options.expected_error,
+                ..ErrorCloner::OWN
+            },
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
         let tags = given.tags.map(|tags| tags()).unwrap_or_default();

@@ -114,6 +114,7 @@ impl KeyOps<'_> {
             }
         };
         self.keep_copy(&token, format.enter(value.clone()), found)?;
+        self.count(Count::TierHit);
         Ok(Some(value))
     }
 

@@ -113,9 +113,10 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// The check, if the call is a hit that the audit checks. Then the call has no other step.
-    pub(in crate::load) fn take_check(&mut self) -> Option<Check<T>> {
-        let hit = self.extras.as_mut()?.checked.take()?;
-        Some(Check::new(&self.own, &self.request, hit, Source::Hit))
+    pub(in crate::load) fn take_check(&mut self) -> Option<Check<T, E>> {
+        let extras = self.extras.as_mut()?;
+        let check = Check::new(&self.own, &self.request, extras.checked.take()?, Source::Hit);
+        Some(check.with_arguments(extras.arguments.take()))
     }
 
     /// Claims the key if this is the first step, and nobody else has or wants its value. Then take the

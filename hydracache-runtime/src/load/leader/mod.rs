@@ -44,6 +44,7 @@ pub(super) struct Failed {
     /// The copy for the waiters, if the error can be copied.
     shared: Option<SharedError>,
     allows_stale: bool,
+    is_expected: bool,
 }
 
 impl<T: MemoryValue, E> Leader<T, E> {
@@ -83,7 +84,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
             if let Some(found) = Box::pin(self.look_remotely()).await {
                 let Some(check) = self.check_of(&found) else { return Ok(found) };
                 let (key, future) = (&self.claim.key, loading.into_future());
-                return Box::pin(check.run(async move { split(key, future.await) }, None)).await;
+                return Box::pin(check.run_once(async move { split(key, future.await) })).await;
             }
             loading.frame.open_span(&self.claim);
         }
@@ -110,7 +111,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
             && let Some(found) = block_on(Box::pin(self.look_remotely()))
         {
             let Some(check) = self.check_of(&found) else { return Ok(found) };
-            return block_on(Box::pin(check.run(async { loader() }, None)));
+            return block_on(Box::pin(check.run_once(async { loader() })));
         }
         let mut frame = LoaderFrame::of(&self.claim, true);
         let result = frame.call(loader);
@@ -157,15 +158,25 @@ impl<T: MemoryValue, E> Leader<T, E> {
     /// Records an error for operators, and copies it for the waiters.
     #[cold]
     pub(super) fn examine(&self, span: &Span, error: &E) -> Failed {
-        mark_failed(span);
         let error_cloner = &self.request.error_cloner;
         self.user_code(|| {
-            self.claim.record_failure(|| error_cloner.print.map(|print| print(error)));
-            Failed { shared: (error_cloner.share)(error), allows_stale: error_cloner.allows_stale(error) }
+            let is_expected = error_cloner.is_expected(error);
+            if !is_expected {
+                mark_failed(span);
+                self.claim.record_failure(|| error_cloner.print.map(|print| print(error)));
+            }
+            Failed {
+                shared: (error_cloner.share)(error),
+                allows_stale: error_cloner.allows_stale(error),
+                is_expected,
+            }
         })
     }
 
-    pub(super) fn commit_failure(&mut self, Failed { shared, allows_stale }: Failed) {
+    pub(super) fn commit_failure(&mut self, Failed { shared, allows_stale, is_expected }: Failed) {
+        if is_expected {
+            self.claim.count(Count::ExpectedError);
+        }
         self.commit_error(Outcome::Failed(shared), Count::LoadFailure, allows_stale);
     }
 

@@ -172,6 +172,9 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 Source::Loaded
             }
             Found::InTier(found) => {
+                if self.claim.refreshes.is_none() {
+                    self.claim.count(Count::TierHit);
+                }
                 self.claim.add_names(&found.inner, &spec.tag_versions);
                 found.limit(spec);
                 Source::Tier

@@ -36,10 +36,10 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     /// The audit checks a value of another process like a hit.
-    pub(in crate::load) fn check_of(&self, found: &Loaded<T>) -> Option<Check<T>> {
-        let entry = found
-            .entry()
-            .filter(|_| is_due(&self.claim.engine, self.request.function, self.claim.key.as_ref()))?;
+    pub(in crate::load) fn check_of(&self, found: &Loaded<T>) -> Option<Check<T, E>> {
+        let entry = found.entry().filter(|entry| {
+            is_due(&self.claim.engine, self.request.function, self.claim.key.as_ref(), entry)
+        })?;
         Some(Check::new(&self.claim, &self.request, Arc::clone(entry), found.origin().source))
     }
 

@@ -1,5 +1,9 @@
 //! The audit in tests.
 
+mod after_writes;
+mod effects;
+mod errors;
+mod habits;
 mod production;
 mod race;
 
@@ -112,22 +116,9 @@ fn with_time(source: &Source) -> (u64, u64) {
     (source.read(), source.reads.load(SeqCst))
 }
 
-#[cached(skip(source))]
-fn failing(source: &Source) -> Result<(), ()> {
-    if source.read() == 0 { Ok(()) } else { Err(()) }
-}
-
 #[hydracache::test(audit(grace = "0s"))]
 async fn what_is_no_fault_does_not_fail() {
-    assert_eq!(
-        [
-            forgotten(only_timed),
-            forgotten(with_effects),
-            forgotten(with_time),
-            forgotten(|source| failing(source).unwrap())
-        ],
-        [const { None }; 4]
-    );
+    assert_eq!([forgotten(only_timed), forgotten(with_effects), forgotten(with_time)], [const { None }; 3]);
     let not_repeatable: u64 = report().functions.iter().map(|function| function.not_repeatable).sum();
     assert_eq!((report().outdated, not_repeatable, with_effects::stats().audit_loads), (1, 3, 0));
 }
@@ -221,4 +212,47 @@ fn the_variable_audits_tests_that_know_nothing_of_it() {
         .output()
         .unwrap();
     assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 2 passed"), "{output:?}");
+}
+
+#[derive(Debug)]
+struct Page {
+    offset: u64,
+    limit: u64,
+}
+
+struct Opaque(Page);
+
+#[cached(key = "{page.offset}", tags = ["rows"])]
+fn rows(page: &Page) -> u64 {
+    page.limit
+}
+
+#[cached(key = "{page.0.offset}", tags = ["rows"])]
+fn opaque_rows(page: &Opaque) -> u64 {
+    page.0.limit
+}
+
+#[cached(skip(language), tags = ["rows"])]
+fn greeting(language: &str) -> String {
+    language.to_owned()
+}
+
+fn panic_of<T>(call: impl FnOnce() -> T) -> Option<String> {
+    catch_unwind(AssertUnwindSafe(call)).err().map(|panic| *panic.downcast().unwrap())
+}
+
+#[test]
+fn an_argument_that_the_key_lacks_is_named() {
+    production::audited(hydracache::Audit::test()).0.sync_scope(|| {
+        let page = |limit| Page { offset: 0, limit };
+        let _ = (rows(&page(2)), opaque_rows(&Opaque(page(2))), greeting("en"));
+        for (message, cure) in [
+            (panic_of(|| rows(&page(1))), "cure: this call has another `page`"),
+            (panic_of(|| opaque_rows(&Opaque(page(1)))), "cure: the key has only a part of `page`"),
+            (panic_of(|| greeting("de")), "cure: this call has another `language`"),
+            (forgotten(|source| row(source, 7)), "cure: let the write invalidate"),
+        ] {
+            assert!(message.as_ref().unwrap().contains(cure), "{message:?}");
+        }
+    });
 }

@@ -3,12 +3,13 @@
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use hydracache::testing::ManualClock;
 use hydracache::{Audit, CacheOptions, HydraCache, Runtime};
 
 use super::{Source, outer, report, row, until_deleted, with_effects};
 
-const SECOND: Duration = Duration::from_secs(1);
+pub(super) const SECOND: Duration = Duration::from_secs(1);
 
 pub(super) fn audited(audit: Audit) -> (Runtime, ManualClock) {
     let (clock, all) = (ManualClock::new(), Runtime::isolated());
@@ -52,7 +53,82 @@ fn an_invalidation_within_the_grace_period_clears_the_suspicion() {
         clock.advance(4 * SECOND);
         row::invalidate(1).fire();
         clock.advance(SECOND);
-        assert_eq!((report().checked, report().outdated), (2, 1));
+        assert_eq!((report().checked, report().outdated, report().inconclusive), (2, 1, 1));
+    });
+}
+
+#[hydracache::invalidates(tags = ["audited:{id}"])]
+async fn careful(source: &Source, id: u64) {
+    source.write();
+    futures_util::pending!();
+}
+
+/// A careful write runs for a tenth of the time between two of them, and a forgetful one comes now and then.
+#[test]
+fn a_dry_run_counts_the_old_answers_at_any_rate() {
+    for pause in [SECOND, SECOND / 1_000] {
+        let ((runtime, clock), sources) = (audited(Audit::dry_run()), <[Source; 5]>::default());
+        let (mut random, mut running) = (0x2545_F491_4F6C_DD1D_u64, Vec::new());
+        let (mut is_old, mut truth) = ([false; 5], 0_u64);
+        runtime.sync_scope(|| {
+            for step in 0..10_000 {
+                random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+                let (at, choice) = ((random >> 40) as usize % 5, (random >> 20) % 100);
+                let (source, id) = (&sources[at], at as u64);
+                if choice < 2 {
+                    source.write();
+                    is_old[at] = row::peek(id).is_some();
+                } else if choice < 4 {
+                    let mut write = Box::pin(careful(source, id));
+                    assert!(write.as_mut().now_or_never().is_none());
+                    running.push((step + 10, at, write));
+                } else {
+                    truth += u64::from(is_old[at]);
+                    row(source, id);
+                }
+                for (_, at, write) in running.extract_if(.., |(end, ..)| *end == step) {
+                    write.now_or_never().unwrap();
+                    is_old[at] = false;
+                }
+                clock.advance(pause / 10);
+            }
+            clock.advance(SECOND);
+            let (found, during_write) = (report().outdated, report().functions[0].during_write);
+            println!("{found} found, {truth} old, {during_write} during a write");
+            assert!(truth > 1_000 && during_write > 100 && found <= truth && found * 100 >= truth * 95);
+        });
+    }
+}
+
+#[test]
+fn each_kind_of_unexpected_change_leaves_an_answer_undecided() {
+    let changes: [fn(); 5] = [
+        || Runtime::current().default_cache().invalidate_tag("audited:1").fire(),
+        || Runtime::current().default_cache().flush().fire(),
+        || row::clear().fire(),
+        || row::put(1, super::Row { id: 1, version: 1 }).fire(),
+        || row::expire(1).fire(),
+    ];
+    for change in changes {
+        let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
+        runtime.sync_scope(|| {
+            let _ = (outer(&source, 1), outer(&source, 1), source.write(), outer(&source, 1), change());
+            clock.advance(SECOND);
+            assert_eq!((report().outdated, report().inconclusive), (0, 2));
+        });
+    }
+}
+
+#[test]
+fn a_commit_explains_the_answers_before_its_invalidation() {
+    let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
+    runtime.sync_scope(|| {
+        let list = hydracache::CommitList::new();
+        list.add(runtime.default_cache(), hydracache::CacheInvalidation::Tag("audited:1".to_owned()));
+        let _ = (row(&source, 1), source.write(), row(&source, 1));
+        clock.advance(5 * SECOND);
+        list.commit().fire();
+        assert_eq!((report().outdated, report().inconclusive, report().functions[0].during_write), (0, 0, 1));
     });
 }
 

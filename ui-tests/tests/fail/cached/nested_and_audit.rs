@@ -17,4 +17,18 @@ mod a_test_has_an_unknown_setting {
     async fn f() {}
 }
 
+mod an_expected_error_needs_a_result {
+    #[hydracache::cached(expected_error = |error| error.is_empty())]
+    fn f(id: u64) -> u64 {
+        id
+    }
+}
+
+mod an_expected_error_uses_an_argument {
+    #[hydracache::cached(expected_error = |error| *error == id)]
+    fn f(id: u64) -> Result<u64, u64> {
+        Ok(id)
+    }
+}
+
 fn main() {}

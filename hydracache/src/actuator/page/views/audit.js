@@ -4,15 +4,19 @@ import { area, code, keyLink, prose, shortName } from '../components.js';
 import { h } from '../dom.js';
 import { count, period, spell } from '../format.js';
 
-export function audit({ dry_run: isDry, checked, outdated, functions }, { totals, window_s: window }) {
+export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: window }) {
   const were = isDry ? 'would have been' : 'were';
   const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} outdated.`;
+  const open = inconclusive > 0 && ` ${count(inconclusive)} could not be decided.`;
   const saving = ` The cache would have saved ${spell(totals.saved_ms)} of waiting ${period(window)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
   return area(
-    { question, answer: [verdict, isDry && saving], level: isDry ? 1 : 2 },
+    { question, answer: [verdict, open, isDry && saving], level: isDry ? 1 : 2 },
     functions.filter((fn) => fn.latest).map(finding),
     functions.filter((fn) => fn.not_repeatable > 0).map(notRepeatable),
+    functions.filter((fn) => fn.undecided + fn.failed + fn.skipped > 0).map(undecided),
+    unseen(coverage.never_checked, 'Not checked so far: '),
+    unseen(coverage.never_run, 'Writes that have not run so far: '),
   );
 }
 
@@ -36,6 +40,26 @@ const notRepeatable = ({ name }) =>
     [code(shortName(name)), ' is not repeatable: two runs in a row differ'],
     'Say what to compare, as in `audit_by = |user| user.version`.',
   );
+
+function undecided({ name, undecided: late, failed, skipped }) {
+  const reasons = [
+    late > 0 && `${count(late)} differed shortly before an invalidation that may belong to the change`,
+    failed > 0 && `${count(failed)} met an error that may be an outage`,
+    skipped > 0 && `${count(skipped)} would have run a function without an audit`,
+  ];
+  const advice = failed > 0 ? ['Mark errors such as "not found" with `expected_error`.'] : [];
+  return note('hint', [code(shortName(name)), ` has undecided answers: ${reasons.filter(Boolean).join('; ')}`], ...advice);
+}
+
+const SHOWN = 10;
+
+const unseen = (names, text) =>
+  names.length > 0 &&
+  note('hint', [
+    text,
+    names.slice(0, SHOWN).map((name, at) => [at > 0 && ', ', code(shortName(name))]),
+    names.length > SHOWN && `, and ${names.length - SHOWN} more`,
+  ]);
 
 const note = (severity, text, ...advice) =>
   h(

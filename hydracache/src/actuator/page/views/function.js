@@ -157,7 +157,8 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
     { label: 'Clears', kind: 'wide', cell: (each) => code(each.target) },
     { label: 'Per minute', kind: 'number', cell: (each) => rate(each.per_minute) },
   ];
-  const [most] = [...list].sort((a, b) => b.per_minute - a.per_minute);
+  // The first has ended the most entries.
+  const [most] = list;
   return area(
     { question, answer: `${most.function}, ${plural(Math.round(most.per_minute), 'time')} a minute.` },
     table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => each.function + each.target, kind: 'plain wraps' }),

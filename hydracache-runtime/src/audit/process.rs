@@ -1,0 +1,89 @@
+//! What the audits of all caches know together: what they have covered, and their open alarms.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::panic::Location;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::thread::{self, ThreadId};
+
+use crate::sync::PlainMutex;
+
+static IS_USED: AtomicBool = AtomicBool::new(false);
+
+/// The number of checks, by the name of the annotated function.
+static CHECKS: PlainMutex<BTreeMap<String, u64>> = PlainMutex::new(BTreeMap::new());
+
+/// The file and the line of each annotated write that has run.
+static WRITES: PlainMutex<BTreeSet<(&str, u32)>> = PlainMutex::new(BTreeSet::new());
+
+static ALARMS: PlainMutex<Vec<Arc<Alarm>>> = PlainMutex::new(Vec::new());
+
+/// Whether any cache has ever had an audit. Other programs pay only for this test.
+#[inline]
+pub(crate) fn is_used() -> bool {
+    IS_USED.load(Ordering::Relaxed)
+}
+
+pub(super) fn record_use() {
+    IS_USED.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn record_check(function: &str) {
+    let mut checks = CHECKS.lock();
+    match checks.get_mut(function) {
+        Some(known) => *known += 1,
+        None => _ = checks.insert(function.to_owned(), 1),
+    }
+}
+
+pub(crate) fn checks_of(function: &str) -> u64 {
+    CHECKS.lock().get(function).copied().unwrap_or(0)
+}
+
+#[inline]
+pub(crate) fn record_write(place: &'static Location<'static>) {
+    if is_used() {
+        WRITES.lock().insert((place.file(), place.line()));
+    }
+}
+
+pub(crate) fn has_written(file: &'static str, line: u32) -> bool {
+    WRITES.lock().contains(&(file, line))
+}
+
+/// An entry that a write of a test has left outdated. The caller of the write may still invalidate it, so the
+/// test fails only at its end.
+#[derive(Debug)]
+pub(crate) struct Alarm {
+    message: String,
+    thread: ThreadId,
+    /// Identifies the audit of the test, see [`Audit::failure`](super::Audit).
+    audit: Arc<OnceLock<String>>,
+}
+
+impl Alarm {
+    pub(crate) fn raise(message: String, audit: &Arc<OnceLock<String>>) -> Arc<Self> {
+        let alarm = Arc::new(Self { message, thread: thread::current().id(), audit: Arc::clone(audit) });
+        ALARMS.lock().push(Arc::clone(&alarm));
+        alarm
+    }
+
+    pub(super) fn clear(self: &Arc<Self>) {
+        ALARMS.lock().retain(|other| !Arc::ptr_eq(other, self));
+    }
+}
+
+/// Removes the alarms of this thread and of `audit`. Returns the first message.
+pub(crate) fn take_alarms_of(audit: Option<&Arc<OnceLock<String>>>) -> Option<String> {
+    let thread = thread::current().id();
+    let is_own =
+        |alarm: &Alarm| alarm.thread == thread || audit.is_some_and(|own| Arc::ptr_eq(own, &alarm.audit));
+    let own: Vec<_> = ALARMS.lock().extract_if(.., |alarm| is_own(alarm)).collect();
+    own.first().map(|alarm| alarm.message.clone())
+}
+
+/// The messages of the alarms that no test has taken.
+#[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
+pub(crate) fn open_alarms() -> Vec<String> {
+    ALARMS.lock().iter().map(|alarm| alarm.message.clone()).collect()
+}

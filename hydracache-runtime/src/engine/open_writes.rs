@@ -1,0 +1,78 @@
+//! The writes that the audit knows of before they change the source: annotated ones, write intents, and the
+//! invalidations that wait for a commit.
+//!
+//! There is one list for the process, because an entry may depend on other caches. Without an audit it stays
+//! empty.
+
+use std::collections::BTreeMap;
+use std::panic::Location;
+use std::sync::Weak;
+
+use super::write_targets::{Target, Write, Writes};
+use super::{Engine, next_id};
+use crate::audit::{Suspect, process};
+use crate::invalidation::CacheInvalidation;
+use crate::sync::{Arc, PlainMutex};
+
+static OPEN: PlainMutex<BTreeMap<u64, Open>> = PlainMutex::new(BTreeMap::new());
+
+struct Open {
+    /// The place from which its invalidations will come.
+    place: Option<&'static Location<'static>>,
+    caches: Vec<Weak<Engine>>,
+    writes: Writes,
+}
+
+/// A write is open until this is dropped. Drop it after its invalidations.
+#[derive(Debug, Default)]
+pub(crate) struct OpenWrite(Option<u64>);
+
+impl OpenWrite {
+    #[inline]
+    pub(crate) fn begin<'a>(
+        place: Option<&'static Location<'static>>,
+        all: impl Iterator<Item = (&'a Arc<Engine>, &'a CacheInvalidation)> + Clone,
+    ) -> Self {
+        if !process::is_used() {
+            return Self(None);
+        }
+        let id = next_id();
+        OPEN.lock().insert(id, Open { place, caches: Vec::new(), writes: Writes::NONE });
+        let open = Self(Some(id));
+        let targets = all.clone().flat_map(|(_, what)| Target::all_of(what));
+        open.add(|| (Write::begin(targets), all.map(|(cache, _)| Arc::downgrade(cache)).collect()));
+        open
+    }
+
+    /// Adds targets in these caches.
+    #[inline]
+    pub(crate) fn add(&self, more: impl FnOnce() -> (Arc<Write>, Vec<Weak<Engine>>)) {
+        let Some(id) = self.0 else { return };
+        let (write, caches) = more();
+        if let Some(open) = OPEN.lock().get_mut(&id) {
+            open.writes.add(&write);
+            open.caches.extend(caches);
+        }
+    }
+}
+
+impl Drop for OpenWrite {
+    #[inline]
+    fn drop(&mut self) {
+        if let Some(id) = self.0 {
+            OPEN.lock().remove(&id);
+        }
+    }
+}
+
+/// Whether an invalidation from this place belongs to an open write.
+pub(super) fn is_open_at(place: &Location<'_>) -> bool {
+    OPEN.lock().values().any(|open| open.place == Some(place))
+}
+
+/// The caches of the open writes that have the entry as a target.
+pub(super) fn caches_that_reach(suspect: &Suspect) -> Vec<Weak<Engine>> {
+    let all = OPEN.lock();
+    let reaching = all.values().filter(|open| open.writes.reach_entry(suspect.key.as_str(), &suspect.entry));
+    reaching.flat_map(|open| open.caches.iter().cloned()).collect()
+}

@@ -1,0 +1,167 @@
+//! The checks after a write, and the coverage.
+
+use std::borrow::Cow;
+use std::cell::Cell;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+
+use hydracache::audit::AuditCoverage;
+use hydracache::{cache_put, cached, cached_impl, invalidates};
+
+use super::{Source, report};
+
+#[derive(Clone, Default)]
+struct Repository(Arc<Source>);
+
+#[cached_impl(receiver = skip)]
+impl Repository {
+    /// Its future is not `Send`.
+    #[cached(tags = ["kept:{name}"])]
+    async fn awaited(&self, name: &str, _page: Option<u8>) -> u64 {
+        let version = Rc::new(self.0.read());
+        tokio::task::yield_now().await;
+        *version
+    }
+
+    #[cached(tags = ["kept:{ids.len()}"])]
+    fn blocking(&self, ids: &[u8]) -> u64 {
+        self.0.read()
+    }
+
+    #[cached(tags = ["kept"])]
+    fn borrowing(&self, _name: Cow<str>) -> u64 {
+        self.0.read()
+    }
+
+    #[invalidates(tags = ["kept:{name}"])]
+    async fn write(&self, name: &str) {
+        self.0.write();
+    }
+
+    #[invalidates(tags = ["kept:1"])]
+    async fn write_in_two_steps(&self) {
+        self.write("other").await;
+    }
+}
+
+#[hydracache::test(audit)]
+#[should_panic(expected = "holds an outdated value after a write")]
+async fn a_test_fails_without_another_read() {
+    let repository = Repository::default();
+    let _ = (repository.awaited("a", None).await, repository.blocking(&[1]));
+    // The future of a write stays `Send`.
+    tokio::spawn(async move { repository.write("1").await }).await.unwrap();
+}
+
+#[hydracache::test(audit(grace = "0s"))]
+#[should_panic(expected = "`write` (hydracache/tests/it/audit/after_writes.rs")]
+async fn a_later_annotated_write_is_too_late() {
+    let repository = Repository::default();
+    repository.blocking(&[1]);
+    repository.write("other").await;
+    repository.write("1").await;
+}
+
+#[hydracache::test(audit(grace = "1m"))]
+async fn right_writes_pass_and_their_checks_are_no_hits() {
+    let repository = Repository::default();
+    let _ = (repository.blocking(&[1]), repository.borrowing("not kept".into()));
+    repository.write_in_two_steps().await;
+    repository.blocking(&[1]);
+    repository.write("other").await;
+    Repository::blocking_cache().invalidate(&[1]).await.unwrap();
+    assert_eq!(
+        (Repository::blocking_cache().stats().hits, report().outdated, report().inconclusive),
+        (0, 0, 1)
+    );
+}
+
+#[hydracache::test(audit(after_writes = false))]
+async fn without_these_checks_no_arguments_are_kept() {
+    let repository = Repository::default();
+    repository.blocking(&[1]);
+    repository.write("other").await;
+    assert_eq!(Arc::strong_count(&repository.0), 1);
+}
+
+thread_local!(static OF_THREAD: Cell<u64> = const { Cell::new(0) });
+
+#[cached(tags = ["thread"])]
+fn of_thread() -> u64 {
+    OF_THREAD.get()
+}
+
+#[cached(skip(lock), tags = ["locked"])]
+fn locked(lock: Arc<Mutex<u64>>) -> u64 {
+    *lock.lock().unwrap()
+}
+
+#[invalidates(tags = ["nothing"])]
+fn unrelated() {}
+
+#[hydracache::test(audit(grace = "0s"))]
+async fn thread_locals_and_locks_of_the_test_do_no_harm() {
+    OF_THREAD.set(7);
+    let lock = Arc::new(Mutex::new(0));
+    let _ = (of_thread(), locked(lock.clone()));
+    let _held = lock.lock().unwrap();
+    unrelated();
+    unrelated();
+    assert_eq!((report().checked, report().outdated), (2, 0));
+}
+
+#[cached]
+fn covered(id: u8) -> u8 {
+    id
+}
+
+#[cached]
+fn never_read(id: u8) -> u8 {
+    id
+}
+
+#[cache_put(covered(1))]
+fn put_covered() -> u8 {
+    1
+}
+
+#[invalidates(never_read(1))]
+fn never_written() {}
+
+#[hydracache::test(audit)]
+async fn the_coverage_names_what_was_not_seen() {
+    let _ = (put_covered(), covered(1), never_read, never_written);
+    let coverage = AuditCoverage::of_this_process();
+    let has = |names: &[String], name: &str| names.iter().any(|known| known.ends_with(name));
+    assert!(has(&coverage.never_checked, "::never_read") && !has(&coverage.never_checked, "::covered"));
+    assert!(has(&coverage.never_run, "::never_written") && !has(&coverage.never_run, "::put_covered"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_test_that_knows_nothing_of_the_audit_fails_its_process() {
+    if std::env::var("HYDRACACHE_AUDIT").is_ok() {
+        let repository = Repository::default();
+        let calls = async { (repository.awaited("a", None).await, repository.write("b").await) };
+        hydracache::Runtime::isolated().scope(calls).await;
+        return;
+    }
+    for (mode, passes) in [("test", false), ("test-hits", true)] {
+        let mut tests = std::process::Command::new(std::env::current_exe().unwrap());
+        let output = tests
+            .arg("fails_its_process")
+            .env("HYDRACACHE_AUDIT", mode)
+            .current_dir(std::env::temp_dir())
+            .output()
+            .unwrap();
+        let printed = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(
+            [output.status.success(), !printed.contains("holds an outdated value")],
+            [passes; 2],
+            "{printed}"
+        );
+        assert!(
+            printed.contains("hydracache: the audit made ") && printed.contains("never ran: "),
+            "{printed}"
+        );
+    }
+}
