@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use hydracache_runtime::db_support::{
     KeyBuf, add_namespace, count_as, functions_with_tags, is_key_of_function, publish_too,
@@ -42,6 +43,8 @@ struct Namespace {
     notifier: Option<Arc<Notifier>>,
     /// Set if invalidations outside of transactions write the outbox, too.
     publish: Option<Publish>,
+    /// The default of its queries.
+    lag: Option<Duration>,
 }
 
 /// Writes invalidations to the outbox.
@@ -67,6 +70,7 @@ impl DbCache {
             escaped: CacheKeyBuilder::new().segment(namespace).build_string().into(),
             notifier: None,
             publish: None,
+            lag: None,
         }))
     }
 
@@ -78,6 +82,28 @@ impl DbCache {
     pub fn with_outbox(mut self) -> Self {
         Arc::make_mut(&mut self.0).notifier = Some(Arc::default());
         self
+    }
+
+    /// Says that the queries of this handle read replicas, which show a write at most `lag` after its
+    /// invalidation. An old row is then cached for at most that long. It includes
+    /// [`with_replicas`](Self::with_replicas).
+    ///
+    /// A loader that calls `hydracache::choose_source` reads no old row at all. A lag of zero, or of more
+    /// than 24 hours, fails each query that must load.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// let cache = hydracache_runtime::HydraCache::local().build();
+    /// let db = hydracache_db::DbCache::new(cache, "shop").with_replica_lag(Duration::from_secs(2));
+    /// ```
+    #[must_use = "only the returned handle has the lag"]
+    pub fn with_replica_lag(mut self, lag: Duration) -> Self {
+        Arc::make_mut(&mut self.0).lag = Some(lag);
+        self.with_replicas()
+    }
+
+    pub(crate) fn lag(&self) -> Option<Duration> {
+        self.0.lag
     }
 
     /// The name of the namespace.

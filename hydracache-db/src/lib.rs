@@ -112,8 +112,8 @@
 //!
 //! # Limits
 //!
-//! - A read from a lagging replica can return the old row after the commit, and the cache stores it. Run
-//!   cached reads on the primary, or use a short time to live.
+//! - A read from a lagging replica can return the old row after the commit, and the cache stores it. State
+//!   the lag with [`DbCache::with_replica_lag`].
 //! - A write without a [`DbTransaction`] that does not invalidate either is noticed only by triggers or
 //!   hooks.
 //! - Other processes receive invalidations shortly after the commit. Until then, they may return old rows. In

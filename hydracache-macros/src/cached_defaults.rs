@@ -26,6 +26,8 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
     let none = quote!(::core::option::Option::None);
     let independent =
         defaults.independent.map_or(none.clone(), |on| quote!(::core::option::Option::Some(#on)));
+    let lag = defaults.lag.as_ref().map(|(_, lag)| duration::tokens(*lag));
+    let lag = lag.map_or(none.clone(), |lag| quote!(::core::option::Option::Some(#lag)));
     let ttl = match &defaults.ttl {
         None => none.clone(),
         Some(Ttl::Literal(text, length)) => {
@@ -76,6 +78,7 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
                     cache: #cache,
                     tags: &[#(#tags),*],
                     independent: #independent,
+                    lag: #lag,
                     file: ::core::file!(),
                     line: ::core::line!(),
                 }

@@ -1,15 +1,18 @@
 //! Options for many cached functions at once: those of an `impl` block or of a module.
 
+use std::time::Duration;
+
 use proc_macro2::TokenStream;
 use syn::parse::ParseStream;
 use syn::{Expr, LitStr, Path};
 
 use crate::diagnostics::Errors;
+use crate::parsing::duration::read_lag;
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::shared_options::{
     Cache, Receiver, Tags, Ttl, read_crate, read_receiver, read_switch, read_tags,
 };
-use crate::parsing::values::read_name;
+use crate::parsing::values::{read_literal, read_name};
 
 /// The options of `#[cached_impl]`.
 /// The first two are for `#[cached_impl]` only, the last one is for modules only.
@@ -17,6 +20,7 @@ const OPTIONS: &[(&str, &str)] = &[
     ("name", "name = \"orders\""),
     ("receiver", "receiver = skip"),
     ("ttl", "ttl = \"5m\""),
+    ("lag", "lag = \"2s\""),
     ("tags", "tags = [\"orders\"]"),
     ("cache", "cache = \"sessions\""),
     ("crate", "crate = my_crate::hydracache"),
@@ -36,6 +40,7 @@ pub(crate) struct Defaults {
     pub(crate) name: Option<LitStr>,
     pub(crate) receiver: Option<Receiver>,
     pub(crate) ttl: Option<Ttl>,
+    pub(crate) lag: Option<(LitStr, Duration)>,
     /// Tags of all functions, besides their own.
     pub(crate) tags: Vec<Expr>,
     pub(crate) cache: Option<Cache>,
@@ -72,6 +77,10 @@ impl Defaults {
             "name" => self.name = Some(read_name(input, &option.takes("a string"))?),
             "receiver" => self.receiver = Some(read_receiver(&option, input)?),
             "ttl" => self.ttl = Some(Ttl::read(&option, input)?),
+            "lag" => {
+                let text = read_literal(input, &option.takes("a duration"))?;
+                self.lag = Some(read_lag(&text).map(|lag| (text, lag))?);
+            }
             "tags" => match read_tags(&option, input)? {
                 Tags::List(tags) => self.tags = tags,
                 Tags::OfValue(closure) => {

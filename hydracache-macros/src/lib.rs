@@ -104,6 +104,7 @@ pub fn hydracache_entity(item: TokenStream) -> TokenStream {
 /// | option | what it does | default |
 /// |---|---|---|
 /// | `ttl = "5m"` | Time to live, as a string. | from the cache |
+/// | `lag = "2s"` | How long the source may lack a write after its invalidation. | none |
 /// | `tags = ["reports"]` | Tags of all functions, besides their own: strings without placeholders. | none |
 /// | `cache = "sessions"` | The name of the cache. | the default cache |
 /// | `independent` | Values do not end with the cached values that they were made of. | off |

@@ -100,7 +100,7 @@ pub use cluster::{
     InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
     RaftStyleMetadataControlPlane,
 };
-pub use engine::{FillToken, tracked, tracked_sync, untracked, untracked_sync};
+pub use engine::{FillToken, choose_source, tracked, tracked_sync, untracked, untracked_sync};
 pub use entry::Entry;
 pub use entry::cached::{Cached, Source};
 pub use entry::encoding::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};

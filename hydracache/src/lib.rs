@@ -205,7 +205,8 @@ pub use hydracache_runtime::testing;
 pub use hydracache_runtime::{
     CacheEntity, CacheKey, CacheOptions, CacheResult, CacheStats, Cached, Error, ErrorKind, HydraCache,
     IgnoreCase, KeySegment, LoadError, LocalBuilder, RefreshOptions, Runtime, RuntimeBuilder, Serialized,
-    Source, Tag, TypedCache, WriteReceipt, drain, drain_blocking, load_each, spawn, spawn_blocking, warm,
+    Source, Tag, TypedCache, WriteReceipt, choose_source, drain, drain_blocking, load_each, spawn,
+    spawn_blocking, warm,
 };
 
 // The paths of earlier releases. They work without a warning. Do not add new names here.

@@ -155,6 +155,13 @@ const SOAKS: &[Soak] = &[
         needs_servers: false,
     },
     Soak {
+        what: "writes that are read from a standby that lags",
+        in_ci: "1200",
+        count: ("HYDRACACHE_REPLICA_ROUNDS", "10000"),
+        arguments: of_workspace!("owner_loads", "replicas::"),
+        needs_servers: true,
+    },
+    Soak {
         what: "audited hits in a race, checked for false alarms",
         in_ci: "10000",
         count: ("HYDRACACHE_AUDITED_HITS", "1000000"),

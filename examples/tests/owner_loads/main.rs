@@ -16,6 +16,7 @@ mod nodes;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/simulation/random.rs"]
 mod random;
+mod replicas;
 #[path = "../../../hydracache-cluster/tests/redis/shared.rs"]
 mod shared;
 

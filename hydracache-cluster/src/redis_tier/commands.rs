@@ -129,7 +129,7 @@ pub(super) fn marker_of(stored: &Value) -> Option<Marker> {
 /// failover do not match any marker after it.
 pub(super) fn mixed(mut markers: Vec<Option<Marker>>, data: u128) -> Vec<Option<Marker>> {
     for marker in markers.iter_mut().flatten() {
-        *marker = Marker::from_bytes((u128::from_le_bytes(*marker.as_bytes()) ^ data).to_le_bytes());
+        *marker = marker.mixed_with(data);
     }
     markers
 }

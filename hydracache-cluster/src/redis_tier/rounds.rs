@@ -132,13 +132,13 @@ fn commands(tracking: &Tracking, names: &[String], requests: &[Request]) -> (Pip
         commands.track_markers(&mut pipeline, names);
     }
     for request in requests {
-        let (option, ttl) = match request.work {
-            Work::Create(ttl) => ("NX", ttl),
-            Work::Change(ttl) => ("GET", ttl),
+        let (option, ttl, new_marker): (_, _, fn() -> Marker) = match request.work {
+            Work::Create(ttl) => ("NX", ttl, Marker::created),
+            Work::Change(ttl) => ("GET", ttl, Marker::changed),
             Work::Check => continue,
         };
         for name in &request.names {
-            let marker = Marker::random();
+            let marker = new_marker();
             pipeline.add_command(commands.set_marker(name, marker, ttl)).arg(option);
             written.push(marker);
         }

@@ -119,7 +119,7 @@ impl Session {
             let markers = mixed(markers, self.link.identity().data);
             return Ok(TierRead { value: None, markers, lease: Some(self.lease.clone()) });
         }
-        let create = |name: &str| self.commands().set_marker(name, Marker::random(), ttl).arg("NX").clone();
+        let create = |name: &str| self.commands().set_marker(name, Marker::created(), ttl).arg("NX").clone();
         all_accepted(self.write_in_order(names, create).await?)?;
         self.read_at_once(None, names, false).await
     }
@@ -129,7 +129,7 @@ impl Session {
             return Ok(());
         }
         let mut answers = self
-            .write_in_order(names, |name| self.commands().set_marker(name, Marker::random(), ttl))
+            .write_in_order(names, |name| self.commands().set_marker(name, Marker::changed(), ttl))
             .await?;
         if answers.iter().any(|answer| matches!(answer, Value::ServerError(_))) {
             // A full server accepts no new value, and each host says so in other words. A missing marker

@@ -45,7 +45,7 @@ impl QueryOptions {
 
     /// The options as the cache expects them, with the tags in the namespace of `db`.
     pub(crate) fn options_in(&self, db: &DbCache) -> CacheOptions {
-        self.options.clone().tags(self.tags.iter().map(|tag| db.tag(tag.as_str())))
+        self.options.clone().or_lag(db.lag()).tags(self.tags.iter().map(|tag| db.tag(tag.as_str())))
     }
 
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
@@ -137,6 +137,13 @@ macro_rules! query_options_methods {
         /// Entries that were loaded together then expire at different times.
         pub fn jitter(mut self, percent: u8) -> Self {
             self.query_options_mut().change(|options| options.jitter(percent));
+            self
+        }
+
+        /// Says how long a write may be missing in the source of this query. The default is that of
+        /// [`with_replica_lag`](crate::DbCache::with_replica_lag).
+        pub fn lag(mut self, lag: std::time::Duration) -> Self {
+            self.query_options_mut().change(|options| options.lag(lag));
             self
         }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use hydracache::settings::HydraCacheConfig;
 use hydracache::{
     CacheEntity as _, CacheOptions, HydraCache, HydraCacheEntity, Runtime, RuntimeBuilder, WriteReceipt,
     cached, cached_impl,
@@ -16,6 +17,8 @@ use serde::{Deserialize, Serialize};
 use crate::support::{block_on, cache};
 
 pub(crate) const TTL: Duration = Duration::from_mins(1);
+
+pub(crate) const LAG: Duration = Duration::from_secs(5);
 
 /// What a caller got, with the version of the row.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -28,6 +31,11 @@ pub(crate) enum Seen {
 pub(crate) trait Source: Send + Sync {
     fn query(self: Arc<Self>, id: u64) -> BoxFuture<'static, Seen>;
     fn bypasses(&self, id: u64) -> bool;
+
+    /// Whether all entrances get a [`LAG`].
+    fn lags(&self) -> bool {
+        false
+    }
 }
 
 pub(crate) type Read = fn(u64) -> BoxFuture<'static, Seen>;
@@ -214,14 +222,30 @@ impl Repository {
 
 async fn manual_row(id: u64) -> Seen {
     let options = CacheOptions::new().ttl(TTL).tag(format!("row:{id}"));
+    let options = if source().lags() { options.lag(LAG) } else { options };
     let result = cache().get_or_load_optional(format!("manual:{id}"), options, || query(id)).await;
     seen(result.map_err(|error| error.downcast_ref::<Failure>().unwrap().clone()))
 }
 
 /// Provides what the entrances need. The `DbCache` must exist before a write, or its tags do not reach it.
 pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>) -> RuntimeBuilder {
-    let database = Arc::new(DbCache::new(cache.clone(), "db"));
-    Runtime::builder().cache(cache).provide(source).provide(database).provide(Arc::new(Repository))
+    let (mut database, mut runtime) = (DbCache::new(cache.clone(), "db"), Runtime::builder());
+    if source.lags() {
+        let names = [
+            "row",
+            "grouped",
+            "blocking_row",
+            "blocking_grouped",
+            "repository.row",
+            "repository.grouped",
+            rows::NAME,
+            grouped_rows::NAME,
+        ];
+        let settings = names.map(|name| format!("functions.{name:?}.lag = \"{LAG:?}\"\n")).concat();
+        (database, runtime) =
+            (database.with_replica_lag(LAG), runtime.config(HydraCacheConfig::from_toml(&settings)));
+    }
+    runtime.cache(cache).provide(source).provide(Arc::new(database)).provide(Arc::new(Repository))
 }
 
 fn database() -> Arc<DbCache> {

@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use hydracache::audit::Audit;
 use hydracache::{CacheOptions, HydraCache, cached, invalidates};
 
-use crate::entrances::{ENTRANCES, Seen, TTL};
+use crate::entrances::{ENTRANCES, LAG, Seen, TTL};
 use crate::places::Place;
 use crate::support::{cache, poll_once, until};
 use crate::world::{Cell, Outcome, World, start};
@@ -245,4 +245,41 @@ pub(crate) fn audit_checks_what_was_found(cell: Cell) {
     assert!(read.is_err(), "the audit lets {read:?} pass");
     let report = world.nodes.near.default_cache().audit_report().unwrap();
     assert_eq!((report.checked, report.outdated), (1, 1), "checked and outdated");
+}
+
+/// Writes the primary and invalidates, when all earlier changes are older than the lag.
+fn write_to_primary(cell: Cell, by_value: bool, chooses: bool) -> (World, Seen) {
+    let world = World::with_replica(cell);
+    world.row.chooses.store(chooses, SeqCst);
+    for _ in 0..2 {
+        world.nodes.advance(2 * LAG);
+        world.near(expect(cell, by_value, world.old, "at first"));
+        world.far(expect(cell, by_value, world.old, "at first"));
+    }
+    let new =
+        world.row.set(if cell.outcome == Outcome::Bypass { Outcome::Bypass } else { Outcome::Value }, 2);
+    world.near(write(async { Ok(()) })).unwrap();
+    // The tier has not seen a bypassed call, so it cannot report its invalidation.
+    if cell.outcome == Outcome::Bypass {
+        world.nodes.advance(2 * LEASE);
+    }
+    (world, new)
+}
+
+pub(crate) fn old_outcome_ends_with_the_lag(cell: Cell) {
+    for by_value in taggings(cell) {
+        let (world, new) = write_to_primary(cell, by_value, false);
+        world.near(expect(cell, by_value, world.old, "from the replica"));
+        world.far(expect(cell, by_value, world.old, "from the replica"));
+        world.row.replicate();
+        world.nodes.advance(LAG);
+        world.near(expect(cell, by_value, new, "on the node that wrote"));
+        world.far(expect(cell, by_value, new, "on the other node"));
+    }
+}
+
+pub(crate) fn chosen_source_is_never_old(cell: Cell) {
+    let (world, new) = write_to_primary(cell, false, true);
+    world.far(expect(cell, false, new, "on the other node"));
+    world.near(expect(cell, false, new, "on the node that wrote"));
 }

@@ -34,6 +34,8 @@ rules![
     deep_recursion_runs,
     deep_recursion_is_dropped,
     audit_checks_what_was_found,
+    old_outcome_ends_with_the_lag,
+    chosen_source_is_never_old,
 ];
 
 /// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.

@@ -6,7 +6,7 @@ use std::thread::JoinHandle;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use hydracache::{HydraCache, LocalBuilder, Runtime};
+use hydracache::{HydraCache, LocalBuilder, Runtime, choose_source};
 use tokio::sync::Notify;
 
 use crate::entrances::{ENTRANCES, Entrance, Seen, Source};
@@ -50,6 +50,10 @@ impl Cell {
 pub(crate) struct OneRow {
     entrance: &'static Entrance,
     state: Mutex<(Outcome, u64)>,
+    /// What a replica has, if there is one.
+    replica: Option<Mutex<(Outcome, u64)>>,
+    /// Whether queries call `choose_source`. Otherwise they read the replica.
+    pub(crate) chooses: AtomicBool,
     pub(crate) queries: AtomicU64,
     /// The name of the span around the last query.
     pub(crate) span: Mutex<Option<&'static str>>,
@@ -64,6 +68,10 @@ impl OneRow {
         *self.state.lock().unwrap() = (outcome, version);
         outcome.seen(version)
     }
+
+    pub(crate) fn replicate(&self) {
+        *self.replica.as_ref().unwrap().lock().unwrap() = *self.state.lock().unwrap();
+    }
 }
 
 impl Source for OneRow {
@@ -73,7 +81,9 @@ impl Source for OneRow {
         }
         self.queries.fetch_add(1, SeqCst);
         *self.span.lock().unwrap() = tracing::Span::current().metadata().map(tracing::Metadata::name);
-        let (outcome, version) = *self.state.lock().unwrap();
+        let replica = self.replica.as_ref().unwrap_or(&self.state);
+        let source = if self.chooses.load(SeqCst) { choose_source(&self.state, replica) } else { replica };
+        let (outcome, version) = *source.lock().unwrap();
         async move {
             if self.holds.swap(false, SeqCst) {
                 self.release.notified().await;
@@ -85,6 +95,10 @@ impl Source for OneRow {
 
     fn bypasses(&self, id: u64) -> bool {
         id == 0 && self.state.lock().unwrap().0 == Outcome::Bypass
+    }
+
+    fn lags(&self) -> bool {
+        self.replica.is_some()
     }
 }
 
@@ -101,9 +115,19 @@ impl World {
     }
 
     pub(crate) fn with(cell: Cell, near: LocalBuilder, far: LocalBuilder) -> Self {
+        Self::build(cell, near, far, false)
+    }
+
+    pub(crate) fn with_replica(cell: Cell) -> Self {
+        Self::build(cell, HydraCache::local(), HydraCache::local(), true)
+    }
+
+    fn build(cell: Cell, near: LocalBuilder, far: LocalBuilder, has_replica: bool) -> Self {
         let row = Arc::new(OneRow {
             entrance: cell.entrance(),
             state: Mutex::new((cell.outcome, 1)),
+            replica: has_replica.then(|| Mutex::new((cell.outcome, 1))),
+            chooses: AtomicBool::new(false),
             queries: AtomicU64::new(0),
             span: Mutex::default(),
             holds: AtomicBool::new(false),

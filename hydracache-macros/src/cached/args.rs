@@ -37,6 +37,7 @@ pub(crate) struct Args {
     pub(crate) ttl: Option<Ttl>,
     pub(crate) idle: Option<Duration>,
     pub(crate) jitter: Option<u8>,
+    pub(crate) lag: Option<Duration>,
     pub(crate) refresh: Refresh,
     pub(crate) stale_if: Option<ExprClosure>,
     pub(crate) expected_error: Option<ExprClosure>,
@@ -126,6 +127,10 @@ impl Args {
         if let (Some(ttl), None) = (&defaults.ttl, self.span_of("ttl")) {
             self.ttl = Some(ttl.clone());
             self.given.add(format_ident!("ttl", span = method.span()));
+        }
+        if let (Some((text, lag)), None) = (&defaults.lag, self.span_of("lag")) {
+            self.lag = Some(*lag);
+            self.shown.push(("lag".to_owned(), format!("{:?}", text.value())));
         }
         if let (Some(cache), None) = (&defaults.cache, self.span_of("cache")) {
             self.cache = Some(cache.clone());

@@ -10,6 +10,7 @@ use super::values::{
     WordOrDuration, read_bool, read_condition, read_duration, read_key, read_none, read_skip,
 };
 use crate::diagnostics::Errors;
+use crate::parsing::duration::read_lag;
 use crate::parsing::options::{Accepted, OptionName, read_list};
 use crate::parsing::percentage::{self, JITTER};
 use crate::parsing::shared_options::read_switch;
@@ -29,6 +30,7 @@ const ACCEPTED: Accepted = Accepted {
         ("ttl", "ttl = \"5m\""),
         ("idle", "idle = \"10m\""),
         ("jitter", "jitter = \"10%\""),
+        ("lag", "lag = \"2s\""),
         ("tags", "tags = [\"users\", \"user:{id}\"]"),
         ("weight", "weight = |value| value.len() as u32"),
         ("refresh_ahead", "refresh_ahead = \"1m\""),
@@ -67,9 +69,10 @@ const ACCEPTED: Accepted = Accepted {
 };
 
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 25] = [
+const SHOWN: [&str; 26] = [
     "idle",
     "jitter",
+    "lag",
     "refresh_ahead",
     "stale_while_revalidate",
     "stale_on_error",
@@ -163,6 +166,7 @@ impl Args {
             "tags" => self.tags = Some(read_tags(option, input)?),
             "ttl" => self.ttl = Some(Ttl::read(option, input)?),
             "idle" => self.idle = Some(read_duration(option, input)?.value),
+            "lag" => self.lag = Some(read_lag(&read_literal(input, &takes("a duration"))?)?),
             "jitter" => {
                 let text = read_literal(input, &takes("a percentage"))?;
                 self.jitter = Some(percentage::read(&text, &JITTER)?);

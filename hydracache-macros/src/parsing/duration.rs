@@ -32,6 +32,14 @@ impl SpannedDuration {
     }
 }
 
+/// Reads the value of `lag`.
+pub(crate) fn read_lag(text: &LitStr) -> syn::Result<Duration> {
+    let lag = SpannedDuration::read(text)?.value;
+    let message =
+        "this `lag` is longer than the maximum of 24 hours: use a `ttl` for a source that is so far behind";
+    if lag <= Duration::from_hours(24) { Ok(lag) } else { Err(syn::Error::new(text.span(), message)) }
+}
+
 /// Reads a literal that must be a duration.
 pub(crate) fn read(literal: &Lit) -> syn::Result<Duration> {
     let message = match literal {

@@ -142,6 +142,11 @@ impl Auditor {
         self.record_all(judged);
     }
 
+    /// Counts a difference that a write explains.
+    pub(crate) fn record_explained(&self, suspect: Suspect) {
+        self.record_all([(suspect.verdict_of_write(), suspect)]);
+    }
+
     /// For an invalidation of which the audit did not know before.
     pub(crate) fn excuse(&self, now: Tick, is_reached: impl Fn(&Suspect) -> bool) {
         let is_in_time = |suspect: &Suspect| now <= suspect.noticed.plus(nanos(self.grace));
@@ -152,7 +157,11 @@ impl Auditor {
     /// Judges the answers whose grace period is over.
     pub(crate) fn judge(&self, now: Tick, is_served: impl Fn(&Suspect) -> bool) {
         let is_due = |suspect: &Suspect| suspect.noticed.plus(nanos(self.grace)) <= now;
-        let is_repeatable = |function: &str| self.tally(function, |tally| tally.has_agreed);
+        let is_repeatable = |function: &str| {
+            self.tally(function, |tally| {
+                (tally.has_agreed || tally.found.not_repeatable > 0).then_some(tally.has_agreed)
+            })
+        };
         let judged = self.suspects.lock().judge(is_due, is_repeatable, &is_served);
         self.record_all(judged);
         let _gone = self.failures.lock().prune(is_served);

@@ -31,11 +31,10 @@ pub struct AuditedFunction {
     pub checked: u64,
     /// Those that differed although no write explains it.
     pub outdated: u64,
-    /// Those that differed while a write was running that invalidates them. They are right.
+    /// Those that differed while a write was running that invalidates them, or within its `lag`.
     pub during_write: u64,
-    /// Those that differed, and were invalidated within the grace period by a manual call or by another
-    /// process. That may belong to the change, or to a later one. Also a single difference of a function that
-    /// has never agreed with its cached value.
+    /// Those that differed, and were invalidated during their check, or within the grace period by a manual
+    /// call or another process. That may belong to the change, or to a later one.
     pub undecided: u64,
     /// Those that say nothing, because two runs in a row differed, or only an order or the rounding did.
     pub not_repeatable: u64,

@@ -29,6 +29,8 @@ pub(crate) struct Suspect {
     pub(crate) entry: Arc<Entry>,
     /// The value is from another process, so it need not be in the store.
     pub(crate) is_remote: bool,
+    /// When the caller got it, a write was running that invalidates the entry, or the lag of one was not over.
+    pub(crate) is_during_write: bool,
     pub(crate) noticed: Tick,
     /// Tells the values of two runs apart.
     pub(crate) difference: String,
@@ -37,6 +39,8 @@ pub(crate) struct Suspect {
     pub(crate) answers: u32,
     /// Two runs in a row gave the same result.
     pub(crate) is_repeated: bool,
+    /// The difference looks like a time or an order.
+    pub(crate) looks_like_noise: bool,
     /// Fails a test at its end, unless the answers become undecided.
     pub(crate) alarm: Option<Arc<Alarm>>,
 }
@@ -44,6 +48,11 @@ pub(crate) struct Suspect {
 impl Suspect {
     pub(super) fn id(&self) -> EntryId {
         (self.entry.reading, self.key.clone())
+    }
+
+    /// For a difference that a write explains. One that began during the check may also hide an old answer.
+    pub(super) fn verdict_of_write(&self) -> Verdict {
+        if self.is_during_write { Verdict::DuringWrite } else { Verdict::Undecided }
     }
 }
 
@@ -95,7 +104,7 @@ impl Suspects {
                 known.alarm = known.alarm.take().or(suspect.alarm);
                 None
             }
-            None if is_explained(&suspect) => Some((Verdict::DuringWrite, suspect)),
+            None if is_explained(&suspect) => Some((suspect.verdict_of_write(), suspect)),
             None if has_room => {
                 let new = Watched { suspect, found: next_id(), has_varied: false, is_outdated: false };
                 self.0.insert(new.suspect.id(), new);
@@ -117,11 +126,11 @@ impl Suspects {
         excused.map(|(_, known)| (Verdict::Undecided, known.suspect)).collect()
     }
 
-    /// Judges the suspects that are due. `is_repeatable`: some checks of the function have agreed.
+    /// Judges the suspects that are due. `is_repeatable` tells what other checks of the function have shown.
     pub(super) fn judge(
         &mut self,
         is_due: impl Fn(&Suspect) -> bool,
-        is_repeatable: impl Fn(&str) -> bool,
+        is_repeatable: impl Fn(&str) -> Option<bool>,
         is_served: impl Fn(&Suspect) -> bool,
     ) -> Vec<(Verdict, Suspect)> {
         let mut judged = Vec::new();
@@ -129,11 +138,10 @@ impl Suspects {
             if !is_due(suspect) {
                 return true;
             }
-            let verdict = match (suspect.is_repeated || is_repeatable(&suspect.function), *has_varied) {
-                (true, _) => Verdict::Outdated,
-                (false, true) => Verdict::NotRepeatable,
-                (false, false) => Verdict::Undecided,
-            };
+            let is_steady =
+                is_repeatable(&suspect.function).unwrap_or(!*has_varied && !suspect.looks_like_noise);
+            let verdict =
+                if suspect.is_repeated || is_steady { Verdict::Outdated } else { Verdict::NotRepeatable };
             judged.push((verdict, suspect.clone()));
             (suspect.answers, *is_outdated) = (0, verdict == Verdict::Outdated);
             *is_outdated && is_served(suspect)

@@ -11,7 +11,7 @@ use super::locate::{Missed, bypass_key, no_cache, ops_of};
 use super::request::Request;
 use super::{CachedFn, Entries, Returned, ValueOf};
 use crate::cache::bulk::distinct;
-use crate::engine::{Frame, LoadMode};
+use crate::engine::LoadMode;
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
@@ -322,7 +322,7 @@ where
     found.extend(loading.await.map_err(|failure| into_user_error(failure, error_cloner))?);
     if !uncached.is_empty() {
         let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
-        found.extend(LoaderFrame::new(Frame::current()).begin(|| load(keys)).await?);
+        found.extend(LoaderFrame::bypassing().begin(|| load(keys)).await?);
         for (key, bypassed) in uncached {
             bypassed.finish(found.get(&key));
         }

@@ -14,7 +14,7 @@ use super::locate::{Missed, ops_of};
 use super::named_loader::ArgumentsToSend;
 use super::request::Request;
 use super::{CachedFn, Description, ErrorOf, OutputOf, Returned, ValueOf};
-use crate::engine::{Frame, Initiator, LoadMode, Missing};
+use crate::engine::{Initiator, LoadMode, Missing};
 use crate::entry::cached::Origin;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::MemoryValue;
@@ -248,7 +248,7 @@ impl<F: CachedFn, R> Load<F, R> {
         let result = match &mut values.call(self.miss, options, error_cloner, mode(request)) {
             Ok(call) => load::run_blocking(call, (loader, R::COPY), F::Returned::split),
             Err(bypassed) => {
-                let result = F::Returned::split(LoaderFrame::new(Frame::current()).call(loader));
+                let result = F::Returned::split(LoaderFrame::bypassing().call(loader));
                 Bypassed(bypassed.0.take()).answer(result)
             }
         };
@@ -272,7 +272,7 @@ impl<F: CachedFn, R> Load<F, R> {
         let loading = match values.call(self.miss, options, error_cloner, mode(request)) {
             Ok(call) => Either::Left(load::run(call, (loader, R::COPY), split::<F::Returned>, run)),
             Err(bypassed) => {
-                let loading = LoaderFrame::new(Frame::current()).begin(loader);
+                let loading = LoaderFrame::bypassing().begin(loader);
                 Either::Right(loading.map(|output| bypassed.answer(F::Returned::split(output))))
             }
         };

@@ -5,6 +5,7 @@ use std::sync::Weak;
 use super::write_targets::{Target, Write, Writes};
 use super::{Engine, Initiator, open_writes};
 use crate::audit::{Audit, AuditReport, Auditor, Mode, Suspect, process};
+use crate::entry::Entry;
 use crate::key::without_version;
 use crate::nested::Kind;
 use crate::observe::journal::Scope;
@@ -53,14 +54,20 @@ impl Engine {
     /// Whether a write explains the difference: it is still running, or has invalidated the entry during the
     /// check. In this order, because a write is closed after its invalidations.
     pub(crate) fn is_explained(&self, suspect: &Suspect) -> bool {
-        let caches = open_writes::caches_that_reach(suspect);
-        caches.iter().filter_map(Weak::upgrade).any(|cache| cache.concerns(self, suspect))
+        suspect.is_during_write
+            || self.has_open_write(suspect.key.as_str(), &suspect.entry)
             || (!self.is_served(suspect) && self.now() < suspect.entry.fresh_until())
     }
 
+    /// Whether a write is running that will invalidate the entry.
+    pub(crate) fn has_open_write(&self, key: &str, entry: &Entry) -> bool {
+        let caches = open_writes::caches_that_reach(key, entry);
+        caches.iter().filter_map(Weak::upgrade).any(|cache| cache.concerns(self, entry))
+    }
+
     /// Whether the invalidations of this cache can reach an entry of `home`.
-    fn concerns(&self, home: &Self, suspect: &Suspect) -> bool {
-        let read = self.version_table.get().zip(suspect.entry.dependencies());
+    fn concerns(&self, home: &Self, entry: &Entry) -> bool {
+        let read = self.version_table.get().zip(entry.dependencies());
         self.id == home.id
             || read.is_some_and(|(own, all)| all.others().any(|other| std::ptr::eq(other, Arc::as_ptr(own))))
     }
@@ -82,7 +89,7 @@ impl Engine {
         });
         for home in audited_engines() {
             let is_reached = |suspect: &Suspect| {
-                self.concerns(&home, suspect)
+                self.concerns(&home, &suspect.entry)
                     && (scope == Scope::Everything
                         || change.reach_entry(suspect.key.as_str(), &suspect.entry))
             };

@@ -8,7 +8,7 @@ use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
 
-use super::{Engine, EntrySettings};
+use super::{Engine, EntrySettings, SourceChoice};
 use crate::engine::flights::{Cancellation, Flight, Progress};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
@@ -69,6 +69,8 @@ pub(crate) struct Claim {
     progress: OnceLock<Arc<Progress>>,
     /// The loader waits for a connection. See [`queue`](super::queue).
     pub(super) is_queued: AtomicBool,
+    /// Set when a load with a lag begins.
+    pub(super) choice: OnceBox<Arc<SourceChoice>>,
     /// This and the next exist only for nested calls.
     pub(super) reads: OnceLock<Arc<Reads>>,
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
@@ -107,6 +109,7 @@ impl Claim {
             batch: OnceBox::new(),
             progress: OnceLock::new(),
             is_queued: AtomicBool::new(false),
+            choice: OnceBox::new(),
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
         })

@@ -12,6 +12,7 @@ use std::mem::ManuallyDrop;
 use tokio::task;
 
 use super::claim::Claim;
+use super::lag::SourceChoice;
 use super::write_targets::{Write, Writes};
 use crate::audit::{AuditScope, Auditor, Purpose};
 use crate::nested::Reads;
@@ -62,6 +63,8 @@ pub(crate) struct Frame {
     is_tracked: bool,
     /// The task to which `load` and `reads` belong.
     task: Option<task::Id>,
+    /// That of the innermost loader, if it has a lag.
+    choice: Option<Arc<SourceChoice>>,
     writes: Writes,
     audit: Option<Arc<AuditScope>>,
     scope: TaskScope,
@@ -73,6 +76,7 @@ impl Frame {
         reads: None,
         is_tracked: false,
         task: None,
+        choice: None,
         writes: Writes::NONE,
         audit: None,
         scope: TaskScope { runtime: None, answers_peer: false },
@@ -91,6 +95,7 @@ impl Frame {
                 reads: frame.reads.clone().filter(|_| is_own),
                 is_tracked: frame.is_tracked && is_own,
                 task: None,
+                choice: frame.choice.clone().filter(|_| is_own),
                 writes: frame.writes.running(),
                 audit: frame.audit.clone(),
                 scope: frame.scope.clone(),
@@ -104,6 +109,7 @@ impl Frame {
     pub(crate) fn for_load(mut self, claim: &Arc<Claim>) -> Self {
         (self.load, self.reads) = (Some(Arc::clone(claim)), None);
         self.is_tracked = !claim.settings.independent;
+        self.choice = claim.choice().cloned();
         if self.audit.is_some() || claim.engine.auditor().is_some_and(Auditor::is_test) {
             self.record_load(claim);
         }
@@ -114,6 +120,11 @@ impl Frame {
     #[cold]
     fn record_load(&mut self, claim: &Claim) {
         self.audit.get_or_insert_with(|| AuditScope::new(Purpose::Load)).see(claim.key.as_ref(), claim.id());
+    }
+
+    /// For a loader without a load: that of a check, or of a call that bypasses the cache.
+    pub(crate) fn choosing(self, choice: Option<&Arc<SourceChoice>>) -> Self {
+        Self { choice: choice.cloned(), ..self }
     }
 
     /// For the body of an annotated write.
@@ -149,6 +160,9 @@ impl Frame {
         self.writes.extend(&caller.writes.running());
         if caller.reads.is_some() {
             (self.reads, self.is_tracked) = (caller.reads.clone(), caller.is_tracked);
+        }
+        if caller.choice.is_some() {
+            self.choice.clone_from(&caller.choice);
         }
         if self.scope.runtime.is_none() {
             self.scope.runtime.clone_from(&caller.scope.runtime);
@@ -288,6 +302,10 @@ pub(crate) fn with_writes<R>(work: impl FnOnce(&Writes) -> R) -> Option<R> {
     with_frame(IS_IN_WRITE, |frame| {
         Some(frame.writes.running()).filter(|all| !all.is_empty()).as_ref().map(work)
     })?
+}
+
+pub(super) fn source_choice() -> Option<Arc<SourceChoice>> {
+    with_own_frame(IS_SET, |frame| frame.choice.clone())
 }
 
 /// The audit check around this call, or the outermost load of an audited test.

@@ -148,7 +148,7 @@ impl Engine {
 
     /// Invalidates every entry of a namespace, in constant time. `namespace` is escaped, as in keys.
     pub(crate) fn invalidate_namespace(&self, namespace: &str, by: Initiator<'_>) {
-        let _writing = self.writing(Written::Namespace);
+        let _writing = self.writing(Written::Namespace(namespace));
         let all: Vec<_> = iter::once(namespace.to_owned()).chain(in_other_versions(namespace)).collect();
         for namespace in &all {
             self.validity.invalidate_namespace(namespace);

@@ -41,7 +41,7 @@ impl Engine {
     /// value only if it asked for one, no matter who stored it. So entries are kept for the longest stale
     /// window that any call has used.
     pub(crate) fn kept_until(&self, entry: &Entry) -> Tick {
-        entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed))
+        entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed)).min(entry.provisional_until())
     }
 
     /// Looks for an entry, if the cache may answer.

@@ -31,6 +31,7 @@
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
+//! | `lag.rs` | sources that show a write only some time after its invalidation |
 //! | `auditing.rs`, `open_writes.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
 
 mod auditing;
@@ -48,6 +49,7 @@ mod hot_hit;
 mod inspection;
 mod invalidate;
 mod key_lock;
+mod lag;
 mod lookup;
 mod nested;
 mod new_entry;
@@ -100,6 +102,8 @@ pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
+pub use lag::choose_source;
+pub(crate) use lag::{LagWindow, SourceChoice, check_lag};
 pub(crate) use nested::{track_stale, tracked_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use super::{Engine, ReadStamp};
+use super::{Engine, ReadStamp, check_lag};
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::error::{Error, ErrorKind, preview};
+use crate::fault_injection::{PlantedBug, planted};
 use crate::nested::Dependencies;
 use crate::sync::Arc;
 use crate::tag::{TagVersion, TagVersions};
-use crate::tier::{CopyUse, SeenMarkers};
+use crate::tier::{CopyUse, Near, SeenMarkers};
 use crate::time::clock::Tick;
 
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
@@ -38,6 +39,8 @@ pub(crate) struct EntrySpec {
     /// Its markers there, if all are known.
     pub(crate) markers: Option<SeenMarkers>,
     pub(crate) dependencies: Option<Arc<Dependencies>>,
+    /// When a source that lags has all changes of the entry. A value that was read earlier is provisional.
+    pub(crate) settled_at: Tick,
 }
 
 /// Validated settings of an entry.
@@ -49,6 +52,8 @@ pub(crate) struct EntrySettings {
     pub(crate) absent: Absent,
     /// How long a failed load is cached. `None`: not at all.
     pub(crate) errors: Option<Duration>,
+    /// How long the source may lag, in nanoseconds; 0 if it does not.
+    pub(crate) lag: u64,
     pub(crate) weight: Option<u32>,
     pub(crate) version: u32,
     /// The value of a load stays in the second tier.
@@ -109,6 +114,7 @@ impl Engine {
                 .errors
                 .map(|ttl| check_span("`cache_errors`", ttl, "leave it out if errors should not be cached"))
                 .transpose()?,
+            lag: options.lag.map_or(Ok(0), |lag| check_lag(lag).map(nanos))?,
             weight: options.weight,
             version,
             tier_only: options.tier_only,
@@ -144,6 +150,10 @@ impl Engine {
         let settings = &spec.settings;
         let limit =
             spec.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
+        let mut near = self.near(read_stamp, &spec.copy_use, spec.markers);
+        if at < spec.settled_at && !planted(PlantedBug::ProvisionalValueStays) {
+            near.get_or_insert_with(Near::without_tier).limit_to(spec.settled_at);
+        }
         let parts = EntryParts {
             stamp,
             reading,
@@ -154,7 +164,7 @@ impl Engine {
             idle: settings.idle.map_or(0, nanos),
             version: settings.version,
             weight: *weight.as_ref().unwrap_or(&0),
-            near: self.near(read_stamp, &spec.copy_use, spec.markers),
+            near,
             dependencies: spec.dependencies,
             tag_versions: spec.tag_versions,
         };

@@ -126,6 +126,7 @@ impl Engine {
         let is_invalidated = matches!(reason, MissReason::Invalidated | MissReason::Overtaken);
         let broken = is_invalidated.then(|| self.broken_dependency(key)).flatten();
         recorder.broken.record(key.hash(), broken.clone());
+        recorder.lagged.record(key.hash(), (is_invalidated && self.has_lagged(key)).then_some(()));
         if broken.is_some() {
             self.profile(function).inner_invalidations.fetch_add(1, Ordering::Relaxed);
         }
@@ -138,6 +139,18 @@ impl Engine {
             Some(entry) => self.broken_of(&entry),
             None => self.recorder()?.broken.get(key.hash()),
         }
+    }
+
+    /// Whether the last value of a key has ended because it was provisional.
+    pub(crate) fn has_lagged(&self, key: KeyRef<'_>) -> bool {
+        match self.memory.store().peek(key).filter(|entry| !self.is_usable_now(entry)) {
+            Some(entry) => self.is_past_lag(&entry),
+            None => self.recorder().is_some_and(|recorder| recorder.lagged.get(key.hash()).is_some()),
+        }
+    }
+
+    fn is_past_lag(&self, entry: &Entry) -> bool {
+        entry.provisional_until() <= self.now() && self.validity.is_valid(entry)
     }
 
     fn broken_of(&self, entry: &Entry) -> Option<Name> {
@@ -203,7 +216,7 @@ impl Engine {
 
     /// Why a normal read does not return the entry. `None` if it does.
     pub(crate) fn why_unusable(&self, entry: &Entry, now: Tick) -> Option<MissReason> {
-        if !self.validity.is_valid(entry) {
+        if !self.validity.is_valid(entry) || entry.provisional_until() <= now {
             Some(MissReason::Invalidated)
         } else if !entry.is_fresh(|| now) {
             Some(MissReason::Expired)
@@ -221,6 +234,7 @@ impl Engine {
         let at = if reason == MissReason::Expired { entry.created } else { now };
         recorder.absences.record(key.hash(), Absence { reason, at });
         recorder.broken.record(key.hash(), self.broken_of(entry));
+        recorder.lagged.record(key.hash(), self.is_past_lag(entry).then_some(()));
         let removed = || Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() };
         recorder.removed.push(removed);
         if reason == MissReason::Invalidated {

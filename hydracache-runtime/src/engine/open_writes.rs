@@ -10,7 +10,8 @@ use std::sync::Weak;
 
 use super::write_targets::{Target, Write, Writes};
 use super::{Engine, next_id};
-use crate::audit::{Suspect, process};
+use crate::audit::process;
+use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
 use crate::sync::{Arc, PlainMutex};
 
@@ -71,8 +72,8 @@ pub(super) fn is_open_at(place: &Location<'_>) -> bool {
 }
 
 /// The caches of the open writes that have the entry as a target.
-pub(super) fn caches_that_reach(suspect: &Suspect) -> Vec<Weak<Engine>> {
+pub(super) fn caches_that_reach(key: &str, entry: &Entry) -> Vec<Weak<Engine>> {
     let all = OPEN.lock();
-    let reaching = all.values().filter(|open| open.writes.reach_entry(suspect.key.as_str(), &suspect.entry));
+    let reaching = all.values().filter(|open| open.writes.reach_entry(key, entry));
     reaching.flat_map(|open| open.caches.iter().cloned()).collect()
 }

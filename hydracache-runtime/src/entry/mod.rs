@@ -118,6 +118,7 @@ pub(crate) enum StoredBy {
 pub(crate) struct EntryFacts {
     pub(crate) created: Tick,
     pub(crate) fresh_until: Tick,
+    pub(crate) provisional_until: Tick,
     pub(crate) stored_by: StoredBy,
     pub(crate) hits: u32,
     pub(crate) weight: u32,
@@ -170,12 +171,15 @@ impl Unfinished {
     #[inline]
     pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
         let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
-        let has_other_leases = parts.dependencies.as_ref().is_some_and(|all| all.has_other_leases());
+        let has_copies = parts
+            .dependencies
+            .as_ref()
+            .is_some_and(|all| all.has_other_leases() || all.copies().next().is_some());
         if parts.dependencies.is_some() {
             let _ =
                 entry.extras.set(Box::new(Extras { dependencies: parts.dependencies, ..Extras::default() }));
         }
-        if parts.idle != 0 || parts.near.is_some() || has_other_leases {
+        if parts.idle != 0 || parts.near.is_some() || has_copies {
             let last_used = AtomicU64::new(now.max(parts.created).raw());
             let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
             let _ = entry.extras().rare.set(Box::new(rare));
@@ -265,6 +269,7 @@ impl Entry {
         EntryFacts {
             created: self.created,
             fresh_until: self.fresh_until(),
+            provisional_until: self.provisional_until(),
             stored_by: self.stored_by(),
             hits: self.hits(),
             weight: self.weight,
@@ -430,6 +435,19 @@ impl Entry {
     /// The copies from the second tier that the entry is, or was made of.
     pub(crate) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
         self.near().into_iter().chain(self.dependencies().into_iter().flat_map(|all| all.copies()))
+    }
+
+    /// When the value ends because its source, or that of a part, may have lagged. [`Tick::NEVER`] if not.
+    #[inline]
+    pub(crate) fn provisional_until(&self) -> Tick {
+        if self.rare().is_none() {
+            return Tick::NEVER;
+        }
+        self.copies().map(|near| near.provisional_until()).min().unwrap_or(Tick::NEVER)
+    }
+
+    pub(crate) fn is_provisional(&self) -> bool {
+        self.provisional_until() != Tick::NEVER
     }
 
     /// When the entry can be removed, if stale values may be served for `keep` nanoseconds after expiry.

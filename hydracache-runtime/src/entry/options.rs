@@ -72,6 +72,7 @@ impl Absent {
 pub struct CacheOptions {
     pub(crate) ttl: Ttl,
     pub(crate) tags: SmallVec<[Tag; 2]>,
+    pub(crate) lag: Option<Duration>,
     pub(crate) expected_error: Option<fn(&Error) -> bool>,
     pub(crate) weight: Option<u32>,
     pub(crate) idle: Option<Duration>,
@@ -166,6 +167,26 @@ impl CacheOptions {
     #[inline]
     pub fn cache_errors(mut self, ttl: Duration) -> Self {
         self.errors = Some(ttl);
+        self
+    }
+
+    /// Says how long after its invalidation a write may still be missing in the source, such as a read
+    /// replica. Default: the source has it at once.
+    ///
+    /// A value that is loaded within that time is used only until its end, and so is what was made of it.
+    /// With [`choose_source`](crate::choose_source), such a load reads the primary instead. A lag of zero, or
+    /// of more than 24 hours, is an error. A `put` ignores it.
+    #[inline]
+    pub fn lag(mut self, lag: Duration) -> Self {
+        self.lag = Some(lag);
+        self
+    }
+
+    /// The same, unless the options already have a lag.
+    #[doc(hidden)]
+    #[inline]
+    pub fn or_lag(mut self, lag: Option<Duration>) -> Self {
+        self.lag = self.lag.or(lag);
         self
     }
 

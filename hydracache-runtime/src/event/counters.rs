@@ -51,6 +51,7 @@ counts! {
     Hedge hedges,
     OwnerLoad loaded_by_owner,
     TierHit tier_hits,
+    PrimaryLoad primary_loads,
     AuditLoad audit_loads,
     StaleDiscard stale_discards,
     ExpiredLoad expired_loads,

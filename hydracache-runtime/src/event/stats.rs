@@ -40,6 +40,8 @@ pub struct CacheStats {
     pub loaded_by_owner: u64,
     /// Misses that the second tier has answered.
     pub tier_hits: u64,
+    /// Loads with a `lag` that [`choose_source`](crate::choose_source) has sent to the primary.
+    pub primary_loads: u64,
     /// Runs of a loader with which the [`Audit`](crate::Audit) has checked a hit. They are not counted as
     /// loads.
     pub audit_loads: u64,

@@ -57,6 +57,12 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
+    /// A value is kept although its source may not have had the latest write.
+    ProvisionalValueStays,
+    /// Such a value goes to the second tier.
+    ProvisionalValueIsShared,
+    /// A caller takes such a value from a load that it has joined after the lag.
+    LateWaiterTakesProvisional,
     /// A thread-local hit does not ask whether a subscriber wants it.
     HotCacheIgnoresSubscribers,
     /// A call claims its key although a value was stored since its look-up.

@@ -4,12 +4,14 @@ use std::fmt;
 use std::panic::Location;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::functions::function_state::FunctionState;
 use crate::functions::module_defaults::{self, Defaults};
 use crate::functions::source_location::source_location;
+use crate::time::text::read_duration;
 
 /// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code
 /// is a single literal of the facts that differ from [`Facts::of`].
@@ -166,6 +168,12 @@ impl CallSite {
         self.facts.ttl.or_else(|| self.defaults().ttl.map(|(written, _)| written))
     }
 
+    /// The `lag` of the attribute, or of `cached_defaults!` in its module.
+    pub fn lag(&self) -> Option<Duration> {
+        let written = self.facts.settings.iter().find(|(name, _)| *name == "lag");
+        written.and_then(|(_, text)| read_duration(text.trim_matches('"'))).or(self.defaults().lag)
+    }
+
     pub(crate) fn has_guarded_key(&self) -> bool {
         self.facts.has_guarded_key
     }
@@ -183,6 +191,7 @@ impl CallSite {
     pub(crate) fn add_defaults(&self, options: &mut CacheOptions) {
         let defaults = self.defaults();
         options.independent = options.independent.or(defaults.independent);
+        options.lag = options.lag.or(defaults.lag);
         if defaults.ttl.is_some() || !defaults.tags.is_empty() {
             *options = std::mem::take(options)
                 .or_ttl(defaults.ttl.map(|(_, ttl)| ttl))

@@ -60,10 +60,11 @@ impl AuditCoverage {
 impl fmt::Display for AuditCoverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { checks, functions, never_checked, writes, never_run } = self;
+        let plural = if *checks == 1 { "" } else { "s" };
         let (checked, run) = (functions - never_checked.len(), writes - never_run.len());
         write!(
             f,
-            "the audit made {checks} checks in {checked} of {functions} functions; {run} of {writes} writes ran"
+            "the audit made {checks} check{plural} in {checked} of {functions} functions; {run} of {writes} writes ran"
         )?;
         for (what, names) in [("never checked", never_checked), ("never ran", never_run)] {
             let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));

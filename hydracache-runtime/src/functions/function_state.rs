@@ -30,6 +30,7 @@ pub(crate) struct FunctionState {
 #[derive(Debug, Default)]
 pub(in crate::functions) struct Configured {
     pub(in crate::functions) ttl: Option<Duration>,
+    pub(in crate::functions) lag: Option<Duration>,
     pub(in crate::functions) independent: Option<bool>,
     pub(in crate::functions) policy: Option<Box<LoadPolicy>>,
 }
@@ -75,6 +76,10 @@ impl FunctionState {
     /// The time to live from the configuration.
     pub(crate) fn configured_ttl(&self) -> Option<Duration> {
         self.configured.ttl
+    }
+
+    pub(crate) fn configured_lag(&self) -> Option<Duration> {
+        self.configured.lag
     }
 }
 

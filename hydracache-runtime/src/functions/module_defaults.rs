@@ -16,6 +16,7 @@ pub struct ModuleDefaults {
     pub cache: Option<&'static str>,
     pub tags: &'static [&'static str],
     pub independent: Option<bool>,
+    pub lag: Option<Duration>,
     pub file: &'static str,
     pub line: u32,
 }
@@ -38,6 +39,7 @@ pub(crate) struct Defaults {
     pub(crate) cache: Option<&'static str>,
     pub(crate) tags: &'static [&'static str],
     pub(crate) independent: Option<bool>,
+    pub(crate) lag: Option<Duration>,
 }
 
 pub(crate) fn of_module(module: &str) -> Defaults {
@@ -45,6 +47,7 @@ pub(crate) fn of_module(module: &str) -> Defaults {
     for defaults in ALL.iter().filter(|defaults| contains(defaults.module, module)) {
         found.ttl = defaults.ttl.or(found.ttl);
         found.independent = defaults.independent.or(found.independent);
+        found.lag = defaults.lag.or(found.lag);
         found.cache = defaults.cache.or(found.cache);
         found.tags = if defaults.tags.is_empty() { found.tags } else { defaults.tags };
     }

@@ -11,8 +11,6 @@ use crate::functions::call_site::CallSite;
 use crate::functions::invalidator::Invalidator;
 use crate::functions::submitted;
 use crate::functions::tag_template::TagTemplate;
-use crate::key::covers;
-use crate::observe::Removed;
 use crate::observe::journal::{self, Author, Happened, JournalEvent, Scope};
 use crate::sync::Arc;
 
@@ -172,7 +170,8 @@ impl Insight {
                 let since_load = |event: &&Arc<JournalEvent>| {
                     event.cache == engine.id() && event.tick >= one.entry.created
                 };
-                if let Some(event) = events.iter().filter(since_load).find(|event| reaches(event, one))
+                if let Some(event) =
+                    events.iter().filter(since_load).find(|event| event.reaches(&one.key, &one.entry))
                     && let Happened::Invalidated { by: Author::Code(place), .. } = &event.what
                 {
                     *ended.entry((place.file(), place.line())).or_default() += 1;
@@ -181,17 +180,5 @@ impl Insight {
             }
         }
         (ended, ending)
-    }
-}
-
-fn reaches(event: &JournalEvent, Removed { key, entry, .. }: &Removed) -> bool {
-    match &event.what {
-        Happened::Invalidated { scope: Scope::Tag, target, .. } => {
-            entry.tag_versions.tag_names().any(|tag| tag == target)
-        }
-        Happened::Invalidated { scope: Scope::Key, target, .. } => key.as_str() == target,
-        Happened::Invalidated { scope: Scope::Everything, .. } => true,
-        Happened::Invalidated { target, .. } => covers(target, key.as_str()),
-        Happened::LoadFailed { .. } => false,
     }
 }

@@ -38,7 +38,7 @@ pub struct Explanation {
     tags: Vec<TagReport>,
     /// Who removed the entry, if it was not by a tag.
     removed_by: Option<AuthorReport>,
-    /// Set if the last value was invalidated through a dependency.
+    /// Set if the last value was invalidated through a dependency, or was provisional.
     #[serde(skip_serializing_if = "Option::is_none")]
     because: Option<String>,
 }
@@ -58,6 +58,9 @@ struct EntryReport {
     removed_at: Option<u64>,
     fresh_until: Option<u64>,
     usable_until: Option<u64>,
+    /// Set if the source may have lacked the latest write. The value is not used after that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provisional_until: Option<u64>,
     /// `None` if the entry has left a cache that does not measure its entries.
     weight_bytes: Option<u64>,
     hits: u32,
@@ -134,6 +137,11 @@ impl Insight {
         Some(self.explanation(known, candidates.swap_remove(at), found))
     }
 
+    fn cause(&self, engine: &Engine, key: KeyRef<'_>) -> Option<String> {
+        let lagged = || engine.has_lagged(key).then(|| "the source may have lagged".to_owned());
+        engine.broken_dependency(key).map(|name| self.because(&name)).or_else(lagged)
+    }
+
     fn explanation(&self, known: &Watched, stored_key: String, found: Found) -> Explanation {
         let engine = &known.cache.engine;
         let calendar = Calendar { tick: engine.now(), now: SystemTime::now() };
@@ -171,6 +179,7 @@ impl Insight {
                 removed_at,
                 fresh_until: calendar.unix_or_never(entry.fresh_until),
                 usable_until: calendar.unix_or_never(entry.fresh_until.plus(stale_window)),
+                provisional_until: calendar.unix_or_never(entry.provisional_until),
                 weight_bytes,
                 hits: entry.hits,
                 source: match entry.stored_by {
@@ -196,9 +205,9 @@ impl Insight {
             cache: known.name.clone(),
             function: site.map(CallSite::name),
             ttl_ms: site.and_then(CallSite::ttl).and_then(read_duration).map(whole_millis),
-            because: engine.broken_dependency(engine.key(&stored_key)).map(|name| {
+            because: self.cause(engine, engine.key(&stored_key)).map(|cause| {
                 let what = if found.state == State::Missing { "removed" } else { "loaded again" };
-                format!("{what} because {}", self.because(&name))
+                format!("{what} because {cause}")
             }),
             state: found.state,
             reason: found.reason,

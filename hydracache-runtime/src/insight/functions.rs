@@ -49,6 +49,9 @@ pub(super) struct FunctionReport {
     #[serde(flatten)]
     pub(super) counts: Counts,
     load_failures: u64,
+    /// Only for a function with a `lag`, or one that has had such loads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    primary_loads: Option<u64>,
     calls_per_s: f64,
     loads_per_s: f64,
     pub(super) load_ms: LoadMillis,
@@ -88,6 +91,8 @@ pub(super) struct Declared {
     pub(super) key: Option<&'static str>,
     tags: Tags,
     pub(super) ttl_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lag_ms: Option<u64>,
     pub(super) file: Option<&'static str>,
     pub(super) line: Option<u32>,
     loader: bool,
@@ -226,9 +231,11 @@ impl Insight {
         let seconds = window.length.as_secs_f64().max(0.2);
         let missed =
             MissReason::ALL.into_iter().map(|reason| (reason.name(), window.totals.missed_because(reason)));
+        let (declared, primary_loads) = (self.declared(subject), window.totals.primary_loads);
         let report = FunctionReport {
+            primary_loads: (declared.lag_ms.is_some() || primary_loads > 0).then_some(primary_loads),
             name: subject.name().to_owned(),
-            declared: self.declared(subject),
+            declared,
             counts: Counts::new(&window.totals, mean),
             load_failures: window.totals.failures,
             calls_per_s: rounded(float(window.totals.calls) / seconds),
@@ -270,6 +277,11 @@ impl Insight {
                 tags => Tags::Written(tags),
             },
             ttl_ms: ttl.map(whole_millis),
+            lag_ms: subject
+                .state()
+                .and_then(|state| state.configured_lag())
+                .or_else(|| site.lag())
+                .map(whole_millis),
             file: Some(site.file()),
             line: Some(site.line()),
             query: false,

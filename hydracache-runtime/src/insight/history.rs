@@ -125,11 +125,12 @@ mod tests {
 
     const fn calls(calls: u64) -> Totals {
         Totals {
-            tier_hits: 0,
             calls,
             hits: 0,
             misses: 0,
+            tier_hits: 0,
             loads: 0,
+            primary_loads: 0,
             failures: 0,
             waited: 0,
             load_time: 0,

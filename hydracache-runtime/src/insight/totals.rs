@@ -14,6 +14,8 @@ pub(crate) struct Totals {
     pub(crate) tier_hits: u64,
     /// How often the source was read.
     pub(crate) loads: u64,
+    /// Those that `choose_source` has sent to the primary.
+    pub(crate) primary_loads: u64,
     /// Loads that failed, except with an expected error.
     pub(crate) failures: u64,
     /// The time that callers waited for loads, in nanoseconds.
@@ -39,6 +41,7 @@ impl Totals {
             // A call that bypasses the cache reads the source as well.
             loads: stats.loads + stats.bypassed,
             tier_hits: stats.tier_hits,
+            primary_loads: stats.primary_loads,
             failures: stats.load_failures.saturating_sub(stats.expected_errors)
                 + stats.load_panics
                 + stats.load_timeouts,
@@ -71,6 +74,7 @@ impl Totals {
             misses: each(self.misses, other.misses),
             tier_hits: each(self.tier_hits, other.tier_hits),
             loads: each(self.loads, other.loads),
+            primary_loads: each(self.primary_loads, other.primary_loads),
             failures: each(self.failures, other.failures),
             waited: each(self.waited, other.waited),
             load_time: each(self.load_time, other.load_time),

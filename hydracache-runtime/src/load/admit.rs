@@ -65,6 +65,9 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     if planted(PlantedBug::JoinerChecksArrival) {
         return !record.tag_versions.last_bumped_within(stamp, arrival);
     }
+    if record.provisional_until() <= own.read_stamp.at && !planted(PlantedBug::LateWaiterTakesProvisional) {
+        return false;
+    }
     let validity = &own.engine.validity;
     // Without a value, any tag may have been about the row.
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;

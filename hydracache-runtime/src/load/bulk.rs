@@ -189,6 +189,9 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
             return Err(Failure::Cache(cycle));
         }
         claims[0].lead_batch(&claims[1..]);
+        if let Some(choice) = claims[0].choice() {
+            claims.iter().filter_map(|claim| claim.choice()).for_each(|other| choice.include(other));
+        }
         Ok(Self { read_stamp: claims[0].engine.read_stamp(), leaders, claims })
     }
 
@@ -217,6 +220,9 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
         claims[0].divide_dependency_limit(claims.len());
         for claim in &claims {
             claim.share_reads(&claims[0]);
+            if let Some((own, of_loader)) = claim.choice().zip(claims[0].choice()) {
+                own.follow(of_loader);
+            }
         }
         let mut values = match loaded {
             Ok(Ok(values)) => values,

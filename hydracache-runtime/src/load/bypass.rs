@@ -2,7 +2,7 @@
 
 use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;
-use super::leader::entry_without_value;
+use super::leader::{depend_on_every_tag, entry_without_value};
 use super::value_hook::ValueHook;
 use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::options::CacheOptions;
@@ -75,8 +75,12 @@ impl Drop for Bypass {
             spec.settings = without_value;
         }
         let key = self.key.clone().unwrap_or_else(|| spec.tag_versions.namespace_name().to_owned());
+        if self.lacks_tags {
+            depend_on_every_tag(&self.engine, &mut spec, self.read_stamp);
+        }
+        spec.settled_at = self.engine.settled_at(&key, &spec);
         let (Ok(record) | Err(record)) =
-            entry_without_value(&self.engine, (&key, self.read_stamp), spec, None, self.lacks_tags);
+            entry_without_value(&self.engine, (&key, self.read_stamp), spec, None);
         self.engine.track_entry(&key, &record);
         if is_outdated_by_own_write(&key, &record)
             || (self.key.is_none() && frame::with_writes(|_| ()).is_some())

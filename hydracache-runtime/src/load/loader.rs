@@ -27,6 +27,11 @@ impl LoaderFrame {
         Self { frame, span: Span::none() }
     }
 
+    /// For a call that bypasses the cache. The lag of the loader around it says nothing about its key.
+    pub(crate) fn bypassing() -> Self {
+        Self::new(Frame::current().choosing(None))
+    }
+
     /// For the loader of `claim`. It gets its span when it is certain that it runs.
     #[inline]
     pub(super) fn of(claim: &Arc<Claim>, has_span: bool) -> Self {

@@ -291,7 +291,7 @@ fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<E
         }
         Place::Memory if !stored => claim.keep_for_recursion(&entry),
         Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
-        _ if is_answer => leader.tier_write.refuse(engine, &entry),
+        _ if is_answer => leader.tier_write.refuse(claim, &entry),
         _ => {}
     }
     entry

@@ -125,6 +125,23 @@ impl Dependencies {
         self.first_end <= self.home().version_table.now()
     }
 
+    /// The latest time at which something that was read may have changed.
+    pub(crate) fn latest_change(&self) -> Tick {
+        let home = &self.home().version_table;
+        let of_cache = |cache: &OfCache| {
+            let (table, changes) = (&cache.version_table, cache.version_table.recent_changes());
+            let latest = cache.all().map(|one| changes.latest(one.kind, one.version.text())).max()?;
+            let age = table.now().nanos_since(latest);
+            Some(if Arc::ptr_eq(home, table) { latest } else { home.now().minus(age) })
+        };
+        self.caches.iter().filter_map(of_cache).max().unwrap_or(Tick::ALWAYS)
+    }
+
+    /// The copies of all caches that were read.
+    pub(crate) fn all_copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        self.caches.iter().flat_map(OfCache::copies)
+    }
+
     /// Whether nothing was read.
     pub(crate) fn is_empty(&self) -> bool {
         self.all().next().is_none()
@@ -183,7 +200,7 @@ impl Dependencies {
     /// The memory that they keep alive if nothing else does, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         let tag_versions: usize = self.all().map(|one| VERSION_BYTES + one.version.text().len()).sum();
-        let copies: usize = self.caches.iter().flat_map(OfCache::copies).map(|near| near.bytes()).sum();
+        let copies: usize = self.all_copies().map(|near| near.bytes()).sum();
         (size_of::<Self>() + tag_versions + copies) as u64
     }
 }

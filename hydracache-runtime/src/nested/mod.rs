@@ -22,6 +22,7 @@
 mod dependencies;
 mod of_cache;
 mod reads;
+mod recent_changes;
 mod recursion;
 mod version_table;
 

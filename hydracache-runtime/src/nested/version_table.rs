@@ -5,11 +5,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use serde::{Deserialize, Serialize};
 
+use super::recent_changes::RecentChanges;
 use crate::cluster::ClusterLease;
 use crate::key::{covers, stored, without_version};
 use crate::sync::{Arc, Ordering, PlainMutex};
 use crate::tag::{TagTable, TagVersion};
 use crate::time::clock::{Clock, Tick};
+use std::sync::OnceLock;
 
 /// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -48,7 +50,7 @@ pub(crate) enum Written<'a> {
     Rewritten(&'a str),
     Prefix(&'a str),
     Tag(&'a str),
-    Namespace,
+    Namespace(&'a str),
     Flush,
 }
 
@@ -87,6 +89,8 @@ pub(crate) struct KeyVersionTable {
     /// lowest bits.
     self_invalidated: [AtomicU64; 32],
     is_closed: AtomicBool,
+    /// Created by the first load with a `lag`.
+    recent_changes: OnceLock<RecentChanges>,
 }
 
 impl KeyVersionTable {
@@ -104,11 +108,27 @@ impl KeyVersionTable {
             last_dependent: AtomicU64::new(u64::MAX),
             self_invalidated: Default::default(),
             is_closed: AtomicBool::new(false),
+            recent_changes: OnceLock::new(),
         }
     }
 
     pub(super) fn now(&self) -> Tick {
         Tick::of(&*self.clock)
+    }
+
+    /// When names were last changed. The first call counts as a flush.
+    pub(crate) fn recent_changes(&self) -> &RecentChanges {
+        let changes = self.recent_changes.get_or_init(RecentChanges::new);
+        changes.begin(|| self.now());
+        changes
+    }
+
+    /// Call it before a change takes effect.
+    #[inline]
+    pub(crate) fn record_time(&self, written: Written<'_>) {
+        if let Some(changes) = self.recent_changes.get() {
+            changes.record(written, self.now());
+        }
     }
 
     /// The version of a name. Those of tags and namespaces are not here, so they get that of all changes.
@@ -149,7 +169,7 @@ impl KeyVersionTable {
                 }
             }
             Written::Tag(tag) => _ = self.tag_prefixes.bump(name_prefix(tag), number),
-            Written::Namespace => {}
+            Written::Namespace(_) => {}
             Written::Flush => _ = self.key_prefixes.bump(FLUSH, number),
         }
         self.key_prefixes.bump(ANYTHING, number) || matters

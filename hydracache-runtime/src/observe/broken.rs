@@ -1,22 +1,25 @@
-//! Which dependency invalidated the last value of a key.
+//! What has ended the last value of a key, if no invalidation of its own did.
 
 use std::sync::OnceLock;
 
-use crate::nested::Name;
 use crate::sync::PlainMutex;
 
 /// Keys with the same remainder replace each other.
 const PLACES: u16 = 4_096;
 
-type Place = PlainMutex<Option<(u64, Name)>>;
+type Place<T> = PlainMutex<Option<(u64, T)>>;
 
-/// By the hash of the key. Takes no memory in a cache without nested calls.
-#[derive(Debug, Default)]
-pub(crate) struct Broken(OnceLock<Box<[Place]>>);
+/// By the hash of the key. Takes no memory before the first cause is recorded.
+#[derive(Debug)]
+pub(crate) struct Broken<T>(OnceLock<Box<[Place<T>]>>);
 
-impl Broken {
-    /// Records why a value is gone. `None` if no dependency was the reason.
-    pub(crate) fn record(&self, key: u64, name: Option<Name>) {
+impl<T: Clone> Broken<T> {
+    pub(super) fn new() -> Self {
+        Self(OnceLock::new())
+    }
+
+    /// Records why a value is gone. `None` if it has another cause.
+    pub(crate) fn record(&self, key: u64, name: Option<T>) {
         if let Some(name) = name {
             *place(self.0.get_or_init(|| (0..PLACES).map(|_| Place::default()).collect()), key).lock() =
                 Some((key, name));
@@ -25,7 +28,7 @@ impl Broken {
         }
     }
 
-    pub(crate) fn get(&self, key: u64) -> Option<Name> {
+    pub(crate) fn get(&self, key: u64) -> Option<T> {
         place(self.0.get()?, key)
             .lock()
             .as_ref()
@@ -34,6 +37,6 @@ impl Broken {
     }
 }
 
-fn place(places: &[Place], key: u64) -> &Place {
+fn place<T>(places: &[Place<T>], key: u64) -> &Place<T> {
     &places[(key >> 48) as usize % places.len()]
 }

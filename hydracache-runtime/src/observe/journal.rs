@@ -9,6 +9,8 @@ use std::time::SystemTime;
 use event_listener::{Event, EventListener};
 use smol_str::SmolStr;
 
+use crate::entry::EntryFacts;
+use crate::key::{StoreKey, covers};
 use crate::sync::{Arc, PlainMutex};
 use crate::time::clock::Tick;
 
@@ -26,6 +28,21 @@ pub(crate) struct JournalEvent {
     /// The id of the cache.
     pub(crate) cache: u64,
     pub(crate) what: Happened,
+}
+
+impl JournalEvent {
+    /// Whether it has invalidated the key, a tag or the namespace of an entry.
+    pub(crate) fn reaches(&self, key: &StoreKey, entry: &EntryFacts) -> bool {
+        match &self.what {
+            Happened::Invalidated { scope: Scope::Tag, target, .. } => {
+                entry.tag_versions.tag_names().any(|tag| tag == target)
+            }
+            Happened::Invalidated { scope: Scope::Key, target, .. } => key.as_str() == target,
+            Happened::Invalidated { scope: Scope::Everything, .. } => true,
+            Happened::Invalidated { target, .. } => covers(target, key.as_str()),
+            Happened::LoadFailed { .. } => false,
+        }
+    }
 }
 
 #[derive(Debug)]

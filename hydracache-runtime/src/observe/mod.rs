@@ -47,7 +47,9 @@ pub(crate) struct Recorder {
     pub(crate) invalidated: Recent<Removed>,
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
-    pub(crate) broken: broken::Broken,
+    pub(crate) broken: broken::Broken<Name>,
+    /// The keys whose last value was provisional.
+    pub(crate) lagged: broken::Broken<()>,
     accesses: OnceLock<AccessLog>,
 }
 
@@ -79,7 +81,8 @@ impl Recorder {
             invalidated: Recent::new(REMOVED),
             misses: Recent::new(MISSES),
             reloads: Reloads::default(),
-            broken: broken::Broken::default(),
+            broken: broken::Broken::new(),
+            lagged: broken::Broken::new(),
             accesses: OnceLock::new(),
         }
     }

@@ -184,7 +184,7 @@ impl Tier for InMemoryTier {
             let mut data = lock(&self.data);
             for name in markers {
                 if data.markers.get(name).and_then(unexpired).is_none() {
-                    data.markers.insert(name.clone(), (Marker::random(), Instant::now() + ttl));
+                    data.markers.insert(name.clone(), (Marker::created(), Instant::now() + ttl));
                 }
             }
         }
@@ -196,7 +196,7 @@ impl Tier for InMemoryTier {
         let connections = {
             let mut data = lock(&self.data);
             for name in markers {
-                data.markers.insert(name.clone(), (Marker::random(), Instant::now() + ttl));
+                data.markers.insert(name.clone(), (Marker::changed(), Instant::now() + ttl));
             }
             let others = data.connections.iter().filter(|other| !Arc::ptr_eq(other, &self.connection));
             others.cloned().collect::<Vec<_>>()

@@ -104,10 +104,10 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead>;
 
     /// Creates the missing markers with random values that live for `ttl`, and returns all of them like
-    /// [`read`](Self::read). Never changes a marker that exists.
+    /// [`read`](Self::read). Never changes a marker that exists. Use [`Marker::created`].
     async fn create(&self, markers: &[String], ttl: Duration) -> CacheResult<TierRead>;
 
-    /// Gives each marker a new random value that lives for `ttl`, in this order.
+    /// Gives each marker a new random value that lives for `ttl`, in this order. Use [`Marker::changed`].
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
 
     /// Replaces a value in one atomic step if the present one begins with `expected`; an empty `expected`

@@ -24,7 +24,7 @@ impl SeenMarkers {
     /// A missing marker counts as one that has changed since.
     pub(crate) fn of_read(names: &[String], markers: &[Option<Marker>]) -> Self {
         let seen = |(name, marker): (&String, &Option<Marker>)| {
-            (Self::hash(name), marker.unwrap_or_else(Marker::random))
+            (Self::hash(name), marker.unwrap_or_else(Marker::changed))
         };
         Self(names.iter().zip(markers).map(seen).collect())
     }
@@ -33,17 +33,23 @@ impl SeenMarkers {
         xxh3_64(name.as_bytes())
     }
 
+    pub(crate) fn markers(&self) -> impl Iterator<Item = Marker> {
+        self.0.iter().map(|(_, marker)| *marker)
+    }
+
     pub(crate) fn all(&self) -> &[(u64, Marker)] {
         &self.0
     }
 }
 
 /// Until when an entry of a cache with a second tier may be used without asking the tier: other processes may
-/// have invalidated the value there.
+/// have invalidated the value there. In any cache, it also ends a provisional value, see `engine/lag.rs`.
 #[derive(Debug)]
 pub(crate) struct Near {
     /// The end without a lease.
     until: AtomicU64,
+    /// The end of a provisional value, whatever its lease says.
+    provisional_until: AtomicU64,
     /// The sequence number of the cache before the markers were read.
     stamp: AtomicU64,
     /// The sequence number of the cache's latest `catch_up`. An earlier copy needs a lease.
@@ -62,6 +68,7 @@ impl Near {
     pub(crate) fn new(until: Tick, stamp: u64, caught_up: &Arc<AtomicU64>) -> Self {
         Self {
             until: until.raw().into(),
+            provisional_until: Tick::NEVER.raw().into(),
             stamp: stamp.into(),
             caught_up: Arc::clone(caught_up),
             lease: OnceLock::new(),
@@ -69,6 +76,21 @@ impl Near {
             record: OnceLock::new(),
             is_being_stored: AtomicBool::new(false),
         }
+    }
+
+    /// For a cache without a second tier.
+    pub(crate) fn without_tier() -> Arc<Self> {
+        Arc::new(Self::new(Tick::NEVER, u64::MAX, &Arc::default()))
+    }
+
+    /// Makes the value provisional.
+    pub(crate) fn limit_to(&self, end: Tick) {
+        self.provisional_until.fetch_min(end.raw(), Ordering::AcqRel);
+    }
+
+    /// [`Tick::NEVER`] if the value is not provisional.
+    pub(crate) fn provisional_until(&self) -> Tick {
+        Tick::from_raw(self.provisional_until.load(Ordering::Acquire))
     }
 
     /// Records that the markers were still the current ones after `stamp`.
@@ -102,12 +124,12 @@ impl Near {
             return Tick::NEVER;
         }
         let until = if self.is_before_catch_up() { 0 } else { self.until.load(Ordering::Acquire) };
-        Tick::from_raw(until).max(self.leased_until())
+        Tick::from_raw(until).max(self.leased_until()).min(self.provisional_until())
     }
 
     /// The part of [`end`](Self::end) that only moves forward.
     pub(crate) fn leased_until(&self) -> Tick {
-        self.lease.get().map_or(Tick::ALWAYS, LeaseEnd::now)
+        self.lease.get().map_or(Tick::ALWAYS, LeaseEnd::now).min(self.provisional_until())
     }
 
     pub(crate) fn is_before_catch_up(&self) -> bool {
@@ -125,6 +147,7 @@ impl Near {
                 merged.push(Self { lease, markers: SeenMarkers::default().into(), ..all });
                 merged.len() - 1
             });
+            merged[at].limit_to(copy.provisional_until());
             merged[at].stamp.fetch_min(copy.stamp.load(Ordering::Acquire), Ordering::Relaxed);
             merged[at].until.fetch_min(copy.until.load(Ordering::Acquire), Ordering::Relaxed);
         }

@@ -119,7 +119,7 @@ pub(crate) const fn nanos(span: Duration) -> u64 {
 }
 
 /// A point in time: nanoseconds since the origin of the clock, enough for 584 years.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Tick(u64);
 
 impl Tick {
@@ -150,6 +150,11 @@ impl Tick {
     /// `nanos` later, or [`NEVER`](Self::NEVER) if the clock cannot count that far.
     pub(crate) fn plus(self, nanos: u64) -> Self {
         Self(self.0.saturating_add(nanos))
+    }
+
+    /// `nanos` earlier, or the origin of the clock.
+    pub(crate) fn minus(self, nanos: u64) -> Self {
+        Self(self.0.saturating_sub(nanos))
     }
 
     /// The nanoseconds since `earlier`; 0 if `earlier` is later.

@@ -11,6 +11,7 @@ mod support;
 
 mod drops;
 mod hot_caches;
+mod lag;
 mod leases;
 mod nested;
 mod schedules;
@@ -71,6 +72,9 @@ fn every_bug_has_a_test() {
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
+            PlantedBug::ProvisionalValueStays
+            | PlantedBug::ProvisionalValueIsShared
+            | PlantedBug::LateWaiterTakesProvisional => lag::COVERED.contains(&bug),
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             PlantedBug::MarkedBeforeVersion
             | PlantedBug::SilentConcurrentLoad

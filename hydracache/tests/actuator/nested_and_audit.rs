@@ -111,3 +111,28 @@ async fn values_from_the_tier_are_counted() {
     first.with(async |client| assert_eq!(test(client).await, 0)).await;
     second.with(async |client| assert_eq!(test(client).await, 1)).await;
 }
+
+#[cached(name = "shop.stock", key = "stock", skip(chooses), lag = "2s")]
+fn stock(chooses: bool) -> u8 {
+    if chooses { hydracache::choose_source(1, 0) } else { 0 }
+}
+
+#[tokio::test]
+async fn they_show_the_lag_of_a_source() {
+    let shelf = Shelf::new(100);
+    let test = async |client: Client| {
+        let explain = async || client.get("/caches/main/explain?key=stock").await;
+        stock(false);
+        assert!(explain().await["entry"]["provisional_until"].is_u64());
+        shelf.wait(Duration::from_secs(2));
+        assert_eq!(explain().await["because"], "removed because the source may have lagged");
+        stock(false);
+        assert_eq!(explain().await["because"], "loaded again because the source may have lagged");
+        stock::invalidate().fire();
+        stock(true);
+        let function = client.get("/functions/shop.stock").await;
+        assert_eq!([&function["lag_ms"], &function["primary_loads"]], [2_000, 1]);
+        assert!(explain().await["because"].is_null());
+    };
+    shelf.with(test).await;
+}

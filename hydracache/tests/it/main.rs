@@ -21,6 +21,7 @@ mod events_of_functions;
 mod front_page;
 mod isolated;
 mod key_types;
+mod lag;
 mod loaders;
 mod long_keys;
 mod many_keys;

@@ -90,4 +90,12 @@ pub(super) const RACES: &[Race] = &[
         filter: "nested::in_cluster::no_page_is_stale",
         count: ("HYDRACACHE_NESTED_CLUSTER_READS", "40000"),
     },
+    Race {
+        name: "read replicas",
+        promise: "No old row is returned after the `lag`, and none at all with `choose_source`.",
+        how: "A standby is 0.5 s behind: in one process, in a cluster, and with killed writers over a bus and Redis.",
+        program: "owner_loads",
+        filter: "replicas::",
+        count: ("HYDRACACHE_REPLICA_ROUNDS", "10000"),
+    },
 ];

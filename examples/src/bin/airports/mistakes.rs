@@ -163,7 +163,7 @@ async fn write(mistake: &str, case: &Case) {
     match mistake {
         "a write without an attribute" => case.rename().await,
         "a misspelled tag" | "a value of a bulk call" | "a value that only its `ttl` protects" => {
-            with_wrong_tag(case).await
+            with_wrong_tag(case).await;
         }
         "a tag with the wrong id" => with_wrong_id(case).await,
         "a list that the write leaves out" => only_the_airport(case, RENAME, &["Renamed", "renamed"]).await,
@@ -176,7 +176,7 @@ async fn write(mistake: &str, case: &Case) {
         "`at = \"before\"`, and a read during the write" => too_early(case).await,
         "a `cache_put` of another value" => drop(with_wrong_value(case).await),
         "only the order of a list changes" => {
-            only_the_airport(case, "UPDATE gates SET place = -place WHERE icao = ?1", &[]).await
+            only_the_airport(case, "UPDATE gates SET place = -place WHERE icao = ?1", &[]).await;
         }
         _ => panic!("the table has the row `{mistake}`, which is not planted"),
     }

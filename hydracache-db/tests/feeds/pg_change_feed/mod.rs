@@ -112,3 +112,7 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     }
     panic!("not within a minute: {what}");
 }
+
+fn shared_postgres() -> Option<String> {
+    Some(servers::fresh_postgres()?.server.clone())
+}

@@ -1,4 +1,5 @@
-//! Servers that belong to one test: a new cluster of PostgreSQL with its default settings, and PgBouncer.
+//! Servers that belong to one test: a new cluster of PostgreSQL with its default settings, its standby, and
+//! PgBouncer.
 
 use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt as _, chown};
@@ -9,7 +10,7 @@ use std::process::{Child, Command, Stdio};
 use sqlx::{Connection as _, PgConnection, PgPool};
 use tempfile::TempDir;
 
-use crate::pg_change_feed::{servers, until};
+use super::{shared_postgres, until};
 
 /// The user who runs a server in place of root, which the servers refuse.
 const NOBODY: u32 = 65_534;
@@ -36,7 +37,7 @@ fn installed(program: PathBuf) -> Option<PathBuf> {
 
 /// A program of the shared server.
 pub(crate) async fn program(name: &str) -> Option<PathBuf> {
-    let pool = PgPool::connect(&servers::fresh_postgres()?.server).await.unwrap();
+    let pool = PgPool::connect(&shared_postgres()?).await.unwrap();
     let folder: String = sqlx::query_scalar("select setting from pg_config where name = 'BINDIR'")
         .fetch_one(&pool)
         .await
@@ -66,6 +67,18 @@ impl OwnServer {
         assert!(command(&initdb, &folder).args(settings).status().unwrap().success());
         let (mut server, port) = (command(&initdb.with_file_name("postgres"), &folder), free_port());
         server.args(["-D", "data", "-F", "-k", "", "-h", "127.0.0.1", "-p", &port.to_string()]);
+        Some(Self::start(server, port, folder).await)
+    }
+
+    /// A standby of this server that applies each commit after `delay`, such as `500ms`.
+    #[allow(dead_code, reason = "the tests of another package use it")]
+    pub(crate) async fn standby(&self, delay: &str) -> Option<Self> {
+        let (backup, folder) = (program("pg_basebackup").await?, tempfile::tempdir_in("/tmp").unwrap());
+        let settings = ["-d", &self.url, "-D", "data", "-R", "-c", "fast", "--no-sync"];
+        assert!(command(&backup, &folder).args(settings).status().unwrap().success());
+        let (mut server, port) = (command(&backup.with_file_name("postgres"), &folder), free_port());
+        server.args(["-D", "data", "-F", "-k", "", "-h", "127.0.0.1", "-p", &port.to_string()]);
+        server.args(["-c", &format!("recovery_min_apply_delay={delay}")]);
         Some(Self::start(server, port, folder).await)
     }
 

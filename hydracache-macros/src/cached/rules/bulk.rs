@@ -27,7 +27,7 @@ const OF_SINGLE_LOADS: [&str; 13] = [
 ];
 
 /// Options for entries. With `entries`, only the function that owns the entries can have them.
-const OF_ENTRIES: [&str; 17] = [
+const OF_ENTRIES: [&str; 18] = [
     "key",
     "skip",
     "receiver",
@@ -35,6 +35,7 @@ const OF_ENTRIES: [&str; 17] = [
     "ttl",
     "idle",
     "jitter",
+    "lag",
     "unless",
     "none",
     "weight",

@@ -110,7 +110,7 @@ impl Expansion<'_> {
             && !signature.is_generic()
             && signature.owner.as_ref().is_none_or(|owner| owner.borrows_nothing());
         let is_safe = !matches!(signature.item.sig.safety, syn::Safety::Unsafe(_));
-        if !can_be_named || !is_safe || self.key.uses_in_context().is_some() {
+        if !can_be_named || !is_safe {
             return None;
         }
         let receiver = signature.item.sig.receiver().map(|receiver| {

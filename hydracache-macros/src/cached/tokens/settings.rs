@@ -92,6 +92,9 @@ impl Reading<'_> {
         if let Some(percent) = args.jitter {
             options.extend(quote!(.jitter(#percent)));
         }
+        if let Some(lag) = args.lag.map(short_duration) {
+            options.extend(quote!(.lag(#lag)));
+        }
         if let Some(errors) = args.errors.map(short_duration) {
             options.extend(quote!(.cache_errors(#errors)));
         }

@@ -31,7 +31,8 @@ impl Engine {
     pub(crate) fn dependencies_for_peer(&self, reads: &Reads) -> Bytes {
         let all = reads.seal();
         let left = Some(all.end(true)).filter(|end| *end != Tick::NEVER).map(|end| end.since(self.now()));
-        postcard::to_stdvec(&Sent { names: all.names().filter(|_| !all.is_private), left })
+        let is_provisional = all.copies().any(|near| near.provisional_until() != Tick::NEVER);
+        postcard::to_stdvec(&Sent { names: all.names().filter(|_| !all.is_private && !is_provisional), left })
             .expect("a vector accepts any number of bytes")
             .into()
     }

@@ -29,6 +29,9 @@ impl Engine {
                 written = Written::Rewritten(key);
             }
         }
+        if let Some(version_table) = self.version_table.get() {
+            version_table.record_time(written);
+        }
         let writing = Writing { engine: self, written };
         if planted(PlantedBug::RecordedBeforeChange) {
             writing.record();

@@ -229,8 +229,15 @@ impl SecondTier {
         };
         let (before, epochs) = before.split_at(markers.len());
         let markers = markers.iter().cloned().zip(before.iter().copied()).collect();
-        let target =
-            Target { tier: Arc::clone(self), name, markers, epochs: epochs.to_vec(), replaces, claims };
+        let target = Target {
+            tier: Arc::clone(self),
+            name,
+            markers,
+            epochs: epochs.to_vec(),
+            replaces,
+            claims,
+            lag: None,
+        };
         TierWrite::new(target, CopyUse::under(read.lease))
     }
 
@@ -250,6 +257,9 @@ impl SecondTier {
         let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
         let stored = |name: &String| in_record.get(name).copied();
         let mut copy_use = CopyUse::under(read.lease.clone());
+        // As they were just read. Those of the record are equal, but may not tell their time.
+        let mut seen: Vec<_> =
+            declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
         if !planted(PlantedBug::NoMarkerCheck) {
             // Also if the value has no such marker: it was stored by a version of the program with other
             // tags.
@@ -265,6 +275,7 @@ impl SecondTier {
                     return None;
                 }
                 copy_use = copy_use.and(added.lease.as_ref());
+                seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
             }
         }
         // The entry's own tags come first. Those that do not fit remain dependencies.
@@ -282,7 +293,7 @@ impl SecondTier {
             tags,
             inner,
             record,
-            markers: SeenMarkers::new(&markers),
+            markers: SeenMarkers::new(&seen),
         })
     }
 

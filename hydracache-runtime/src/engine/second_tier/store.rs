@@ -9,9 +9,9 @@ use bytes::Bytes;
 
 use super::SecondTier;
 use super::claims::HeldClaim;
-use crate::engine::Engine;
 use crate::engine::claim::Claim;
 use crate::engine::frame::is_tracked;
+use crate::engine::{Engine, LagWindow};
 use crate::entry::Entry;
 use crate::entry::encoding::{CacheCodec, Envelope};
 use crate::error::{CacheResult, Error, ErrorKind};
@@ -55,6 +55,8 @@ pub(super) struct Target {
     pub(super) replaces: Token,
     /// Other processes wait until they are dropped.
     pub(super) claims: Vec<HeldClaim>,
+    /// Set if the load has read a source that lags.
+    pub(super) lag: Option<LagWindow>,
 }
 
 impl TierWrite {
@@ -93,10 +95,17 @@ impl TierWrite {
         }
     }
 
+    /// The markers before the load, if the tier has answered.
+    #[inline]
+    pub(crate) fn seen(&self) -> Option<&SeenMarkers> {
+        self.seen.as_ref()
+    }
+
     /// Whether [`store`](Self::store) stores the entry. Encodes its value, and keeps the bytes.
     pub(crate) fn stores(&self, engine: &Engine, entry: &Entry) -> bool {
         self.target.as_ref().is_some_and(|target| {
             target.name.is_some()
+                && !stays_here(entry)
                 && target.tier.inner_names(entry).is_ok()
                 && entry.encoded(engine.codec()).is_ok()
         })
@@ -107,18 +116,21 @@ impl TierWrite {
     pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
             let stays_out = |why: &&str| claim.report_obstacle(Obstacle::InnerValues, why);
-            let inner =
-                target.name.as_ref().and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
+            let inner = target
+                .name
+                .as_ref()
+                .filter(|_| !stays_here(entry))
+                .and_then(|_| target.tier.inner_names(entry).inspect_err(stays_out).ok());
             let shared = inner.map(|inner| (inner, Encoder::new(&claim.engine, claim.counters.clone())));
-            self.store_at(target, &claim.engine, Arc::clone(entry), shared);
+            self.store_at(target, claim, Arc::clone(entry), shared);
         }
     }
 
     /// As [`discard`](Self::discard). A loader that has read the refused entry still needs its lease.
-    pub(crate) fn refuse(&mut self, engine: &Engine, entry: &Arc<Entry>) {
+    pub(crate) fn refuse(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         let is_needed = is_tracked() && entry.near().is_some_and(|near| near.markers.get().is_none());
         match self.target.take_if(|_| is_needed) {
-            Some(target) => self.store_at(target, engine, Arc::clone(entry), None),
+            Some(target) => self.store_at(target, claim, Arc::clone(entry), None),
             None => self.discard(),
         }
     }
@@ -126,11 +138,12 @@ impl TierWrite {
     fn store_at(
         &mut self,
         mut target: Box<Target>,
-        engine: &Engine,
+        claim: &Claim,
         entry: Arc<Entry>,
         shared: Option<(BTreeSet<String>, Encoder)>,
     ) {
-        let ttl = target.tier.remaining(&entry, engine.now());
+        target.lag = claim.lag_window();
+        let ttl = target.tier.remaining(&entry, claim.engine.now());
         if ttl.is_zero() {
             return target.remove();
         }
@@ -152,6 +165,11 @@ impl TierWrite {
             target.remove();
         }
     }
+}
+
+/// Other processes would keep a provisional value for its whole time to live.
+fn stays_here(entry: &Entry) -> bool {
+    entry.is_provisional() && !planted(PlantedBug::ProvisionalValueIsShared)
 }
 
 impl Target {
@@ -196,8 +214,9 @@ impl Target {
             };
             // A missing one counts as changed.
             markers.extend(
-                wanted.into_iter().zip(added_markers.iter().map(|one| one.unwrap_or_else(Marker::random))),
+                wanted.into_iter().zip(added_markers.iter().map(|one| one.unwrap_or_else(Marker::changed))),
             );
+            self.limit_by_lag(entry, &markers);
             entry.begin_lease(lease, SeenMarkers::new(&markers));
             if added_markers.contains(&None) {
                 return Ok(false);
@@ -211,6 +230,10 @@ impl Target {
         {
             return self.give_back().await.map(|_| false);
         }
+        self.limit_by_lag(entry, &markers);
+        if stays_here(entry) {
+            return self.give_back().await.map(|_| false);
+        }
         let has_many_tags = counted(markers.iter().filter_map(|(name, _)| names.tag_of(name))) > MAX_TAGS;
         let record = Value { markers, payload, has_many_tags }.write(tier.config.compress_from);
         let id = Token::of(&record).id();
@@ -219,6 +242,14 @@ impl Target {
             entry.set_record(id);
         }
         Ok(stored)
+    }
+
+    /// Makes the entry provisional if a marker that was not known at its commit is too young.
+    fn limit_by_lag(&self, entry: &Entry, markers: &[(String, Marker)]) {
+        let end = self.lag.as_ref().and_then(|lag| lag.end(markers.iter().map(|(_, marker)| *marker)));
+        if let Some((near, end)) = entry.near().zip(end) {
+            near.limit_to(end);
+        }
     }
 
     async fn give_back(&mut self) -> CacheResult<bool> {

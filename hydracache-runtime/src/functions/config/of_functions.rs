@@ -10,8 +10,8 @@ use crate::functions::function_state::Configured;
 use crate::functions::suggestion::did_you_mean;
 use crate::time::text::read_duration;
 
-const SETTINGS: [&str; 6] =
-    ["enabled", "ttl", "refresh_ahead", "stale_while_revalidate", "stale_on_error", "independent"];
+const SETTINGS: [&str; 7] =
+    ["enabled", "ttl", "refresh_ahead", "stale_while_revalidate", "stale_on_error", "independent", "lag"];
 
 /// The configuration of one function.
 #[derive(Debug, Default)]
@@ -57,6 +57,7 @@ impl HydraCacheConfig {
             match key {
                 "enabled" => function.is_disabled = !setting.is_on(problems),
                 "independent" => function.configured.independent = setting.read(Value::boolean, problems),
+                "lag" => function.configured.lag = setting.read(Value::lag, problems),
                 "ttl" if site.ttl().is_some_and(|written| written.starts_with('|')) => problems.push(format!(
                     "{setting}: the attribute computes the `ttl` of {site} from each value, so it cannot be replaced"
                 )),

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::engine::check_lag;
 use crate::time::text::read_duration;
 
 /// A value as it was written.
@@ -46,6 +47,11 @@ impl Value {
     pub(super) fn duration(&self) -> Result<Duration, String> {
         read_duration(&self.to_string())
             .ok_or_else(|| format!("`{self}` is not a duration; write one such as `30s`, `5m` or `1h 30m`"))
+    }
+
+    pub(super) fn lag(&self) -> Result<Duration, String> {
+        check_lag(self.duration().map_err(|problem| format!("{problem}, or remove the setting"))?)
+            .map_err(|error| error.to_string())
     }
 
     /// A whole number. Underscores may separate its digits.

@@ -87,6 +87,7 @@ impl FunctionState {
     #[inline]
     pub(crate) fn configure(&self, options: &mut CacheOptions) {
         options.independent = self.configured.independent.or(options.independent);
+        options.lag = self.configured_lag().or(options.lag);
         if let Some(ttl) = self.configured.ttl {
             options.ttl = Ttl::Limited(ttl);
         }

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use super::finding::Finding;
 use crate::audit::process::{self, Alarm};
-use crate::audit::{AuditScope, Auditor, Comparison, Fingerprint, Part, Purpose, Suspect};
-use crate::engine::Claim;
+use crate::audit::{AuditScope, Auditor, Comparison, Fingerprint, KeyGap, Part, Purpose, Suspect};
 use crate::engine::frame::audit_scope;
+use crate::engine::{Claim, SourceChoice};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::key::{covers, without_version};
@@ -50,6 +50,7 @@ pub(super) struct Answer {
     pub(super) function: Option<&'static dyn Function>,
     /// The arguments of the hit that are not in its key.
     pub(super) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
+    had_open_write: bool,
     /// Those of the round before the loader ran.
     differences: u32,
 }
@@ -64,9 +65,19 @@ impl Answer {
         let is_dry_run = claim.engine.auditor().is_some_and(Auditor::is_dry_run);
         let audit_scope =
             AuditScope::within(audit_scope(), if is_dry_run { Purpose::DryRun } else { Purpose::Check });
+        if claim.settings.lag != 0 {
+            // The tier has not reported the changes before the entry, so the last may have been just before
+            // it.
+            claim.prepare_choice(
+                &entry.tag_versions,
+                claim.engine.second_tier().map(|_| entry.created),
+                false,
+            );
+        }
         let is_test = claim.engine.auditor().is_some_and(Auditor::is_test);
         let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));
         Self {
+            had_open_write: claim.engine.has_open_write(claim.key.as_str(), &entry),
             claim: Arc::clone(claim),
             entry,
             differences: audit_scope.differences(),
@@ -106,6 +117,12 @@ impl Answer {
         if self.function.is_some_and(|function| !function.is_audited()) {
             return None;
         }
+        // The arguments of a repeated call may be those of a request that has ended, or the test has broken
+        // the source.
+        if self.audit_scope.is_replay() && outcome.as_ref().is_err_and(|error| error.is_answer.is_none()) {
+            self.auditor().count(self.name(), |found| found.failed += 1);
+            return None;
+        }
         let mut suspect = Suspect { is_repeated: is_repeatable == Some(true), ..self.suspect() };
         let (comparison, error) = match outcome {
             Ok(comparison) => (self.count_value(comparison?), None),
@@ -122,7 +139,7 @@ impl Answer {
                 self.report(suspect, &parts, error.is_some_and(|error| error.is_answer.is_none()))
             }
             _ => {
-                self.count_not_repeatable(&suspect);
+                self.count_not_repeatable(suspect);
                 None
             }
         }
@@ -139,8 +156,18 @@ impl Answer {
             finding: None,
             answers: 1,
             is_repeated: false,
+            is_during_write: self.had_open_write || self.is_within_lag(),
+            looks_like_noise: false,
             alarm: None,
         }
+    }
+
+    /// Whether the load or the check may have read a source that lacked the latest write.
+    fn is_within_lag(&self) -> bool {
+        let may_lack = |choice: &Arc<SourceChoice>| {
+            !choice.took_only_primary() && self.claim.read_stamp.at < choice.unsettled_until()
+        };
+        self.entry.is_provisional() || self.claim.choice().is_some_and(may_lack)
     }
 
     fn count_value(&self, comparison: Comparison) -> Comparison {
@@ -169,10 +196,10 @@ impl Answer {
         is_answer.then_some(1)
     }
 
-    fn count_not_repeatable(&self, suspect: &Suspect) {
+    fn count_not_repeatable(&self, suspect: Suspect) {
         let (auditor, name, mut is_first) = (self.auditor(), self.name(), false);
-        if self.claim.engine.is_explained(suspect) {
-            return auditor.count(name, |found| found.during_write += 1);
+        if self.claim.engine.is_explained(&suspect) {
+            return auditor.record_explained(suspect);
         }
         auditor.count(name, |found| {
             is_first = found.not_repeatable == 0;
@@ -192,10 +219,11 @@ impl Answer {
         // Only in a dry run does an inner call return something else than its cached value.
         let is_innermost = !auditor.is_dry_run() || self.audit_scope.differences() == self.differences;
         self.audit_scope.record_difference();
-        suspect.difference = finding.difference();
+        (suspect.difference, suspect.looks_like_noise) =
+            (finding.difference(), finding.looks_like().is_some());
         let is_new = !auditor.is_suspect(&self.claim.key, &self.entry);
         if is_new && engine.is_explained(&suspect) {
-            auditor.count(self.name(), |found| found.during_write += u64::from(suspect.answers));
+            auditor.record_explained(suspect);
             return None;
         }
         // A finding searches the journal, which is too much for each answer of a dry run.
@@ -218,8 +246,17 @@ impl Answer {
         match self.auditor().settings.max_age {
             Some(limit) => self.claim.engine.now().since(self.entry.created) <= limit,
             None if self.entry.fresh_until() == Tick::NEVER => false,
-            None => !is_protected() || self.may_lag(),
+            None => (!is_protected() && !self.has_other_argument()) || self.may_lag(),
         }
+    }
+
+    pub(super) fn key_gap(&self) -> Option<KeyGap> {
+        KeyGap::find(self.auditor().facts_of(&self.entry).as_ref(), &self.outside_key)
+    }
+
+    /// No time to live excuses the value of another call.
+    fn has_other_argument(&self) -> bool {
+        matches!(self.key_gap(), Some(KeyGap::Differs(_)))
     }
 
     /// Whether the value is made of cached ones that may have changed without an invalidation of this entry.

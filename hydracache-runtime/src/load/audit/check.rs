@@ -123,6 +123,12 @@ impl<T: MemoryValue, E> Check<T, E> {
             check.answer.audit_scope = Arc::clone(&audit_scope);
             check.answer.reads.clone_from(&reads);
         }
+        if let Some(choice) = checks[0].1.answer.claim.choice() {
+            checks
+                .iter()
+                .filter_map(|(_, check)| check.answer.claim.choice())
+                .for_each(|other| choice.include(other));
+        }
         let (first, is_wanted) = (&checks[0].1, checks.iter().all(|(_, check)| check.is_wanted()));
         let load = async { load.await.map(|values| values.into_iter().collect::<HashMap<_, _>>()) };
         let mut values = match if is_wanted { first.load(load).await } else { None } {
@@ -174,7 +180,11 @@ impl<T: MemoryValue, E> Check<T, E> {
     fn needs_more_runs(&self, outcome: &Outcome) -> bool {
         match outcome {
             Ok(comparison) => matches!(comparison, Some(Comparison::Differs(_))),
-            Err(error) => error.is_answer.is_none() && self.answer.auditor().is_test(),
+            Err(error) => {
+                error.is_answer.is_none()
+                    && self.answer.auditor().is_test()
+                    && !self.answer.audit_scope.is_replay()
+            }
         }
     }
 
@@ -206,8 +216,10 @@ impl<T: MemoryValue, E> Check<T, E> {
     async fn load<V>(&self, load: impl Future<Output = Result<V, E>>) -> Option<Result<V, E>> {
         let Answer { claim, audit_scope, reads, .. } = &self.answer;
         // No entry depends on what this loader reads.
-        let mut load = LoaderFrame::new(Frame::current().for_audit(audit_scope).tracking_in(reads.as_ref()))
-            .begin(|| load);
+        let mut load = LoaderFrame::new(
+            Frame::current().for_audit(audit_scope).choosing(claim.choice()).tracking_in(reads.as_ref()),
+        )
+        .begin(|| load);
         let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
         claim.count(Count::AuditLoad);
         let load = poll_fn(|context| {

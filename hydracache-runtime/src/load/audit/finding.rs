@@ -1,5 +1,7 @@
 //! How the audit explains an outdated answer: what differs, the likely cause, and the fix.
 
+use std::time::Duration;
+
 use super::answer::Answer;
 use crate::audit::{AuditFinding, KeyGap, Part};
 use crate::entry::StoredBy;
@@ -9,6 +11,9 @@ use crate::sync::Arc;
 
 /// The most writes that a message lists.
 const MAX_WRITES: usize = 8;
+
+/// A load this soon after an invalidation may have read a replica that lacked the write.
+const USUAL_LAG: Duration = Duration::from_secs(10);
 
 pub(super) struct Finding<'a> {
     pub(super) answer: &'a Answer,
@@ -52,7 +57,7 @@ impl Finding<'_> {
     pub(super) fn for_report(&self) -> AuditFinding {
         let key = self.answer.claim.key.as_str();
         let has_same_id = |target: &str| target.rsplit(':').next() == key.rsplit(':').next();
-        let likely = match self.key_gap() {
+        let likely = match self.answer.key_gap() {
             Some(KeyGap::Differs(argument)) => Some(format!("a key without `{argument}`")),
             _ => self
                 .writes()
@@ -68,14 +73,18 @@ impl Finding<'_> {
         AuditFinding { key: key.to_owned(), parts, likely_write, cure: self.cures().join(". Otherwise, ") }
     }
 
-    fn key_gap(&self) -> Option<KeyGap> {
-        KeyGap::find(self.answer.auditor().facts_of(&self.answer.entry).as_ref(), &self.answer.outside_key)
+    /// What the difference looks like, if no part of it looks like a change of the source.
+    pub(super) fn looks_like(&self) -> Option<&'static str> {
+        self.parts.first()?.looks_like.filter(|_| self.parts.iter().all(|part| part.looks_like.is_some()))
     }
 
     /// The likeliest comes first.
     fn cures(&self) -> Vec<String> {
         let (mut cures, is_annotated) = (vec![self.invalidation()], self.answer.function.is_some());
-        match self.key_gap() {
+        if let Some(lag) = self.lag() {
+            cures.insert(usize::from(self.writes().next().is_some()), lag);
+        }
+        match self.answer.key_gap() {
             Some(KeyGap::Differs(argument)) => cures.insert(0, format!(
                 "this call has another `{argument}` than the load had, but the same key; if the result depends on it, add \
                  it to the key"
@@ -86,14 +95,12 @@ impl Finding<'_> {
             )),
             None => {}
         }
-        let only =
-            |part: &Part| part.looks_like.filter(|_| self.parts.iter().all(|part| part.looks_like.is_some()));
         let say = if is_annotated {
             "say what to compare, as in `audit_by = |user| user.version`"
         } else {
             "keep that out of the value"
         };
-        match self.parts.first().and_then(only) {
+        match self.looks_like() {
             Some(what) => cures
                 .insert(0, format!("the difference looks like {what}; if the source has not changed, {say}")),
             None if self.may_be_outage => cures.push(format!(
@@ -105,7 +112,29 @@ impl Finding<'_> {
             }
             None => {}
         }
+        if self.answer.audit_scope.is_replay() {
+            cures.push(
+                "the audit has repeated the call with copies of its arguments, in the task of the write; if the body depends on \
+                 its own task, use `audit(after_writes = false)` or `HYDRACACHE_AUDIT=test-hits`"
+                    .to_owned(),
+            );
+        }
         cures
+    }
+
+    /// The fix for an entry that was loaded shortly after it was invalidated.
+    fn lag(&self) -> Option<String> {
+        let Answer { claim, entry, .. } = self.answer;
+        let (all, facts) = (journal::after(0), entry.facts());
+        let mut before =
+            all.iter().rev().filter(|event| event.cache == claim.engine.id() && event.tick <= entry.created);
+        let after = entry.created.since(before.find(|event| event.reaches(&claim.key, &facts))?.tick);
+        let lag = Duration::from_nanos(claim.settings.lag);
+        let enough = after.as_secs() * 2 + 2;
+        (after < lag + USUAL_LAG && entry.stored_by() != StoredBy::Put).then(|| {
+            let fix = if lag.is_zero() { format!("add `lag = \"{enough}s\"`") } else { format!("raise its `lag` of {lag:?}") };
+            format!("it was loaded {after:.1?} after its invalidation; if its source lags, as a read replica does, {fix}")
+        })
     }
 
     /// The invalidations of the cache since the load. The latest comes first.

@@ -19,6 +19,7 @@ use crate::audit::{AuditScope, Auditor, Origin, Purpose, Repeating, Replay, Reru
 use crate::engine::{Engine, Frame, TaskScope, audited_engines, frame};
 use crate::entry::load_policy::Decision;
 use crate::entry::validity::next_id;
+use crate::sync::worker::only_thread_of_runtime;
 use crate::sync::{Arc, block_on};
 use crate::time::sleep::{first_of, system_sleep};
 
@@ -37,7 +38,7 @@ thread_local! {
 #[inline]
 pub(crate) async fn replay_after_write() {
     if process::is_used() {
-        Box::pin(replay_all()).await;
+        Box::pin(replay_all(false)).await;
     }
 }
 
@@ -45,11 +46,13 @@ pub(crate) async fn replay_after_write() {
 #[inline]
 pub(crate) fn replay_after_write_blocking() {
     if process::is_used() {
-        block_on(replay_all());
+        block_on(replay_all(only_thread_of_runtime().is_some()));
     }
 }
 
-async fn replay_all() {
+/// `stops_runtime`: the write blocks the only thread of its runtime, whose timers and sockets then stand
+/// still.
+async fn replay_all(stops_runtime: bool) {
     // The write around this one has not invalidated yet, and a loader holds the claim of its key.
     if frame::with_writes(|_| ()).is_some() || frame::audit_scope().is_some() {
         return;
@@ -60,12 +63,18 @@ async fn replay_all() {
         let Some(auditor) = engine.auditor() else { continue };
         let mut left = MAX_CALLS;
         for (load, call) in auditor.replays(origin) {
-            if left > 0 && !auditor.is_stuck(call.function) && would_hit(&engine, auditor, load, &call) {
+            let can_run = !stops_runtime || matches!(call.rerun, Rerun::Blocking(_));
+            if can_run
+                && left > 0
+                && !auditor.is_stuck(call.function)
+                && would_hit(&engine, auditor, load, &call)
+            {
                 left -= 1;
                 if replay(&call, &scopes, TIME_LIMIT + auditor.grace).await.is_none() {
                     auditor.record_stuck(call.function);
                     eprintln!(
-                        "hydracache: `{}` is not checked after writes: it did not return",
+                        "hydracache: `{}` is not checked after writes: its body did not return in time, and may wait for a lock \
+                         or a connection that the caller of the write holds",
                         call.function
                     );
                 }

@@ -10,12 +10,12 @@ use tokio::task;
 use tracing::Span;
 
 use self::open_claim::OpenClaim;
-pub(super) use self::record::{Found, Place, Record, entry_without_value};
+pub(super) use self::record::{Found, Place, Record, depend_on_every_tag, entry_without_value};
 use super::limits::{Stopped, within_limits};
 use super::request::{Extras, has_its_key};
 use super::{Answer, Failure, Loaded, LoaderFrame, Loading, Request, Split, commit};
 use crate::engine::flights::{Cancellation, Outcome};
-use crate::engine::{Claim, Frame, TierWrite, Writes, frame};
+use crate::engine::{Claim, Frame, LoadMode, TierWrite, Writes, frame};
 use crate::entry::Entry;
 use crate::entry::value::MemoryValue;
 use crate::error::{Error, ErrorKind, SharedError, preview};
@@ -59,6 +59,11 @@ impl<T: MemoryValue, E> Leader<T, E> {
     ) -> Self {
         let mut writes = frame::with_writes(Writes::clone).unwrap_or_default();
         claim.engine.invalidating.add_to(&mut writes);
+        if claim.settings.lag != 0 {
+            // A `refresh` says that the source has just changed.
+            let changed = (request.mode == LoadMode::ForceReload).then_some(claim.read_stamp.at);
+            claim.prepare_choice(&claim.tag_versions, changed, claim.engine.second_tier().is_some());
+        }
         let claim = OpenClaim::new(claim, refreshes);
         let leader = Self { claim, request, extras, writes, reloads, tier_write: TierWrite::default() };
         if !leader.may_look_remotely() {

@@ -57,24 +57,21 @@ impl Record {
     }
 }
 
-/// The entry of an outcome that has no value for the cache. `lacks_tags`: a value would have added tags.
+/// The entry of an outcome that has no value for the cache.
 pub(in crate::load) fn entry_without_value(
     engine: &Engine,
     (key, read_stamp): (&str, ReadStamp),
     mut spec: EntrySpec,
     error: Option<SharedError>,
-    lacks_tags: bool,
 ) -> Result<Arc<Entry>, Arc<Entry>> {
-    if lacks_tags {
-        depend_on_every_tag(engine, &mut spec, read_stamp);
-    }
     spec.markers.get_or_insert_default();
     let content = of_error(error.unwrap_or_else(|| Arc::new(())));
     engine.entry(key, content, read_stamp, spec).map_err(|(entry, _)| entry)
 }
 
+/// For an outcome that lacks the value which would have added tags.
 #[cold]
-fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec, read_stamp: ReadStamp) {
+pub(in crate::load) fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec, read_stamp: ReadStamp) {
     spec.dependencies = Some(engine.with_any_tag(spec.dependencies.as_deref(), read_stamp.stamp));
     // The second tier does not report these changes, so the record is used for one lease at most.
     spec.markers = Some(SeenMarkers::default());
@@ -101,6 +98,9 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         spec.dependencies = claim.dependencies();
         if lacks_tags {
             depend_on_every_tag(engine, &mut spec, claim.read_stamp);
+        }
+        if source == Source::Loaded {
+            self.limit_by_lag(&mut spec);
         }
         let tier_only = spec.settings.tier_only;
         // The weight does not see spare capacity, and a clone has none.
@@ -135,16 +135,30 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             if let Outcome::Absent = outcome { settings.after_absence() } else { settings.after_failure() };
         let ((copy_use, markers), tag_versions) =
             (self.tier_write.of_copy(false), self.claim.tag_versions.clone());
-        let spec =
-            EntrySpec { tag_versions, settings, copy_use, markers, dependencies: self.claim.dependencies() };
-        let lacks_tags = self.request.has_tags_of_value();
-        let (entry, place) =
-            match entry_without_value(engine, (key.as_str(), *read_stamp), spec, error, lacks_tags) {
-                Ok(entry) | Err(entry) if self.is_private(&entry) => (entry, Place::Caller),
-                Ok(entry) if is_cached => (entry, Place::Memory),
-                Ok(entry) | Err(entry) => (entry, Place::Waiters),
-            };
+        let dependencies = self.claim.dependencies();
+        let mut spec =
+            EntrySpec { tag_versions, settings, copy_use, markers, dependencies, ..EntrySpec::default() };
+        if self.request.has_tags_of_value() {
+            depend_on_every_tag(engine, &mut spec, *read_stamp);
+        }
+        self.limit_by_lag(&mut spec);
+        let (entry, place) = match entry_without_value(engine, (key.as_str(), *read_stamp), spec, error) {
+            Ok(entry) | Err(entry) if self.is_private(&entry) => (entry, Place::Caller),
+            Ok(entry) if is_cached => (entry, Place::Memory),
+            Ok(entry) | Err(entry) => (entry, Place::Waiters),
+        };
         Record { outcome, entry, place, is_answer: is_answer && place != Place::Caller }
+    }
+
+    /// Call it when the tags and the dependencies of an outcome of the loader are complete.
+    #[inline]
+    fn limit_by_lag(&self, spec: &mut EntrySpec) {
+        if let Some(choice) = self.claim.choice() {
+            if choice.took_primary() {
+                self.claim.count(Count::PrimaryLoad);
+            }
+            spec.settled_at = self.claim.settled_at(spec, self.tier_write.seen());
+        }
     }
 
     /// Whether only the caller may see an outcome. A `refresh` is asked to store its value, so it does.

@@ -91,6 +91,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         };
         match store_lookup {
             TierAnswer::Load(write) => {
+                self.claim.record_markers(write.seen());
                 self.tier_write = write;
                 // Another loader has created its future before the look-up, and may have read the source
                 // then.

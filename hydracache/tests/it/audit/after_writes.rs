@@ -23,7 +23,7 @@ impl Repository {
         *version
     }
 
-    #[cached(tags = ["kept:{ids.len()}"])]
+    #[cached(key = format!("{ids:?}"), tags = ["kept:{ids.len()}"])]
     fn blocking(&self, ids: &[u8]) -> u64 {
         self.0.read()
     }
@@ -108,6 +108,24 @@ async fn thread_locals_and_locks_of_the_test_do_no_harm() {
     unrelated();
     unrelated();
     assert_eq!((report().checked, report().outdated), (2, 0));
+}
+
+#[cached(skip(request), tags = ["request"])]
+fn during_request(request: Arc<Source>) -> Result<(), &'static str> {
+    if request.read() == 0 { Ok(()) } else { Err("cancelled") }
+}
+
+#[cached(tags = ["timer"])]
+async fn with_timer() {
+    tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+}
+
+#[hydracache::test(audit)]
+async fn an_ended_request_and_a_blocked_runtime_do_no_harm() {
+    let request = Arc::new(Source::default());
+    let _ = (during_request(request.clone()), with_timer().await, request.write());
+    unrelated();
+    assert_eq!((report().outdated, report().inconclusive, with_timer::stats().audit_loads), (0, 1, 0));
 }
 
 #[cached]

@@ -232,7 +232,7 @@ fn opaque_rows(page: &Opaque) -> u64 {
     page.0.limit
 }
 
-#[cached(skip(language), tags = ["rows"])]
+#[cached(skip(language), ttl = "1h")]
 fn greeting(language: &str) -> String {
     language.to_owned()
 }

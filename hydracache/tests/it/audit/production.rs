@@ -182,3 +182,30 @@ async fn a_sample_keeps_the_timeout_of_its_function() {
     };
     audited(Audit::one_in(1)).0.scope(calls).await;
 }
+
+#[test]
+fn one_answer_is_enough_unless_the_function_is_not_repeatable() {
+    let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
+    runtime.sync_scope(|| {
+        let _ = (row(&source, 1), source.write(), row(&source, 1));
+        let _ = [(); 3].map(|()| super::with_time(&source));
+        clock.advance(SECOND);
+        assert_eq!((report().outdated, report().inconclusive), (1, 2));
+    });
+}
+
+#[hydracache::cached(skip(source, meanwhile), tags = ["audited:1"])]
+fn slow_row(source: &Source, meanwhile: &dyn Fn()) -> u64 {
+    meanwhile();
+    source.read()
+}
+
+#[test]
+fn a_write_that_begins_during_the_check_may_hide_an_old_answer() {
+    let source = Source::default();
+    audited(Audit::dry_run()).0.sync_scope(|| {
+        slow_row(&source, &|| ());
+        slow_row(&source, &|| super::write_row(&source, 1));
+        assert_eq!((report().outdated, report().functions[0].undecided), (0, 1));
+    });
+}

@@ -76,6 +76,8 @@ function story(answer, root) {
 }
 
 function headline({ state, reason, entry, now, tags, last_lookup: last }) {
+  if (state === 'fresh' && entry.provisional_until)
+    return `In memory for at most ${spell(entry.provisional_until - now)} more: its source may still lack the latest write.`;
   if (state === 'fresh' && !entry.fresh_until) return 'In memory, without a time limit.';
   if (state === 'fresh') return `In memory, and fresh for another ${spell(entry.fresh_until - now)}.`;
   if (state === 'stale') return `In memory, but out of date for ${spell(now - entry.fresh_until)}: reloading fails.`;
