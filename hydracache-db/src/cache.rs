@@ -85,7 +85,7 @@ impl DbCache {
     }
 
     /// Says that the queries of this handle read replicas, which show a write at most `lag` after its
-    /// invalidation. An old row is then cached for at most that long. It includes
+    /// invalidation. An old row is then cached for about that long. It includes
     /// [`with_replicas`](Self::with_replicas).
     ///
     /// A loader that calls `hydracache::choose_source` reads no old row at all. A lag of zero, or of more

@@ -4,6 +4,7 @@
 use std::any::Any;
 use std::fmt::{self, Debug, Write};
 use std::pin::Pin;
+use std::sync::Weak;
 use std::thread::{self, ThreadId};
 
 use xxhash_rust::xxh3::Xxh3;
@@ -49,18 +50,26 @@ pub(crate) enum Rerun {
 }
 
 /// The test to which a call belongs: its runtime, or without one its thread.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum Origin {
-    Runtime(usize),
+    /// While it is held, no other runtime gets its address.
+    Runtime(Weak<dyn Any + Send + Sync>),
     Thread(ThreadId),
 }
 
 impl Origin {
     pub(crate) fn of(runtime: Option<&Arc<dyn Any + Send + Sync>>) -> Self {
-        runtime.map_or_else(
-            || Self::Thread(thread::current().id()),
-            |one| Self::Runtime(Arc::as_ptr(one).addr()),
-        )
+        runtime.map_or_else(|| Self::Thread(thread::current().id()), |one| Self::Runtime(Arc::downgrade(one)))
+    }
+}
+
+impl PartialEq for Origin {
+    fn eq(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Runtime(one), Self::Runtime(other)) => one.ptr_eq(other),
+            (Self::Thread(one), Self::Thread(other)) => one == other,
+            _ => false,
+        }
     }
 }
 

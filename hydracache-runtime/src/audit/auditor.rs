@@ -212,10 +212,10 @@ impl Auditor {
     }
 
     /// The calls of a test that can be repeated, with the numbers of their loads. The latest comes first.
-    pub(crate) fn replays(&self, origin: Origin) -> Vec<(u64, Arc<Replay>)> {
+    pub(crate) fn replays(&self, origin: &Origin) -> Vec<(u64, Arc<Replay>)> {
         let loads = self.loads.lock();
         let all = loads.iter().rev().filter_map(|(load, facts)| Some((*load, facts.replay.as_ref()?)));
-        all.filter(|(_, replay)| replay.origin == origin)
+        all.filter(|(_, replay)| replay.origin == *origin)
             .map(|(load, replay)| (load, Arc::clone(replay)))
             .collect()
     }

@@ -29,7 +29,8 @@ pub(crate) struct Suspect {
     pub(crate) entry: Arc<Entry>,
     /// The value is from another process, so it need not be in the store.
     pub(crate) is_remote: bool,
-    /// When the caller got it, a write was running that invalidates the entry, or the lag of one was not over.
+    /// When the caller got it, a write was running that invalidates the entry, or the lag of one was not
+    /// over.
     pub(crate) is_during_write: bool,
     pub(crate) noticed: Tick,
     /// Tells the values of two runs apart.
@@ -39,8 +40,8 @@ pub(crate) struct Suspect {
     pub(crate) answers: u32,
     /// Two runs in a row gave the same result.
     pub(crate) is_repeated: bool,
-    /// The difference looks like a time or an order.
-    pub(crate) looks_like_noise: bool,
+    /// Such as "a time", if the source may not have changed.
+    pub(crate) looks_like: Option<&'static str>,
     /// Fails a test at its end, unless the answers become undecided.
     pub(crate) alarm: Option<Arc<Alarm>>,
 }
@@ -139,7 +140,7 @@ impl Suspects {
                 return true;
             }
             let is_steady =
-                is_repeatable(&suspect.function).unwrap_or(!*has_varied && !suspect.looks_like_noise);
+                is_repeatable(&suspect.function).unwrap_or(!*has_varied && suspect.looks_like.is_none());
             let verdict =
                 if suspect.is_repeated || is_steady { Verdict::Outdated } else { Verdict::NotRepeatable };
             judged.push((verdict, suspect.clone()));

@@ -5,19 +5,21 @@
 //!
 //! 1. **Each cache remembers when its names last changed**, see `nested/recent_changes.rs`. With a second
 //!    tier the markers tell that too, because the tier reports only those that this process has read.
-//! 2. **A provisional value ends `lag` after that change.** That is a limit of use and no expiry, so no stale
-//!    window follows it. It is in the [`Near`](crate::tier::Near) of the entry, and so passes to outer
-//!    entries.
+//! 2. **A provisional value ends `lag` after the first such change.** That is a limit of use and no expiry,
+//!    so no stale window follows it. It is in the [`Near`](crate::tier::Near) of the entry, and so passes to
+//!    outer entries.
 //! 3. **It stays in its process.** The second tier does not get it, and the owner of a key allows no copy.
 //! 4. **A waiter takes it only if it has arrived before that end.**
 
+use std::collections::BTreeSet;
+use std::panic::Location;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::{Claim, Engine, EntrySpec, frame};
 use crate::error::{Error, ErrorKind};
-use crate::nested::Kind;
-use crate::sync::Arc;
+use crate::nested::{Changed, Kind};
+use crate::sync::{Arc, PlainMutex};
 use crate::tag::TagVersions;
 use crate::tier::{Marker, SeenMarkers};
 use crate::time::clock::{Clock, Tick, nanos};
@@ -25,12 +27,18 @@ use crate::time::clock::{Clock, Tick, nanos};
 /// The markers of a second tier live twice as long.
 const MAX_LAG: Duration = Duration::from_hours(24);
 
+/// Only two changes of a name are known. If both are recent, an earlier one may be missing too, and its lag
+/// may be almost over. Such a value is used for one of this many parts of the lag. Not using it at all would
+/// send each read of a busy tag to the source.
+const PARTS_OF_LAG: u64 = 10;
+
 /// Returns `primary` if the replica may still lack a write that has invalidated this call, and `replica`
 /// otherwise.
 ///
 /// Call it in the body of a function with `lag`, or in a loader with
 /// [`CacheOptions::lag`](crate::CacheOptions::lag). Then an invalidation is final although the replica lags.
-/// Use its result for each read of the load.
+/// Use its result for each read of the load: after it has
+/// returned `primary`, the value counts as current.
 ///
 /// It returns `primary` whenever the cache cannot tell: outside such a load, in a call that bypasses the
 /// cache, inside an annotated write, for a `refresh`, during the first `lag` of the process, and while a
@@ -48,12 +56,22 @@ const MAX_LAG: Duration = Duration::from_hours(24);
 /// # Ok(())
 /// # }
 /// ```
+#[track_caller]
 pub fn choose_source<T>(primary: T, replica: T) -> T {
-    let is_in_write = frame::with_writes(|_| ()).is_some();
-    if frame::source_choice().is_some_and(|choice| choice.takes_replica(is_in_write)) {
-        replica
-    } else {
-        primary
+    let Some(choice) = frame::source_choice() else {
+        warn_without_lag(Location::caller());
+        return primary;
+    };
+    if choice.takes_replica(frame::with_writes(|_| ()).is_some()) { replica } else { primary }
+}
+
+fn warn_without_lag(place: &'static Location<'static>) {
+    static WARNED: PlainMutex<BTreeSet<&Location<'_>>> = PlainMutex::new(BTreeSet::new());
+    if frame::parent().is_some_and(|load| load.settings.lag == 0) && WARNED.lock().insert(place) {
+        tracing::warn!(
+            "`choose_source` at {place} runs inside a load without a `lag`, so it returns the primary; add `lag = \"2s\"`, \
+             or as long as the replica may be behind"
+        );
     }
 }
 
@@ -106,7 +124,7 @@ impl SourceChoice {
     }
 }
 
-/// The lag of one load, for markers that are read after it.
+/// The lag of one load.
 #[derive(Debug)]
 pub(crate) struct LagWindow {
     clock: Arc<dyn Clock>,
@@ -115,11 +133,31 @@ pub(crate) struct LagWindow {
 }
 
 impl LagWindow {
-    /// When the source has all changes that these markers may stand for, if that is after the load began. A
-    /// marker that was just created may replace one that was changed and then evicted.
-    pub(crate) fn end(&self, markers: impl Iterator<Item = Marker>) -> Option<Tick> {
-        let age = markers.filter_map(|marker| marker.age()).min()?;
-        Some(Tick::of(&*self.clock).plus(self.lag).minus(nanos(age))).filter(|end| *end > self.began)
+    /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
+    fn end(&self, changes: impl Iterator<Item = Changed>) -> Option<Tick> {
+        let after_lag = |change: Tick| Some(change.plus(self.lag)).filter(|end| *end > self.began);
+        let end_of = |Changed { latest, previous }| match previous.and_then(after_lag) {
+            Some(end) => Some(end.min(self.began.plus(self.lag.div_ceil(PARTS_OF_LAG)))),
+            None => after_lag(latest),
+        };
+        changes.filter_map(end_of).min()
+    }
+
+    /// The same for markers. One that was changed may have been changed just before too. One that was created
+    /// may replace one that was changed and then evicted.
+    pub(crate) fn end_by_markers(&self, markers: impl Iterator<Item = Marker>) -> Option<Tick> {
+        let changed = |marker: Marker| {
+            let latest = self.time_of(marker)?;
+            Some(Changed { latest, previous: marker.is_change().then_some(latest) })
+        };
+        self.end(markers.filter_map(changed))
+    }
+
+    /// `None` if the marker is too old to matter. It may be older than the clock.
+    fn time_of(&self, marker: Marker) -> Option<Tick> {
+        let age = nanos(marker.age()?);
+        let now = Tick::of(&*self.clock);
+        (now.plus(self.lag).minus(age) > self.began).then(|| now.minus(age))
     }
 }
 
@@ -134,10 +172,10 @@ impl Claim {
         awaits_markers: bool,
     ) {
         let latest =
-            self.engine.latest_change(self.key.as_str(), tag_versions).max(changed.unwrap_or_default());
+            self.engine.changes_of(self.key.as_str(), tag_versions).map(|one| one.latest).max().max(changed);
         let _ = self.choice.set(Box::new(Arc::new(SourceChoice {
             clock: Arc::clone(&self.engine.config.clock),
-            of_changes: latest.plus(self.settings.lag).raw().into(),
+            of_changes: latest.map_or(0, |latest| latest.plus(self.settings.lag).raw()).into(),
             of_markers: if awaits_markers { Tick::NEVER } else { Tick::ALWAYS }.raw().into(),
             took_primary: AtomicBool::new(false),
             took_replica: AtomicBool::new(false),
@@ -153,55 +191,55 @@ impl Claim {
     /// Records the markers before the load. Only a change chooses the primary, or each new key would.
     pub(crate) fn record_markers(&self, seen: Option<&SeenMarkers>) {
         if let Some(((choice, window), seen)) = self.choice().zip(self.lag_window()).zip(seen) {
-            let end = window.end(seen.markers().filter(Marker::is_change)).unwrap_or_default();
-            choice.of_markers.store(end.raw(), Ordering::Relaxed);
+            let latest =
+                seen.markers().filter(Marker::is_change).filter_map(|marker| window.time_of(marker)).max();
+            choice
+                .of_markers
+                .store(latest.map_or(0, |latest| latest.plus(window.lag).raw()), Ordering::Relaxed);
         }
     }
 
     /// `None` if the load has no lag, or has read only the primary.
     pub(crate) fn lag_window(&self) -> Option<LagWindow> {
         self.choice().filter(|choice| !choice.took_only_primary())?;
-        Some(LagWindow {
-            clock: Arc::clone(&self.engine.config.clock),
-            began: self.read_stamp.at,
-            lag: self.settings.lag,
-        })
+        Some(self.engine.lag_window(self.settings.lag, self.read_stamp.at))
     }
 
-    /// See [`EntrySpec::settled_at`]. `seen` are the markers before the load.
-    #[inline]
-    pub(crate) fn settled_at(&self, spec: &EntrySpec, seen: Option<&SeenMarkers>) -> Tick {
-        let Some((choice, window)) = self.choice().and_then(|choice| Some((choice, self.lag_window()?)))
-        else {
-            return Tick::ALWAYS;
-        };
+    /// The end of the outcome of the load, if it is provisional. `seen` are the markers before the load.
+    pub(crate) fn provisional_until(&self, spec: &EntrySpec, seen: Option<&SeenMarkers>) -> Option<Tick> {
+        let (choice, window) = self.choice().zip(self.lag_window())?;
         let of_own = match seen {
-            Some(seen) => window.end(seen.markers()),
+            Some(seen) => window.end_by_markers(seen.markers()),
             None => self.engine.second_tier().map(|_| window.began.plus(window.lag)),
         };
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());
-        let of_markers = of_own.max(window.end(inner.flat_map(SeenMarkers::markers))).unwrap_or_default();
-        self.engine.settled_at(self.key.as_str(), spec).max(choice.unsettled_until()).max(of_markers)
+        let ends = [
+            self.engine.provisional_until(self.key.as_str(), spec, window.began),
+            Some(choice.unsettled_until()).filter(|end| *end > window.began),
+            of_own,
+            window.end_by_markers(inner.flat_map(SeenMarkers::markers)),
+        ];
+        ends.into_iter().flatten().min()
     }
 }
 
 impl Engine {
-    /// See [`EntrySpec::settled_at`]. It knows only the changes that have reached this process.
-    pub(crate) fn settled_at(&self, key: &str, spec: &EntrySpec) -> Tick {
-        if spec.settings.lag == 0 {
-            return Tick::ALWAYS;
-        }
-        let inner = spec.dependencies.as_ref().map(|all| all.latest_change()).unwrap_or_default();
-        self.latest_change(key, &spec.tag_versions).max(inner).plus(spec.settings.lag)
+    /// The end of a value whose source was read after `began`, if it is provisional by the changes that have
+    /// reached this process.
+    pub(crate) fn provisional_until(&self, key: &str, spec: &EntrySpec, began: Tick) -> Option<Tick> {
+        let window = (spec.settings.lag != 0).then(|| self.lag_window(spec.settings.lag, began))?;
+        let inner = spec.dependencies.iter().flat_map(|all| all.changes());
+        window.end(self.changes_of(key, &spec.tag_versions).chain(inner))
     }
 
-    fn latest_change(&self, key: &str, tag_versions: &TagVersions) -> Tick {
+    fn lag_window(&self, lag: u64, began: Tick) -> LagWindow {
+        LagWindow { clock: Arc::clone(&self.config.clock), began, lag }
+    }
+
+    fn changes_of(&self, key: &str, tag_versions: &TagVersions) -> impl Iterator<Item = Changed> {
         let changes = self.version_table().recent_changes();
-        tag_versions
-            .tag_names()
-            .map(|tag| changes.latest(Kind::Tag, tag))
-            .fold(changes.latest(Kind::Key, key), Tick::max)
+        changes.of(Kind::Key, key).chain(tag_versions.tag_names().flat_map(|tag| changes.of(Kind::Tag, tag)))
     }
 }
 

@@ -39,8 +39,8 @@ pub(crate) struct EntrySpec {
     /// Its markers there, if all are known.
     pub(crate) markers: Option<SeenMarkers>,
     pub(crate) dependencies: Option<Arc<Dependencies>>,
-    /// When a source that lags has all changes of the entry. A value that was read earlier is provisional.
-    pub(crate) settled_at: Tick,
+    /// Set if a source that lags may have lacked a change of the entry, see `lag.rs`.
+    pub(crate) provisional_until: Option<Tick>,
 }
 
 /// Validated settings of an entry.
@@ -151,8 +151,8 @@ impl Engine {
         let limit =
             spec.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
         let mut near = self.near(read_stamp, &spec.copy_use, spec.markers);
-        if at < spec.settled_at && !planted(PlantedBug::ProvisionalValueStays) {
-            near.get_or_insert_with(Near::without_tier).limit_to(spec.settled_at);
+        if let Some(end) = spec.provisional_until.filter(|_| !planted(PlantedBug::ProvisionalValueStays)) {
+            near.get_or_insert_with(Near::without_tier).limit_to(end);
         }
         let parts = EntryParts {
             stamp,

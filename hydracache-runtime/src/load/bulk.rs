@@ -237,8 +237,10 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
             Err(Stopped::WithoutCaller(error)) => return Err(Failure::Cache(error)),
             Err(Stopped::AtLoadTimeout) => unreachable!("a bulk load has no timeout"),
         };
-        // A fill has no dependencies, and does not know of the writes around its load.
-        let stores_extras = !claims[0].has_read() && leaders[0].1.writes.is_empty();
+        // A fill has no dependencies, does not know of the writes around its load, and had no say in its
+        // source.
+        let stores_extras =
+            !claims[0].has_read() && leaders[0].1.writes.is_empty() && claims[0].choice().is_none();
         let (mut found, mut absent) = (Vec::with_capacity(leaders.len()), Vec::new());
         for (key, mut leader) in leaders {
             match values.remove(&key) {

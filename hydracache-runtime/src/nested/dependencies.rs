@@ -3,6 +3,7 @@
 use smallvec::SmallVec;
 
 use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
+use super::recent_changes::Changed;
 use super::version_table::{KeyVersionTable, Kind, Name};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
@@ -125,16 +126,17 @@ impl Dependencies {
         self.first_end <= self.home().version_table.now()
     }
 
-    /// The latest time at which something that was read may have changed.
-    pub(crate) fn latest_change(&self) -> Tick {
-        let home = &self.home().version_table;
-        let of_cache = |cache: &OfCache| {
-            let (table, changes) = (&cache.version_table, cache.version_table.recent_changes());
-            let latest = cache.all().map(|one| changes.latest(one.kind, one.version.text())).max()?;
-            let age = table.now().nanos_since(latest);
-            Some(if Arc::ptr_eq(home, table) { latest } else { home.now().minus(age) })
-        };
-        self.caches.iter().filter_map(of_cache).max().unwrap_or(Tick::ALWAYS)
+    /// When something that was read may have changed.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = Changed> {
+        self.caches.iter().flat_map(move |cache| {
+            let (home, table) = (&self.home().version_table, &cache.version_table);
+            let (changes, there, here) = (table.recent_changes(), table.now(), home.now());
+            let at_home = move |time: Tick| {
+                if Arc::ptr_eq(home, table) { time } else { here.minus(there.nanos_since(time)) }
+            };
+            let all = cache.all().flat_map(move |one| changes.of(one.kind, one.version.text()));
+            all.map(move |one| Changed { latest: at_home(one.latest), previous: one.previous.map(at_home) })
+        })
     }
 
     /// The copies of all caches that were read.

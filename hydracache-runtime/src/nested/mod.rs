@@ -28,5 +28,6 @@ mod version_table;
 
 pub(crate) use dependencies::Dependencies;
 pub(crate) use reads::Reads;
+pub(crate) use recent_changes::Changed;
 pub(crate) use recursion::Recursions;
 pub(crate) use version_table::{Dependent, KeyVersionTable, Kind, Name, Written, name_prefix};

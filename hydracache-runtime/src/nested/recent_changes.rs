@@ -18,16 +18,55 @@ const NAMES: usize = 65_536;
 /// Groups have their own slots, because a busy key in that of a function would reach all its keys.
 const GROUPS: usize = 4_096;
 
+/// The last changes of a name.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Changed {
+    pub(crate) latest: Tick,
+    /// The one before it. Earlier ones are not known.
+    pub(crate) previous: Option<Tick>,
+}
+
+impl Changed {
+    pub(crate) fn once(latest: Tick) -> Self {
+        Self { latest, previous: None }
+    }
+}
+
+/// Two times plus one, so that 0 is none.
+#[derive(Debug, Default)]
+struct Slot {
+    latest: AtomicU64,
+    previous: AtomicU64,
+}
+
+impl Slot {
+    /// `previous` is written first and read last, so a reader never loses a time that `latest` has had.
+    fn record(&self, now: Tick) {
+        let new = now.raw().saturating_add(1);
+        let _ = self.latest.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |known| {
+            if known != new {
+                self.previous.fetch_max(known.min(new), Ordering::SeqCst);
+            }
+            (known < new).then_some(new)
+        });
+    }
+
+    fn read(&self) -> Option<Changed> {
+        let time = |of: &AtomicU64| of.load(Ordering::SeqCst).checked_sub(1).map(Tick::from_raw);
+        Some(Changed { latest: time(&self.latest)?, previous: time(&self.previous) })
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct RecentChanges {
-    slots: Box<[AtomicU64]>,
+    slots: Box<[Slot]>,
     /// Since when changes are recorded. Anything may have changed just before.
     since: OnceLock<Tick>,
 }
 
 impl RecentChanges {
     pub(super) fn new() -> Self {
-        Self { slots: (0..NAMES + GROUPS).map(|_| AtomicU64::new(0)).collect(), since: OnceLock::new() }
+        Self { slots: (0..NAMES + GROUPS).map(|_| Slot::default()).collect(), since: OnceLock::new() }
     }
 
     /// Call it when writers can find this table, and before it is read.
@@ -40,7 +79,7 @@ impl RecentChanges {
     /// Call it before the change takes effect. A load reads its stamp first and the times second, so it
     /// either sees the time, or is discarded.
     pub(super) fn record(&self, written: Written<'_>, now: Tick) {
-        let set = |kind, text: &str| _ = self.slot(kind, text).fetch_max(now.raw(), Ordering::SeqCst);
+        let set = |kind, text: &str| self.slot(kind, text).record(now);
         match written {
             Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
                 let key = without_version(key);
@@ -64,23 +103,23 @@ impl RecentChanges {
         set(Kind::Anything, "");
     }
 
-    /// The latest time at which a name may have changed, by itself or with its function or cache.
-    pub(crate) fn latest(&self, kind: Kind, text: &str) -> Tick {
-        let get = |kind, text: &str| Tick::from_raw(self.slot(kind, text).load(Ordering::SeqCst));
+    /// When a name may have changed: by itself, with its function, or with its cache.
+    pub(crate) fn of(&self, kind: Kind, text: &str) -> impl Iterator<Item = Changed> + use<> {
+        let get = |kind, text: &str| self.slot(kind, text).read();
         let own = match kind {
             Kind::Key | Kind::RewrittenKey => {
                 let key = without_version(text);
-                get(Kind::Key, &key).max(get(Kind::Namespace, first_segment(&key)))
+                [get(Kind::Key, &key), get(Kind::Namespace, first_segment(&key))]
             }
-            Kind::Namespace => get(kind, first_segment(&without_version(text))),
-            Kind::KeyPrefix => get(kind, text).max(get(Kind::Namespace, text)),
-            Kind::Tag | Kind::TagPrefix => get(kind, text),
-            Kind::Flush | Kind::AnyTag | Kind::Anything => get(kind, ""),
+            Kind::Namespace => [get(kind, first_segment(&without_version(text))), None],
+            Kind::KeyPrefix => [get(kind, text), get(Kind::Namespace, text)],
+            Kind::Tag | Kind::TagPrefix => [get(kind, text), None],
+            Kind::Flush | Kind::AnyTag | Kind::Anything => [get(kind, ""), None],
         };
-        own.max(get(Kind::Flush, "")).max(self.since.get().copied().unwrap_or(Tick::ALWAYS))
+        own.into_iter().chain([get(Kind::Flush, ""), self.since.get().copied().map(Changed::once)]).flatten()
     }
 
-    fn slot(&self, kind: Kind, text: &str) -> &AtomicU64 {
+    fn slot(&self, kind: Kind, text: &str) -> &Slot {
         let hash = (xxh3_64_with_seed(text.as_bytes(), kind as u64) >> 32) as usize;
         &self.slots[if matches!(kind, Kind::Key | Kind::Tag) { hash % NAMES } else { NAMES + hash % GROUPS }]
     }
@@ -115,7 +154,7 @@ mod tests {
             changes.begin(|| Tick::from_raw(1));
             changes.record(written, Tick::from_raw(2));
             assert_eq!(
-                names.map(|(kind, text)| changes.latest(kind, text).raw() == 2),
+                names.map(|(kind, text)| changes.of(kind, text).any(|one| one.latest.raw() == 2)),
                 expected,
                 "{written:?}"
             );

@@ -119,7 +119,7 @@ pub(crate) const fn nanos(span: Duration) -> u64 {
 }
 
 /// A point in time: nanoseconds since the origin of the clock, enough for 584 years.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Tick(u64);
 
 impl Tick {

@@ -213,7 +213,7 @@ async fn a_fill_is_provisional_and_a_senseless_lag_is_refused() {
 #[cfg(feature = "toml")]
 #[test]
 fn a_senseless_setting_is_refused() {
-    for (lag, fix) in [("0s", "remove the setting"), ("2d", "use a `ttl`")] {
+    for (lag, fix) in [("0s", "leave it out"), ("2d", "use a `ttl`")] {
         let config =
             hydracache::HydraCacheConfig::from_toml(&format!("functions.\"lag.side\".lag = {lag:?}"));
         assert!(Runtime::builder().config(config).build().unwrap_err().to_string().contains(fix));
@@ -277,5 +277,41 @@ fn the_audit_suggests_a_lag_and_respects_one() {
             message.contains("cure: it was loaded 100.0ms after") && message.contains("add `lag = \"2s\"`"),
             "{message}"
         );
+    });
+}
+
+#[test]
+fn a_later_change_does_not_prolong_an_old_value() {
+    // Each case: the times of the writes, of the read, and of the end of its value, in milliseconds.
+    for (writes, read, end) in
+        [(&[0][..], 1_500, 2_000), (&[0, 1_900], 1_900, 2_000), (&[0, 1_000, 1_900], 1_900, 2_100)]
+    {
+        settled(HydraCache::local(), |clock, db| {
+            let mut now = 0;
+            let mut go_to =
+                |time| clock.advance(Duration::from_millis(time - std::mem::replace(&mut now, time)));
+            for &time in writes {
+                go_to(time);
+                write(db, 1);
+            }
+            go_to(read);
+            let _ = (version(db, 1), db.replicate(), go_to(end - 1));
+            assert_eq!(version(db, 1), Ok(0), "it is cached meanwhile");
+            go_to(end);
+            assert_eq!(version(db, 1), Ok(writes.len() as u64));
+        });
+    }
+}
+
+#[cached(bulk = ids, entries = side(*ids))]
+fn sides_and_one_more(ids: &[u64]) -> HashMap<u64, String> {
+    sides::uncached(&[ids, &[7]].concat())
+}
+
+#[test]
+fn a_key_that_had_no_say_in_the_source_is_not_stored() {
+    settled(HydraCache::local(), |_, db| {
+        write(db, 7);
+        assert_eq!([&sides_and_one_more(&[1])[&1], &side(7)], ["replica", "primary"]);
     });
 }

@@ -257,8 +257,10 @@ impl KeyOps<'_> {
         // Here the tag versions are taken after the read stamp. That is safe: an invalidation in between is
         // recorded in the version, or in the tag table's history, from which a new version starts.
         let spec = self.spec(key.as_str(), options);
-        let spec =
-            spec.map(|spec| EntrySpec { settled_at: self.engine.settled_at(key.as_str(), &spec), ..spec });
+        let spec = spec.map(|spec| EntrySpec {
+            provisional_until: self.engine.provisional_until(key.as_str(), &spec, read_stamp.at),
+            ..spec
+        });
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
             Ok(entry) => Ok(!is_outdated_by_own_write(key.as_str(), &entry) && self.engine.fill(key, entry)),
             Err(error) => {

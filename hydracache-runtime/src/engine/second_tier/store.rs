@@ -246,7 +246,8 @@ impl Target {
 
     /// Makes the entry provisional if a marker that was not known at its commit is too young.
     fn limit_by_lag(&self, entry: &Entry, markers: &[(String, Marker)]) {
-        let end = self.lag.as_ref().and_then(|lag| lag.end(markers.iter().map(|(_, marker)| *marker)));
+        let end =
+            self.lag.as_ref().and_then(|lag| lag.end_by_markers(markers.iter().map(|(_, marker)| *marker)));
         if let Some((near, end)) = entry.near().zip(end) {
             near.limit_to(end);
         }

@@ -50,8 +50,8 @@ impl Value {
     }
 
     pub(super) fn lag(&self) -> Result<Duration, String> {
-        check_lag(self.duration().map_err(|problem| format!("{problem}, or remove the setting"))?)
-            .map_err(|error| error.to_string())
+        let is_zero = self.to_string().trim_end_matches(char::is_alphabetic) == "0";
+        check_lag(if is_zero { Duration::ZERO } else { self.duration()? }).map_err(|error| error.to_string())
     }
 
     /// A whole number. Underscores may separate its digits.

@@ -157,7 +157,7 @@ impl Answer {
             answers: 1,
             is_repeated: false,
             is_during_write: self.had_open_write || self.is_within_lag(),
-            looks_like_noise: false,
+            looks_like: None,
             alarm: None,
         }
     }
@@ -219,8 +219,7 @@ impl Answer {
         // Only in a dry run does an inner call return something else than its cached value.
         let is_innermost = !auditor.is_dry_run() || self.audit_scope.differences() == self.differences;
         self.audit_scope.record_difference();
-        (suspect.difference, suspect.looks_like_noise) =
-            (finding.difference(), finding.looks_like().is_some());
+        (suspect.difference, suspect.looks_like) = (finding.difference(), finding.looks_like());
         let is_new = !auditor.is_suspect(&self.claim.key, &self.entry);
         if is_new && engine.is_explained(&suspect) {
             auditor.record_explained(suspect);

@@ -131,7 +131,7 @@ impl Finding<'_> {
         let after = entry.created.since(before.find(|event| event.reaches(&claim.key, &facts))?.tick);
         let lag = Duration::from_nanos(claim.settings.lag);
         let enough = after.as_secs() * 2 + 2;
-        (after < lag + USUAL_LAG && entry.stored_by() != StoredBy::Put).then(|| {
+        ((lag..lag + USUAL_LAG).contains(&after) && entry.stored_by() != StoredBy::Put).then(|| {
             let fix = if lag.is_zero() { format!("add `lag = \"{enough}s\"`") } else { format!("raise its `lag` of {lag:?}") };
             format!("it was loaded {after:.1?} after its invalidation; if its source lags, as a read replica does, {fix}")
         })

@@ -62,7 +62,7 @@ async fn replay_all(stops_runtime: bool) {
     for engine in audited_engines() {
         let Some(auditor) = engine.auditor() else { continue };
         let mut left = MAX_CALLS;
-        for (load, call) in auditor.replays(origin) {
+        for (load, call) in auditor.replays(&origin) {
             let can_run = !stops_runtime || matches!(call.rerun, Rerun::Blocking(_));
             if can_run
                 && left > 0

@@ -157,7 +157,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             if choice.took_primary() {
                 self.claim.count(Count::PrimaryLoad);
             }
-            spec.settled_at = self.claim.settled_at(spec, self.tier_write.seen());
+            spec.provisional_until = self.claim.provisional_until(spec, self.tier_write.seen());
         }
     }
 
