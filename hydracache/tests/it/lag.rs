@@ -287,9 +287,9 @@ fn a_later_change_does_not_prolong_an_old_value() {
         [(&[0][..], 1_500, 2_000), (&[0, 1_900], 1_900, 2_000), (&[0, 1_000, 1_900], 1_900, 2_100)]
     {
         settled(HydraCache::local(), |clock, db| {
-            let mut now = 0;
+            let mut now = 0_u64;
             let mut go_to =
-                |time| clock.advance(Duration::from_millis(time - std::mem::replace(&mut now, time)));
+                |time: u64| clock.advance(Duration::from_millis(time - std::mem::replace(&mut now, time)));
             for &time in writes {
                 go_to(time);
                 write(db, 1);
