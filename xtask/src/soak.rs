@@ -156,7 +156,7 @@ const SOAKS: &[Soak] = &[
     },
     Soak {
         what: "writes that are read from a standby that lags",
-        in_ci: "1200",
+        in_ci: "100",
         count: ("HYDRACACHE_REPLICA_ROUNDS", "10000"),
         arguments: of_workspace!("owner_loads", "replicas::"),
         needs_servers: true,

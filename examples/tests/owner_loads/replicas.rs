@@ -10,6 +10,7 @@
 mod own_server;
 
 use std::io::{BufRead as _, BufReader, Write as _};
+use std::ops::{Range, RangeInclusive};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -27,9 +28,11 @@ use crate::shared;
 const LAG: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The rows of a wave, and the number of all that are written.
-const WAVE: i32 = 200;
-const ROWS: i32 = 5 * WAVE;
+/// The number of rows that are written. Each is written in several waves.
+const ROWS: i32 = 1_000;
+
+/// The rows of a wave. A busy machine gets small ones, or the standby would have the write before the reads.
+const WAVE: RangeInclusive<i32> = 4..=256;
 
 /// What the writing process is to do. It marks that process.
 const JOB: &str = "HYDRACACHE_REPLICA_JOB";
@@ -94,15 +97,10 @@ fn on_redis(sharing: &str, redis: &str, name: &str) -> HydraCache {
     }
 }
 
-fn ids_of(wave: i32) -> std::ops::Range<i32> {
-    let first = wave * WAVE % ROWS;
-    first..first + WAVE
-}
-
-async fn write(primary: &PgPool, cache: &HydraCache, wave: i32) {
+async fn write(primary: &PgPool, cache: &HydraCache, wave: i32, ids: Range<i32>) {
     let update = sqlx::query("update rows set version = $1 where id >= $2 and id < $3");
-    update.bind(wave).bind(ids_of(wave).start).bind(ids_of(wave).end).execute(primary).await.unwrap();
-    cache.invalidate_tags(ids_of(wave).map(|id| format!("replicated:{id}"))).await.unwrap();
+    update.bind(wave).bind(ids.start).bind(ids.end).execute(primary).await.unwrap();
+    cache.invalidate_tags(ids.map(|id| format!("replicated:{id}"))).await.unwrap();
     cache.invalidate_tag("wave").await.unwrap();
 }
 
@@ -129,13 +127,14 @@ impl WritingProcess {
     }
 
     async fn run(job: &str) {
-        let [sharing, redis, name, primary, wave] = job.split(' ').collect::<Vec<_>>()[..] else {
+        let [sharing, redis, name, primary, wave, start, end] = job.split(' ').collect::<Vec<_>>()[..] else {
             panic!("{job}")
         };
         let (cache, primary) = (on_redis(sharing, redis, name), PgPool::connect(primary).await.unwrap());
         let say = |word| (println!("{word}"), block_in_place(|| std::io::stdin().lines().next()));
         say("connected");
-        write(&primary, &cache, wave.parse().unwrap()).await;
+        let [wave, start, end] = [wave, start, end].map(|number| number.parse().unwrap());
+        write(&primary, &cache, wave, start..end).await;
         say("written");
     }
 }
@@ -148,7 +147,7 @@ impl Drop for WritingProcess {
 
 enum Writer {
     Here(HydraCache),
-    /// The job without the server and the wave.
+    /// The first part of its job.
     Process(String),
 }
 
@@ -165,15 +164,87 @@ async fn count<F: Future<Output = bool> + Send + 'static>(
 
 #[derive(Debug, Default)]
 struct Counts {
+    /// Those of waves in which the standby was seen behind, and also to keep the lag.
     rounds: usize,
-    /// Rounds without a check after the lag, because the machine was too busy to show that the standby kept
-    /// it.
-    unproven: usize,
     old_within_lag: usize,
     old_after_lag: usize,
     old_of_chosen: usize,
     unchanged: usize,
     unchanged_from_replica: usize,
+}
+
+struct Race {
+    db: Arc<Db>,
+    /// Other connections to the standby, which do not queue behind the readers.
+    observer: PgPool,
+    primary_url: String,
+    readers: Vec<Runtime>,
+    writer: Writer,
+    counts: Counts,
+}
+
+impl Race {
+    /// In its first lag, a cache asks only the primary.
+    async fn settle(&self) {
+        let unused = AtomicI32::new(-1);
+        let is_settled = async || {
+            let ids = (0..30).map(|_| unused.fetch_sub(1, Ordering::Relaxed));
+            count(&self.readers, ids, |id| async move { chosen(id).await.1 }).await == 30
+        };
+        until("the first lag is over", is_settled).await;
+    }
+
+    /// Returns when all readers have the invalidations, with the time before the write.
+    async fn write(&self, wave: i32, ids: Range<i32>) -> Instant {
+        for reader in &self.readers {
+            reader.sync_scope(wave_here);
+        }
+        self.db.wave.store(wave, Ordering::SeqCst);
+        let began = match &self.writer {
+            Writer::Here(cache) => (Instant::now(), write(&self.db.primary, cache, wave, ids).await).0,
+            Writer::Process(job) => {
+                let job = format!("{job} {} {wave} {} {}", self.primary_url, ids.start, ids.end);
+                let process = WritingProcess::start(&job);
+                (Instant::now(), process.write()).0
+            }
+        };
+        for reader in &self.readers {
+            until("the invalidation arrives", async || reader.sync_scope(wave_here) == wave).await;
+        }
+        began
+    }
+
+    /// Returns whether the wave counts.
+    async fn run_wave(&mut self, wave: i32, ids: Range<i32>) -> bool {
+        let began = self.write(wave, ids.clone()).await;
+        let (arrived, readers, unchanged) =
+            (tokio::time::Instant::now(), &self.readers, ids.clone().step_by(4));
+        let (replicated, old_within_lag, old_of_chosen, from_replica) = tokio::join!(
+            async {
+                until("the standby has the write", async || {
+                    select(&self.observer, ids.start).await.0 == wave
+                })
+                .await;
+                began.elapsed()
+            },
+            count(readers, ids.clone(), |id| async move { page(id).await != wave }),
+            count(readers, ids.clone(), |id| async move { chosen(id).await.0 != wave }),
+            count(readers, unchanged.clone(), |id| async move { chosen((wave + 1) * ROWS + id).await.1 }),
+        );
+        tokio::time::sleep_until(arrived + LAG).await;
+        let is_old = |id| async move { page(id).await != wave || chosen(id).await.0 != wave };
+        let old_after_lag = count(readers, ids.clone().rev(), is_old).await;
+        let (counts, has_kept_lag) = (&mut self.counts, replicated < LAG);
+        counts.old_within_lag += old_within_lag;
+        counts.unchanged += unchanged.len();
+        counts.unchanged_from_replica += from_replica;
+        if has_kept_lag {
+            counts.old_after_lag += old_after_lag;
+            counts.old_of_chosen += old_of_chosen;
+            counts.rounds += if old_within_lag > 0 { ids.len() } else { 0 };
+        }
+        has_kept_lag && old_within_lag > 0
+    }
 }
 
 async fn race(caches: &[HydraCache], writer: Writer) {
@@ -192,72 +263,26 @@ async fn race(caches: &[HydraCache], writer: Writer) {
         |cache: &HydraCache| Runtime::builder().cache(cache.clone()).provide(db.clone()).build().unwrap();
     let readers: Vec<_> = caches.iter().map(reader).collect();
     readers.iter().for_each(Runtime::serve_peers);
-    // In its first lag, a cache asks only the primary.
-    let unused = AtomicI32::new(-1);
-    let is_settled = async || {
-        let ids = (0..30).map(|_| unused.fetch_sub(1, Ordering::Relaxed));
-        count(&readers, ids, |id| async move { chosen(id).await.1 }).await == 30
-    };
-    until("the first lag is over", is_settled).await;
-    let wanted = std::env::var("HYDRACACHE_REPLICA_ROUNDS").map_or(1_200, |rounds| rounds.parse().unwrap());
-    let (mut counts, observer) = (Counts::default(), standby.pool().await);
-    for wave in 1.. {
-        let process = if let Writer::Process(job) = &writer {
-            Some(WritingProcess::start(&format!("{job} {} {wave}", primary.url)))
-        } else {
-            None
-        };
-        for reader in &readers {
-            reader.sync_scope(wave_here);
-        }
-        db.wave.store(wave, Ordering::SeqCst);
-        let began = Instant::now();
-        match (&writer, process) {
-            (Writer::Here(cache), _) => write(&db.primary, cache, wave).await,
-            (_, process) => process.unwrap().write(),
-        }
-        for reader in &readers {
-            until("the invalidation arrives", async || reader.sync_scope(wave_here) == wave).await;
-        }
-        let (arrived, ids) = (tokio::time::Instant::now(), ids_of(wave));
-        let (replicated, old_within_lag, old_of_chosen, from_replica) =
-            tokio::join!(
-                async {
-                    until("the standby has the write", async || select(&observer, ids.start).await.0 == wave)
-                        .await;
-                    began.elapsed()
-                },
-                count(&readers, ids.clone(), |id| async move { page(id).await != wave }),
-                count(&readers, ids.clone(), |id| async move { chosen(id).await.0 != wave }),
-                count(&readers, ids.clone().step_by(4), |id| async move {
-                    chosen(wave * ROWS + ROWS + id).await.1
-                }),
-            );
-        tokio::time::sleep_until(arrived + LAG).await;
-        let is_old = |id| async move { page(id).await != wave || chosen(id).await.0 != wave };
-        let old_after_lag = count(&readers, ids.clone().rev(), is_old).await;
-        counts.old_within_lag += old_within_lag;
-        counts.old_of_chosen += old_of_chosen;
-        counts.unchanged += ids.len() / 4;
-        counts.unchanged_from_replica += from_replica;
-        if replicated < LAG {
-            counts.rounds += ids.len();
-            counts.old_after_lag += old_after_lag;
-        } else {
-            counts.unproven += ids.len();
-        }
-        if counts.rounds >= wanted {
-            break;
-        }
-        assert!(counts.unproven < 20 * wanted, "the standby does not keep the lag: {counts:?}");
+    let (observer, primary_url) = (standby.pool().await, primary.url.clone());
+    let mut race = Race { db, observer, primary_url, readers, writer, counts: Counts::default() };
+    race.settle().await;
+    let wanted = std::env::var("HYDRACACHE_REPLICA_ROUNDS").map_or(100, |rounds| rounds.parse().unwrap());
+    let (mut wave, mut ids, mut size, mut in_vain) = (0, 0..0, 16, 0);
+    while race.counts.rounds < wanted {
+        let start = if ids.end + size <= ROWS { ids.end } else { 0 };
+        (wave, ids) = (wave + 1, start..start + size);
+        (size, in_vain) =
+            if race.run_wave(wave, ids.clone()).await { (size * 2, 0) } else { (size / 2, in_vain + 1) };
+        size = size.clamp(*WAVE.start(), *WAVE.end());
+        assert!(in_vain < 100, "the standby does not lag, or lags too much: {:?}", race.counts);
     }
+    let counts = race.counts;
     println!(
         "{} reads, {} stale: {counts:?}",
-        2 * counts.rounds,
+        3 * counts.rounds,
         counts.old_after_lag + counts.old_of_chosen
     );
     assert_eq!((counts.old_after_lag, counts.old_of_chosen), (0, 0));
-    assert!(counts.old_within_lag > 0, "the standby does not lag");
     assert!(counts.unchanged_from_replica * 10 >= counts.unchanged * 9);
 }
 

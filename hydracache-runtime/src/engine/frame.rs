@@ -12,7 +12,7 @@ use std::mem::ManuallyDrop;
 use tokio::task;
 
 use super::claim::Claim;
-use super::lag::SourceChoice;
+use super::source_choice::SourceChoice;
 use super::write_targets::{Write, Writes};
 use crate::audit::{AuditScope, Auditor, Purpose};
 use crate::nested::Reads;

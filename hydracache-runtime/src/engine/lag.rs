@@ -13,19 +13,13 @@
 
 use std::collections::BTreeSet;
 use std::panic::Location;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Duration;
 
-use super::{Claim, Engine, EntrySpec, frame};
-use crate::error::{Error, ErrorKind};
+use super::{Claim, Engine, EntrySpec, SourceChoice, frame};
 use crate::nested::{Changed, Kind};
 use crate::sync::{Arc, PlainMutex};
 use crate::tag::TagVersions;
 use crate::tier::{Marker, SeenMarkers};
 use crate::time::clock::{Clock, Tick, nanos};
-
-/// The markers of a second tier live twice as long.
-const MAX_LAG: Duration = Duration::from_hours(24);
 
 /// Only two changes of a name are known. If both are recent, an earlier one may be missing too, and its lag
 /// may be almost over. Such a value is used for one of this many parts of the lag. Not using it at all would
@@ -72,55 +66,6 @@ fn warn_without_lag(place: &'static Location<'static>) {
             "`choose_source` at {place} runs inside a load without a `lag`, so it returns the primary; add `lag = \"2s\"`, \
              or as long as the replica may be behind"
         );
-    }
-}
-
-/// What [`choose_source`] needs to know about one load, and what it has chosen.
-#[derive(Debug)]
-pub(crate) struct SourceChoice {
-    clock: Arc<dyn Clock>,
-    /// Until when the replica may lack a change that this process knows of.
-    of_changes: AtomicU64,
-    /// The same by the markers of the second tier. Unlimited until they are read.
-    of_markers: AtomicU64,
-    took_primary: AtomicBool,
-    took_replica: AtomicBool,
-}
-
-impl SourceChoice {
-    fn takes_replica(&self, is_in_write: bool) -> bool {
-        let is_settled = !is_in_write && self.primary_until() <= Tick::of(&*self.clock);
-        if is_settled { &self.took_replica } else { &self.took_primary }.store(true, Ordering::Relaxed);
-        is_settled
-    }
-
-    fn primary_until(&self) -> Tick {
-        self.unsettled_until().max(Tick::from_raw(self.of_markers.load(Ordering::Relaxed)))
-    }
-
-    /// Until when the replica may lack a change that this process knows of.
-    pub(crate) fn unsettled_until(&self) -> Tick {
-        Tick::from_raw(self.of_changes.load(Ordering::Relaxed))
-    }
-
-    pub(crate) fn took_primary(&self) -> bool {
-        self.took_primary.load(Ordering::Relaxed)
-    }
-
-    /// Whether the loader has read nothing that lags.
-    pub(crate) fn took_only_primary(&self) -> bool {
-        self.took_primary() && !self.took_replica.load(Ordering::Relaxed)
-    }
-
-    /// For the choice of a bulk loader, which also loads the key of `other`.
-    pub(crate) fn include(&self, other: &Self) {
-        self.of_markers.fetch_max(other.primary_until().raw(), Ordering::Relaxed);
-    }
-
-    /// For a key of a bulk load, after its loader has returned.
-    pub(crate) fn follow(&self, loader: &Self) {
-        self.took_primary.store(loader.took_primary(), Ordering::Relaxed);
-        self.took_replica.store(loader.took_replica.load(Ordering::Relaxed), Ordering::Relaxed);
     }
 }
 
@@ -173,13 +118,10 @@ impl Claim {
     ) {
         let latest =
             self.engine.changes_of(self.key.as_str(), tag_versions).map(|one| one.latest).max().max(changed);
-        let _ = self.choice.set(Box::new(Arc::new(SourceChoice {
-            clock: Arc::clone(&self.engine.config.clock),
-            of_changes: latest.map_or(0, |latest| latest.plus(self.settings.lag).raw()).into(),
-            of_markers: if awaits_markers { Tick::NEVER } else { Tick::ALWAYS }.raw().into(),
-            took_primary: AtomicBool::new(false),
-            took_replica: AtomicBool::new(false),
-        })));
+        let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
+        let choice =
+            SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);
+        let _ = self.choice.set(Box::new(Arc::new(choice)));
     }
 
     /// `None` for a load without a lag.
@@ -193,9 +135,7 @@ impl Claim {
         if let Some(((choice, window), seen)) = self.choice().zip(self.lag_window()).zip(seen) {
             let latest =
                 seen.markers().filter(Marker::is_change).filter_map(|marker| window.time_of(marker)).max();
-            choice
-                .of_markers
-                .store(latest.map_or(0, |latest| latest.plus(window.lag).raw()), Ordering::Relaxed);
+            choice.record_markers(latest.map_or(Tick::ALWAYS, |latest| latest.plus(window.lag)));
         }
     }
 
@@ -241,16 +181,4 @@ impl Engine {
         let changes = self.version_table().recent_changes();
         changes.of(Kind::Key, key).chain(tag_versions.tag_names().flat_map(|tag| changes.of(Kind::Tag, tag)))
     }
-}
-
-/// Validates a lag.
-pub(crate) fn check_lag(lag: Duration) -> Result<Duration, Error> {
-    let why = match lag {
-        Duration::ZERO => "has no effect; leave it out for a source that shows each write at once",
-        _ if lag > MAX_LAG => {
-            "is longer than the maximum of 24 hours; use a `ttl` for a source that is so far behind"
-        }
-        _ => return Ok(lag),
-    };
-    Err(Error::new(ErrorKind::InvalidTtl, format!("a `lag` of {lag:?} {why}")))
 }

@@ -31,7 +31,7 @@
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
-//! | `lag.rs` | sources that show a write only some time after its invalidation |
+//! | `lag.rs`, `source_choice.rs` | sources that show a write only some time after its invalidation |
 //! | `auditing.rs`, `open_writes.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
 
 mod auditing;
@@ -59,6 +59,7 @@ mod put;
 mod queue;
 mod second_tier;
 mod single_flight;
+mod source_choice;
 mod stats;
 mod sweeper;
 mod task_scope;
@@ -102,11 +103,13 @@ pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
+pub(crate) use lag::LagWindow;
 pub use lag::choose_source;
-pub(crate) use lag::{LagWindow, SourceChoice, check_lag};
 pub(crate) use nested::{track_stale, tracked_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
-pub(crate) use new_entry::{EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_ttl};
+pub(crate) use new_entry::{
+    EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_lag, check_ttl,
+};
 pub(crate) use open_writes::OpenWrite;
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
@@ -115,6 +118,7 @@ pub(crate) use second_tier::{
     FoundInTier, Refreshed, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite,
 };
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
+pub(crate) use source_choice::SourceChoice;
 pub(crate) use sweeper::all_engines;
 pub(crate) use task_scope::InScope;
 pub(crate) use unconfirmed::UnconfirmedWrite;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Engine, ReadStamp, check_lag};
+use super::{Engine, ReadStamp};
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
@@ -25,6 +25,9 @@ const NO_VALUE_WEIGHT: u32 = 64;
 
 /// The longest time to live: 292 years. The clock of a cache counts twice as far.
 const MAX_TTL: Duration = Duration::from_nanos(u64::MAX / 2);
+
+/// The longest lag. The markers of a second tier live twice as long.
+const MAX_LAG: Duration = Duration::from_hours(24);
 
 /// The highest jitter, in percent of the time to live.
 const MAX_JITTER: u8 = 50;
@@ -270,4 +273,16 @@ pub(crate) fn check_jitter(percent: u8) -> Result<u8, Error> {
     }
     let message = format!("a jitter of {percent} percent is too high; use at most {MAX_JITTER}");
     Err(Error::new(ErrorKind::InvalidTtl, message))
+}
+
+/// Validates a lag.
+pub(crate) fn check_lag(lag: Duration) -> Result<Duration, Error> {
+    let why = match lag {
+        Duration::ZERO => "has no effect; leave it out for a source that shows each write at once",
+        _ if lag > MAX_LAG => {
+            "is longer than the maximum of 24 hours; use a `ttl` for a source that is so far behind"
+        }
+        _ => return Ok(lag),
+    };
+    Err(Error::new(ErrorKind::InvalidTtl, format!("a `lag` of {lag:?} {why}")))
 }

@@ -2,9 +2,10 @@
 
 use smallvec::SmallVec;
 
+use super::names::{Kind, Name};
 use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
 use super::recent_changes::Changed;
-use super::version_table::{KeyVersionTable, Kind, Name};
+use super::version_table::KeyVersionTable;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::Arc;
 use crate::tier::Near;

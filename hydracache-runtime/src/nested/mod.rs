@@ -20,6 +20,7 @@
 //!    here.
 
 mod dependencies;
+mod names;
 mod of_cache;
 mod reads;
 mod recent_changes;
@@ -27,7 +28,8 @@ mod recursion;
 mod version_table;
 
 pub(crate) use dependencies::Dependencies;
+pub(crate) use names::{Kind, Name, Written, name_prefix};
 pub(crate) use reads::Reads;
 pub(crate) use recent_changes::Changed;
 pub(crate) use recursion::Recursions;
-pub(crate) use version_table::{Dependent, KeyVersionTable, Kind, Name, Written, name_prefix};
+pub(crate) use version_table::{Dependent, KeyVersionTable};

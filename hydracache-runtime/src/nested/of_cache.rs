@@ -7,7 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::version_table::{KeyVersionTable, Kind, Name, name_prefix};
+use super::names::{Kind, Name, name_prefix};
+use super::version_table::KeyVersionTable;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::{Arc, PlainMutex};
 use crate::tag::{TagVersion, TagVersions};

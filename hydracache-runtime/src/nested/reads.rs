@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::dependencies::Dependencies;
+use super::names::Kind;
 use super::of_cache::Dependency;
-use super::version_table::{KeyVersionTable, Kind};
+use super::version_table::KeyVersionTable;
 use crate::sync::{Arc, Mutex};
 
 /// Behind a lock, because a loader may lend it to other tasks.

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::version_table::{Kind, Written, name_prefix};
+use super::names::{Kind, Written, name_prefix};
 use crate::key::{stored, without_version};
 use crate::time::clock::Tick;
 

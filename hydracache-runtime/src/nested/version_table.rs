@@ -1,68 +1,20 @@
 //! [`KeyVersionTable`]: the key version table: versions that only nested calls need.
 
-use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{OnceLock, Weak};
 
-use serde::{Deserialize, Serialize};
-
+use super::names::{Kind, Written, name_prefix};
 use super::recent_changes::RecentChanges;
 use crate::cluster::ClusterLease;
 use crate::key::{covers, stored, without_version};
 use crate::sync::{Arc, Ordering, PlainMutex};
 use crate::tag::{TagTable, TagVersion};
 use crate::time::clock::{Clock, Tick};
-use std::sync::OnceLock;
-
-/// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub(crate) enum Kind {
-    Flush,
-    Namespace,
-    Tag,
-    /// A key, without the version of its function.
-    Key,
-    /// A key that the loader has found absent and then stored itself. Other loaders that do the same do not
-    /// change its version.
-    RewrittenKey,
-    KeyPrefix,
-    TagPrefix,
-    /// Every change of the cache.
-    Anything,
-    /// Every tag invalidation of the cache, for an outcome that lacks the value from which its tags come.
-    AnyTag,
-}
-
-/// What a dependency is on.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Name {
-    pub(crate) kind: Kind,
-    pub(crate) text: String,
-}
-
-/// A change of a cache.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Written<'a> {
-    /// A key was removed or expired.
-    Key(&'a str),
-    /// A key got a value that is not from an ordinary load.
-    Value(&'a str),
-    /// The same, by a loader that had found the key absent.
-    Rewritten(&'a str),
-    Prefix(&'a str),
-    Tag(&'a str),
-    Namespace(&'a str),
-    Flush,
-}
 
 /// A cache whose entries depend on another one.
 pub(crate) trait Dependent: Send + Sync {
     /// A dependency may be broken.
     fn check_again(&self);
-}
-
-/// The first segment of a key or tag. All that have only one segment share the empty prefix.
-pub(crate) fn name_prefix(text: &str) -> &str {
-    text.split_once(':').map_or("", |(first, _)| first)
 }
 
 /// The names of the flush and of [`Kind::Anything`] among the prefixes, which contain no `:`.

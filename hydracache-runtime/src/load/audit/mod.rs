@@ -3,7 +3,7 @@
 //! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under
 //! suspicion.
 //!
-//! This file decides which hits are checked. `check.rs` runs the loader, `answer.rs` judges its result, and
+//! This file decides which hits are checked. `check.rs` runs the loader, `verdict.rs` judges its result, and
 //! `finding.rs` explains it.
 
 mod answer;
@@ -11,6 +11,7 @@ mod check;
 mod effects;
 mod finding;
 mod replay;
+mod verdict;
 
 use self::answer::name_of;
 use super::key_ops::Function;

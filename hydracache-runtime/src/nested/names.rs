@@ -1,0 +1,49 @@
+//! What an entry can depend on, and what a change of a cache names.
+
+use serde::{Deserialize, Serialize};
+
+/// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Kind {
+    Flush,
+    Namespace,
+    Tag,
+    /// A key, without the version of its function.
+    Key,
+    /// A key that the loader has found absent and then stored itself. Other loaders that do the same do not
+    /// change its version.
+    RewrittenKey,
+    KeyPrefix,
+    TagPrefix,
+    /// Every change of the cache.
+    Anything,
+    /// Every tag invalidation of the cache, for an outcome that lacks the value from which its tags come.
+    AnyTag,
+}
+
+/// What a dependency is on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Name {
+    pub(crate) kind: Kind,
+    pub(crate) text: String,
+}
+
+/// A change of a cache.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Written<'a> {
+    /// A key was removed or expired.
+    Key(&'a str),
+    /// A key got a value that is not from an ordinary load.
+    Value(&'a str),
+    /// The same, by a loader that had found the key absent.
+    Rewritten(&'a str),
+    Prefix(&'a str),
+    Tag(&'a str),
+    Namespace(&'a str),
+    Flush,
+}
+
+/// The first segment of a key or tag. All that have only one segment share the empty prefix.
+pub(crate) fn name_prefix(text: &str) -> &str {
+    text.split_once(':').map_or("", |(first, _)| first)
+}
