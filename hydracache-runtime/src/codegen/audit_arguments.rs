@@ -104,7 +104,7 @@ impl<T: ?Sized> CannotPrint for &Printed<'_, T> {}
 /// Asks for a copy of an argument of the type `T`. `F` is `fn(&T)`.
 ///
 /// Method resolution ignores lifetimes, so `T: 'static` cannot be asked directly. But a `T` with a hidden
-/// lifetime, such as `Cow<str>`, makes `F` a type with two bound lifetimes, which is no [`OfOneType`].
+/// lifetime, such as `Cow<str>`, makes `F` a type with two bound lifetimes, which is no `OfOneType`.
 #[derive(Debug)]
 pub struct Keeping<F>(pub PhantomData<F>);
 
