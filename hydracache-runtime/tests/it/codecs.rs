@@ -54,9 +54,9 @@ impl CacheCodec for Padded {
         Ok(())
     }
 
-    fn decode(&self, _: &[u8], _: ReadValue<'_>) -> Result<(), CodecError> {
-        // Reads nothing and returns `Ok`.
-        Ok(())
+    fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError> {
+        // Without its own byte at the end, it reads nothing and returns `Ok`.
+        bytes.strip_suffix(&[0]).map_or(Ok(()), |bytes| PostcardCodec.decode(bytes, read))
     }
 }
 
