@@ -21,3 +21,6 @@ mod production {}
 #[cfg(all(feature = "actix", feature = "diesel"))]
 #[doc = include_str!("../../hydracache/src/guide/actix_diesel.md")]
 mod actix_diesel {}
+
+#[doc = include_str!("../../hydracache/src/guide/disk.md")]
+mod disk {}

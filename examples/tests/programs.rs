@@ -58,6 +58,24 @@ fn bulk() {
 }
 
 #[test]
+fn duplicates_reads_a_file_again_only_after_a_change() {
+    let (files, kept) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let write = |name, text| std::fs::write(files.path().join(name), text).unwrap();
+    let run = || {
+        let mut program = Command::new(env!("CARGO_BIN_EXE_duplicates"));
+        let output = program.arg(files.path()).env("HYDRACACHE_CACHES__DEFAULT__DISK", kept.path()).output();
+        String::from_utf8(output.unwrap().stdout).unwrap().lines().last().unwrap().to_owned()
+    };
+    write("a", "one");
+    write("b", "one");
+    write("c", "other");
+    assert_eq!(run(), "duplicates: 3 files, 3 read, 1 groups");
+    assert_eq!(run(), "duplicates: 3 files, 0 read, 1 groups");
+    write("b", "a third");
+    assert_eq!(run(), "duplicates: 3 files, 1 read, 0 groups");
+}
+
+#[test]
 fn sqlx_sqlite() {
     assert_last_line(env!("CARGO_BIN_EXE_sqlx_sqlite"), "sqlx_sqlite: 4 hits, 6 loads");
 }

@@ -38,6 +38,7 @@
 //! | `chrono`, `time`, `uuid` | dates, times and ids of these crates as parts of keys and tags |
 //! | `insight` (default) | reports; `hydracache` enables it only for the actuator and for telemetry |
 //! | `toml` | `HydraCacheConfig` from a file |
+//! | `disk` | `DiskTier`, a second tier in a folder |
 //! | `test-util` | `testing::ManualClock`, `testing::FaultyBus`, `testing::InMemoryTier`, `store_suite!`, `bus_suite!` and `tier_suite!` |
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -143,7 +144,9 @@ pub use memory::store::{Displaced, Eviction, Store};
 #[doc(hidden)]
 pub use support::{bus as bus_support, db as db_support};
 pub use tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
-pub use tier::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierStatus};
+#[cfg(feature = "disk")]
+pub use tier::DiskTier;
+pub use tier::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierSize, TierStatus};
 #[cfg(feature = "tower")]
 pub use tier::{ServiceTier, TierRequest, TierResponse, TierService};
 pub use time::clock::{Clock, SystemClock};

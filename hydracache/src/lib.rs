@@ -70,6 +70,7 @@
 //! | see in production why calls miss, and what to do | [`actuator`] |
 //! | change settings without a rebuild | [`settings::HydraCacheConfig`] |
 //! | statistics, events, diagnostics | [`HydraCache::stats`], [`event`] |
+//! | keep values for the next run of the program | [`guide::disk`] |
 //! | share values or invalidations between processes | [`sharing`], [`tier`], [`bus`] |
 //! | connect processes without a server between them | `HydraCluster` of the crate `hydracache-cluster`: [`guide::several_processes`], [`cluster`] |
 //! | share any serde type, and change it between deploys | [`value`] |
@@ -106,6 +107,7 @@
 //! | `actuator` | the module `actuator`: HTTP endpoints and a live page for operators |
 //! | `actix-web` | the actuator as a service of actix-web |
 //! | `diesel`, `diesel-async`, `sqlx` | annotated functions can take a [`connection`] of these drivers |
+//! | `disk` | `DiskTier`, a second tier in a folder: see [`guide::disk`] |
 //! | `chrono`, `time`, `uuid` | dates, times and ids of these crates in keys and tags |
 //! | `metrics`, `opentelemetry` | the module `telemetry`, which passes all numbers on to these libraries |
 //! | `toml` | [`settings::HydraCacheConfig`] from a TOML file |
@@ -164,7 +166,7 @@ pub mod telemetry;
 pub mod attributes {}
 
 /// [second tier]: crate::guide::several_processes
-/// [`Tier`]: crate::tier::Tier
+/// [tier on the disk]: crate::guide::disk
 /// [`CacheOptions`]: crate::CacheOptions
 /// [`max_bytes`]: crate::LocalBuilder::max_bytes
 /// [`subscribe`]: crate::HydraCache::subscribe
@@ -174,6 +176,7 @@ pub mod attributes {}
 #[doc = include_str!("docs/moving_over.md")]
 pub mod moving_over {}
 
+/// [tier on the disk]: crate::guide::disk
 /// [invalidation bus]: crate::bus::CacheInvalidationBus
 /// [`near_lease`]: crate::LocalBuilder::near_lease
 /// [`compress_from`]: crate::LocalBuilder::compress_from
@@ -200,6 +203,8 @@ pub use hydracache_macros::{
     HydraCacheEntity, KeySegment, cache_put, cacheable, cacheable_infallible, cached, cached_defaults,
     cached_impl, invalidates, test,
 };
+#[cfg(feature = "disk")]
+pub use hydracache_runtime::DiskTier;
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::testing;
 pub use hydracache_runtime::{

@@ -1,10 +1,12 @@
 //! The second tier, a store behind the memory that several processes share.
 //!
 //! [`sharing`](crate::sharing) says when to use one. `RedisTier` of the crate `hydracache-cluster` implements
-//! [`Tier`] for Redis and Valkey.
+//! [`Tier`] for Redis and Valkey, and `DiskTier` for [a folder](crate::guide::disk).
 
+#[cfg(feature = "disk")]
+pub use hydracache_runtime::DiskTier;
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::tier_suite;
-pub use hydracache_runtime::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierStatus};
+pub use hydracache_runtime::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierSize, TierStatus};
 #[cfg(feature = "tower")]
 pub use hydracache_runtime::{ServiceTier, TierRequest, TierResponse, TierService};

@@ -6,6 +6,7 @@ mod actuator;
 mod callers;
 mod cluster;
 mod database;
+mod disk;
 mod get_put;
 mod hit;
 mod hit_ratio;
@@ -28,7 +29,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 16] = [
+pub(crate) const ROWS: [Row; 17] = [
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",
@@ -43,6 +44,7 @@ pub(crate) const ROWS: [Row; 16] = [
     Row { name: "overtaken", about: "an invalidation during a load", measure: overtaken::measure },
     Row { name: "cluster", about: "a cluster of three nodes", measure: cluster::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },
+    Row { name: "disk", about: "a second tier on the disk", measure: disk::measure },
     Row { name: "database", about: "a hit of a prepared database result", measure: database::measure },
     Row { name: "actuator", about: "a hit while the actuator is in use", measure: actuator::measure },
     Row { name: "tags", about: "invalidating a tag with many entries", measure: tags::measure },

@@ -170,6 +170,19 @@ async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
 }
 
 #[tokio::test]
+async fn a_tier_on_the_disk_is_shown_with_its_size_and_hits() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = ("HYDRACACHE_CACHES__DEFAULT__DISK", folder.path().to_str().unwrap());
+    Browser::test_with(&[setting], async |browser| {
+        browser.click("Disk").await;
+        browser.until(r"/Does the disk help\?[^]*Size\s+[1-9][^]*of at most 1[^]*Hits\s+\d/i.test(document.body.innerText)").await;
+        assert_eq!(browser.problems().await, [""; 0]);
+        browser.keep_picture("disk").await;
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn pause_and_theme() {
     Browser::test(async |browser| {
         browser.click("Live").await;

@@ -239,7 +239,8 @@ async fn play(seed: u64, place: Place, fault: Option<Fault>) -> Vec<String> {
 
 #[test]
 fn a_cached_program_returns_what_it_would_without_a_cache() {
-    let histories = (0..24).map(|seed| (seed, if seed < 16 { Place::Memory } else { Place::Tier }));
+    let histories = [(0..16, Place::Memory), (16..24, Place::Tier), (24..28, Place::Disk)];
+    let histories = histories.into_iter().flat_map(|(seeds, place)| seeds.map(move |seed| (seed, place)));
     let first_wrong =
         |(seed, place)| Some(format!("seed {seed}, {place:?}: {}", play(seed, place, None).first()?));
     let failures: Vec<String> = histories.filter_map(first_wrong).collect();

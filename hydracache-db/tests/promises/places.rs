@@ -14,7 +14,9 @@ use hydracache::cluster::{
 };
 use hydracache::tier::{NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, HydraCache, LocalBuilder, Runtime};
+use hydracache_runtime::DiskTier;
 use hydracache_runtime::testing::{InMemoryTier, ManualClock};
+use tempfile::TempDir;
 
 use crate::entrances::{Source, runtime_of};
 use crate::support::{HUNG, block_on, until};
@@ -33,6 +35,7 @@ pub(crate) fn small_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
 pub(crate) enum Place {
     Memory,
     Tier,
+    Disk,
     Owner,
 }
 
@@ -43,17 +46,26 @@ pub(crate) struct Nodes {
     place: Place,
     clock: ManualClock,
     lifetimes: Lifetimes,
+    disks: Vec<Arc<DiskTier>>,
+    _folder: Option<TempDir>,
 }
 
 impl Nodes {
     pub(crate) fn new(place: Place, near: LocalBuilder, far: LocalBuilder, source: &Arc<dyn Source>) -> Self {
         let (clock, lifetimes, tier) = (ManualClock::new(), Lifetimes::default(), InMemoryTier::new());
         let (cluster, owner) = (Arc::new(InMemoryCluster::new("promises")), Arc::default());
-        let node = |id: &'static str, settings: LocalBuilder| {
+        let folder = (place == Place::Disk).then(|| tempfile::tempdir().unwrap());
+        let mut disks = Vec::new();
+        let mut node = |id: &'static str, settings: LocalBuilder| {
             let local = settings.clock(clock.clone());
             let cache = match place {
                 Place::Memory => local.build(),
-                Place::Tier => local.tier(TimedTier(tier.clone(), lifetimes.clone())).build(),
+                Place::Tier => local.tier(TimedTier(Arc::new(tier.clone()), lifetimes.clone())).build(),
+                Place::Disk => {
+                    let disk = Arc::new(DiskTier::open(folder.as_ref().unwrap()));
+                    disks.push(Arc::clone(&disk));
+                    local.tier(TimedTier(disk, lifetimes.clone())).tier_timeout(HUNG).build()
+                }
                 Place::Owner => {
                     let member = Member { id, cluster: cluster.clone(), owner: Arc::clone(&owner) };
                     let builder =
@@ -67,12 +79,16 @@ impl Nodes {
         };
         let near = node("near", near);
         let far = if place == Place::Memory { near.clone() } else { node("far", far) };
-        Self { near, far, place, clock, lifetimes }
+        Self { near, far, place, clock, lifetimes, disks, _folder: folder }
     }
 
     /// Waits until each node has what the other one has sent.
     pub(crate) fn deliver(&self) {
         let [near, far] = [&self.near, &self.far].map(Runtime::default_cache);
+        for disk in &self.disks {
+            // A read reports the changes of others. `catch_up` would also end the copies without a lease.
+            block_on(disk.read(None, &[])).unwrap();
+        }
         for (from, to) in [(near, far), (far, near)] {
             block_on(from.drain(HUNG)).unwrap();
             if self.place == Place::Owner {
@@ -92,12 +108,16 @@ impl Nodes {
 /// The time that each value in the tier has left.
 type Lifetimes = Arc<Mutex<HashMap<String, Duration>>>;
 
-/// An `InMemoryTier` whose values expire by the clock of the test instead of the real one.
+/// A tier whose values expire by the clock of the test instead of the real one.
 #[derive(Debug)]
-struct TimedTier(InMemoryTier, Lifetimes);
+struct TimedTier(Arc<dyn Tier>, Lifetimes);
 
 #[async_trait]
 impl Tier for TimedTier {
+    fn is_local(&self) -> bool {
+        self.0.is_local()
+    }
+
     fn start(&self, near: NearCopies) -> CacheResult<()> {
         self.0.start(near)
     }

@@ -56,7 +56,7 @@ fn cells(rule: &str) -> Vec<(String, Cell)> {
     let mut cells = Vec::new();
     for (entrance, name) in ENTRANCES.iter().map(|entrance| entrance.name).enumerate() {
         for outcome in [Outcome::Value, Outcome::Error, Outcome::Absence, Outcome::Bypass] {
-            for place in [Place::Memory, Place::Tier, Place::Owner] {
+            for place in [Place::Memory, Place::Tier, Place::Disk, Place::Owner] {
                 cells.push((
                     format!("{rule}/{name}/{outcome:?}/{place:?}"),
                     Cell { entrance, outcome, place },
@@ -121,7 +121,7 @@ fn each_reason_excuses_a_cell_and_each_rule_runs_in_each_place() {
         assert!(names.iter().any(|name| matches(pattern, name)), "no cell is left for \"{reason}\"");
     }
     for pattern in
-        RULES.iter().flat_map(|rule| ["Memory", "Tier", "Owner"].map(|at| format!("{rule}/*/*/{at}")))
+        RULES.iter().flat_map(|rule| ["Memory", "Tier", "Disk", "Owner"].map(|at| format!("{rule}/*/*/{at}")))
     {
         assert!(
             names.iter().any(|name| matches(&pattern, name) && is_possible(name)),

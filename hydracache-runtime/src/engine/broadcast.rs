@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::{Engine, Initiator, Intent, UnconfirmedWrite};
 use crate::error::CacheResult;
+use crate::event::Count;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
 use crate::key::{Writer, check_key, stored};
@@ -25,7 +26,12 @@ impl Engine {
     }
 
     fn announce(&self, what: impl FnOnce() -> CacheInvalidation) -> Option<Ticket> {
-        self.link.get().map(|link| link.announce(what().outgoing()))
+        let (link, what) = (self.link.get()?, what().outgoing());
+        if self.second_tier.get().is_some_and(|tier| tier.change_now(&what)) {
+            self.count_by(Count::BusPublished, what.count());
+            return Some(link.barrier());
+        }
+        Some(link.announce(what))
     }
 
     /// Invalidates a namespace here and in the other caches. `namespace` is escaped, as in keys.

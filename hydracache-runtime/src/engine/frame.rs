@@ -82,6 +82,11 @@ impl Frame {
         scope: TaskScope { runtime: None, answers_peer: false },
     };
 
+    /// For work that runs on the thread of a call, but is no part of it.
+    pub(crate) fn empty() -> Self {
+        Self::EMPTY
+    }
+
     #[inline(always)]
     pub(crate) fn current() -> Self {
         if has(IS_SET) { Self::copy_current() } else { Self::EMPTY }

@@ -57,6 +57,8 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
+    /// The disk tier goes on with a table of markers that is no longer in its folder.
+    DiskKeepsRemovedMarkers,
     /// A value is kept although its source may not have had the latest write.
     ProvisionalValueStays,
     /// Such a value goes to the second tier.

@@ -65,6 +65,15 @@ pub struct TierReport {
     breaker_opened_at: Option<u64>,
     last_error: Option<String>,
     limitations: Vec<String>,
+    bytes: Option<u64>,
+    max_bytes: Option<u64>,
+}
+
+impl TierReport {
+    /// The name of the tier, such as `Redis`.
+    pub fn name(&self) -> &str {
+        &self.kind
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -149,6 +158,8 @@ impl Insight {
             breaker_opened_at: status.breaker_opened_at.map(unix_millis),
             last_error,
             limitations: status.limitations,
+            bytes: status.size.map(|size| size.bytes),
+            max_bytes: status.size.map(|size| size.max_bytes),
         })
     }
 

@@ -92,6 +92,11 @@ impl Marker {
     }
 }
 
+/// A number that no other process gets.
+pub(crate) fn random_number() -> u64 {
+    xxhash_rust::xxh3::xxh3_64(Marker::random().as_bytes())
+}
+
 fn unix_time() -> Duration {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
 }

@@ -10,10 +10,13 @@
 //! | `names.rs` | the names of values and markers |
 //! | `record.rs` | the bytes stored under the name of a value |
 //! | `breaker.rs` | the circuit breaker |
+//! | `disk/` | a tier in a folder (feature `disk`) |
 //! | `service.rs` | services of tower as tiers, and middleware around a tier (feature `tower`) |
 //! | `status.rs` | [`TierStatus`], for operators |
 
 mod breaker;
+#[cfg(feature = "disk")]
+mod disk;
 mod lease;
 mod marker;
 mod names;
@@ -23,6 +26,7 @@ mod record;
 mod service;
 mod status;
 
+use std::any::Any;
 use std::fmt;
 use std::time::Duration;
 
@@ -31,23 +35,28 @@ use bytes::Bytes;
 
 use crate::error::CacheResult;
 
+#[cfg(feature = "disk")]
+pub use disk::DiskTier;
 pub use lease::{NearCopies, NearLease, Renewal};
 pub use marker::Marker;
 #[cfg(feature = "tower")]
 pub use service::{ServiceTier, TierRequest, TierResponse, TierService};
-pub use status::TierStatus;
+pub use status::{TierSize, TierStatus};
 
 pub(crate) use breaker::Breaker;
 pub(crate) use lease::{CopyUse, LeaseEnd};
+pub(crate) use marker::random_number;
 pub(crate) use names::Names;
 pub(crate) use near::{Near, SeenMarkers};
 pub(crate) use record::{Claim, Record, Token, Value, read_checkpoint, write_checkpoint};
 pub(crate) use status::Counts;
 
+const DEFAULT_MAX_TTL: Duration = Duration::from_hours(24);
+
 /// A store behind the memory of a cache that several processes share (second tier, L2).
 ///
 /// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `RedisTier` in `hydracache-cluster` is the
-/// implementation for Redis and Valkey. `tier_suite!` (feature `test-util`) tests your own.
+/// implementation for Redis and Valkey, and `DiskTier` (feature `disk`) that for a folder. `tier_suite!` (feature `test-util`) tests your own.
 ///
 /// The cache keeps values and markers here, and checks the markers on each read. The tier may lose any of
 /// them at any time: that costs a load and never returns a stale value. It must never return an old state
@@ -64,7 +73,7 @@ pub(crate) use status::Counts;
 /// - A marker may live longer than its `ttl`. See [`NearCopies::is_lasting`].
 /// - Names are at most 4 KiB long and contain any character.
 #[async_trait]
-pub trait Tier: fmt::Debug + Send + Sync + 'static {
+pub trait Tier: Any + fmt::Debug + Send + Sync {
     /// The name of the tier, for operators (default `second tier`).
     #[allow(clippy::unnecessary_literal_bound, reason = "implementations may keep their name")]
     fn name(&self) -> &str {
@@ -99,6 +108,26 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Whether calls take microseconds and need no runtime, as with files (default `false`).
+    ///
+    /// The cache then stores values and changes markers on the thread of its caller, so both are done when
+    /// the call returns. Only [`sync`](Self::sync) runs in the background.
+    fn is_local(&self) -> bool {
+        false
+    }
+
+    /// How long values are kept at most, unless the cache has a
+    /// [`tier_max_ttl`](crate::LocalBuilder::tier_max_ttl) (default 24 hours). `None` is for a tier that
+    /// limits its size by itself, and whose markers never expire.
+    fn max_ttl(&self) -> Option<Duration> {
+        Some(DEFAULT_MAX_TTL)
+    }
+
+    /// How much room the tier takes, if it knows that (default: `None`). For operators.
+    fn size(&self) -> Option<TierSize> {
+        None
+    }
+
     /// Returns a value and markers, each as it was at one moment. The value must not be read after the
     /// markers.
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead>;
@@ -109,6 +138,12 @@ pub trait Tier: fmt::Debug + Send + Sync + 'static {
 
     /// Gives each marker a new random value that lives for `ttl`, in this order. Use [`Marker::changed`].
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
+
+    /// Makes all changes that have returned survive a power cut (default: does nothing). An awaited
+    /// invalidation returns after it. The cache sets it no time limit.
+    async fn sync(&self) -> CacheResult<()> {
+        Ok(())
+    }
 
     /// Replaces a value in one atomic step if the present one begins with `expected`; an empty `expected`
     /// means that there must be none. `new` is the value and its time to live; `None` removes it. Returns

@@ -145,6 +145,12 @@ impl Names {
             .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
     }
 
+    /// The letter of a marker of any cache.
+    #[cfg(feature = "disk")]
+    pub(crate) fn letter_of(marker: &str) -> Option<char> {
+        marker.split_once(':')?.1.chars().next()
+    }
+
     /// The letter of a marker, and the string after it.
     pub(crate) fn parts_of<'a>(&self, marker: &'a str) -> Option<(&'a str, &'a str)> {
         marker.strip_prefix(&self.prefix)?.split_once(':')

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use tower_layer::Layer;
 use tower_service::Service;
 
-use super::{NearCopies, Tier, TierRead};
+use super::{DEFAULT_MAX_TTL, NearCopies, Tier, TierRead, TierSize};
 use crate::error::{CacheResult, Error};
 use crate::sync::{Arc, PlainMutex};
 
@@ -99,7 +99,7 @@ impl<S> ServiceTier<S> {
     }
 
     /// Puts layers around a tier, for example one of tower's `ServiceBuilder` with a limit, retries and
-    /// metrics.
+    /// metrics. Layers may need a runtime, so the result is never [local](Tier::is_local).
     pub fn layered(tier: impl Tier, layer: impl Layer<TierService, Service = S>) -> Self {
         let tier: Arc<dyn Tier> = Arc::new(tier);
         let service = layer.layer(TierService(Arc::clone(&tier)));
@@ -170,6 +170,18 @@ where
 
     fn limitations(&self) -> Vec<String> {
         self.tier.as_ref().map(|tier| tier.limitations()).unwrap_or_default()
+    }
+
+    fn max_ttl(&self) -> Option<Duration> {
+        self.tier.as_ref().map_or(Some(DEFAULT_MAX_TTL), |tier| tier.max_ttl())
+    }
+
+    fn size(&self) -> Option<TierSize> {
+        self.tier.as_ref()?.size()
+    }
+
+    async fn sync(&self) -> CacheResult<()> {
+        if let Some(tier) = &self.tier { tier.sync().await } else { Ok(()) }
     }
 
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {

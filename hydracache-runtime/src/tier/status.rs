@@ -47,6 +47,17 @@ pub struct TierStatus {
     pub breaker_openings: u64,
     /// When the circuit breaker has opened last.
     pub breaker_opened_at: Option<SystemTime>,
+    /// How much room the tier takes, if it tells. A folder does, and Redis does not.
+    pub size: Option<TierSize>,
+}
+
+/// How much room a tier takes. See [`Tier::size`](crate::Tier::size).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TierSize {
+    /// The bytes in use, by all processes. An estimate.
+    pub bytes: u64,
+    /// The limit in bytes.
+    pub max_bytes: u64,
 }
 
 /// The counters behind a [`TierStatus`].
@@ -100,6 +111,7 @@ impl Counts {
             p99_latency: latency(0.99),
             breaker_openings: openings,
             breaker_opened_at: opened_at,
+            size: tier.size(),
         }
     }
 }

@@ -75,8 +75,10 @@ fn every_bug_has_a_test() {
             PlantedBug::ProvisionalValueStays
             | PlantedBug::ProvisionalValueIsShared
             | PlantedBug::LateWaiterTakesProvisional => lag::COVERED.contains(&bug),
+            // The race of processes in `hydracache/tests/disk` detects it.
+            PlantedBug::DiskKeepsRemovedMarkers
             // Threads rarely meet in the short windows of these bugs. Models detect them.
-            PlantedBug::MarkedBeforeVersion
+            | PlantedBug::MarkedBeforeVersion
             | PlantedBug::SilentConcurrentLoad
             | PlantedBug::RecordedBeforeChange
             | PlantedBug::StampAfterLook

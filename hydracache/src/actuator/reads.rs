@@ -103,6 +103,7 @@ struct Root {
     writes: bool,
     cluster: bool,
     tier: bool,
+    tier_name: Option<String>,
     links: BTreeMap<&'static str, String>,
 }
 
@@ -115,6 +116,7 @@ async fn root(State(shared): Shares, OriginalUri(uri): OriginalUri) -> Result<Re
     let (application, writes) = (shared.application.clone(), shared.access.is_some());
     report(&shared, move |insight| {
         let started = insight.started_at().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let tier_name = insight.tier().map(|tier| tier.name().to_owned());
         Ok(Root {
             application: application.name,
             version: application.version,
@@ -123,7 +125,8 @@ async fn root(State(shared): Shares, OriginalUri(uri): OriginalUri) -> Result<Re
             caches: insight.cache_names().map(str::to_owned).collect(),
             writes,
             cluster: insight.cluster().is_some(),
-            tier: insight.tier().is_some(),
+            tier: tier_name.is_some(),
+            tier_name,
             links: LINKS
                 .into_iter()
                 .map(|link| (link.trim_end_matches('/'), format!("{base}/{link}")))

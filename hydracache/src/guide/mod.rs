@@ -9,6 +9,7 @@
 //! 7. [Several processes](several_processes)
 //! 8. [In production](production)
 //! 9. [actix-web with Diesel](actix_diesel)
+//! 10. [Values for the next run](disk)
 
 // Pages with `not(doctest)` need extra crates or features. The package of the examples runs them.
 
@@ -71,3 +72,10 @@ pub mod production {}
 ///
 #[doc = include_str!("actix_diesel.md")]
 pub mod actix_diesel {}
+
+#[cfg(not(doctest))]
+/// [values]: crate::value
+/// [`catch_up`]: crate::HydraCache::catch_up
+///
+#[doc = include_str!("disk.md")]
+pub mod disk {}

@@ -29,7 +29,7 @@ const LEFT_OUT: &[LeftOut] = &[
         what: "races, planted bugs, models and simulations",
         why: "take minutes to run",
         packages: &[],
-        programs: &["concurrency", "models", "planted_bugs", "simulation"],
+        programs: &["concurrency", "disk", "models", "planted_bugs", "simulation"],
     },
     LeftOut {
         what: "Redis, NATS and the network of the cluster",

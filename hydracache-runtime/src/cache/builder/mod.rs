@@ -28,9 +28,6 @@ const DEFAULT_ABANDONED_WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default time limit for one call of the second tier.
 const DEFAULT_TIER_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// Default limit for the time to live of values in the second tier.
-const DEFAULT_TIER_MAX_TTL: Duration = Duration::from_secs(24 * 3600);
-
 /// Default lease of copies in memory.
 const DEFAULT_NEAR_LEASE: Duration = Duration::from_secs(1);
 
@@ -82,7 +79,7 @@ pub struct LocalBuilder {
     node_id: Option<String>,
     tier: Option<Arc<dyn Tier>>,
     tier_timeout: Duration,
-    tier_max_ttl: Duration,
+    tier_max_ttl: Option<Duration>,
     near_lease: Duration,
     compress_from: usize,
     near_ttl: Duration,
@@ -116,7 +113,7 @@ impl LocalBuilder {
             node_id: None,
             tier: None,
             tier_timeout: DEFAULT_TIER_TIMEOUT,
-            tier_max_ttl: DEFAULT_TIER_MAX_TTL,
+            tier_max_ttl: None,
             near_lease: DEFAULT_NEAR_LEASE,
             compress_from: DEFAULT_COMPRESS_FROM,
             near_ttl: Duration::MAX,
@@ -320,7 +317,7 @@ impl LocalBuilder {
         self
     }
 
-    /// Puts a second tier behind the memory, such as Redis, so that several processes share their values
+    /// Puts a second tier behind the memory, such as Redis or a folder, so that several processes share their values
     /// (default: none).
     ///
     /// A key that is not in memory is looked up in the tier before its loader runs. One process loads it for
@@ -343,13 +340,19 @@ impl LocalBuilder {
         self
     }
 
+    /// The second tier, for a configuration that changes it.
+    #[cfg(feature = "disk")]
+    pub(crate) fn own_tier(&self) -> Option<&dyn Tier> {
+        self.tier.as_deref()
+    }
+
     /// Sets how long a call of the second tier may take (default 250 milliseconds). Then the value is loaded.
     pub fn tier_timeout(mut self, limit: Duration) -> Self {
         self.tier_timeout = limit;
         self
     }
 
-    /// Sets how long the second tier keeps a value at most (default 24 hours, at most ten years). It also
+    /// Sets how long the second tier keeps a value at most (default 24 hours, and no limit on the disk; at most ten years). It also
     /// applies to values with a longer time to live, or without one.
     ///
     /// The markers of keys and tags live twice as long, and at least 48 hours. A value is lost earlier if one
@@ -361,7 +364,7 @@ impl LocalBuilder {
     /// # drop(cache.build());
     /// ```
     pub fn tier_max_ttl(mut self, limit: Duration) -> Self {
-        self.tier_max_ttl = limit;
+        self.tier_max_ttl = Some(limit);
         self
     }
 

@@ -86,13 +86,8 @@ impl LocalBuilder {
         if let Some(tier) = self.tier {
             let (timeout, near_lease, compress_from) =
                 (self.tier_timeout, self.near_lease, self.compress_from);
-            engine.join_tier(TierConfig {
-                tier,
-                timeout,
-                near_lease,
-                compress_from,
-                max_ttl: self.tier_max_ttl,
-            })?;
+            let max_ttl = self.tier_max_ttl.or(tier.max_ttl()).unwrap_or(Duration::MAX).min(LONGEST_TIER_TTL);
+            engine.join_tier(TierConfig { tier, timeout, near_lease, compress_from, max_ttl })?;
         }
         Ok(HydraCache { engine })
     }
@@ -159,12 +154,13 @@ impl LocalBuilder {
                 problems.push(format!("`tier`: {error}"));
             }
         }
-        if self.tier_max_ttl > LONGEST_TIER_TTL {
-            problems.push(format!("`tier_max_ttl` is {:?}; use at most ten years", self.tier_max_ttl));
+        let tier_max_ttl = self.tier_max_ttl.unwrap_or(LONGEST_TIER_TTL);
+        if tier_max_ttl > LONGEST_TIER_TTL {
+            problems.push(format!("`tier_max_ttl` is {tier_max_ttl:?}; use at most ten years"));
         }
         for (name, span) in [
             ("tier_timeout", self.tier_timeout),
-            ("tier_max_ttl", self.tier_max_ttl),
+            ("tier_max_ttl", tier_max_ttl),
             ("near_lease", self.near_lease),
         ] {
             if span.is_zero() {

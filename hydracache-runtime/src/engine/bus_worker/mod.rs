@@ -34,7 +34,7 @@ use crate::invalidation::{
     ReadProgress, Ticket,
 };
 use crate::sync::{Arc, PlainMutex};
-use crate::tier::Marker;
+use crate::tier::random_number;
 
 use publisher::Publisher;
 use subscriber::Subscriber;
@@ -63,6 +63,11 @@ impl Link {
     /// Queues an invalidation that was applied here.
     pub(super) fn announce(&self, what: CacheInvalidation) -> Ticket {
         self.queue.push(what).needing(self.needs_thread)
+    }
+
+    /// See [`PublishQueue::push_barrier`].
+    pub(super) fn barrier(&self) -> Ticket {
+        self.queue.push_barrier()
     }
 
     /// A ticket for the latest invalidation that is not published yet. `None` if all are.
@@ -98,6 +103,11 @@ impl Drop for Link {
 }
 
 impl Engine {
+    /// Whether an invalidation waits for the bus or the tier.
+    pub(super) fn has_unpublished(&self) -> bool {
+        self.link.get().is_some_and(|link| link.queue.has_invalidations())
+    }
+
     /// Connects the cache to a bus and starts the thread. The subscription exists when this returns.
     ///
     /// `node` is the name of the cache on the bus. By default it is the cache name with a random suffix.
@@ -124,7 +134,8 @@ impl Engine {
         max_retry_delay: Duration,
         bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
     ) -> Result<(), Error> {
-        let generation = new_generation();
+        // It identifies this cache on the bus. A restarted node gets a new one.
+        let generation = random_number();
         let default_name = || format!("{}-{generation:016x}", self.config.name);
         let node = node.map_or_else(default_name, str::to_owned);
         let refuse = |what: &str, error: std::io::Error| {
@@ -178,11 +189,6 @@ impl Engine {
         let _ = self.link.set(Link { queue, needs_thread, progress });
         Ok(())
     }
-}
-
-/// A number that identifies this cache on the bus. A restarted node gets a new one.
-fn new_generation() -> u64 {
-    xxhash_rust::xxh3::xxh3_64(Marker::random().as_bytes())
 }
 
 /// The work of the thread.

@@ -68,7 +68,7 @@ impl Drop for HeldClaim {
         self.renewal.abort();
         let Some(token) = self.token.take() else { return };
         let (tier, name) = (Arc::clone(&self.tier), std::mem::take(&mut self.name));
-        self.tier.in_background(async move { drop(tier.replace(&name, &token, None).await) });
+        self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
     }
 }
 

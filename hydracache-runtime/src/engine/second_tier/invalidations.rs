@@ -3,6 +3,9 @@
 //! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them,
 //! callers can wait for that, and if too many wait, one change of everything replaces them. See
 //! `bus_worker/`.
+//!
+//! A local tier gets them at once, on the thread of the caller. Only its sync takes the queue, and an
+//! invalidation that has failed.
 
 use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,12 +13,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use async_trait::async_trait;
 
 use super::{SecondTier, TierConfig};
-use crate::engine::{Engine, Initiator};
+use crate::engine::{Engine, Frame, Initiator};
 use crate::error::{CacheResult, Error};
 use crate::invalidation::{
-    CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver,
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
+    CacheInvalidationReceiver,
 };
-use crate::sync::{Arc, AtomicU64, PlainMutex};
+use crate::sync::{Arc, AtomicU64, PlainMutex, block_on};
 use crate::tier::{Counts, Names, NearCopies};
 use crate::time::clock::{SystemClock, Tick};
 
@@ -54,7 +58,8 @@ impl Engine {
         let report = move |marker: Option<&str>| {
             let Some(engine) = engine.upgrade() else { return };
             // Dropping a value is user code and may panic. The tier must go on.
-            let reported = catch_unwind(AssertUnwindSafe(|| engine.on_report(marker)));
+            let reported =
+                catch_unwind(AssertUnwindSafe(|| Frame::empty().enter(|| engine.on_report(marker))));
             if reported.is_err() {
                 tracing::error!(
                     "a cached value panicked when it was dropped after an invalidation from the second tier"
@@ -77,6 +82,22 @@ impl Engine {
     }
 }
 
+impl SecondTier {
+    /// Changes the markers before it returns, if the tier is local. Returns whether it has.
+    pub(in crate::engine) fn change_now(&self, what: &CacheInvalidation) -> bool {
+        self.config.tier.is_local() && block_on(self.change(what)).is_ok()
+    }
+
+    async fn change(&self, what: &CacheInvalidation) -> CacheResult<()> {
+        let markers = self.names.of_invalidation(what);
+        if markers.is_empty() {
+            return Ok(());
+        }
+        // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
+        self.observe(Tick::of(&self.clock), self.config.tier.change(&markers, self.config.marker_ttl())).await
+    }
+}
+
 /// Changes the markers of the tier.
 #[derive(Debug)]
 struct Publisher(Arc<SecondTier>);
@@ -84,13 +105,11 @@ struct Publisher(Arc<SecondTier>);
 #[async_trait]
 impl CacheInvalidationBus for Publisher {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
-        let tier = &self.0;
-        let markers = tier.names.of_invalidation(message.invalidation());
-        if markers.is_empty() {
+        if *message.invalidation() == CacheInvalidation::Position {
             return Ok(());
         }
-        // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
-        tier.observe(Tick::of(&tier.clock), tier.config.tier.change(&markers, tier.config.marker_ttl())).await
+        self.0.change(message.invalidation()).await?;
+        self.0.config.tier.sync().await
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

@@ -54,6 +54,10 @@ pub(crate) use store::TierWrite;
 /// How long markers live at least. The tier may keep those longer on which many values depend.
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
 
+/// The pauses of a read that waits for an invalidation in another thread. A local tier takes it in that time.
+const FIRST_PAUSE: Duration = Duration::from_micros(20);
+const LONGEST_PAUSE: Duration = Duration::from_millis(10);
+
 const PAUSED: &str = "a follower of the outbox is behind, so this process loads from the source until it has caught up; \
     see `last_error` in the status of the follower";
 
@@ -194,10 +198,15 @@ impl SecondTier {
         if planted(PlantedBug::TierReadBeforeInvalidation) {
             return true;
         }
-        // In this order: an invalidation enters the queue before it leaves this count.
+        // In this order: an invalidation enters the queue before it leaves the count of the unqueued ones.
         let up_to_date = !self.is_paused()
-            && self.unqueued.load(Ordering::Acquire) == 0
-            && match engine.link.get().and_then(|link| link.last_ticket()) {
+            && self.all_are_queued().await
+            && match engine
+                .link
+                .get()
+                .filter(|_| engine.has_unpublished())
+                .and_then(|link| link.last_ticket())
+            {
                 None => true,
                 Some(ticket) => {
                     first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
@@ -207,6 +216,20 @@ impl SecondTier {
             Counts::increment(&self.counts.skipped);
         }
         up_to_date
+    }
+
+    /// Waits a moment for the invalidations that other threads are applying. Without the tier, a value would
+    /// be loaded again, and not be stored.
+    async fn all_are_queued(&self) -> bool {
+        let mut pause = FIRST_PAUSE;
+        while self.unqueued.load(Ordering::Acquire) > 0 {
+            if pause > LONGEST_PAUSE || !self.config.tier.is_local() {
+                return false;
+            }
+            system_sleep(pause).await;
+            pause += pause / 2;
+        }
+        true
     }
 
     fn is_paused(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use bytes::Bytes;
 use super::SecondTier;
 use super::claims::HeldClaim;
 use crate::engine::claim::Claim;
-use crate::engine::frame::is_tracked;
+use crate::engine::frame::{Frame, is_tracked};
 use crate::engine::{Engine, LagWindow};
 use crate::entry::Entry;
 use crate::entry::encoding::{CacheCodec, Envelope};
@@ -19,7 +20,8 @@ use crate::event::{Counters, Obstacle};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::{Resolver, Ticket, ticket};
 use crate::key::{KeyRef, StoreKey, is_private};
-use crate::sync::Arc;
+use crate::sync::stack::grow_stack;
+use crate::sync::{Arc, block_on};
 use crate::tag::{MAX_TAGS, counted};
 use crate::tier::{CopyUse, Counts, Marker, Names, Near, SeenMarkers, TierRead, Token, Value};
 use crate::time::clock::Tick;
@@ -111,7 +113,7 @@ impl TierWrite {
         })
     }
 
-    /// Stores the value of an entry in the background.
+    /// Stores the value of an entry, see [`SecondTier::dispatch`].
     #[inline]
     pub(crate) fn store(&mut self, claim: &Claim, entry: &Arc<Entry>) {
         if let Some(target) = self.target.take() {
@@ -148,7 +150,7 @@ impl TierWrite {
             return target.remove();
         }
         let (tier, copy_use) = (Arc::clone(&target.tier), std::mem::take(&mut self.copy_use));
-        tier.in_background(Near::storing(entry.near().cloned(), async move {
+        tier.dispatch(Near::storing(entry.near().cloned(), async move {
             let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
             let stored = target.store(&entry, shared, copy_use, ttl).await;
             match stored {
@@ -270,7 +272,7 @@ impl Target {
             return;
         }
         let tier = Arc::clone(&self.tier);
-        tier.in_background(async move { drop(self.give_back().await) });
+        tier.dispatch(async move { drop(self.give_back().await) });
     }
 }
 
@@ -294,7 +296,14 @@ impl Engine {
             encoder: Encoder::new(self, None),
             entry,
         };
-        Arc::clone(&tier).in_background(async move {
+        if tier.config.tier.is_local() {
+            // The marker is changed already, and `invalidated` waits only for the sync.
+            if !self.has_unpublished() {
+                Arc::clone(&tier).dispatch(async move { drop(tier.put(put, &resolver).await) });
+            }
+            return invalidated;
+        }
+        Arc::clone(&tier).dispatch(async move {
             let written = match invalidated.await {
                 Ok(()) => tier.put(put, &resolver).await,
                 Err(error) => Err(error),
@@ -320,7 +329,7 @@ struct Put {
     encoder: Encoder,
 }
 
-/// Encodes a value in the background, and reports one that must stay in this process.
+/// Encodes a value, and reports one that must stay in this process.
 struct Encoder {
     codec: Arc<dyn CacheCodec>,
     engine: Weak<Engine>,
@@ -383,8 +392,14 @@ impl SecondTier {
         Ok(())
     }
 
-    /// Runs work on the thread of the tier.
-    pub(super) fn in_background(&self, work: impl Future<Output = ()> + Send + 'static) {
-        drop(self.worker.spawn(self.unsent.count(work)));
+    /// Runs a write on the thread of the tier. That of a local tier is done when this returns, so that it
+    /// survives a kill.
+    pub(super) fn dispatch(&self, write: impl Future<Output = ()> + Send + 'static) {
+        if !self.config.tier.is_local() {
+            return drop(self.worker.spawn(self.unsent.count(write)));
+        }
+        // As on that thread, the `Serialize` of a value is no part of the call, and neither is its panic.
+        let write = AssertUnwindSafe(|| Frame::empty().enter(|| grow_stack(|| block_on(Box::pin(write)))));
+        drop(catch_unwind(write));
     }
 }

@@ -4,9 +4,10 @@
 //! |---|---|
 //! | `source.rs` | reads settings from variables, TOML and serde formats |
 //! | `value.rs` | reads single values: durations, percentages, sizes |
-//! | `of_caches.rs`, `of_functions.rs` | check the settings and apply them |
+//! | `of_caches.rs`, `of_disk.rs`, `of_functions.rs` | check the settings and apply them |
 
 pub(crate) mod of_caches;
+mod of_disk;
 pub(super) mod of_functions;
 mod source;
 mod value;
@@ -37,7 +38,7 @@ use value::Value;
 /// | section | settings |
 /// |---|---|
 /// | (top) | `enabled`; [`audit`](crate::Audit): `test`, `dry-run`, or a share such as `0.1%` |
-/// | `caches.<name>` | `enabled`, `max_capacity`, `max_bytes`, `default_ttl`, `time_to_idle`, `jitter` |
+/// | `caches.<name>` | `enabled`, `max_capacity`, `max_bytes`, `default_ttl`, `time_to_idle`, `jitter`; with the feature `disk`: `disk` (a folder), `disk_max_bytes` |
 /// | `functions.<name>` | `enabled`, `ttl`, `refresh_ahead`, `stale_while_revalidate`, `stale_on_error`, `independent`, `lag` |
 ///
 /// The variables have the same names in capitals, with two underscores between the parts and one for each

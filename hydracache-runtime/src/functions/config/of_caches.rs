@@ -2,14 +2,23 @@
 
 use super::of_functions::no_setting;
 use super::value::Value;
-use super::{HydraCacheConfig, Setting};
+use super::{HydraCacheConfig, Setting, of_disk};
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::cluster_builder::ClusterBuilder;
 use crate::error::Error;
 use crate::functions::suggestion::did_you_mean;
 
-const SETTINGS: [&str; 6] = ["enabled", "max_capacity", "max_bytes", "default_ttl", "time_to_idle", "jitter"];
+const SETTINGS: [&str; 8] = [
+    "enabled",
+    "max_capacity",
+    "max_bytes",
+    "default_ttl",
+    "time_to_idle",
+    "jitter",
+    "disk",
+    "disk_max_bytes",
+];
 
 /// A cache of a runtime: a [`HydraCache`], or its builder.
 ///
@@ -76,7 +85,10 @@ impl RuntimeCache {
     /// Builds the cache with the settings for any of `names`. Problems are added to the list.
     fn configured(self, names: &[&str], config: &HydraCacheConfig, problems: &mut Vec<String>) -> HydraCache {
         let is_ours = |written, setting: &Setting| names.iter().any(|name| setting.is_for(written, name));
-        let settings = config.section("caches").filter(|(setting, written, _)| is_ours(written, setting));
+        let mut settings: Vec<_> =
+            config.section("caches").filter(|(setting, written, _)| is_ours(written, setting)).collect();
+        // It changes the tier that `disk` adds.
+        settings.sort_by_key(|(_, _, key)| *key == "disk_max_bytes");
         let mut form = self.0;
         let mut enabled = true;
         for (setting, name, key) in settings {
@@ -130,6 +142,7 @@ fn changed(builder: LocalBuilder, setting: &Setting, key: &str, problems: &mut V
         }
         "default_ttl" => setting.read(Value::duration, problems).map(|ttl| builder.default_ttl(ttl)),
         "time_to_idle" => setting.read(Value::duration, problems).map(|idle| builder.time_to_idle(idle)),
+        "disk" | "disk_max_bytes" => of_disk::changed(builder, setting, key, problems),
         _ => setting.read(Value::percentage, problems).map(|percent| builder.jitter(percent)),
     };
     changed.unwrap_or(unchanged)

@@ -86,6 +86,20 @@ impl Queued {
     fn add(&mut self, more: CacheInvalidation, resolver: Resolver) {
         self.texts += encoded_len(&more);
         self.message.add(more);
+        self.add_resolver(resolver);
+    }
+
+    /// Another ticket for the message. It fails at once if the bus is `broken`.
+    fn ticket(&mut self, broken: Option<Error>) -> Ticket {
+        let (ticket, resolver) = ticket(self.message.position().clone());
+        match broken {
+            Some(error) => resolver.failed(&error),
+            None => self.add_resolver(resolver),
+        }
+        ticket
+    }
+
+    fn add_resolver(&mut self, resolver: Resolver) {
         // Most callers of a burst do not wait. Their resolvers would only use memory.
         if self.resolvers.last().is_some_and(|last| !last.has_ticket()) {
             self.resolvers.pop();
@@ -141,17 +155,28 @@ impl PublishQueue {
         ticket
     }
 
+    /// A ticket for a message whose publication begins after this call. It queues one without invalidations,
+    /// unless another one waits behind the head. So a burst of barriers takes no memory.
+    pub(crate) fn push_barrier(&self) -> Ticket {
+        let mut state = self.state.lock();
+        let (waiting, broken) = (state.queue.len(), state.broken.clone());
+        if let Some(last) = state.queue.back_mut().filter(|_| waiting > 1) {
+            return last.ticket(broken);
+        }
+        drop(state);
+        self.push(CacheInvalidation::Batch(Vec::new()))
+    }
+
+    /// Whether more than barriers wait.
+    pub(crate) fn has_invalidations(&self) -> bool {
+        self.state.lock().queue.iter().any(|queued| queued.message.invalidation().count() > 0)
+    }
+
     /// A ticket for the last waiting message. `None` if all messages are published.
     pub(crate) fn last_ticket(&self) -> Option<Ticket> {
         let mut state = self.state.lock();
         let broken = state.broken.clone();
-        let last = state.queue.back_mut()?;
-        let (ticket, resolver) = ticket(last.message.position().clone());
-        match broken {
-            Some(error) => resolver.failed(&error),
-            None => last.resolvers.push(resolver),
-        }
-        Some(ticket)
+        Some(state.queue.back_mut()?.ticket(broken))
     }
 
     /// The message to publish next.

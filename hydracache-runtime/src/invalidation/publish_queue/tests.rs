@@ -219,3 +219,14 @@ fn dropping_the_queue_fails_its_tickets() {
     drop(queue);
     assert_eq!(result_of(&ticket), Some(Err(1)));
 }
+
+#[test]
+fn barriers_share_a_message_but_never_the_one_that_is_being_published() {
+    let queue = PublishQueue::new("a", 1);
+    let tickets: Vec<_> = (0..1000).map(|_| queue.push_barrier()).collect();
+    assert!(!queue.has_invalidations());
+    queue.confirm(1);
+    assert!(tickets[0].outcome().is_some() && tickets[1].outcome().is_none());
+    queue.confirm(2);
+    assert!(tickets.iter().all(|ticket| ticket.outcome().is_some()) && queue.head().is_none());
+}

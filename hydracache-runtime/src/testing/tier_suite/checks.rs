@@ -150,6 +150,7 @@ pub fn a_change_gives_each_marker_a_new_value(make: Make<'_>) {
     }
 }
 
+/// The markers of a tier without a `max_ttl` may stay.
 pub fn values_and_markers_expire(make: Make<'_>) {
     let tier = connect(make);
     let (value, names) = (name("value"), names(2));
@@ -160,7 +161,7 @@ pub fn values_and_markers_expire(make: Make<'_>) {
     let begin = Instant::now();
     loop {
         let read = run(tier.read(Some(&value), &names));
-        if read.value.is_none() && read.markers == [None, None] {
+        if read.value.is_none() && (read.markers == [None, None] || tier.max_ttl().is_none()) {
             break;
         }
         assert!(begin.elapsed() < LIMIT, "after {LIMIT:?} there still is {read:?}");

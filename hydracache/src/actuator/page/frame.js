@@ -12,7 +12,7 @@ export function header({ name, root }, { paused, failing }) {
     ['memory', 'Memory'],
     ['explain', 'Explain'],
   ];
-  if (root.cluster || root.tier) views.push(['cluster', root.cluster ? 'Cluster' : 'Redis']);
+  if (root.cluster || root.tier) views.push(['cluster', root.cluster ? 'Cluster' : root.tier_name]);
   const current = name === 'functions' ? '' : name;
   return h(
     'div',

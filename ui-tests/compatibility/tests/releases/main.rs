@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 #![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
+mod disk;
 mod program_of_ef48b14;
 mod program_of_f0551b1;
 mod program_of_f41efbd;

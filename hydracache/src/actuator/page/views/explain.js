@@ -145,7 +145,7 @@ const SOURCES = {
   load: 'Loaded and stored',
   refresh: 'Refreshed in the background',
   put: 'Stored by a put',
-  tier: 'Taken from Redis',
+  tier: 'Taken from the second tier',
   peer: 'Taken from its owner',
 };
 const LOOKUPS = { hit: 'Last look-up: hit', miss: 'Last look-up: miss', stale: 'Last look-up: got the old value' };
@@ -193,7 +193,7 @@ const about = ({ function: name, cache, owner, tier, ttl_ms: ttl }) =>
         ['Cache', cache],
         ['TTL', ttl > 0 && spell(ttl)],
         ['Owner', owner?.node, owner?.why],
-        ['Redis', tier && COPIES[tier.state]],
+        ['Second tier', tier && COPIES[tier.state]],
       ],
       'rows',
     ),

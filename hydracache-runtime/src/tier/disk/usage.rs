@@ -1,0 +1,103 @@
+//! The file `usage`: how many bytes the values in each subfolder take. Its lock is that of the folder.
+//!
+//! A count rises before a file grows, and falls after it has shrunk. So a process that is killed leaves it
+//! too high, and the next eviction corrects it.
+
+use std::fs::{self, TryLockError};
+use std::io;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::system::{NamedFile, read_at, read_write, retry, write_at};
+
+const FILE: &str = "usage";
+
+pub(super) const SUBFOLDERS: usize = 64;
+
+/// The counts, and their checksum.
+const BYTES: usize = 8 * SUBFOLDERS + 8;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Usage(pub(super) [u64; SUBFOLDERS]);
+
+impl Usage {
+    /// Without the lock, for reports. `None` if the file is missing, damaged or being written.
+    pub(super) fn peek(folder: &Path) -> Option<Self> {
+        let mut bytes = [0; BYTES];
+        read_at(&fs::File::open(folder.join(FILE)).ok()?, &mut bytes, 0).ok()?;
+        Self::parse(&bytes)
+    }
+
+    fn parse(bytes: &[u8; BYTES]) -> Option<Self> {
+        let (counts, checksum) = bytes.split_last_chunk()?;
+        let usage = Self(std::array::from_fn(|at| u64::from_le_bytes(counts.as_chunks().0[at])));
+        (xxh3_64(counts) == u64::from_le_bytes(*checksum)).then_some(usage)
+    }
+
+    pub(super) fn total(&self) -> u64 {
+        self.0.iter().copied().fold(0, u64::saturating_add)
+    }
+
+    /// Counts a file that took `before` bytes, and takes `after` now.
+    pub(super) fn resize(&mut self, subfolder: usize, before: u64, after: u64) {
+        self.0[subfolder] = self.0[subfolder].saturating_sub(before).saturating_add(after);
+    }
+}
+
+/// Excludes other processes and threads. The operating system releases it when its process dies.
+#[derive(Debug)]
+pub(super) struct FolderLock {
+    named: NamedFile,
+    /// The lock of a file does not exclude the threads that share it.
+    is_held: AtomicBool,
+}
+
+impl FolderLock {
+    pub(super) fn open(folder: &Path) -> io::Result<Self> {
+        let named = NamedFile::open(folder.join(FILE), read_write().create(true))?;
+        Ok(Self { named, is_held: AtomicBool::new(false) })
+    }
+
+    pub(super) fn is_in_place(&self) -> bool {
+        self.named.length_in_place().is_some()
+    }
+
+    pub(super) async fn lock(&self) -> io::Result<Locked<'_>> {
+        retry(|| self.try_lock().transpose()).await
+    }
+
+    fn try_lock(&self) -> io::Result<Option<Locked<'_>>> {
+        if self.is_held.swap(true, Ordering::Acquire) {
+            return Ok(None);
+        }
+        let Err(error) = self.named.file.try_lock() else { return Ok(Some(Locked(self))) };
+        self.is_held.store(false, Ordering::Release);
+        if let TryLockError::Error(error) = error { Err(error) } else { Ok(None) }
+    }
+}
+
+pub(super) struct Locked<'a>(&'a FolderLock);
+
+impl Locked<'_> {
+    /// `None` if the file is new or damaged.
+    pub(super) fn usage(&self) -> io::Result<Option<Usage>> {
+        let mut bytes = [0; BYTES];
+        read_at(&self.0.named.file, &mut bytes, 0)?;
+        Ok(Usage::parse(&bytes))
+    }
+
+    pub(super) fn set_usage(&self, usage: &Usage) -> io::Result<()> {
+        let mut bytes = usage.0.map(u64::to_le_bytes).concat();
+        bytes.extend(xxh3_64(&bytes).to_le_bytes());
+        write_at(&self.0.named.file, &bytes, 0)
+    }
+}
+
+impl Drop for Locked<'_> {
+    fn drop(&mut self) {
+        drop(self.0.named.file.unlock());
+        self.0.is_held.store(false, Ordering::Release);
+    }
+}
