@@ -49,6 +49,11 @@ fn time<R>(ids: Range<u64>, call: impl Fn(u64) -> R) -> f64 {
     nanos(began.elapsed()) / as_f64(count)
 }
 
+/// The same after each id was read a few times.
+fn repeated<R>(ids: Range<u64>, call: impl Fn(u64) -> R) -> f64 {
+    (0..4).fold(0.0, |_, _| time(ids.clone(), &call))
+}
+
 pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new("A second tier on the disk");
     section.note(
@@ -84,8 +89,8 @@ fn calls(effort: Effort) -> ([Figures; 3], [Figures; 5]) {
     let mut hits = [
         "`#[cached]`, the first hit in a process",
         "`#[cached]`, a repeated hit",
-        "`cached`, a hit",
-        "`cached`, `durable = false`, a hit",
+        "`cached`, a repeated hit",
+        "`cached`, `durable = false`, a repeated hit",
         "`fs::read`",
     ]
     .map(figures);
@@ -100,13 +105,8 @@ fn calls(effort: Effort) -> ([Figures; 3], [Figures; 5]) {
         misses.iter_mut().zip(times).for_each(|(figures, time)| figures.samples.push(time));
         let times = next.sync_scope(|| {
             let read = |id| fs::read(path(id)).expect("it was written");
-            [
-                time(ids(), ours),
-                time(ids(), ours),
-                time(ids(), durable),
-                time(ids(), not_durable),
-                time(ids(), read),
-            ]
+            let first = time(ids(), ours);
+            [first, repeated(ids(), ours), repeated(ids(), durable), repeated(ids(), not_durable), time(ids(), read)]
         });
         hits.iter_mut().zip(times).for_each(|(figures, time)| figures.samples.push(time));
         assert_eq!(next.default_cache().stats().tier_hits, KEYS, "each value comes from the disk once");

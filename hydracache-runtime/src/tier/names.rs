@@ -41,7 +41,7 @@ impl Names {
     }
 
     fn name(&self, kind: char, rest: &str) -> String {
-        format!("{}{kind}:{rest}", self.prefix)
+        [&self.prefix, &*kind.encode_utf8(&mut [0; 4]), ":", rest].concat()
     }
 
     pub(crate) fn value(&self, fingerprint: u64, codec: u8, key: &str) -> String {
@@ -58,7 +58,7 @@ impl Names {
     }
 
     pub(crate) fn all(&self) -> String {
-        format!("{}a", self.prefix)
+        [&self.prefix, "a"].concat()
     }
 
     fn key(&self, key: &str) -> String {

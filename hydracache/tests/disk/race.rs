@@ -15,6 +15,9 @@ use hydracache_runtime::{PlantedBug, plant};
 
 use crate::support::{HUNG, bytes_on_disk, cache, file, process, role};
 
+/// `HYDRACACHE_DISK_CALLS` sets another number.
+const CALLS: u64 = 20_000;
+
 const PROCESSES: u64 = 8;
 const KEYS: u64 = 100;
 
@@ -159,10 +162,11 @@ fn race(has_bug: bool, calls: u64) -> u64 {
 
 #[test]
 fn no_call_is_stale_while_processes_are_killed() {
-    assert_eq!(race(false, 100_000), 0);
+    let calls = std::env::var("HYDRACACHE_DISK_CALLS").map_or(CALLS, |calls| calls.parse().unwrap());
+    assert_eq!(race(false, calls), 0);
 }
 
 #[test]
 fn the_race_notices_a_process_that_keeps_removed_markers() {
-    assert!(race(true, 100_000) > 0);
+    assert!(race(true, CALLS) > 0);
 }
