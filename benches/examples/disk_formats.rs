@@ -1,4 +1,5 @@
-//! Compares two formats for the disk tier with eight processes: a file for each value, and one database of redb.
+//! Compares two formats for the disk tier with eight processes: a file for each value, and one database of
+//! redb.
 //!
 //! `cargo run --release -p hydracache-benches --example disk_formats`
 //!

@@ -75,6 +75,16 @@ fn duplicates_reads_a_file_again_only_after_a_change() {
     assert_eq!(run(), "duplicates: 3 files, 1 read, 0 groups");
 }
 
+#[cfg(feature = "graphql")]
+#[test]
+fn graphql_makes_one_query_for_a_page_also_without_the_cache() {
+    let program = env!("CARGO_BIN_EXE_graphql");
+    assert_last_line(program, "graphql: 300 posts, 2 queries for 42 users");
+    let printed = Command::new(program).env("HYDRACACHE_ENABLED", "false").output().unwrap().stdout;
+    let expected = "3 posts by Ada\ngraphql: 300 posts, 3 queries for 123 users\n";
+    assert!(String::from_utf8(printed).unwrap().ends_with(expected));
+}
+
 #[test]
 fn sqlx_sqlite() {
     assert_last_line(env!("CARGO_BIN_EXE_sqlx_sqlite"), "sqlx_sqlite: 4 hits, 6 loads");

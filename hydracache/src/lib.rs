@@ -87,6 +87,7 @@
 //! | cache-aside | [`HydraCache::get`] and [`HydraCache::put`], or [`HydraCache::fill`] against stale writes |
 //! | refresh-ahead, stale-while-revalidate | [`RefreshOptions::refresh_ahead`], [`RefreshOptions::stale_while_revalidate`] |
 //! | stale-on-error, stale-if-error, back-off | [`RefreshOptions::stale_on_loader_error`], [`RefreshOptions::retry_after`] |
+//! | data loader, N+1, batching | `bulk` and `batch` of [`macro@cached`] |
 //! | negative caching, error caching | [`CacheOptions::none_ttl`], [`CacheOptions::skip_none`], [`CacheOptions::cache_errors`] |
 //! | tag, cache dependency | [`Tag`], [`HydraCache::invalidate_tag`] |
 //! | TTL, time to idle, sliding expiration, jitter | [`CacheOptions::ttl`], [`CacheOptions::time_to_idle`], [`CacheOptions::jitter`] |

@@ -1,5 +1,7 @@
 //! What a second tier on the disk costs, compared with the disk store of `cached` and with plain files.
 
+#![allow(clippy::unnecessary_wraps, reason = "the disk store of `cached` needs a `Result`")]
+
 use std::hint::black_box;
 use std::ops::Range;
 use std::time::Instant;
@@ -106,7 +108,13 @@ fn calls(effort: Effort) -> ([Figures; 3], [Figures; 5]) {
         let times = next.sync_scope(|| {
             let read = |id| fs::read(path(id)).expect("it was written");
             let first = time(ids(), ours);
-            [first, repeated(ids(), ours), repeated(ids(), durable), repeated(ids(), not_durable), time(ids(), read)]
+            [
+                first,
+                repeated(ids(), ours),
+                repeated(ids(), durable),
+                repeated(ids(), not_durable),
+                time(ids(), read),
+            ]
         });
         hits.iter_mut().zip(times).for_each(|(figures, time)| figures.samples.push(time));
         assert_eq!(next.default_cache().stats().tier_hits, KEYS, "each value comes from the disk once");

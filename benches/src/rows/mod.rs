@@ -3,6 +3,7 @@
 //! Each row runs in its own process, so that the heap of one row does not affect the next.
 
 mod actuator;
+mod batch;
 mod callers;
 mod cluster;
 mod database;
@@ -29,7 +30,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 17] = [
+pub(crate) const ROWS: [Row; 18] = [
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",
@@ -41,6 +42,7 @@ pub(crate) const ROWS: [Row; 17] = [
     Row { name: "shared", about: "writes that threads share", measure: shared_writes::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },
+    Row { name: "batch", about: "concurrent misses that share a query", measure: batch::measure },
     Row { name: "overtaken", about: "an invalidation during a load", measure: overtaken::measure },
     Row { name: "cluster", about: "a cluster of three nodes", measure: cluster::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },

@@ -1,4 +1,5 @@
-//! Finds files with the same content. The first run reads all of them, and later runs only those that have changed.
+//! Finds files with the same content. The first run reads all of them, and later runs only those that have
+//! changed.
 //!
 //! `cargo run --release -p hydracache-examples --bin duplicates -- <folder>`
 //!
@@ -14,7 +15,8 @@ use hydracache::{DiskTier, HydraCache, Runtime, cached};
 use indicatif::{ProgressBar, ProgressStyle};
 use sha2::{Digest as _, Sha256};
 
-// The length and the time are in the key, so a file that has changed has a new one. Nothing must be invalidated.
+// The length and the time are in the key, so a file that has changed has a new one. Nothing must be
+// invalidated.
 #[cached(name = "duplicates.hash", key = (path, length, modified))]
 fn hash(path: &Path, length: u64, modified: SystemTime) -> io::Result<[u8; 32]> {
     let (mut file, mut hash, mut buffer) = (File::open(path)?, Sha256::new(), vec![0; 1 << 16]);

@@ -2,10 +2,12 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join};
+use hydracache::nested::untracked;
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{
     CacheEntity as _, CacheOptions, HydraCache, HydraCacheEntity, Runtime, RuntimeBuilder, WriteReceipt,
@@ -84,6 +86,15 @@ pub(crate) static ENTRANCES: &[Entrance] = &[
         has_owner: false,
     },
     Entrance {
+        name: "batch",
+        read: |id| as_member(id, merged_rows::one).boxed(),
+        read_tagged_by_value: Some(|id| as_member(id, merged_grouped_rows::one).boxed()),
+        invalidate: |id| merged_rows::invalidate(&id),
+        refresh: Some(|id| async move { seen_in(merged_rows::refresh(&[id]).await, id) }.boxed()),
+        is_cached: Some(|id| merged_rows::peek(&id).is_some()),
+        has_owner: false,
+    },
+    Entrance {
         name: "method",
         read: |id| Repository.row(id).map(seen).boxed(),
         read_tagged_by_value: Some(|id| Repository.grouped(id).map(seen).boxed()),
@@ -150,7 +161,7 @@ async fn query(id: u64) -> RowResult {
 
 async fn query_all(ids: &[u64]) -> RowsResult {
     let mut found = HashMap::new();
-    for &id in ids {
+    for &id in ids.iter().filter(|id| **id < UNUSED_IDS) {
         found.extend(query(id).await?.map(|row| (id, row)));
     }
     Ok(found)
@@ -205,6 +216,26 @@ async fn grouped_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
     query_all(ids).await
 }
 
+#[cached(bulk = ids, batch, ttl = TTL, tags = ["row:{ids}"])]
+async fn merged_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
+    query_all(ids).await
+}
+
+#[cached(bulk = ids, batch, ttl = TTL, tags = |row: &Row| row.cache_tags())]
+async fn merged_grouped_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
+    query_all(ids).await
+}
+
+/// The ids from here on have no row, and cost no query.
+const UNUSED_IDS: u64 = 1 << 32;
+
+/// Reads a row beside another call, which comes first and so runs the query.
+async fn as_member<F: Future<Output = RowResult>>(id: u64, one: fn(u64) -> F) -> Seen {
+    static NEXT: AtomicU64 = AtomicU64::new(UNUSED_IDS);
+    let runner = untracked(one(NEXT.fetch_add(1, Ordering::Relaxed)));
+    seen(join(Box::pin(runner), Box::pin(one(id))).await.1)
+}
+
 struct Repository;
 
 #[cached_impl(name = "repository", receiver = skip, ttl = TTL)]
@@ -240,6 +271,8 @@ pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>) -> RuntimeB
             "repository.grouped",
             rows::NAME,
             grouped_rows::NAME,
+            merged_rows::NAME,
+            merged_grouped_rows::NAME,
         ];
         let settings = names.map(|name| format!("functions.{name:?}.lag = \"{LAG:?}\"\n")).concat();
         (database, runtime) =

@@ -64,7 +64,7 @@ impl Nodes {
                 Place::Disk => {
                     let disk = Arc::new(DiskTier::open(folder.as_ref().unwrap()));
                     disks.push(Arc::clone(&disk));
-                    local.tier(TimedTier(disk, lifetimes.clone())).tier_timeout(HUNG).build()
+                    local.tier(TimedTier(disk, lifetimes.clone())).build()
                 }
                 Place::Owner => {
                     let member = Member { id, cluster: cluster.clone(), owner: Arc::clone(&owner) };

@@ -27,6 +27,11 @@ async fn bulk(ids: &[u64]) -> Result<HashMap<u64, u64>, Box<dyn Error>> {
     query(ids[0]).await.map(|row| HashMap::from([(ids[0], row)]))
 }
 
+#[cached(bulk = ids, batch, ttl = "1m", refresh_ahead = "10s", stale_on_error = "1h")]
+async fn merged(ids: &[u64]) -> Result<HashMap<u64, u64>, Box<dyn Error>> {
+    query(ids[0]).await.map(|row| HashMap::from([(ids[0], row)]))
+}
+
 struct Repository;
 
 #[cached_impl(receiver = skip)]
@@ -44,8 +49,9 @@ async fn calls_with_a_boxed_error_can_be_spawned() {
             let plain = plain(id).await.ok();
             let refreshed = refreshed(id).await.ok();
             let bulk = bulk(&[id]).await.ok().map(|rows| rows[&id]);
-            [plain, refreshed, bulk, Repository.method(id).await.ok()]
+            let merged = merged::one(id).await.ok().flatten();
+            [plain, refreshed, bulk, merged, Repository.method(id).await.ok()]
         }));
-        assert_eq!(task.await.unwrap(), [expected; 4]);
+        assert_eq!(task.await.unwrap(), [expected; 5]);
     }
 }

@@ -40,7 +40,7 @@ rules![
 
 /// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.
 const IMPOSSIBLE: &[(&str, &str)] = &[
-    ("*/bulk/Bypass/*", "a bulk function takes no `when`"),
+    ("*/bulk|batch/Bypass/*", "a bulk function takes no `when`"),
     ("*/manual/Bypass/*", "a call by hand has no condition, and fails where an attribute would bypass"),
     ("*/database/Bypass/*", "a query bypasses the cache only in the transaction of a driver"),
     ("value_tag_reaches_outer/manual/*/*", "`CacheOptions` takes no closure of the value"),
@@ -48,8 +48,8 @@ const IMPOSSIBLE: &[(&str, &str)] = &[
     ("load_has_a_span/*/Bypass/*", "a bypassed call is not a load"),
     ("deep_recursion_is_dropped/blocking/*/*", "a blocking call cannot be dropped"),
     ("audit_checks_what_was_found/*/Error|Bypass/*", "nothing is stored that could be checked"),
-    ("audit_checks_what_was_found/bulk/Absence/*", "a key that the loader leaves out is not stored"),
-    ("audit_checks_what_was_found/bulk|manual|database/*/Owner", "each node loads these for itself"),
+    ("audit_checks_what_was_found/bulk|batch/Absence/*", "a key that the loader leaves out is not stored"),
+    ("audit_checks_what_was_found/bulk|batch|manual|database/*/Owner", "each node loads these for itself"),
 ];
 
 fn cells(rule: &str) -> Vec<(String, Cell)> {

@@ -57,6 +57,8 @@ pub(crate) struct Args {
     pub(crate) tier_only: Option<TierOnly>,
     pub(crate) loader: bool,
     pub(crate) bulk: Option<Ident>,
+    /// The most keys of a merged call.
+    pub(crate) batch: Option<usize>,
     pub(crate) by: Option<ExprClosure>,
     pub(crate) entries: Option<Target>,
     pub(crate) version: u32,

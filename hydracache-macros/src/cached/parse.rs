@@ -58,6 +58,7 @@ const ACCEPTED: Accepted = Accepted {
         ("audit", "audit = false"),
         ("audit_by", "audit_by = |user| user.version"),
         ("bulk", "bulk = ids"),
+        ("batch", "batch = 500"),
         ("by", "by = |user| user.id"),
         ("entries", "entries = get_user(*ids)"),
         ("loader", "loader"),
@@ -68,8 +69,10 @@ const ACCEPTED: Accepted = Accepted {
     repeatable: &[],
 };
 
+const DEFAULT_BATCH: usize = 1_000;
+
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 26] = [
+const SHOWN: [&str; 27] = [
     "idle",
     "jitter",
     "lag",
@@ -90,6 +93,7 @@ const SHOWN: [&str; 26] = [
     "adopt",
     "share_error",
     "bulk",
+    "batch",
     "by",
     "entries",
     "tier_only",
@@ -129,6 +133,11 @@ impl Args {
             "tier_only" if !input.peek(Token![=]) => {
                 option.read_flag(input)?;
                 self.tier_only = Some(TierOnly::All);
+                self.shown.push((option.name.to_owned(), "true".to_owned()));
+            }
+            "batch" if !input.peek(Token![=]) => {
+                option.read_flag(input)?;
+                self.batch = Some(DEFAULT_BATCH);
                 self.shown.push((option.name.to_owned(), "true".to_owned()));
             }
             "independent" => {
@@ -213,6 +222,12 @@ impl Args {
                 self.handle = Some(if name == "none" { Handle::None } else { Handle::Named(name) });
             }
             "bulk" => self.bulk = Some(read(input, &takes("the name of the argument that holds the keys"))?),
+            "batch" => {
+                let takes = takes("nothing, or the most keys of one call, at least 2");
+                let number: LitInt = read_literal(input, &takes)?;
+                let keys = number.base10_parse::<u32>().ok().filter(|keys| *keys >= 2);
+                self.batch = Some(keys.ok_or_else(|| syn::Error::new(number.span(), takes))? as usize);
+            }
             "entries" => {
                 let function = read_expression(input, &takes("a cached function of one key"))?;
                 self.entries = Some(Target::read(function, "`entries = get_user(*ids)`")?);

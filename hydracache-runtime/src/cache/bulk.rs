@@ -14,7 +14,7 @@ use crate::error::{CacheResult, Error};
 use crate::key::StoreKey;
 use crate::load::Failure;
 use crate::load::background::Adoptable;
-use crate::load::bulk::{Batch, load_many};
+use crate::load::bulk::{BulkLoad, BulkOptions, load_many};
 use crate::load::value_hook::ValueHook;
 use crate::sync::Arc;
 use crate::tag::Tag;
@@ -96,7 +96,7 @@ where
             loading.await.map(|values| values.into_iter().collect()).map_err(load_error)
         }
     };
-    let keep = |batch: Batch<K, T, Error>, loading| {
+    let keep = |load: BulkLoad<K, T, Error>, loading| {
         let (view, options, per_entry) = (view.clone(), options.clone(), per_entry.clone());
         let store_extra = move |key: K, value: T, read_stamp| {
             let options = options.clone().tags((per_entry.tags)(&key));
@@ -107,10 +107,10 @@ where
                 None => ops.refuse_found(text, read_stamp),
             })
         };
-        let claims = batch.claims();
-        Adoptable::new(&Arc::clone(&claims[0].engine), batch.run(loading, store_extra), claims)
+        let claims = load.claims();
+        Adoptable::new(&Arc::clone(&claims[0].engine), load.run(loading, store_extra), claims)
     };
-    let loaded = load_many(pending, load, keep).await;
+    let loaded = load_many(pending, BulkOptions::default(), load, keep).await;
     found.extend(loaded.map_err(|(Failure::Loader(error) | Failure::Cache(error))| error)?);
     Ok(found)
 }

@@ -23,7 +23,7 @@ impl<A, T> Pointer for fn(A) -> T {
 pub type WarmedOf<R> = Warmed<<R as Returned>::Error>;
 
 /// What `get_many` returns.
-pub type ValuesOf<R> = <R as Returned>::Values;
+pub type ValuesOf<R> = <R as Returned>::With<Vec<<R as Returned>::Value>>;
 
 /// The same for a function that returns `Result<V, E>`.
 pub type Values<V, E> = Result<Vec<V>, E>;
@@ -32,16 +32,16 @@ pub type Values<V, E> = Result<Vec<V>, E>;
 pub async fn get_many<R: Returned, K, F: Future<Output = R::Output>>(
     keys: impl IntoIterator<Item = K>,
     mut call: impl FnMut(K) -> F,
-) -> R::Values {
-    R::values(fan_out::load_each(keys, move |key| call(key).map(R::split)).await)
+) -> ValuesOf<R> {
+    R::with(fan_out::load_each(keys, move |key| call(key).map(R::split)).await)
 }
 
 /// As [`get_many`], for a blocking function.
 pub fn get_many_blocking<R: Returned, K>(
     keys: impl IntoIterator<Item = K>,
     call: impl FnMut(K) -> R::Output,
-) -> R::Values {
-    R::values(keys.into_iter().map(call).map(R::split).collect())
+) -> ValuesOf<R> {
+    R::with(keys.into_iter().map(call).map(R::split).collect())
 }
 
 /// Calls the function for all keys, also after an error.

@@ -5,6 +5,7 @@ pub use super::audit::{CanCompare as _, CannotCompare as _};
 pub use super::audit_arguments::{
     CanKeep as _, CanPrint as _, CannotKeep as _, CannotPrint as _, IsData as _,
 };
+pub use super::bulk::{IsNoOption as _, IsOption as _};
 pub use super::captures::CannotCopy as _;
 pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasPartialEq as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};

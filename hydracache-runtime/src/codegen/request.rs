@@ -21,6 +21,8 @@ pub(super) enum Request {
     Fetch,
     /// Load without looking for a cached value.
     Refresh,
+    /// Refresh the entries of a bulk function in the background.
+    Renew,
 }
 
 thread_local! {
@@ -180,4 +182,14 @@ pub async fn refresh<Fut: Future>(site: &'static CallSite, call: Fut) -> Fut::Ou
 /// Like [`refresh`], for a blocking function.
 pub fn refresh_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> T {
     Pending::new(site, Request::Refresh).run(call)
+}
+
+/// Turns a call of a bulk function into a background refresh of its keys.
+pub(super) async fn renew<Fut: Future>(site: &'static CallSite, call: Fut) -> Fut::Output {
+    Pending::new(site, Request::Renew).wait(call).await
+}
+
+/// Like [`renew`], for a blocking function.
+pub(super) fn renew_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> T {
+    Pending::new(site, Request::Renew).run(call)
 }

@@ -29,11 +29,11 @@ pub trait ReturnType<const SHAPE: u8> {
     type Error;
     /// What `fetch` returns: the same return type around a [`Cached`] value.
     type Fetched;
-    /// What `get_many` returns: the same return type around a list of values.
-    type Values;
+    /// The same return type around another value, for `one` and `get_many`.
+    type With<T>;
 
-    /// Creates the return value of `get_many`.
-    fn values(result: Result<Vec<Self::Value>, Self::Error>) -> Self::Values;
+    /// Creates a return value around another value.
+    fn with<T>(result: Result<T, Self::Error>) -> Self::With<T>;
 
     /// Divides a return value.
     fn split(self) -> Result<Self::Value, Self::Error>;
@@ -52,10 +52,10 @@ impl<V> ReturnType<PLAIN> for V {
     type Value = V;
     type Error = Infallible;
     type Fetched = Cached<V>;
-    type Values = Vec<V>;
+    type With<T> = T;
 
-    fn values(Ok(values): Result<Vec<V>, Infallible>) -> Vec<V> {
-        values
+    fn with<T>(Ok(value): Result<T, Infallible>) -> T {
+        value
     }
 
     fn split(self) -> Result<V, Infallible> {
@@ -82,9 +82,9 @@ impl<V, E> ReturnType<RESULT> for Result<V, E> {
     type Value = V;
     type Error = E;
     type Fetched = Result<Cached<V>, E>;
-    type Values = Result<Vec<V>, E>;
+    type With<T> = Result<T, E>;
 
-    fn values(result: Self::Values) -> Self::Values {
+    fn with<T>(result: Result<T, E>) -> Result<T, E> {
         result
     }
 
@@ -109,10 +109,10 @@ impl<V> ReturnType<CACHED> for Cached<V> {
     type Value = V;
     type Error = Infallible;
     type Fetched = Self;
-    type Values = Vec<V>;
+    type With<T> = T;
 
-    fn values(Ok(values): Result<Vec<V>, Infallible>) -> Vec<V> {
-        values
+    fn with<T>(Ok(value): Result<T, Infallible>) -> T {
+        value
     }
 
     fn split(self) -> Result<V, Infallible> {
@@ -139,9 +139,9 @@ impl<V, E> ReturnType<RESULT_OF_CACHED> for Result<Cached<V>, E> {
     type Value = V;
     type Error = E;
     type Fetched = Self;
-    type Values = Result<Vec<V>, E>;
+    type With<T> = Result<T, E>;
 
-    fn values(result: Self::Values) -> Self::Values {
+    fn with<T>(result: Result<T, E>) -> Result<T, E> {
         result
     }
 
@@ -203,11 +203,11 @@ pub trait Returned {
     type Error;
     /// What `fetch` returns: the same return type around a [`Cached`] value.
     type Fetched;
-    /// What `get_many` returns: the same return type around a list of values.
-    type Values;
+    /// The same return type around another value, for `one` and `get_many`.
+    type With<T>;
 
-    /// Creates the return value of `get_many`.
-    fn values(result: Result<Vec<Self::Value>, Self::Error>) -> Self::Values;
+    /// Creates a return value around another value.
+    fn with<T>(result: Result<T, Self::Error>) -> Self::With<T>;
 
     /// Divides a return value.
     fn split(output: Self::Output) -> Result<Self::Value, Self::Error>;
@@ -227,10 +227,10 @@ impl<const SHAPE: u8, R: ReturnType<SHAPE>> Returned for Returns<R, SHAPE> {
     type Value = R::Value;
     type Error = R::Error;
     type Fetched = R::Fetched;
-    type Values = R::Values;
+    type With<T> = R::With<T>;
 
-    fn values(result: Result<Vec<R::Value>, R::Error>) -> R::Values {
-        R::values(result)
+    fn with<T>(result: Result<T, R::Error>) -> R::With<T> {
+        R::with(result)
     }
 
     #[inline]

@@ -17,7 +17,7 @@ use crate::event::{Count, Counters, Obstacle};
 use crate::key::StoreKey;
 use crate::memory::InsertionCount;
 use crate::nested::{Reads, Recursions};
-use crate::sync::{Arc, AtomicBool, Ordering};
+use crate::sync::{Arc, AtomicBool, Ordering, PlainMutex};
 use crate::tag::TagVersions;
 use crate::time::clock::Tick;
 
@@ -74,6 +74,8 @@ pub(crate) struct Claim {
     /// This and the next exist only for nested calls.
     pub(super) reads: OnceLock<Arc<Reads>>,
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
+    /// How many queries of each function the loader has caused, while the cache is observed.
+    pub(super) inner_queries: OnceBox<PlainMutex<Vec<(usize, u32)>>>,
 }
 
 impl Claim {
@@ -112,6 +114,7 @@ impl Claim {
             choice: OnceBox::new(),
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
+            inner_queries: OnceBox::new(),
         })
     }
 
@@ -166,11 +169,34 @@ impl Claim {
         self.reads.get().is_some()
     }
 
-    /// For the keys of a bulk load: each depends on all that the loader has read.
-    pub(crate) fn share_reads(&self, loader: &Self) {
+    /// Whether the loader has read something that only its caller may see.
+    pub(crate) fn has_read_private(&self) -> bool {
+        self.reads.get().and_then(|reads| reads.track(|all| all.is_private)) == Some(true)
+    }
+
+    /// Call it before the loader of this claim reads the source for `other` too.
+    pub(crate) fn load_for(&self, other: &Self) {
+        self.choice().zip(other.choice()).inspect(|(own, other)| own.include(other));
+    }
+
+    /// Call it after `loader` has returned the outcome of this claim, which then depends on all that it has
+    /// read.
+    pub(crate) fn follow_loader(&self, loader: &Self) {
         if let Some(reads) = loader.reads.get() {
             self.reads.get_or_init(|| Arc::clone(reads));
         }
+        self.choice().zip(loader.choice()).inspect(|(own, of_loader)| own.follow(of_loader));
+    }
+
+    pub(crate) fn has_parent(&self) -> bool {
+        self.parent().is_some()
+    }
+
+    /// Whether a load around this one has a key of the same function.
+    pub(crate) fn is_inside_own_function(&self) -> bool {
+        let own = self.tag_versions.namespace_name();
+        std::iter::successors(self.parent(), |load| load.parent())
+            .any(|load| load.tag_versions.namespace_name() == own)
     }
 
     /// The load that waits for this one, because it leads it.

@@ -41,6 +41,8 @@ counts! {
     StaleServed stale_served,
     StaleOnError stale_on_error_served,
     Load loads,
+    BulkQuery bulk_queries,
+    BulkKey bulk_keys,
     Refresh refreshes,
     LoadFailure load_failures,
     ExpectedError expected_errors,

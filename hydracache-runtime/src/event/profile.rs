@@ -4,6 +4,8 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
+use smol_str::SmolStr;
+
 use super::durations::Durations;
 use super::miss_reason::{MissReason, Misses};
 use super::obstacle::Obstacles;
@@ -25,6 +27,9 @@ pub(crate) struct Profile {
     reads: [OnceLock<Box<str>>; 32],
     /// Misses because something was invalidated that the loader had read.
     pub(crate) inner_invalidations: AtomicU64,
+    /// The loader that has caused the most queries of this function in one run, if they were many, and their
+    /// number.
+    many_queries: PlainMutex<Option<(SmolStr, u32)>>,
     /// Recorded also if nobody observes the cache.
     pub(crate) obstacles: Obstacles,
 }
@@ -73,6 +78,17 @@ impl Profile {
 
     pub(crate) fn reads(&self) -> impl Iterator<Item = &str> {
         self.reads.iter().map_while(|known| known.get().map(|segment| &**segment))
+    }
+
+    pub(crate) fn record_many_queries(&self, loader: &str, queries: u32) {
+        let mut most = self.many_queries.lock();
+        if most.as_ref().is_none_or(|(_, most)| *most < queries) {
+            *most = Some((loader.into(), queries));
+        }
+    }
+
+    pub(crate) fn many_queries(&self) -> Option<(SmolStr, u32)> {
+        self.many_queries.lock().clone()
     }
 
     pub(crate) fn record_failure(&self, failure: LoadFailure) {

@@ -19,6 +19,11 @@ pub struct CacheStats {
     pub stale_on_error_served: u64,
     /// Loads started, including background loads. A bulk load counts once per key.
     pub loads: u64,
+    /// How often the body of a function with `bulk` has run, also without the cache. Calls that `batch` has
+    /// merged count once.
+    pub bulk_queries: u64,
+    /// The keys of those runs.
+    pub bulk_keys: u64,
     /// Background refreshes started.
     pub refreshes: u64,
     /// Loads that returned an error.

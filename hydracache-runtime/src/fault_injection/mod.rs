@@ -96,6 +96,8 @@ crate::__planted_bugs! {
     CopyWithoutDependencies,
     /// The targets of one write are invalidated one after the other, and a load in between is stored.
     TargetsOneByOne,
+    /// A key joins a batch whose query has started.
+    KeyJoinsStartedBatch,
     /// The loader around a call learns nothing of an outcome without a value.
     FailureWithoutRecord,
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::cache::HydraCache;
 use crate::entry::load_policy::LoadPolicy;
 use crate::event::Counters;
+use crate::load::batching::Batchers;
 use crate::memory::KeySpace;
 use crate::sync::Arc;
 use crate::tag::TagVersion;
@@ -24,6 +25,7 @@ pub(crate) struct FunctionState {
     /// Calls run the function without the cache.
     bypassed: AtomicBool,
     pub(super) configured: Configured,
+    pub(crate) batchers: Batchers,
 }
 
 /// The settings of a function that the configuration replaces.
@@ -39,7 +41,8 @@ impl FunctionState {
     pub(super) fn new(position: usize, cache: Option<HydraCache>, configured: Configured) -> Self {
         let space = KeySpace::of_function(position);
         let bypassed = AtomicBool::new(false);
-        Self { cache, space, namespace: OnceLock::new(), counters: OnceLock::new(), bypassed, configured }
+        let (namespace, counters, batchers) = Default::default();
+        Self { cache, space, namespace, counters, bypassed, configured, batchers }
     }
 
     /// The counters of the function. Its cache includes them in its own.

@@ -52,6 +52,9 @@ pub(super) struct FunctionReport {
     /// Only for a function with a `lag`, or one that has had such loads.
     #[serde(skip_serializing_if = "Option::is_none")]
     primary_loads: Option<u64>,
+    /// Only for a bulk function that has run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keys_per_query: Option<f64>,
     calls_per_s: f64,
     loads_per_s: f64,
     pub(super) load_ms: LoadMillis,
@@ -232,7 +235,9 @@ impl Insight {
         let missed =
             MissReason::ALL.into_iter().map(|reason| (reason.name(), window.totals.missed_because(reason)));
         let (declared, primary_loads) = (self.declared(subject), window.totals.primary_loads);
+        let Totals { bulk_queries, bulk_keys, .. } = window.totals;
         let report = FunctionReport {
+            keys_per_query: (bulk_queries > 0).then(|| rounded(float(bulk_keys) / float(bulk_queries))),
             primary_loads: (declared.lag_ms.is_some() || primary_loads > 0).then_some(primary_loads),
             name: subject.name().to_owned(),
             declared,

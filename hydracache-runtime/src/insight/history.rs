@@ -131,6 +131,8 @@ mod tests {
             tier_hits: 0,
             loads: 0,
             primary_loads: 0,
+            bulk_queries: 0,
+            bulk_keys: 0,
             failures: 0,
             waited: 0,
             load_time: 0,

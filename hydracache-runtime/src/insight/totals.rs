@@ -16,6 +16,9 @@ pub(crate) struct Totals {
     pub(crate) loads: u64,
     /// Those that `choose_source` has sent to the primary.
     pub(crate) primary_loads: u64,
+    /// The runs of a bulk function, and their keys.
+    pub(crate) bulk_queries: u64,
+    pub(crate) bulk_keys: u64,
     /// Loads that failed, except with an expected error.
     pub(crate) failures: u64,
     /// The time that callers waited for loads, in nanoseconds.
@@ -42,6 +45,8 @@ impl Totals {
             loads: stats.loads + stats.bypassed,
             tier_hits: stats.tier_hits,
             primary_loads: stats.primary_loads,
+            bulk_queries: stats.bulk_queries,
+            bulk_keys: stats.bulk_keys,
             failures: stats.load_failures.saturating_sub(stats.expected_errors)
                 + stats.load_panics
                 + stats.load_timeouts,
@@ -75,6 +80,8 @@ impl Totals {
             tier_hits: each(self.tier_hits, other.tier_hits),
             loads: each(self.loads, other.loads),
             primary_loads: each(self.primary_loads, other.primary_loads),
+            bulk_queries: each(self.bulk_queries, other.bulk_queries),
+            bulk_keys: each(self.bulk_keys, other.bulk_keys),
             failures: each(self.failures, other.failures),
             waited: each(self.waited, other.waited),
             load_time: each(self.load_time, other.load_time),

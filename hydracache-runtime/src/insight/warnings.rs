@@ -17,6 +17,7 @@ use super::totals::Totals;
 use crate::event::{LoadFailure, MissReason};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::variable_of_function;
+use crate::functions::submitted::functions;
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;
@@ -29,6 +30,9 @@ const WARM: f64 = 60.0;
 
 /// A load that takes less time than this is cheaper than a look-up, in milliseconds.
 const CHEAP_MS: f64 = 0.000_5;
+
+/// A load that takes less time than this makes no round trip, in milliseconds.
+const ROUND_TRIP_MS: f64 = 0.05;
 
 const MAY_LAG: &str =
     "If it may lag behind them, add `independent` and a `ttl`, or put single calls into `untracked(..)`";
@@ -74,7 +78,7 @@ pub(super) struct Facts<'a> {
 pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
     let waste =
         [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];
-    let others = [loads_fail, never_called];
+    let others = [loads_fail, never_called, many_queries];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
     others.iter().filter_map(|rule| rule(facts)).chain(obstacles(facts)).chain(wasteful).collect()
 }
@@ -124,6 +128,29 @@ fn never_called(facts: &Facts<'_>) -> Option<Warning> {
     let text = "Not called since the start".to_owned();
     let cure = "Dead code, or a path that no request takes".to_owned();
     is_unused.then(|| facts.warning(Severity::Hint, "never_called", text, cure))
+}
+
+/// One loader asks for many keys, each with its own query ("N+1").
+fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
+    let site = facts.subject.site().filter(|site| site.is_async())?;
+    let (loader, queries) = facts.subject.counters()?.profile()?.many_queries()?;
+    if facts.totals().loads < u64::from(queries) || facts.report.load_ms.mean < ROUND_TRIP_MS {
+        return None;
+    }
+    let loader = if loader.is_empty() { "a key".to_owned() } else { format!("`{}`", shown_name(&loader)) };
+    let text = format!("One load of {loader} made {queries} queries with this function (N+1)");
+    let cure = match (option(site, "bulk"), option(site, "batch")) {
+        (None, _) => "Give it `bulk = ids, batch`, and await its `one(..)` calls together, with `join_all`",
+        (_, None) => "Add `batch`, and await its calls together, with `join_all`",
+        _ => "`batch` merges only calls that wait at the same time. Await them together, with `join_all`",
+    };
+    Some(facts.warning(Severity::Warning, "many_queries_in_one_load", text, cure.to_owned()))
+}
+
+/// The name of the function with this namespace.
+fn shown_name(namespace: &str) -> &str {
+    let site = functions().iter().find(|site| site.escaped_namespace() == namespace);
+    site.map_or(namespace, |site| site.name())
 }
 
 /// The entry expires before the next use of the key.

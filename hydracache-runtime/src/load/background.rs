@@ -79,34 +79,42 @@ impl<T: MemoryValue, E: 'static> Call<T, E> {
         });
     }
 
-    /// The same on a thread that may block: one of tokio's, or a new one.
+    /// The same on a thread that may block.
     pub(crate) fn refresh_blocking(
         mut self,
         entry: Arc<Entry>,
         loader: impl FnOnce() -> Result<T, E> + Send + 'static,
     ) {
         let same_key = self.extras.as_mut().and_then(|extras| extras.same_key.take());
-        let background = Background::new(&self.own.engine);
         // The load begins on its own thread. If it began here, other callers would join a load that may wait
         // for a free thread.
-        let refresh = move || {
-            background.enter(|| {
-                let has_key = same_key.is_none_or(|same_key| has_its_key(&same_key, &self.own));
-                drop(
-                    has_key
-                        .then(|| self.refresh_leader(entry))
-                        .flatten()
-                        .map(|mut leader| leader.run_blocking(loader)),
-                );
-            });
-        };
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            runtime.spawn_blocking(refresh);
-        } else if let Err(error) =
-            std::thread::Builder::new().name("hydracache-refresh".into()).spawn(refresh)
-        {
-            tracing::warn!(%error, "a value could not be refreshed");
-        }
+        spawn_blocking_refresh(&Arc::clone(&self.own.engine), move || {
+            let has_key = same_key.is_none_or(|same_key| has_its_key(&same_key, &self.own));
+            drop(
+                has_key
+                    .then(|| self.refresh_leader(entry))
+                    .flatten()
+                    .map(|mut leader| leader.run_blocking(loader)),
+            );
+        });
+    }
+}
+
+/// Runs a refresh in the tokio runtime of the caller, if there is one.
+pub(crate) fn spawn_refresh(engine: &Engine, refresh: impl Future + Send + 'static) {
+    if let Ok(runtime) = Handle::try_current() {
+        Background::new(engine).spawn(&runtime, Box::pin(refresh), None);
+    }
+}
+
+/// Runs a refresh on a thread that may block: one of tokio's, or a new one.
+pub(crate) fn spawn_blocking_refresh(engine: &Engine, refresh: impl FnOnce() + Send + 'static) {
+    let background = Background::new(engine);
+    let refresh = move || _ = background.enter(refresh);
+    if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        runtime.spawn_blocking(refresh);
+    } else if let Err(error) = std::thread::Builder::new().name("hydracache-refresh".into()).spawn(refresh) {
+        tracing::warn!(%error, "a value could not be refreshed");
     }
 }
 

@@ -7,7 +7,7 @@
 //! 3. Only then wait for the claims of others, each in turn. If one returns nothing, start again with its
 //!    key. So the loader may be called more than once and is an `FnMut`.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::future::poll_fn;
 use std::hash::Hash;
 use std::pin::pin;
@@ -22,7 +22,9 @@ use super::leader::Found;
 use super::limits::{Stopped, within_limits};
 use super::loader::Watched;
 use super::{Call, Failure, Leader, LoaderFrame, Loading};
+use crate::engine::flights::Cancellation;
 use crate::engine::{Claim, cycle};
+use crate::entry::Entry;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::MemoryValue;
 use crate::error::{CacheResult, SharedError};
@@ -36,12 +38,23 @@ pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
 
 type Leaders<K, T, E> = Vec<(K, Leader<T, E>)>;
 
+/// The options of a bulk function that are about the whole load. The manual API has none of them.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct BulkOptions {
+    /// Whether the load timeout and the stale values of the keys apply. They do not if the entries belong to
+    /// a function of one key.
+    pub(crate) uses_policy: bool,
+    /// Whether a key that the loader leaves out is stored as absent.
+    pub(crate) caches_absence: bool,
+}
+
 /// Steps 3 to 5 for the keys that missed. `loader` also gets the stored form of its first key. `keep` wraps
-/// [`Batch::run`], and so decides what happens to a load if the caller gives up.
+/// [`BulkLoad::run`], and so decides what happens to a load if the caller gives up.
 pub(crate) async fn load_many<K, T, E, F, R>(
     calls: Vec<(K, Call<T, E>)>,
+    options: BulkOptions,
     mut loader: impl FnMut(&StoreKey, Vec<K>) -> F,
-    mut keep: impl FnMut(Batch<K, T, E>, Loading<F>) -> R,
+    mut keep: impl FnMut(BulkLoad<K, T, E>, Loading<F>) -> R,
 ) -> Result<Vec<(K, T)>, Failure<E>>
 where
     K: Eq + Hash + Clone,
@@ -52,7 +65,7 @@ where
     let Some((_, first)) = calls.first() else { return Ok(Vec::new()) };
     let (unanswered, clone_out, watched) =
         (Unanswered::new(&first.own), first.request.error_cloner.clone_out, Watched::new());
-    let mut keys = Keys::new(calls, watched.share());
+    let mut keys = Keys::new(calls, options, watched.share());
     let mut all = pin!(async move {
         while !keys.waiting.is_empty() || !keys.checks.is_empty() {
             if let Some(first) = keys.checks.first().map(|(_, check)| check.key().clone()) {
@@ -64,9 +77,10 @@ where
             let leaders = poll_fn(|context| keys.poll_leaders(context)).await;
             let leaders = keys.look_in_tier(leaders).await;
             if !leaders.is_empty() {
-                let batch = Batch::new(leaders)?;
-                let loading = batch.begin(&mut loader);
-                keys.found.extend(keep(batch, loading).await?);
+                let fallbacks = keys.fallbacks_of(&leaders);
+                let load = BulkLoad::new(leaders, options)?;
+                let loading = load.begin(&mut loader);
+                keys.found.extend(or_stale(keep(load, loading).await, &fallbacks)?);
             }
         }
         match keys.failure {
@@ -80,6 +94,41 @@ where
     unanswered.answer(poll_fn(|context| watched.poll(context, |context| all.as_mut().poll(context))).await)
 }
 
+/// Loads the keys again whose entries are due, unless they are being loaded. Nobody gets the outcome.
+pub(crate) async fn refresh_many<K, T, E, F>(
+    calls: Vec<(K, Call<T, E>, Arc<Entry>)>,
+    options: BulkOptions,
+    loader: impl FnOnce(&StoreKey, Vec<K>) -> F,
+) where
+    K: Eq + Hash + Clone,
+    T: MemoryValue,
+    F: Future<Output = Result<Values<K, T>, E>>,
+{
+    let leaders = calls.into_iter().filter_map(|(key, call, entry)| Some((key, call.refresh_leader(entry)?)));
+    let leaders: Leaders<K, T, E> = leaders.collect();
+    let leaders = Keys::new(Vec::new(), options, Watched::new()).look_in_tier(leaders).await;
+    let Some(load) = (!leaders.is_empty()).then(|| BulkLoad::new(leaders, options).ok()).flatten() else {
+        return;
+    };
+    // The callers already have values, so the cache must stop a refresh that hangs.
+    let cancellation = Cancellation::new(false);
+    load.claims.iter().for_each(|claim| claim.detach(&cancellation));
+    let loading = load.begin(loader);
+    drop(load.run(loading, |_, _, _| Ok(false)).await);
+}
+
+/// The loaded values, or stale ones in place of a failure if each key has one.
+fn or_stale<K: Clone, T: MemoryValue, E>(
+    loaded: Result<Vec<(K, T)>, Failure<E>>,
+    fallbacks: &[(K, Call<T, E>)],
+) -> Result<Vec<(K, T)>, Failure<E>> {
+    loaded.or_else(|failure| {
+        let stale =
+            |(key, call): &(K, Call<T, E>)| Some((key.clone(), call.stale_after(&failure)?.into_value()));
+        fallbacks.iter().map(stale).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()).ok_or(failure)
+    })
+}
+
 /// The keys of one bulk call.
 struct Keys<K, T, E> {
     waiting: VecDeque<(K, Call<T, E>)>,
@@ -90,19 +139,30 @@ struct Keys<K, T, E> {
     found: Vec<(K, T)>,
     /// The first failure of another caller's load. The error itself may not be `Send`.
     failure: Option<Failure<Option<SharedError>>>,
+    /// The calls that lead a load, if they may return stale values.
+    leading: Vec<(K, Call<T, E>)>,
+    options: BulkOptions,
     watched: Watched,
 }
 
-impl<K, T: MemoryValue, E> Keys<K, T, E> {
-    fn new(mut calls: Vec<(K, Call<T, E>)>, watched: Watched) -> Self
-    where
-        K: Clone,
-    {
+impl<K: Eq + Hash + Clone, T: MemoryValue, E> Keys<K, T, E> {
+    fn new(mut calls: Vec<(K, Call<T, E>)>, options: BulkOptions, watched: Watched) -> Self {
         let mut checks = Vec::new();
         calls.retain_mut(|(key, call)| {
             call.take_check().map(|check| checks.push((key.clone(), check))).is_none()
         });
-        Self { waiting: calls.into(), have_claimed: false, checks, found: Vec::new(), failure: None, watched }
+        let (waiting, found, leading) = (calls.into(), Vec::new(), Vec::new());
+        Self { waiting, have_claimed: false, checks, found, failure: None, leading, options, watched }
+    }
+
+    /// The calls of these leaders; empty without stale values.
+    fn fallbacks_of(&mut self, leaders: &Leaders<K, T, E>) -> Vec<(K, Call<T, E>)> {
+        let mut calls = std::mem::take(&mut self.leading);
+        if !calls.is_empty() {
+            let keys: HashSet<&K, RandomState> = leaders.iter().map(|(key, _)| key).collect();
+            calls.retain(|(key, _)| keys.contains(key));
+        }
+        calls
     }
 
     /// Waits until this call leads a key or has all answers. Returns all keys that it leads by then.
@@ -132,7 +192,10 @@ impl<K, T: MemoryValue, E> Keys<K, T, E> {
             Step::Absent => {}
             Step::Leads => {
                 self.watched.show_in(&call.own);
-                leaders.push((key, call.leader()));
+                leaders.push((key.clone(), call.leader()));
+                if self.options.uses_policy && call.own.policy.keep() > 0 {
+                    self.leading.push((key, call));
+                }
             }
             Step::Done(Ok(loaded)) => self.found.push((key, loaded.into_value())),
             Step::Done(Err(failure)) => {
@@ -171,16 +234,17 @@ impl<K, T: MemoryValue, E> Keys<K, T, E> {
 }
 
 /// The claims that one run of the loader serves.
-pub(crate) struct Batch<K, T, E> {
+pub(crate) struct BulkLoad<K, T, E> {
     leaders: Leaders<K, T, E>,
     /// The youngest one is first. It stands for the loader.
     claims: Vec<Arc<Claim>>,
     /// Taken before the source is read. Used for values of keys that were not requested.
     read_stamp: ReadStamp,
+    options: BulkOptions,
 }
 
-impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
-    fn new(leaders: Leaders<K, T, E>) -> Result<Self, Failure<E>> {
+impl<K: Eq + Hash + Clone, T: MemoryValue, E> BulkLoad<K, T, E> {
+    fn new(leaders: Leaders<K, T, E>, options: BulkOptions) -> Result<Self, Failure<E>> {
         let mut claims: Vec<_> = leaders.iter().map(|(_, leader)| Arc::clone(&leader.claim)).collect();
         let youngest = (0..claims.len()).max_by_key(|&at| claims[at].id()).unwrap_or(0);
         claims.swap(0, youngest);
@@ -189,10 +253,10 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
             return Err(Failure::Cache(cycle));
         }
         claims[0].lead_batch(&claims[1..]);
-        if let Some(choice) = claims[0].choice() {
-            claims.iter().filter_map(|claim| claim.choice()).for_each(|other| choice.include(other));
+        for claim in &claims {
+            claims[0].load_for(claim);
         }
-        Ok(Self { read_stamp: claims[0].engine.read_stamp(), leaders, claims })
+        Ok(Self { read_stamp: claims[0].engine.read_stamp(), leaders, claims, options })
     }
 
     pub(crate) fn claims(&self) -> Vec<Arc<Claim>> {
@@ -212,17 +276,15 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
         mut loading: Loading<impl Future<Output = Result<Values<K, T>, E>>>,
         mut store_extra: impl FnMut(K, T, ReadStamp) -> CacheResult<bool>,
     ) -> Result<Vec<(K, T)>, Failure<E>> {
-        let Self { leaders, claims, read_stamp } = self;
-        let loaded = within_limits(&mut loading, &claims, Tick::NEVER).await;
+        let Self { leaders, claims, read_stamp, options } = self;
+        let deadline = if options.uses_policy { claims[0].deadline() } else { Tick::NEVER };
+        let loaded = within_limits(&mut loading, &claims, deadline).await;
         if let Some((_, leader)) = leaders.iter().find(|(_, leader)| Arc::ptr_eq(&leader.claim, &claims[0])) {
             leader.check_context();
         }
         claims[0].divide_dependency_limit(claims.len());
         for claim in &claims {
-            claim.share_reads(&claims[0]);
-            if let Some((own, of_loader)) = claim.choice().zip(claims[0].choice()) {
-                own.follow(of_loader);
-            }
+            claim.follow_loader(&claims[0]);
         }
         let mut values = match loaded {
             Ok(Ok(values)) => values,
@@ -235,7 +297,10 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
                 return Err(Failure::Loader(error));
             }
             Err(Stopped::WithoutCaller(error)) => return Err(Failure::Cache(error)),
-            Err(Stopped::AtLoadTimeout) => unreachable!("a bulk load has no timeout"),
+            Err(Stopped::AtLoadTimeout) => {
+                let errors = leaders.into_iter().map(|(_, mut leader)| leader.time_out(loading.span()));
+                return Err(Failure::Cache(errors.reduce(|first, _| first).expect("a load has a key")));
+            }
         };
         // A fill has no dependencies, does not know of the writes around its load, and had no say in its
         // source.
@@ -254,7 +319,9 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Batch<K, T, E> {
             }
         }
         // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.
-        absent.into_iter().for_each(Leader::commit_absence);
+        for leader in absent {
+            leader.commit_absence(options.caches_absence);
+        }
         Ok(found)
     }
 }

@@ -14,12 +14,14 @@
 //! | what does an outcome depend on, and where is it kept? | `leader/record.rs`, `value_hook.rs`, `bypass.rs` |
 //! | the loader waits, fails or panics | `leader/`, `limits.rs`, `error_sharing.rs`, `stale_fallback.rs` |
 //! | a refresh, or a caller that gives up | `background.rs` |
+//! | calls of a function with `batch` share a query | `batching/` |
 //! | the loader calls cached functions | `nested/mod.rs` |
 //! | the audit checks a hit | `audit/` |
 
 pub(crate) mod admit;
 mod audit;
 pub(crate) mod background;
+pub(crate) mod batching;
 pub(crate) mod bulk;
 mod bypass;
 mod call;
@@ -56,11 +58,13 @@ use crate::nested::Written;
 use crate::observe::journal::Scope;
 use crate::sync::{Arc, block_on};
 
-pub(crate) use audit::{before_body, may_be_due, replay_after_write, replay_after_write_blocking};
+pub(crate) use audit::{
+    before_body, is_extra_run, may_be_due, replay_after_write, replay_after_write_blocking,
+};
 pub use bypass::Bypass;
 pub(crate) use call::Call;
 pub(crate) use key_ops::{Function, KeyOps, Namespace};
-pub(crate) use leader::Leader;
+pub(crate) use leader::{Absence, Leader};
 pub(crate) use loaded::Loaded;
 pub(crate) use loader::{LoaderFrame, Loading};
 pub(crate) use lookup::{Lookup, ReadAction};

@@ -37,10 +37,15 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// The answer, or a stale value in place of a failure that allows one.
     #[inline]
     pub(super) fn or_stale(&self, answer: Answer<T, E>) -> Answer<T, E> {
-        answer.or_else(|failure| match &failure {
-            Failure::Loader(error) if !self.request.error_cloner.allows_stale(error) => Err(failure),
-            _ => self.stale_fallback().ok_or(failure),
-        })
+        answer.or_else(|failure| self.stale_after(&failure).ok_or(failure))
+    }
+
+    /// The stale value, if the failure allows one.
+    pub(super) fn stale_after(&self, failure: &Failure<E>) -> Option<Loaded<T>> {
+        match failure {
+            Failure::Loader(error) if !self.request.error_cloner.allows_stale(error) => None,
+            _ => self.stale_fallback(),
+        }
     }
 
     /// The stale value, if the soft timeout has `expired` and the store holds one. The soft timeout acts

@@ -56,7 +56,8 @@ const DEFAULT_MAX_TTL: Duration = Duration::from_hours(24);
 /// A store behind the memory of a cache that several processes share (second tier, L2).
 ///
 /// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `RedisTier` in `hydracache-cluster` is the
-/// implementation for Redis and Valkey, and `DiskTier` (feature `disk`) that for a folder. `tier_suite!` (feature `test-util`) tests your own.
+/// implementation for Redis and Valkey, and `DiskTier` (feature `disk`) that for a folder. `tier_suite!`
+/// (feature `test-util`) tests your own.
 ///
 /// The cache keeps values and markers here, and checks the markers on each read. The tier may lose any of
 /// them at any time: that costs a load and never returns a stale value. It must never return an old state

@@ -31,6 +31,7 @@ macro_rules! notice {
     )* };
 }
 
+mod batches;
 mod cycles;
 mod drops;
 mod errors;

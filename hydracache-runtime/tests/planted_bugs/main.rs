@@ -85,6 +85,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::OtherCachesNotTold
             | PlantedBug::WaiterIgnoresDependencies
             | PlantedBug::FlightBeforeEnd
+            | PlantedBug::KeyJoinsStartedBatch
             | PlantedBug::TargetsOneByOne
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite

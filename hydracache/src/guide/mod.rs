@@ -53,6 +53,7 @@ pub mod testing {}
 /// [`catch_up`]: crate::HydraCache::catch_up
 /// [`cluster_cache`]: crate::RuntimeBuilder::cluster_cache
 /// [`sharing`]: crate::sharing
+/// [disk]: crate::guide::disk
 ///
 #[doc = include_str!("several_processes.md")]
 pub mod several_processes {}
@@ -75,6 +76,7 @@ pub mod actix_diesel {}
 
 #[cfg(not(doctest))]
 /// [values]: crate::value
+/// [nested]: crate::nested
 /// [`catch_up`]: crate::HydraCache::catch_up
 ///
 #[doc = include_str!("disk.md")]

@@ -56,6 +56,49 @@ async fn a_ttl_that_ends_before_the_next_use() {
         .await;
 }
 
+#[cached(name = "shop.makers", bulk = ids, batch, skip(shelf))]
+async fn makers(shelf: &Shelf, ids: &[u64]) -> std::collections::HashMap<u64, u64> {
+    shelf.wait(Duration::from_millis(1));
+    ids.iter().map(|id| (*id, *id)).collect()
+}
+
+#[cached(name = "shop.maker", skip(shelf))]
+async fn maker(shelf: &Shelf, id: u64) -> u64 {
+    shelf.wait(Duration::from_millis(1));
+    id
+}
+
+#[cached(name = "shop.catalogue", skip(shelf))]
+async fn catalogue(shelf: &Shelf, together: bool) {
+    if together {
+        futures_util::future::join_all((0..12).map(|id| makers::one(shelf, id))).await;
+        return;
+    }
+    for id in 12..24 {
+        (maker(shelf, id).await, makers::one(shelf, id).await).1.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_loader_with_a_query_for_each_key() {
+    let shelf = Shelf::new(100);
+    shelf
+        .with(async |client| {
+            catalogue(&shelf, true).await;
+            assert_eq!(client.get("/functions/shop.makers").await["keys_per_query"], 12.0);
+            assert_eq!(warning(&client, "shop.makers").await, None);
+            catalogue(&shelf, false).await;
+            for (function, cure) in
+                [("shop.maker", "`bulk = ids, batch`"), ("shop.makers", "`batch` merges only")]
+            {
+                let warning = warning(&client, function).await.unwrap();
+                contains(&warning, "text", "One load of `shop.catalogue` made 12 queries");
+                contains(&warning, "cure", cure);
+            }
+        })
+        .await;
+}
+
 #[tokio::test]
 async fn an_argument_that_makes_every_key_new() {
     let shelf = Shelf::new(1_000);

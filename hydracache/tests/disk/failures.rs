@@ -26,7 +26,7 @@ const DAMAGES: [(&str, Damage); 5] = [
     }),
     ("zeroed", |path| fs::write(path, vec![0; fs::read(path).unwrap().len()]).unwrap()),
     ("inverted", |path| {
-        fs::write(path, Vec::from_iter(fs::read(path).unwrap().iter().map(|byte| !byte))).unwrap()
+        fs::write(path, fs::read(path).unwrap().iter().map(|byte| !byte).collect::<Vec<_>>()).unwrap();
     }),
 ];
 
@@ -194,4 +194,17 @@ fn a_value_that_is_larger_than_the_folder_stays_in_memory_and_evicts_nothing() {
     let logged = warnings(|| small().sync_scope(|| assert_eq!((version(0), blob(0, 1 << 20).0), (1, 1))));
     VERSION.set(2);
     assert_eq!((logged, small().sync_scope(|| (version(0), blob(0, 1 << 20).0))), (1, (1, 2)));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_link_in_the_place_of_a_file_is_not_followed() {
+    for part in ["values", "changes", "usage", "markers"] {
+        let (folder, theirs) = (tempdir().unwrap(), tempfile::NamedTempFile::new().unwrap());
+        run(&folder, || version(0));
+        let path = walk(&file(&folder, part)).into_iter().next().unwrap_or_else(|| file(&folder, part));
+        fs::remove_file(&path).and_then(|()| std::os::unix::fs::symlink(&theirs, &path)).unwrap();
+        run(&folder, || (version(0), row::invalidate(0).wait_blocking().unwrap(), version(0)));
+        assert_eq!(fs::read(&theirs).unwrap(), [], "{part}");
+    }
 }

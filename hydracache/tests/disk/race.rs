@@ -92,7 +92,7 @@ fn outer(key: u64) -> (u64, u64) {
 fn work(number: u64, folder: &Path) {
     let (numbers, mut random) = (NUMBERS.get_or_init(|| Numbers::open(folder)), fastrand::Rng::new());
     let tier = DiskTier::open(folder).max_bytes(MAX_BYTES);
-    Runtime::builder().cache(HydraCache::local().tier(tier).tier_timeout(HUNG)).install().unwrap();
+    Runtime::builder().cache(HydraCache::local().tier(tier)).install().unwrap();
     let parent = std::os::unix::process::parent_id();
     while std::os::unix::process::parent_id() == parent {
         let (key, hits) = (random.u64(..KEYS), cache().stats().tier_hits);
@@ -154,7 +154,7 @@ fn race(has_bug: bool, calls: u64) -> u64 {
     }
     children.iter_mut().for_each(stop);
     let [calls, stale, from_disk] = [Row::Calls, Row::Stale, Row::FromDisk].map(|row| numbers.sum(row));
-    println!("{calls} calls, {from_disk} from the disk, {stale} stale");
+    println!("{calls} reads, {stale} stale; {from_disk} from the disk");
     assert!(has_bug || from_disk > calls / 5);
     assert!(bytes_on_disk(&file(&folder, "")) <= MAX_BYTES);
     stale

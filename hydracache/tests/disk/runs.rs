@@ -209,3 +209,26 @@ fn a_value_of_another_type_is_not_read() {
     run(&folder, || cache().put("put", "text".to_owned(), CacheOptions::new()).wait_blocking().unwrap());
     assert_eq!(run(&folder, || get("put")), None);
 }
+
+#[cached(name = "many", bulk = ids)]
+fn many(ids: &[u64]) -> std::collections::HashMap<u64, u64> {
+    ids.iter().map(|id| (*id, VERSION.get())).collect()
+}
+
+#[test]
+fn no_value_is_lost_while_many_calls_compete_for_the_folder() {
+    let folder = tempdir().unwrap();
+    let loads = [(); 2].map(|()| {
+        let runtime = runtime(DiskTier::open(&folder));
+        thread::scope(|scope| {
+            let runtime = &runtime;
+            for first in (0..16).map(|number| number * 50) {
+                scope
+                    .spawn(move || runtime.sync_scope(|| (first..first + 50).for_each(|id| _ = version(id))));
+            }
+            runtime.sync_scope(|| many(&(0..1_000).collect::<Vec<_>>()));
+        });
+        runtime.default_cache().stats().loads
+    });
+    assert_eq!(loads, [1_800, 0]);
+}

@@ -51,6 +51,7 @@ fn wrong_settings_name_their_cure() {
     for (cache, settings, cure) in [
         (local(), "disk = true", "name one, such as `.cache`"),
         (local(), r#"disk = "C:\temp""#, "write `/` instead of `\\`"),
+        (local(), "disk = '$HOME/cache'", "begin it with `~/`"),
         (local(), "disk_max_bytes = '1GB'", "name one in the setting `disk`"),
         (local().invalidation_bus(InMemoryInvalidationBus::default()), "disk = 'a'", "remove this setting"),
         (local().tier(DiskTier::open("")), "", "name one, such as `.cache`"),

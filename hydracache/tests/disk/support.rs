@@ -35,7 +35,7 @@ pub(crate) fn version(id: u64) -> u64 {
 
 /// A cache with nothing in its memory.
 pub(crate) fn runtime(tier: impl Tier) -> Runtime {
-    Runtime::builder().cache(HydraCache::local().tier(tier).tier_timeout(HUNG)).build().unwrap()
+    Runtime::builder().cache(HydraCache::local().tier(tier)).build().unwrap()
 }
 
 pub(crate) fn run<T>(folder: impl AsRef<Path>, program: impl FnOnce() -> T) -> T {

@@ -8,7 +8,10 @@ mod adoption_shapes;
 mod around;
 mod at_commit;
 mod audit;
+mod batching;
 mod bulk;
+#[cfg(feature = "test-util")]
+mod bulk_options;
 mod case_variants;
 mod closures;
 mod configuration;

@@ -121,3 +121,7 @@ impl Desk {
         self.0.most.load(Ordering::SeqCst)
     }
 }
+
+pub(crate) fn poll_once<F: Future + Unpin>(future: &mut F) -> std::task::Poll<F::Output> {
+    std::pin::Pin::new(future).poll(&mut std::task::Context::from_waker(std::task::Waker::noop()))
+}

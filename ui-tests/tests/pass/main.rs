@@ -52,6 +52,7 @@ pub mod unusual_signatures;
 pub mod values_with_their_source;
 
 pub mod bulk {
+    pub mod batches;
     pub mod keys_of_all_kinds;
     pub mod shapes;
 }

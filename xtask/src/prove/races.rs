@@ -75,6 +75,14 @@ pub(super) const RACES: &[Race] = &[
         count: ("HYDRACACHE_NESTED_TIER_READS", "40000"),
     },
     Race {
+        name: "disk tier",
+        promise: "No process reads the old value from the disk after an invalidation has returned.",
+        how: "Eight processes share a folder that is too small, while they are killed and its files are deleted.",
+        program: "disk",
+        filter: "race::no_call_is_stale",
+        count: ("HYDRACACHE_DISK_CALLS", "100000"),
+    },
+    Race {
         name: "cluster",
         promise: "No node returns the old value after an invalidation has returned on any node.",
         how: "Three processes read and write, while one at a time is killed, paused or cut off.",

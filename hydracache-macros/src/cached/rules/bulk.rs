@@ -2,28 +2,25 @@
 
 use syn::Type;
 
-use crate::cached::args::Args;
+use crate::cached::args::{Args, Handle};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::bulk::Bulk;
 use crate::cached::tokens::return_type::{is_plain, last_segment, value_part};
 use crate::diagnostics::{Errors, spelled};
-use crate::parsing::types::type_argument;
+use crate::parsing::types::{borrowed, type_argument};
 
 /// Options for the load of a single key.
-const OF_SINGLE_LOADS: [&str; 13] = [
+const OF_SINGLE_LOADS: [&str; 6] = ["soft_timeout", "single_flight", "when", "enabled", "errors", "adopt"];
+
+/// Options for the load of entries that the function owns.
+const OF_OWN_LOADS: [&str; 7] = [
     "refresh_ahead",
     "stale_while_revalidate",
     "stale_on_error",
     "stale_if",
     "retry_after",
-    "soft_timeout",
     "load_timeout",
     "wait_timeout",
-    "single_flight",
-    "when",
-    "enabled",
-    "errors",
-    "adopt",
 ];
 
 /// Options for entries. With `entries`, only the function that owns the entries can have them.
@@ -50,7 +47,7 @@ const OF_ENTRIES: [&str; 18] = [
 
 pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     let Some(span) = args.span_of("bulk") else {
-        for option in ["by", "entries"] {
+        for option in ["batch", "by", "entries"] {
             if let Some(span) = args.span_of(option) {
                 let message = format!(
                     "`{option}` needs `bulk`: add `bulk = ids`, where `ids` is the argument with the keys"
@@ -72,6 +69,44 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
         errors.on(&argument.ty, "the argument with the keys must be a slice or a `Vec`, such as `&[u64]`");
     }
     check_output(args, signature, errors);
+    check_batch(args, signature, errors);
+    check_background(args, signature, errors);
+}
+
+fn check_batch(args: &Args, signature: &Signature, errors: &mut Errors) {
+    let Some(span) = args.span_of("batch") else { return };
+    if !signature.is_async() {
+        return errors.at(
+            span,
+            "`batch` merges calls that wait at the same time: make the function `async`, or remove `batch`",
+        );
+    }
+    for argument in signature.arguments.iter().filter(|argument| argument.is_exclusive()) {
+        errors.on(
+            &argument.ty,
+            "with `batch`, one caller would run the query of others on its own connection: take a pool, or remove `batch`",
+        );
+    }
+    if let Some(bulk) = Bulk::of(args, signature).filter(|bulk| borrowed(&bulk.key).is_some()) {
+        errors.on(
+            &bulk.key,
+            "`batch` passes keys to other calls, so they cannot borrow: use an owned type, such as `String`",
+        );
+    }
+}
+
+/// A background refresh is a helper function beside the function.
+fn check_background(args: &Args, signature: &Signature, errors: &mut Errors) {
+    let Some((option, span)) =
+        args.refresh.in_background().and_then(|name| Some((name, args.span_of(name)?)))
+    else {
+        return;
+    };
+    if signature.owner.is_none() && signature.has_receiver() {
+        errors.at(span, format!("`{option}` on a bulk method needs `#[hydracache::cached_impl]` on the `impl` block: add it there"));
+    } else if signature.owner.is_none() && matches!(args.handle, Some(Handle::None)) {
+        errors.at(span, format!("`{option}` with `bulk` needs a handle: remove `handle = none`"));
+    }
 }
 
 fn check_options(args: &Args, bulk: &str, errors: &mut Errors) {
@@ -88,6 +123,13 @@ fn check_options(args: &Args, bulk: &str, errors: &mut Errors) {
     }
     let Some(owner) = &args.entries else { return };
     let owner = spelled(&owner.path);
+    for (option, span) in OF_OWN_LOADS.into_iter().filter_map(|option| Some((option, args.span_of(option)?)))
+    {
+        errors.at(
+            span,
+            format!("`{option}` does not work with `entries`: remove it, or give this function its own `key`, `tags` and `ttl`"),
+        );
+    }
     for option in OF_ENTRIES {
         if let Some(span) = args.span_of(option) {
             errors.at(

@@ -21,6 +21,10 @@ pub(crate) const RETRY_AFTER_WITHOUT_STALE: &str = "`retry_after` needs an old v
     add `stale_on_error = \"1h\"`, or remove `retry_after`";
 
 pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
+    // The rules for `bulk` refuse the options that it could otherwise have.
+    if args.entries.is_some() {
+        return check_expected_error(args, signature, errors);
+    }
     check_windows(args, errors);
     check_timeouts(args, signature, errors);
     let refresh = &args.refresh;
@@ -42,8 +46,7 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
 }
 
 fn check_stale_if(args: &Args, signature: &Signature, has_window: bool, errors: &mut Errors) {
-    // The rules for `bulk` refuse the option.
-    let Some(span) = args.span_of("stale_if").filter(|_| args.bulk.is_none()) else { return };
+    let Some(span) = args.span_of("stale_if") else { return };
     if !may_fail(args, signature) {
         errors.at(span, needs_result("stale_if"));
     } else if !has_window {

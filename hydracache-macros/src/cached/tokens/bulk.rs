@@ -3,9 +3,9 @@
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{Ident, Type};
+use syn::{FnArg, Ident, Type};
 
-use crate::cached::args::Args;
+use crate::cached::args::{Args, OnNone};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::{Expansion, runtime_at};
 use crate::diagnostics::generated;
@@ -18,7 +18,7 @@ pub(crate) struct Bulk {
     /// The type of one key.
     pub(crate) key: Type,
     /// Whether the function takes a reference to all of them.
-    borrowed: bool,
+    pub(super) borrowed: bool,
 }
 
 impl Bulk {
@@ -61,8 +61,12 @@ impl Expansion<'_> {
         let body = self.body_path();
         let held = borrowed.then(|| quote_spanned!(span=> let #name = &#name;));
         let call = self.trusted(quote_spanned!(span=> #body(#this #(#names),*)));
+        let max_keys = self.args.batch.into_iter();
         let (function, called) = if self.signature.is_async() {
-            (quote!(load_many), quote_spanned!(span=> async move { #held #in_load #call.await }))
+            (
+                if self.args.batch.is_some() { quote!(load_in_batch) } else { quote!(load_many) },
+                quote_spanned!(span=> async move { #held #in_load #call.await }),
+            )
         } else {
             (quote!(load_many_blocking), quote_spanned!(span=> { #held #call }))
         };
@@ -73,19 +77,22 @@ impl Expansion<'_> {
         } else {
             quote!(#name)
         };
+        let (renew, caches_absence) = (self.renewal(bulk), self.caches_absence());
         let prepare = quote_spanned! {span=>
             #holds
             #before
             let __keys: #runtime::Vec<#key> = #all;
             let __bulk = #runtime::Bulk {
                 keys: __keys,
-                entry: |#name: &#key, __looks: bool| { let _ = #name; #entry },
+                entry: |#name: &#key, __look: #runtime::Look| { let _ = #name; #entry },
+                renew: #renew,
+                caches_absence: #caches_absence,
                 error_cloner: { use #runtime::probes::*; #error_cloner },
                 site: #site,
             };
         };
         let loading = quote_spanned! {span=>
-            #runtime::#function::<#returned, _, _, _ #(, #loading)*>(__bulk, #form, |#name: #runtime::Vec<#key>| {
+            #runtime::#function::<#returned, _, _, _ #(, #loading)*>(#(#max_keys,)* __bulk, #form, |#name: #runtime::Vec<#key>| {
                 #for_each_load
                 #called
             })
@@ -98,13 +105,56 @@ impl Expansion<'_> {
         quote_spanned!(span=> #prepare let __loaded = #loaded; __loaded)
     }
 
+    /// `one` of the handle: a call with one key, which returns its value.
+    pub(super) fn one(&self, bulk: &Bulk) -> TokenStream {
+        let span = generated(self.signature.span());
+        let (runtime, returned) = (runtime_at(span), &self.returned);
+        let mut signature = self.plain_signature(&Ident::new("one", span));
+        let mut name = bulk.name.clone();
+        let inputs = signature.inputs.iter_mut().filter_map(|input| match input {
+            FnArg::Typed(typed) => Some(typed),
+            FnArg::Receiver(_) => None,
+        });
+        for (typed, argument) in inputs.zip(&self.signature.arguments).filter(|(_, it)| it.name == bulk.name)
+        {
+            (*typed.ty, name) = (bulk.key.clone(), self.passing(argument));
+        }
+        let signature =
+            self.as_handle_function(signature, &quote_spanned!(span=> #runtime::OneOf<#returned>));
+        let (and, call) = (bulk.borrowed.then(|| quote!(&)), self.plain_call());
+        let keys = quote_spanned!(span=> let #name = #and #runtime::Vec::from([#name]););
+        let body = self.outside(if self.signature.is_async() {
+            quote_spanned!(span=> async move { #keys let __all = #call.await; #runtime::one::<#returned>(__all) })
+        } else {
+            quote_spanned!(span=> #keys #runtime::one::<#returned>(#call))
+        });
+        let allowed = self.allows_deprecated();
+        quote_spanned! {span=>
+            /// The value of one key; `None` if the function leaves it out.
+            #[inline] #allowed pub #signature { #body }
+        }
+    }
+
+    /// Whether `none` is about the keys that the function leaves out.
+    fn caches_absence(&self) -> TokenStream {
+        let (span, value) = (self.output_span(), self.value_type());
+        let runtime = runtime_at(span);
+        if matches!(self.args.none, None | Some(OnNone::Skip)) {
+            return quote!(false);
+        }
+        quote_spanned! {span=> {
+            use #runtime::probes::*;
+            (&&#runtime::OptionProbe::<#value>(#runtime::PhantomData)).__none_test().is_none()
+        }}
+    }
+
     /// The statement that asks the connections, and `entry` for a call that may have to bypass the cache.
     fn unless_in_transaction(&self, entry: TokenStream) -> (TokenStream, TokenStream) {
         let span = self.output_span();
         let Some(condition) = self.condition() else { return (TokenStream::new(), entry) };
         (
             quote_spanned!(span=> let __holds = #condition;),
-            quote_spanned!(span=> let __looks = __looks && __holds; ({ #entry }).when(__holds)),
+            quote_spanned!(span=> let __look = __look.when(__holds); ({ #entry }).when(__holds)),
         )
     }
 
@@ -143,7 +193,7 @@ impl Expansion<'_> {
     /// The entry of one key. With the option `entries`, it belongs to the function named there.
     fn entry_of_one(&self) -> TokenStream {
         if let Some(target) = &self.args.entries {
-            return target.on_handle_with("in_bulk", &quote_spanned!(self.output_span()=> __looks));
+            return target.on_handle_with("in_bulk", &quote_spanned!(self.output_span()=> __look));
         }
         let mode = self.mode();
         self.entry_in_bulk(Some(&quote_spanned!(self.output_span()=> ::<_, #mode>)))
@@ -157,11 +207,11 @@ impl Expansion<'_> {
         quote_spanned!(span=> #runtime::#mode)
     }
 
-    /// The entry of one key of this function. `__looks` tells whether to look for its value. `types` are the
+    /// The entry of one key of this function. `__look` tells what to look for. `types` are the
     /// type arguments, where the compiler cannot infer them.
     pub(crate) fn entry_in_bulk(&self, types: Option<&TokenStream>) -> TokenStream {
         let (patterns, entries) = (self.before_cache(), self.entries());
         let (key, options) = (self.key(), self.options());
-        quote_spanned!(self.output_span()=> #patterns #entries.in_bulk #types(__looks, #key, || #options))
+        quote_spanned!(self.output_span()=> #patterns #entries.in_bulk #types(__look, #key, || #options))
     }
 }

@@ -58,7 +58,8 @@ impl Expansion<'_> {
         let (loading, stats) = (self.loading(), self.stats());
         let on_entries = self.args.entries.is_none().then(|| self.on_entries());
         let for_many_keys = self.for_many_keys();
-        quote!(#loading #on_entries #stats #for_many_keys)
+        let one = self.bulk.as_ref().map(|bulk| self.one(bulk));
+        quote!(#loading #one #on_entries #stats #for_many_keys)
     }
 
     /// `fetch` and `refresh`, which call the function itself.
@@ -158,7 +159,7 @@ impl Expansion<'_> {
         let in_bulk = self.handle_function(
             "in_bulk",
             &with_options,
-            quote_spanned!(at=> __looks: bool),
+            quote_spanned!(at=> __look: #runtime::Look),
             quote_spanned!(at=> #runtime::BulkEntry<#value, #mode>),
             self.entry_in_bulk(None),
         );

@@ -93,7 +93,12 @@ impl Expansion<'_> {
     /// The signature as a function of the handle. A method's instance is its first argument.
     pub(crate) fn handle_signature(&self, name: &str, output: &TokenStream) -> TokenStream {
         let name = Ident::new(name, generated(self.signature.span()));
-        let mut signature = self.unawaited(self.plain_signature(&name), output);
+        self.as_handle_function(self.plain_signature(&name), output)
+    }
+
+    /// The same for a signature that the caller has changed.
+    pub(super) fn as_handle_function(&self, signature: Signature, output: &TokenStream) -> TokenStream {
+        let mut signature = self.unawaited(signature, output);
         let Some(owner) = &self.signature.owner else {
             for (input, argument) in signature.inputs.iter_mut().zip(&self.signature.arguments) {
                 if let FnArg::Typed(typed) = input {

@@ -27,8 +27,8 @@ impl Expansion<'_> {
         }
         let (entries, key) = (self.entries_part(), self.key_part());
         let options = (!self.settings.options.is_empty()).then(|| self.options_part());
-        let repeat = self.repeat_part();
-        quote!(#entries #key #options #repeat)
+        let (repeat, renew) = (self.repeat_part(), self.renew_part());
+        quote!(#entries #key #options #repeat #renew)
     }
 
     /// Sets the return type to `output`. An `async fn` becomes a function that returns

@@ -117,9 +117,15 @@ impl Reading<'_> {
             }
         }
         let value = self.signature.output_type.as_ref().map(|output| value_part(args.returns, output));
-        if args.none.is_some() || (args.bulk.is_none() && value.is_some_and(is_option)) {
-            let span = generated(self.signature.output_span());
-            let runtime = runtime_at(span);
+        let span = generated(self.signature.output_span());
+        let runtime = runtime_at(span);
+        if args.bulk.is_some() && args.none.is_some() {
+            let test = quote_spanned!(span=> (&&#runtime::option_probe(__value)).__none_test());
+            hook.extend(quote_spanned! {span=> {
+                use #runtime::probes::*;
+                __overrides.none(#test.is_some_and(|__is_none| __is_none(__value)));
+            }});
+        } else if args.bulk.is_none() && (args.none.is_some() || value.is_some_and(is_option)) {
             hook.extend(quote_spanned!(span=> __overrides.none(#runtime::is_none(__value));));
         }
         if let Some(closure) = &args.unless {

@@ -25,9 +25,6 @@ const DEFAULT_DETACHED_LOAD_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a write may continue after its caller has given up.
 const DEFAULT_ABANDONED_WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Default time limit for one call of the second tier.
-const DEFAULT_TIER_TIMEOUT: Duration = Duration::from_millis(250);
-
 /// Default lease of copies in memory.
 const DEFAULT_NEAR_LEASE: Duration = Duration::from_secs(1);
 
@@ -78,7 +75,7 @@ pub struct LocalBuilder {
     lease: Option<Arc<dyn ClusterLease>>,
     node_id: Option<String>,
     tier: Option<Arc<dyn Tier>>,
-    tier_timeout: Duration,
+    tier_timeout: Option<Duration>,
     tier_max_ttl: Option<Duration>,
     near_lease: Duration,
     compress_from: usize,
@@ -112,7 +109,7 @@ impl LocalBuilder {
             lease: None,
             node_id: None,
             tier: None,
-            tier_timeout: DEFAULT_TIER_TIMEOUT,
+            tier_timeout: None,
             tier_max_ttl: None,
             near_lease: DEFAULT_NEAR_LEASE,
             compress_from: DEFAULT_COMPRESS_FROM,
@@ -237,7 +234,7 @@ impl LocalBuilder {
     /// async background refreshes, because nobody waits for them.
     ///
     /// It does not apply to loads with their own [`load_timeout`](crate::RefreshOptions::load_timeout),
-    /// except bulk loads.
+    /// except those of `get_many_or_load`.
     pub fn detached_load_timeout(mut self, limit: Duration) -> Self {
         self.detached_load_timeout = limit;
         self
@@ -317,8 +314,8 @@ impl LocalBuilder {
         self
     }
 
-    /// Puts a second tier behind the memory, such as Redis or a folder, so that several processes share their values
-    /// (default: none).
+    /// Puts a second tier behind the memory, such as Redis or a folder, so that several processes share their
+    /// values (default: none).
     ///
     /// A key that is not in memory is looked up in the tier before its loader runs. One process loads it for
     /// all of them. Invalidations reach every process that uses the same tier and the same cache
@@ -346,14 +343,15 @@ impl LocalBuilder {
         self.tier.as_deref()
     }
 
-    /// Sets how long a call of the second tier may take (default 250 milliseconds). Then the value is loaded.
+    /// Sets how long a call of the second tier may take (default 250 milliseconds, and a minute on the disk).
+    /// Then the value is loaded.
     pub fn tier_timeout(mut self, limit: Duration) -> Self {
-        self.tier_timeout = limit;
+        self.tier_timeout = Some(limit);
         self
     }
 
-    /// Sets how long the second tier keeps a value at most (default 24 hours, and no limit on the disk; at most ten years). It also
-    /// applies to values with a longer time to live, or without one.
+    /// Sets how long the second tier keeps a value at most (default 24 hours, and no limit on the disk; at
+    /// most ten years). It also applies to values with a longer time to live, or without one.
     ///
     /// The markers of keys and tags live twice as long, and at least 48 hours. A value is lost earlier if one
     /// of its markers expires first. Use the same setting in all processes.

@@ -22,6 +22,12 @@ const TYPICAL_ENTRY_BYTES: u64 = 512;
 /// Default capacity, in entries.
 const DEFAULT_CAPACITY: u64 = 10_000;
 
+/// Default time limit for one call of the second tier.
+const DEFAULT_TIER_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// The same for a local one. Its calls wait only for each other, and one that is cancelled loses its value.
+const DEFAULT_LOCAL_TIER_TIMEOUT: Duration = Duration::from_mins(1);
+
 const LONGEST_TIER_TTL: Duration = Duration::from_secs(10 * 366 * 24 * 3600);
 
 impl LocalBuilder {
@@ -84,8 +90,9 @@ impl LocalBuilder {
             engine.join_bus(bus, self.node_id.as_deref())?;
         }
         if let Some(tier) = self.tier {
+            let usual = if tier.is_local() { DEFAULT_LOCAL_TIER_TIMEOUT } else { DEFAULT_TIER_TIMEOUT };
             let (timeout, near_lease, compress_from) =
-                (self.tier_timeout, self.near_lease, self.compress_from);
+                (self.tier_timeout.unwrap_or(usual), self.near_lease, self.compress_from);
             let max_ttl = self.tier_max_ttl.or(tier.max_ttl()).unwrap_or(Duration::MAX).min(LONGEST_TIER_TTL);
             engine.join_tier(TierConfig { tier, timeout, near_lease, compress_from, max_ttl })?;
         }
@@ -159,7 +166,7 @@ impl LocalBuilder {
             problems.push(format!("`tier_max_ttl` is {tier_max_ttl:?}; use at most ten years"));
         }
         for (name, span) in [
-            ("tier_timeout", self.tier_timeout),
+            ("tier_timeout", self.tier_timeout.unwrap_or(DEFAULT_TIER_TIMEOUT)),
             ("tier_max_ttl", tier_max_ttl),
             ("near_lease", self.near_lease),
         ] {

@@ -11,6 +11,9 @@ use crate::sync::Arc;
 /// The number of values that a recursion may keep in a small cache that is bounded in entries.
 const KEPT_AT_LEAST: u64 = 16_384;
 
+/// From this many queries of one function in one loader, the live page warns.
+const MANY_QUERIES: u32 = 10;
+
 impl Claim {
     /// For a bulk load. Each key is charged for all dependencies, and takes them to the second tier.
     pub(crate) fn divide_dependency_limit(&self, keys: usize) {
@@ -39,6 +42,29 @@ impl Claim {
         // A write reads its own result back, so it takes nothing from a recursion around it.
         if let Some(parent) = parent.filter(|parent| parent.write == self.write) {
             self.recursions_in(Some(parent.recursions_in(None)));
+        }
+    }
+
+    /// Counts a query for the loader around it. Many of one function are the pattern "N+1".
+    #[inline]
+    pub(crate) fn count_query(&self) {
+        if self.parent.is_some() && self.engine.recorder().is_some() {
+            self.count_inner_query();
+        }
+    }
+
+    #[cold]
+    fn count_inner_query(&self) {
+        let Some((outer, counters)) = self.parent().zip(self.counters.as_ref()) else { return };
+        let function = Arc::as_ptr(counters).addr();
+        let mut all = outer.inner_queries.get_or_init(Box::default).lock();
+        let at = all.iter().position(|(known, _)| *known == function).unwrap_or_else(|| {
+            all.push((function, 0));
+            all.len() - 1
+        });
+        all[at].1 = all[at].1.saturating_add(1);
+        if all[at].1 >= MANY_QUERIES {
+            counters.recorded_profile().record_many_queries(outer.tag_versions.namespace_name(), all[at].1);
         }
     }
 

@@ -258,7 +258,8 @@ impl SecondTier {
         let stored = |name: &String| in_record.get(name).copied();
         let mut copy_use = CopyUse::under(read.lease.clone());
         // As they were just read. Those of the record are equal, but may not tell their time.
-        let mut seen: Vec<_> = declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
+        let mut seen: Vec<_> =
+            declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
         if !planted(PlantedBug::NoMarkerCheck) {
             // Also if the value has no such marker: it was stored by a version of the program with other
             // tags.

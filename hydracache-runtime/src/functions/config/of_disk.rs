@@ -32,7 +32,12 @@ pub(super) fn changed(
 #[cfg(feature = "disk")]
 fn folder(value: &super::value::Value) -> Result<std::path::PathBuf, String> {
     let text = value.to_string();
-    if text.is_empty() || value.boolean().is_ok() {
+    if text.starts_with(['$', '%'])
+        || (text.starts_with('~') && !std::path::Path::new(&text).starts_with("~"))
+    {
+        return Err(format!("nothing expands `{text}`; write the whole path, or begin it with `~/`"));
+    }
+    if text.is_empty() || text.eq_ignore_ascii_case("none") || value.boolean().is_ok() {
         return Err(format!("`{text}` is not a folder; name one, such as `.cache`, or remove this setting"));
     }
     if text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER) {

@@ -112,3 +112,8 @@ fn replay_of(
         rerun,
     }))
 }
+
+/// Whether this call runs only because of the audit.
+pub(crate) fn is_extra_run() -> bool {
+    audit_scope().is_some_and(|scope| scope.is_extra())
+}

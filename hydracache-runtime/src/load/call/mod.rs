@@ -8,7 +8,7 @@ use std::time::Duration;
 use self::joined::Joined;
 use super::audit::Check;
 use super::request::Extras;
-use super::{Answer, Failure, Leader, Loaded, Miss, Request, admit};
+use super::{Absence, Answer, Failure, Leader, Loaded, Miss, Request, admit};
 use crate::engine::{
     Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, Missing, TaskScope, Writes, cycle, frame,
 };
@@ -104,6 +104,11 @@ impl<T: MemoryValue, E> Call<T, E> {
             was_outdated: false,
             counted: false,
         })
+    }
+
+    /// The claim, which has not begun.
+    pub(crate) fn claim(&self) -> &Claim {
+        &self.own
     }
 
     /// Makes the call ignore `entry`, which the store holds but the caller does not accept.
@@ -236,6 +241,9 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
         let answer = match self.read(&entry) {
+            Err(ReadError::Failure(shared)) if shared.is::<Absence>() => {
+                return Some(self.take_absence(entry));
+            }
             Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
             Err(ReadError::Failure(shared)) => (self.request.error_cloner.clone_out)(&shared).map(|error| {
                 self.own.engine.track_entry(self.own.key.as_str(), &entry);
@@ -248,6 +256,14 @@ impl<T: MemoryValue, E> Call<T, E> {
             None => self.rejected = Some(entry),
         }
         answer.map(Step::Done)
+    }
+
+    fn take_absence(&mut self, entry: Arc<Entry>) -> Step<T, E> {
+        self.own.engine.track_entry(self.own.key.as_str(), &entry);
+        self.count_call(Count::Hit, Some(&entry));
+        // A single call goes on, and must not find it again.
+        self.rejected = Some(entry);
+        Step::Absent
     }
 
     /// Reads the value of an entry as a `T`.

@@ -10,6 +10,7 @@ use tokio::task;
 use tracing::Span;
 
 use self::open_claim::OpenClaim;
+pub(crate) use self::record::Absence;
 pub(super) use self::record::{Found, Place, Record, depend_on_every_tag, entry_without_value};
 use super::limits::{Stopped, within_limits};
 use super::request::{Extras, has_its_key};
@@ -137,6 +138,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
     /// Commits the result of the loader.
     #[inline]
     pub(super) fn finish(&mut self, span: &Span, result: Result<T, E>) -> Answer<T, E> {
+        self.claim.count_query();
         match result {
             Ok(value) => Ok(self.commit_value(value, Found::Nowhere)),
             Err(error) => {
@@ -154,9 +156,9 @@ impl<T: MemoryValue, E> Leader<T, E> {
     }
 
     /// For a key for which a bulk loader returned nothing.
-    pub(super) fn commit_absence(mut self) {
+    pub(super) fn commit_absence(mut self, is_cached: bool) {
         self.claim.count(Count::LoadSuccess);
-        let record = self.record_without_value(Outcome::Absent, true);
+        let record = self.record_of_absence(is_cached);
         commit(&mut self, record);
     }
 
@@ -185,7 +187,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
         self.commit_error(Outcome::Failed(shared), Count::LoadFailure, allows_stale);
     }
 
-    fn time_out(&mut self, span: &Span) -> Error {
+    pub(super) fn time_out(&mut self, span: &Span) -> Error {
         mark_failed(span);
         let limit = Duration::from_nanos(self.claim.policy.load_timeout);
         let key = preview(self.claim.key.as_str());
@@ -200,7 +202,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
         self.claim.record_end();
         self.claim.count(count);
         self.claim.emit(CacheEventKind::LoadFailed, None);
-        let record = self.record_without_value(outcome, !allows_stale);
+        let record = self.record_of_error(outcome, !allows_stale);
         if allows_stale && !record.is_private() {
             self.claim.back_off();
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::Leader;
 use crate::cluster::PeerValue;
 use crate::engine::flights::Outcome;
-use crate::engine::{Claim, Engine, EntrySpec, FoundInTier, LoadMode};
+use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, FoundInTier, LoadMode};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::content::of_error;
@@ -29,6 +29,9 @@ pub(in crate::load) enum Found {
     InTier(Box<FoundInTier>),
     AtOwner(Box<PeerValue>),
 }
+
+/// What the entry of a key holds that a bulk function has left out. It is stored like an error.
+pub(crate) struct Absence;
 
 /// An outcome that nobody else knows yet.
 pub(in crate::load) struct Record {
@@ -125,14 +128,33 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
 
     /// An error is stored if the call caches errors, unless the store holds a value that the call may return
     /// instead.
-    pub(in crate::load) fn record_without_value(&self, outcome: Outcome, is_answer: bool) -> Record {
-        let Claim { engine, key, settings, policy, read_stamp, .. } = &**self.claim;
+    pub(in crate::load) fn record_of_error(&self, outcome: Outcome, is_answer: bool) -> Record {
+        let Claim { engine, key, settings, policy, .. } = &**self.claim;
         let error = if let Outcome::Failed(shared) = &outcome { shared.clone() } else { None };
         let has_fallback =
             || engine.peek_valid(key.as_ref()).is_some_and(|older| engine.now() < older.end(policy.keep()));
         let is_cached = error.is_some() && settings.errors.is_some() && (is_answer || !has_fallback());
-        let settings =
-            if let Outcome::Absent = outcome { settings.after_absence() } else { settings.after_failure() };
+        self.record_without_value(outcome, settings.after_failure(), (error, is_cached), is_answer)
+    }
+
+    pub(in crate::load) fn record_of_absence(&self, is_cached: bool) -> Record {
+        let content = is_cached.then(|| Arc::new(Absence) as SharedError);
+        self.record_without_value(
+            Outcome::Absent,
+            self.claim.settings.after_absence(),
+            (content, is_cached),
+            true,
+        )
+    }
+
+    fn record_without_value(
+        &self,
+        outcome: Outcome,
+        settings: EntrySettings,
+        (content, is_cached): (Option<SharedError>, bool),
+        is_answer: bool,
+    ) -> Record {
+        let Claim { engine, key, read_stamp, .. } = &**self.claim;
         let ((copy_use, markers), tag_versions) =
             (self.tier_write.of_copy(false), self.claim.tag_versions.clone());
         let dependencies = self.claim.dependencies();
@@ -142,7 +164,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             depend_on_every_tag(engine, &mut spec, *read_stamp);
         }
         self.limit_by_lag(&mut spec);
-        let (entry, place) = match entry_without_value(engine, (key.as_str(), *read_stamp), spec, error) {
+        let (entry, place) = match entry_without_value(engine, (key.as_str(), *read_stamp), spec, content) {
             Ok(entry) | Err(entry) if self.is_private(&entry) => (entry, Place::Caller),
             Ok(entry) if is_cached => (entry, Place::Memory),
             Ok(entry) | Err(entry) => (entry, Place::Waiters),

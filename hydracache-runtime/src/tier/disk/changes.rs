@@ -4,7 +4,8 @@
 //! it full or damaged removes it. Each process then opens a new one, under a new lease.
 //!
 //! A record has the length of the name (4 bytes), its writer (8), a random number (8), the name, and a
-//! checksum of all that (8). So no two end alike, and a reader notices a file that was cut and has grown again.
+//! checksum of all that (8). So no two end alike, and a reader notices a file that was cut and has grown
+//! again.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -12,7 +13,7 @@ use std::path::Path;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::system::{NamedFile, read_at, remove};
+use super::system::{NamedFile, read_at, read_write, remove};
 use crate::sync::PlainMutex;
 use crate::tier::random_number;
 
@@ -52,7 +53,7 @@ impl Position {
 impl Changes {
     /// `from_start`: also the records that the file has now are reported.
     pub(super) fn open(folder: &Path, max_bytes: u64, from_start: bool) -> io::Result<Self> {
-        let named = NamedFile::open(folder.join(FILE), File::options().read(true).append(true).create(true))?;
+        let named = NamedFile::open(folder.join(FILE), read_write().append(true).create(true))?;
         let reported =
             Position::read(&named.file, if from_start { 0 } else { named.file.metadata()?.len() })?;
         Ok(Self { named, max_bytes, reported: PlainMutex::new(reported), reporting: PlainMutex::default() })

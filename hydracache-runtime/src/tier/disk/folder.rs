@@ -14,7 +14,9 @@ use bytes::Bytes;
 
 use super::changes::{self, Changes};
 use super::markers::{self, Markers};
-use super::system::{create_private_folder, is_absent, is_on_network, remove, retry, sync_folder};
+use super::system::{
+    create_private_folder, is_absent, is_on_network, read_write, remove, retry, sync_folder, write_at,
+};
 use super::usage::{FolderLock, SUBFOLDERS, Usage};
 use super::values::{BLOCK, Found, Values};
 use crate::error::{CacheResult, Error};
@@ -22,6 +24,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::sync::fork::process_id;
 use crate::sync::{Arc, PlainMutex};
 use crate::tier::{Marker, NearCopies, NearLease, TierRead, random_number};
+use crate::time::sleep::{first_of, system_sleep};
 
 /// The subfolder of format 1. A later format gets its own.
 const FORMAT_1: &str = "hydracache-disk-1";
@@ -36,6 +39,8 @@ const NOTICES: [(&str, &str); 2] = [
 ];
 
 const MAX_CHANGES_BYTES: u64 = 1 << 20;
+
+const LONGEST_REPORT: Duration = Duration::from_millis(250);
 
 #[derive(Debug)]
 pub(super) struct Folder {
@@ -76,7 +81,7 @@ impl Folder {
     }
 
     pub(super) async fn read(&self, name: Option<&str>, markers: &[String]) -> io::Result<TierRead> {
-        let files = self.files().await?;
+        let (files, lease) = self.files().await?;
         let found = if let Some(name) = name { files.values.read(name).await? } else { Found::Nothing };
         let value = match found {
             Found::Value(value) => value.lifetime.remaining().map(|remaining| (value.record, remaining)),
@@ -86,11 +91,11 @@ impl Folder {
             }
             Found::Nothing => None,
         };
-        Ok(TierRead { value, markers: files.markers.read_all(markers)?, lease: Some(files.lease.clone()) })
+        Ok(TierRead { value, markers: files.markers.read_all(markers)?, lease })
     }
 
     pub(super) async fn create(&self, names: &[String]) -> io::Result<TierRead> {
-        let files = self.files().await?;
+        let (files, lease) = self.files().await?;
         let mut markers = files.markers.read_all(names)?;
         if markers.contains(&None) {
             let locked = files.values.lock.lock().await?;
@@ -103,7 +108,7 @@ impl Folder {
             // All of them again: an epoch must be read after the tags before it have their markers.
             markers = files.markers.read_all(names)?;
         }
-        Ok(TierRead { value: None, markers, lease: Some(files.lease.clone()) })
+        Ok(TierRead { value: None, markers, lease })
     }
 
     pub(super) async fn change(&self, names: &[String]) -> io::Result<()> {
@@ -113,10 +118,14 @@ impl Folder {
                 Ok(true) => break,
                 Ok(false) => {}
                 Err(error) => {
-                    self.warn(&format_args!(
-                        "an invalidation has failed, so all values are dropped: {error}"
-                    ));
-                    return remove(&self.path.join(markers::FILE));
+                    let dropped = remove(&self.path.join(markers::FILE));
+                    self.warn(&match dropped {
+                        Ok(()) => format!("an invalidation has failed, so all values are dropped: {error}"),
+                        Err(_) => format!(
+                            "an invalidation has failed, so old values may return: {error}; delete the folder"
+                        ),
+                    });
+                    return dropped;
                 }
             }
         }
@@ -125,7 +134,7 @@ impl Folder {
 
     /// The markers first: a process that is told of a change must find it. Returns whether others were told.
     async fn change_once(&self, names: &[String]) -> io::Result<bool> {
-        let files = self.files().await?;
+        let (files, _) = self.files().await?;
         for name in names {
             // A full disk has no room for a new marker. No value depends on a missing one.
             if let Err(error) = files.markers.write(name, Marker::changed())
@@ -204,7 +213,12 @@ impl Folder {
     /// Turns the error into one that names the folder. The first one is also logged.
     pub(super) fn reported<T>(&self, result: io::Result<T>) -> CacheResult<T> {
         result.map_err(|error| {
-            self.warn(&format_args!("{error}; free some space, or name a folder that can be written"));
+            let cure = match error.kind() {
+                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free some space",
+                ErrorKind::TimedOut => "resume or end that process",
+                _ => "delete the folder, or name one that can be written",
+            };
+            self.warn(&format_args!("{error}; {cure}"));
             Error::caused_by(format!("the disk tier cannot use `{}`", self.path.display()), error)
         })
     }
@@ -225,17 +239,28 @@ impl Folder {
         self.files.lock().clone()
     }
 
-    /// The files that are in the folder now, with all earlier changes reported.
-    async fn files(&self) -> io::Result<Arc<Files>> {
+    /// The files that are in the folder now. With their lease, if all earlier changes were reported.
+    async fn files(&self) -> io::Result<(Arc<Files>, Option<NearLease>)> {
         let open = self.open_files();
-        if let Some(files) = &open
-            && retry(|| self.follow(files)).await
-        {
-            return Ok(Arc::clone(files));
+        if let Some(files) = &open {
+            match self.follow_soon(files).await {
+                Some(true) => return Ok((Arc::clone(files), Some(files.lease.clone()))),
+                None if files.markers.is_in_place() => return Ok((Arc::clone(files), None)),
+                _ => {}
+            }
         }
         let files = self.reopen(open.as_ref()).await?;
-        retry(|| self.follow(&files)).await;
-        Ok(files)
+        let lease = self.follow_soon(&files).await.map(|_| files.lease.clone());
+        Ok((files, lease))
+    }
+
+    /// As [`follow`](Self::follow), and waits a while for another thread. A report drops values, whose code
+    /// may be what has called the tier.
+    async fn follow_soon(&self, files: &Files) -> Option<bool> {
+        match self.follow(files) {
+            None => first_of(retry(|| self.follow(files)), system_sleep(LONGEST_REPORT)).await,
+            followed => followed,
+        }
     }
 
     /// Reports changes and renews the lease. Returns whether the files are still in place. `None`: another
@@ -301,7 +326,9 @@ impl Folder {
         if self.path.join("values").exists() {
             self.warn(&"its markers are missing, damaged or too large, and its values are loaded again");
         }
-        NOTICES.iter().try_for_each(|(name, text)| fs::write(self.path.join(name), text))?;
+        for (name, text) in NOTICES {
+            write_at(&read_write().create(true).open(self.path.join(name))?, text.as_bytes(), 0)?;
+        }
         Markers::create(&self.path, markers::bytes_for(self.max_bytes))?;
         self.usable_table()?.ok_or_else(|| io::Error::other("it was deleted while it was created"))
     }

@@ -7,7 +7,7 @@
 //! A slot is only ever given a new random value. So a read that is torn or damaged cannot return an earlier
 //! state, and neither can two writes that race.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::Path;
 
@@ -56,7 +56,7 @@ impl Markers {
     /// Puts an empty table in the place of the present one, which ends all values. Hold the lock.
     pub(super) fn create(folder: &Path, bytes: u64) -> io::Result<()> {
         let unfinished = folder.join("markers.new");
-        let file = File::create(&unfinished)?;
+        let file = read_write().create(true).truncate(true).open(&unfinished)?;
         write_at(&file, &header(bytes), 0)?;
         file.set_len(bytes)?;
         fs::rename(unfinished, folder.join(FILE))

@@ -49,13 +49,13 @@ const WATCH_EVERY: Duration = Duration::from_millis(20);
 /// Any number of processes can share the folder, and one of them loads a key. It needs no server, no async
 /// runtime and no call at the end. Needs the feature `disk`.
 ///
-/// - A value is in the folder when its call returns. It survives `process::exit` and a kill. A power cut may
-///   lose it.
+/// - A loaded value is in the folder when its call returns. It survives `process::exit` and a kill. A power
+///   cut may lose it.
 /// - After an invalidation has returned, awaited or not, no process reads the old value from the disk. An
 ///   awaited one also survives a power cut. Copies in the memory of other processes end after about 20 ms,
 ///   and at the latest after one [`near_lease`](crate::LocalBuilder::near_lease).
 /// - A full, read-only, deleted or damaged folder costs loads and one warning. Calls do not fail. The receipt
-///   of an invalidation fails only if the folder has values and cannot be changed at all.
+///   of an invalidation fails only if the folder was in use and cannot be changed any more.
 /// - Files are read and written on the thread of the caller, also in async code.
 ///
 /// ```

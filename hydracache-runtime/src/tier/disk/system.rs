@@ -9,7 +9,8 @@ use crate::time::sleep::system_sleep;
 
 /// A lock is held for microseconds, so a sleep would mostly be too long.
 const ATTEMPTS_WITHOUT_PAUSE: u32 = 32;
-const PAUSE: Duration = Duration::from_micros(200);
+const FIRST_PAUSE: Duration = Duration::from_micros(100);
+const LONGEST_PAUSE: Duration = Duration::from_millis(2);
 
 /// An open file that knows whether its path still leads to it.
 #[derive(Debug)]
@@ -36,8 +37,14 @@ impl NamedFile {
     }
 }
 
+/// On Linux they refuse a symbolic link, whose target would be a file of somebody else.
 pub(super) fn read_write() -> OpenOptions {
     let mut options = File::options();
+    #[cfg(target_os = "linux")]
+    std::os::unix::fs::OpenOptionsExt::custom_flags(
+        &mut options,
+        rustix::fs::OFlags::NOFOLLOW.bits().cast_signed(),
+    );
     options.read(true).write(true);
     options
 }
@@ -54,9 +61,9 @@ pub(super) fn remove(path: &Path) -> io::Result<()> {
     fs::remove_file(path).or_else(|error| if is_absent(&error) || is_gone() { Ok(()) } else { Err(error) })
 }
 
-/// Repeats `attempt` until it returns something. The cache cancels the wait at its `tier_timeout`.
+/// Repeats `attempt` until it returns something.
 pub(super) async fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> T {
-    let mut attempts = 0_u32;
+    let (mut attempts, mut pause) = (0_u32, FIRST_PAUSE);
     loop {
         if let Some(result) = attempt() {
             return result;
@@ -65,7 +72,8 @@ pub(super) async fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> T {
         if attempts < ATTEMPTS_WITHOUT_PAUSE {
             std::thread::yield_now();
         } else {
-            system_sleep(PAUSE).await;
+            system_sleep(pause).await;
+            pause = (2 * pause).min(LONGEST_PAUSE);
         }
     }
 }

@@ -154,6 +154,31 @@ fn a_held_lock_stops_neither_reads_nor_invalidations() {
 }
 
 #[test]
+fn a_held_lock_delays_only_the_first_store() {
+    let (tier, _) = started();
+    let replace = || tier.replace("value", b"", Some((Bytes::new(), HOUR)));
+    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let of_a_stopped_process = block_on(lock.lock()).unwrap();
+    assert!(block_on(replace()).is_err());
+    assert!(futures_util::FutureExt::now_or_never(replace()).unwrap().is_err());
+    drop(of_a_stopped_process);
+    assert!(block_on(replace()).unwrap());
+}
+
+#[test]
+fn a_report_may_call_the_tier() {
+    let (tier, (send, leases)) = (Arc::new(unstarted().max_bytes(LEAST_MAX_BYTES)), channel());
+    let inner = Arc::downgrade(&tier);
+    let report = move |_: Option<&str>| {
+        drop(send.send(block_on(inner.upgrade().unwrap().read(None, &[])).unwrap().lease))
+    };
+    tier.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(report))).unwrap();
+    lease(&tier);
+    block_on(started().0.change(&["marker".to_owned()], HOUR)).unwrap();
+    assert!(leases.recv().unwrap().is_none());
+}
+
+#[test]
 fn a_full_file_of_changes_is_begun_anew_under_a_new_lease() {
     let ((reader, reported), (writer, _)) = (started(), started());
     let first = lease(&reader);

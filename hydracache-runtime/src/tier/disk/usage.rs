@@ -16,6 +16,9 @@ const FILE: &str = "usage";
 
 pub(super) const SUBFOLDERS: usize = 64;
 
+/// How often a caller finds the lock with another process until it gives up. That takes about two seconds.
+const MAX_REFUSALS: u32 = 1_000;
+
 /// The counts, and their checksum.
 const BYTES: usize = 8 * SUBFOLDERS + 8;
 
@@ -52,29 +55,47 @@ pub(super) struct FolderLock {
     named: NamedFile,
     /// The lock of a file does not exclude the threads that share it.
     is_held: AtomicBool,
+    /// Another process has not released it for long, and nobody here has got it since.
+    is_stuck: AtomicBool,
 }
 
 impl FolderLock {
     pub(super) fn open(folder: &Path) -> io::Result<Self> {
         let named = NamedFile::open(folder.join(FILE), read_write().create(true))?;
-        Ok(Self { named, is_held: AtomicBool::new(false) })
+        Ok(Self { named, is_held: AtomicBool::new(false), is_stuck: AtomicBool::new(false) })
     }
 
     pub(super) fn is_in_place(&self) -> bool {
         self.named.length_in_place().is_some()
     }
 
+    /// Only the wait for another process is limited, because that one may be stopped.
     pub(super) async fn lock(&self) -> io::Result<Locked<'_>> {
-        retry(|| self.try_lock().transpose()).await
+        let mut refusals = 0;
+        retry(|| match self.try_lock()? {
+            Err(TryLockError::WouldBlock) => {
+                refusals += 1;
+                (refusals > MAX_REFUSALS || self.is_stuck.load(Ordering::Relaxed)).then(|| {
+                    self.is_stuck.store(true, Ordering::Relaxed);
+                    Err(io::Error::new(
+                        io::ErrorKind::TimedOut,
+                        "another process holds the lock of the folder",
+                    ))
+                })
+            }
+            result => Some(result.map_err(io::Error::from)),
+        })
+        .await
     }
 
-    fn try_lock(&self) -> io::Result<Option<Locked<'_>>> {
+    /// `None` if another thread of this process has it.
+    fn try_lock(&self) -> Option<Result<Locked<'_>, TryLockError>> {
         if self.is_held.swap(true, Ordering::Acquire) {
-            return Ok(None);
+            return None;
         }
-        let Err(error) = self.named.file.try_lock() else { return Ok(Some(Locked(self))) };
-        self.is_held.store(false, Ordering::Release);
-        if let TryLockError::Error(error) = error { Err(error) } else { Ok(None) }
+        let result = self.named.file.try_lock().map(|()| Locked(self));
+        if result.is_ok() { &self.is_stuck } else { &self.is_held }.store(false, Ordering::Release);
+        Some(result)
     }
 }
 

@@ -42,14 +42,14 @@ mod loader {
     }
 }
 
-mod refresh_ahead {
+mod errors {
     use std::collections::HashMap;
 
     use hydracache::cached;
 
-    #[cached(bulk = ids, ttl = "5m", refresh_ahead = "1m")]
-    async fn f(ids: &[u64]) -> HashMap<u64, u64> {
-        ids.iter().map(|id| (*id, *id)).collect()
+    #[cached(bulk = ids, errors = "5s")]
+    async fn f(ids: &[u64]) -> Result<HashMap<u64, u64>, String> {
+        Ok(ids.iter().map(|id| (*id, *id)).collect())
     }
 }
 
@@ -58,7 +58,7 @@ mod several_mistakes_at_once {
 
     use hydracache::cached;
 
-    #[cached(bulk = id, wait_timeout = "1s", loader, name = "f")]
+    #[cached(bulk = id, single_flight = false, loader, name = "f")]
     async fn f(ids: &[u64]) -> HashMap<u64, u64> {
         ids.iter().map(|id| (*id, *id)).collect()
     }

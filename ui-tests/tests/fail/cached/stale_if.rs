@@ -33,7 +33,7 @@ mod stale_if_uses_an_argument {
     }
 }
 
-mod stale_if_with_bulk {
+mod stale_if_in_bulk_without_a_window {
     use std::collections::HashMap;
 
     #[hydracache::cached(bulk = ids, ttl = "5m", stale_if = |error| error.is_empty())]

@@ -165,7 +165,7 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
   );
 }
 
-function loads({ load_ms: load, loads: number, load_failures: failures, lag_ms: lag, primary_loads: primary }) {
+function loads({ load_ms: load, loads: number, load_failures: failures, lag_ms: lag, primary_loads: primary, keys_per_query: keys }) {
   const question = 'How long does a load take?';
   if (!number) return area({ question, answer: 'Nothing was loaded.' });
   return area(
@@ -177,6 +177,7 @@ function loads({ load_ms: load, loads: number, load_failures: failures, lag_ms: 
         ['99% within', duration(load.p99)],
         ['Slowest', duration(load.max)],
         ['Failed', failures ? plural(failures, 'load') : 'None'],
+        ...(keys ? [['Keys per query', rate(keys)]] : []),
         ...(lag ? [['Lag of the source', duration(lag)]] : []),
         ...(primary === undefined ? [] : [['From the primary', `${plural(primary, 'load')} of ${number}`]]),
       ],

@@ -1,0 +1,208 @@
+//! Batching: concurrent calls of a bulk function share one query.
+//!
+//! It is a step inside the loader. Each caller has claimed its keys before, and commits their outcomes
+//! afterwards, as without it. So an invalidation discards only the key that it names, and calls that bypass
+//! the cache are merged by the same code.
+//!
+//! The first caller of a group opens a batch and becomes its runner. Later ones are its members. The runner
+//! closes the batch, and only then reads the source, with its own arguments. Whatever goes wrong after that,
+//! a member can ask the source alone.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `batcher.rs` | the open batches of a function, and what a runner shares with its members |
+//! | `runner.rs` | collects keys, runs the query, and publishes its outcome |
+
+mod batcher;
+mod runner;
+
+use std::future::{Future, poll_fn};
+use std::hash::Hash;
+use std::pin::{Pin, pin};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+
+use self::batcher::{Batch, Group, Member, Outcome, Role, Rows};
+use self::runner::Runner;
+use super::bulk::Values;
+use crate::engine::flights::{Watcher, poll_delay};
+use crate::engine::{Claim, Edge, Engine, TaskScope, frame};
+use crate::event::Count;
+use crate::key::StoreKey;
+use crate::sync::Arc;
+use crate::time::clock::Tick;
+use crate::time::sleep::{first_of, system_sleep};
+
+pub(crate) use batcher::{Batcher, Batchers};
+
+/// After a merged query has failed, a caller waits this long for its turn to repeat it. Without a limit, the
+/// callers of a source that fails slowly would wait for each other.
+const LONGEST_WAIT_FOR_A_TURN: Duration = Duration::from_secs(1);
+
+/// Why a bulk function reads its source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reason {
+    /// The caller has claimed the keys.
+    Miss,
+    /// The same in the background, where it may wait this long for more keys.
+    Renewal(Duration),
+    /// The caller has asked for new values.
+    Refresh,
+    /// The cache is not used, for example because it is switched off.
+    Bypass,
+}
+
+/// The cache and the key of one entry. Calls that have the same one have the same result.
+#[derive(Debug, Clone)]
+pub(crate) struct Address {
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) key: StoreKey,
+}
+
+impl PartialEq for Address {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.engine, &other.engine) && self.key.as_str() == other.key.as_str()
+    }
+}
+
+/// One call of a function with `batch`.
+pub(crate) struct Caller<K, V, A> {
+    pub(crate) batcher: Arc<Batcher<K, V>>,
+    pub(crate) max_keys: usize,
+    /// In nanoseconds.
+    pub(crate) wait_timeout: u64,
+    /// The address that this call gives any key. `None` if the call must not use a cache.
+    pub(crate) address: A,
+}
+
+/// How a batch has ended for one caller.
+enum Next<K, V> {
+    Return(Values<K, V>),
+    /// With the turns of a batch that has failed.
+    Alone(Option<Arc<Semaphore>>),
+    AnotherBatch,
+}
+
+impl<K, V, A> Caller<K, V, A>
+where
+    K: Eq + Hash + Clone,
+    V: Clone,
+    A: Fn(&K) -> Option<Address>,
+{
+    /// The values of `keys`, from a query of `source` in this call or in another one. An error is always that
+    /// of a query with only these keys.
+    pub(crate) async fn load<E, F: Future<Output = Result<Values<K, V>, E>>>(
+        self,
+        keys: Vec<K>,
+        reason: Reason,
+        source: impl Fn(Vec<K>) -> F,
+    ) -> Result<Values<K, V>, E> {
+        let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
+        let deadline = member.engine().now().plus(self.wait_timeout);
+        let turns = loop {
+            let member = Arc::new(member.clone());
+            let next = match self.batcher.enter(&group, &member, self.max_keys) {
+                Role::Member(batch) => self.wait(&group, &batch, &member, deadline).await,
+                Role::Runner(batch) => {
+                    let runner = Runner::new(&self.batcher, &group, batch);
+                    let members = runner.watched(runner.collect(reason, &self.address)).await;
+                    if members.is_empty() {
+                        return source(keys).await;
+                    }
+                    runner.watched(runner.run(&member, members, &source)).await
+                }
+            };
+            match next {
+                Next::Return(values) => return Ok(values),
+                Next::Alone(turns) => break turns,
+                Next::AnotherBatch => {}
+            }
+        };
+        let _turn = match turns {
+            Some(turns) => first_of(turns.acquire_owned(), system_sleep(LONGEST_WAIT_FOR_A_TURN)).await,
+            None => None,
+        };
+        source(keys).await
+    }
+
+    /// `None` if the call must not be merged.
+    ///
+    /// The key of a call is any expression, so its other arguments cannot be taken out of it. Instead, all
+    /// calls of a function compute their key for the same probe, and those with the same result form a group.
+    fn application(&self, keys: &[K], reason: Reason) -> Option<(Group, Member<K>)> {
+        let claim = frame::parent();
+        if keys.len() >= self.max_keys || !may_merge(reason, claim.as_deref()) {
+            return None;
+        }
+        let of_probe = runner::address_of(&self.address, self.batcher.probe(keys.first()?))?;
+        let group = Group::new(&of_probe, reason, TaskScope::answers_peer());
+        let keys = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?))).collect::<Option<_>>()?;
+        Some((group, Member::new(keys, claim)))
+    }
+
+    /// Waits for the runner, as a waiter does for a load of its key.
+    async fn wait(
+        &self,
+        group: &Group,
+        batch: &Arc<Batch<K, V>>,
+        own: &Member<K>,
+        deadline: Tick,
+    ) -> Next<K, V> {
+        // The query may need a key that this call has claimed.
+        let Ok(_edge) = batch.claim.as_deref().map(Edge::join).transpose() else { return Next::Alone(None) };
+        let (engine, mut watcher) = (own.engine(), Watcher::default());
+        let (mut outcome, mut timeout) = (pin!(batch.outcome()), engine.sleep_until(deadline));
+        let outcome = poll_fn(|context| {
+            if let Poll::Ready(outcome) = outcome.as_mut().poll(context) {
+                return Poll::Ready(Some(outcome));
+            }
+            let pause = || engine.sleep_until(engine.now().plus(poll_delay(batch.keys() as u64)));
+            if watcher.poll(&batch.progress, pause, context).is_ready() {
+                // Its caller no longer polls the runner.
+                self.batcher.abandon(group, batch);
+            }
+            Pin::new(&mut timeout).poll(context).map(|()| None)
+        });
+        match outcome.await {
+            Some(Outcome::Rows(rows)) => take(&rows, own, batch.claim.as_deref()),
+            Some(Outcome::Failed(turns)) => Next::Alone(Some(turns)),
+            Some(Outcome::Abandoned) => Next::AnotherBatch,
+            None => {
+                own.claim.iter().for_each(|claim| claim.count(Count::WaitTimeout));
+                Next::Alone(None)
+            }
+        }
+    }
+}
+
+/// Whether a query in the frame of another call is as good as one in this frame. `claim` is the innermost
+/// load.
+fn may_merge(reason: Reason, claim: Option<&Claim>) -> bool {
+    let is_plain = frame::with_writes(|_| ()).is_none() && !super::audit::is_extra_run();
+    is_plain
+        && match reason {
+            // A recursion is merged at its top only, because cycles are found in the chain of its own loads.
+            Reason::Miss | Reason::Renewal(_) => claim.is_some_and(|claim| !claim.is_inside_own_function()),
+            // Without a claim, nothing would pass on what the query has read, or notice a deadlock.
+            Reason::Bypass => claim.is_none() && !frame::is_tracked(),
+            Reason::Refresh => false,
+        }
+}
+
+/// Takes the values of a member, and makes its load depend on what the query has read.
+fn take<K: Eq + Hash + Clone, V: Clone>(
+    rows: &Rows<K, V>,
+    own: &Member<K>,
+    runner: Option<&Claim>,
+) -> Next<K, V> {
+    if own.is_refused() || rows.are_private || own.claim.as_ref().is_some_and(|claim| claim.has_read()) {
+        return Next::Alone(None);
+    }
+    if let Some((own, runner)) = own.claim.as_ref().zip(runner) {
+        own.follow_loader(runner);
+    }
+    let found = own.keys.iter().filter_map(|(key, _)| Some((key.clone(), rows.values.get(key)?.clone())));
+    Next::Return(found.collect())
+}

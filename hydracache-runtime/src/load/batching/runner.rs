@@ -1,0 +1,172 @@
+//! The runner of a batch: collects keys, runs the query, and publishes its outcome.
+
+use std::collections::HashSet;
+use std::future::{Future, poll_fn};
+use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::task::Poll;
+use std::time::Duration;
+
+use foldhash::fast::RandomState;
+use tokio::sync::Semaphore;
+
+use super::batcher::{Batch, Batcher, Group, Member, Outcome, Rows};
+use super::{Address, Next, Reason};
+use crate::load::bulk::Values;
+use crate::sync::Arc;
+use crate::time::sleep::{first_of, system_sleep};
+
+/// How often a runner yields while its batch grows.
+const MAX_YIELDS: usize = 8;
+
+/// With this many other queries running, the source is busy, and a runner collects for up to [`WHILE_BUSY`].
+const BUSY_FROM: usize = 4;
+const WHILE_BUSY: Duration = Duration::from_millis(50);
+
+/// How many callers repeat a failed query at a time.
+const TURNS: usize = 16;
+
+/// Dropping it sends the members to another batch, unless they have their outcome.
+pub(super) struct Runner<'a, K, V> {
+    batcher: &'a Batcher<K, V>,
+    group: &'a Group,
+    batch: Arc<Batch<K, V>>,
+}
+
+/// The address that a call gives the key of another one. Its key expression may panic for that.
+pub(super) fn address_of<K>(address: impl Fn(&K) -> Option<Address>, foreign: &K) -> Option<Address> {
+    catch_unwind(AssertUnwindSafe(|| address(foreign))).ok()?
+}
+
+impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
+    pub(super) fn new(batcher: &'a Batcher<K, V>, group: &'a Group, batch: Arc<Batch<K, V>>) -> Self {
+        Self { batcher, group, batch }
+    }
+
+    /// Lets the members see whether `step` is polled.
+    pub(super) async fn watched<F: Future>(&self, step: F) -> F::Output {
+        let mut step = pin!(step);
+        poll_fn(|context| self.batch.progress.poll(context, |context| step.as_mut().poll(context))).await
+    }
+
+    /// Waits for members, and closes the batch. Returns those whose keys mean the same to this call.
+    pub(super) async fn collect(
+        &self,
+        reason: Reason,
+        address: impl Fn(&K) -> Option<Address>,
+    ) -> Vec<Arc<Member<K>>> {
+        match reason {
+            Reason::Renewal(longest) => self.wait_until(|| false, longest).await,
+            _ => self.collect_misses().await,
+        }
+        let mut members = self.batcher.close(self.group, &self.batch);
+        // A key expression can treat the probe differently from other keys.
+        members.retain(|member| {
+            let is_same =
+                member.keys.iter().all(|(key, theirs)| address_of(&address, key).as_ref() == Some(theirs));
+            if !is_same {
+                member.refuse();
+            }
+            is_same
+        });
+        if members.is_empty() {
+            self.batch.finish(Outcome::Failed(Arc::new(Semaphore::new(TURNS))));
+        }
+        members
+    }
+
+    async fn collect_misses(&self) {
+        for _ in 0..MAX_YIELDS {
+            let before = self.batch.keys();
+            yield_once().await;
+            if self.batch.keys() == before {
+                break;
+            }
+        }
+        // The running queries may be waiting for the loader around this call.
+        if !self.batch.claim.as_ref().is_some_and(|claim| claim.has_parent()) {
+            self.wait_until(|| self.batcher.others_running(self.group) < BUSY_FROM, WHILE_BUSY).await;
+        }
+    }
+
+    /// Returns earlier if the batch is full.
+    async fn wait_until(&self, is_time: impl Fn() -> bool, longest: Duration) {
+        let is_ready = || self.batch.is_full() || is_time();
+        let ready = async {
+            loop {
+                let changed = self.batch.changed.listen();
+                if is_ready() {
+                    return;
+                }
+                changed.await;
+            }
+        };
+        if !is_ready() {
+            first_of(ready, system_sleep(longest)).await;
+        }
+    }
+
+    /// Runs one query for this call and its members.
+    pub(super) async fn run<E, F: Future<Output = Result<Values<K, V>, E>>>(
+        &self,
+        own: &Member<K>,
+        members: Vec<Arc<Member<K>>>,
+        source: impl Fn(Vec<K>) -> F,
+    ) -> Next<K, V> {
+        let keys_of = |member: &Member<K>| member.keys.iter().map(|(key, _)| key.clone()).collect::<Vec<_>>();
+        let (mut keys, mut foreign) = (keys_of(own), HashSet::<K, RandomState>::default());
+        let wanted: HashSet<K, RandomState> = keys.iter().cloned().collect();
+        for member in &members {
+            keys.extend(
+                keys_of(member)
+                    .into_iter()
+                    .filter(|key| !wanted.contains(key) && foreign.insert(key.clone())),
+            );
+            own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
+        }
+        let count = keys.len();
+        let Some(values) = succeeding(|| source(keys)).await else {
+            let turns = Arc::new(Semaphore::new(TURNS));
+            self.batch.finish(Outcome::Failed(Arc::clone(&turns)));
+            return Next::Alone(Some(turns));
+        };
+        own.claim.iter().for_each(|claim| claim.divide_dependency_limit(count));
+        let are_private = own.claim.as_ref().is_some_and(|claim| claim.has_read_private());
+        let rows = Arc::new(Rows { values, are_private });
+        self.batch.finish(Outcome::Rows(Arc::clone(&rows)));
+        // With the values that nobody has asked for, as without a batch.
+        let kept = rows.values.iter().filter(|(key, _)| !foreign.contains(key));
+        Next::Return(kept.map(|(key, value)| (key.clone(), value.clone())).collect())
+    }
+}
+
+impl<K, V> Drop for Runner<'_, K, V> {
+    fn drop(&mut self) {
+        self.batcher.leave(self.group, &self.batch);
+        self.batch.progress.release();
+    }
+}
+
+/// `None` after an error or a panic. The key of any caller may have caused it.
+async fn succeeding<T, E, F: Future<Output = Result<T, E>>>(query: impl FnOnce() -> F) -> Option<T> {
+    let mut query = pin!(async { query().await.ok() });
+    poll_fn(|context| {
+        catch_unwind(AssertUnwindSafe(|| query.as_mut().poll(context))).unwrap_or(Poll::Ready(None))
+    })
+    .await
+}
+
+/// Lets the other futures of a `join`, and the other tasks of the thread, run first. It works in any
+/// executor.
+async fn yield_once() {
+    let mut has_yielded = false;
+    poll_fn(|context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}
