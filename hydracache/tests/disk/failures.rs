@@ -205,6 +205,6 @@ fn a_link_in_the_place_of_a_file_is_not_followed() {
         let path = walk(&file(&folder, part)).into_iter().next().unwrap_or_else(|| file(&folder, part));
         fs::remove_file(&path).and_then(|()| std::os::unix::fs::symlink(&theirs, &path)).unwrap();
         run(&folder, || (version(0), row::invalidate(0).wait_blocking().unwrap(), version(0)));
-        assert_eq!(fs::read(&theirs).unwrap(), [], "{part}");
+        assert!(fs::read(&theirs).unwrap().is_empty(), "{part}");
     }
 }

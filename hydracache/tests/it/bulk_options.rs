@@ -212,3 +212,44 @@ fn with_optional_values_none_is_about_them_alone() {
         assert_eq!(source.desk.asked(), [vec![1, 100], vec![100], vec![1, 100]]);
     });
 }
+
+#[cached(name = "bulk_options.dangling", bulk = ids, skip(source), ttl = "60s", none = "cache", stale_on_error = "1h")]
+async fn dangling(source: &Source, ids: &[u64]) -> Result<HashMap<u64, u64>, Failure> {
+    source.query(ids).await
+}
+
+#[test]
+fn an_expired_absence_counts_as_a_stale_value() {
+    timed(async |source, advance| {
+        let old = dangling(source, &[1, 100]).await;
+        advance(61);
+        source.desk.fail(true);
+        assert_eq!(dangling(source, &[1, 100]).await, old);
+        dangling::invalidate(&100).await.unwrap();
+        assert_eq!(dangling(source, &[1, 100]).await, Err(Failure::Down));
+    });
+}
+
+#[cached(name = "bulk_options.hurried", bulk = ids, batch, skip(source), load_timeout = "4ms")]
+async fn hurried(source: &Source, ids: &[u64]) -> Result<HashMap<u64, u64>, Failure> {
+    if ids.len() > 1 { Err(Failure::Down) } else { source.query(ids).await }
+}
+
+#[test]
+fn a_caller_waits_for_its_turn_only_for_a_part_of_its_load_timeout() {
+    timed(async |_, _| {
+        let slow = Source { desk: Desk::closed(), ..Source::default() };
+        // The clock of the cache stands still, so no load times out. The usual wait is a second.
+        let watch = async {
+            let (began, mut waits) = (Instant::now(), 0);
+            while slow.desk.loads() < 20 {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+                waits += 1;
+            }
+            slow.desk.open(20);
+            assert!(waits < 50, "{:?}", began.elapsed());
+        };
+        let (rows, ()) = tokio::join!(join_all((0..20).map(|id| hurried::one(&slow, id))), watch);
+        assert!(rows.iter().all(Result::is_ok));
+    });
+}

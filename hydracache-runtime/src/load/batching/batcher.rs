@@ -4,7 +4,6 @@
 
 use std::any::Any;
 use std::collections::HashMap;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use foldhash::fast::RandomState;
@@ -26,7 +25,8 @@ impl Batchers {
     pub(crate) fn get<K: Send + Sync + 'static, V: Send + Sync + 'static>(&self) -> Arc<Batcher<K, V>> {
         let mut all = self.0.lock();
         all.iter().find_map(|known| Arc::clone(known).downcast().ok()).unwrap_or_else(|| {
-            let new = Arc::new(Batcher { probe: OnceLock::new(), groups: Mutex::new(HashMap::default()) });
+            let new =
+                Arc::new(Batcher { probe: PlainMutex::new(None), groups: Mutex::new(HashMap::default()) });
             all.push(Arc::clone(&new) as _);
             new
         })
@@ -50,8 +50,8 @@ impl Group {
 }
 
 pub(crate) struct Batcher<K, V> {
-    /// The first key that the function was called with.
-    probe: OnceLock<K>,
+    /// The first key since the function last had no batch.
+    probe: PlainMutex<Option<Arc<K>>>,
     groups: Mutex<HashMap<Group, Batches<K, V>, RandomState>>,
 }
 
@@ -104,14 +104,14 @@ pub(super) struct Rows<K, V> {
 }
 
 impl<K, V> Batcher<K, V> {
-    pub(super) fn probe(&self, key: &K) -> &K
+    pub(super) fn probe(&self, key: &K) -> Arc<K>
     where
         K: Clone,
     {
-        self.probe.get().unwrap_or_else(|| {
-            let key = key.clone();
-            self.probe.get_or_init(|| key)
-        })
+        let key = Arc::new(key.clone());
+        let probe = Arc::clone(self.probe.lock().get_or_insert_with(|| Arc::clone(&key)));
+        drop(key);
+        probe
     }
 
     /// Adds a caller to the open batch of its group, or opens one. A runner must [`leave`](Self::leave).
@@ -169,6 +169,7 @@ impl<K, V> Batcher<K, V> {
         if batches.runners == 0 {
             groups.remove(group);
         }
+        let _probe = groups.is_empty().then(|| self.probe.lock().take());
         drop(groups);
         batch.finish(Outcome::Abandoned);
         next.inspect(|next| _ = next.changed.notify(usize::MAX));
@@ -191,13 +192,8 @@ impl<K> Member<K> {
         &self.keys[0].1.engine
     }
 
-    /// Call it before the outcome is published.
-    pub(super) fn refuse(&self) {
-        self.is_refused.store(true, Ordering::Relaxed);
-    }
-
     pub(super) fn is_refused(&self) -> bool {
-        self.is_refused.load(Ordering::Relaxed)
+        self.is_refused.load(Ordering::Acquire)
     }
 }
 
@@ -240,10 +236,21 @@ impl<K, V> Batch<K, V> {
         }
     }
 
-    pub(super) async fn outcome(&self) -> Outcome<K, V> {
+    /// Sends members to another batch. Call it before the outcome is published.
+    pub(super) fn refuse(&self, members: &[Arc<Member<K>>]) {
+        for member in members {
+            member.is_refused.store(true, Ordering::Release);
+        }
+        if !members.is_empty() {
+            self.ended.notify(usize::MAX);
+        }
+    }
+
+    pub(super) async fn outcome(&self, member: &Member<K>) -> Outcome<K, V> {
         loop {
             let ended = self.ended.listen();
             match &*self.outcome.lock() {
+                _ if member.is_refused() => return Outcome::Abandoned,
                 Some(Outcome::Rows(rows)) => return Outcome::Rows(Arc::clone(rows)),
                 Some(Outcome::Failed(turns)) => return Outcome::Failed(Arc::clone(turns)),
                 Some(Outcome::Abandoned) => return Outcome::Abandoned,

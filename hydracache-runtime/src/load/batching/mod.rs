@@ -41,6 +41,9 @@ pub(crate) use batcher::{Batcher, Batchers};
 /// callers of a source that fails slowly would wait for each other.
 const LONGEST_WAIT_FOR_A_TURN: Duration = Duration::from_secs(1);
 
+/// A caller loads alone after more runners than this have given its keys other addresses.
+const MAX_REFUSALS: usize = 3;
+
 /// Why a bulk function reads its source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reason {
@@ -101,6 +104,7 @@ where
     ) -> Result<Values<K, V>, E> {
         let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
         let deadline = member.engine().now().plus(self.wait_timeout);
+        let mut refusals = 0;
         let turns = loop {
             let member = Arc::new(member.clone());
             let next = match self.batcher.enter(&group, &member, self.max_keys) {
@@ -111,17 +115,19 @@ where
                     if members.is_empty() {
                         return source(keys).await;
                     }
-                    runner.watched(runner.run(&member, members, &source)).await
+                    runner.watched(runner.run(&member, members, &self.address, &source)).await
                 }
             };
+            refusals += usize::from(member.is_refused());
             match next {
                 Next::Return(values) => return Ok(values),
                 Next::Alone(turns) => break turns,
+                Next::AnotherBatch if refusals > MAX_REFUSALS => break None,
                 Next::AnotherBatch => {}
             }
         };
         let _turn = match turns {
-            Some(turns) => first_of(turns.acquire_owned(), system_sleep(LONGEST_WAIT_FOR_A_TURN)).await,
+            Some(turns) => first_of(turns.acquire_owned(), system_sleep(wait_for_a_turn(&member))).await,
             None => None,
         };
         source(keys).await
@@ -136,10 +142,14 @@ where
         if keys.len() >= self.max_keys || !may_merge(reason, claim.as_deref()) {
             return None;
         }
-        let of_probe = runner::address_of(&self.address, self.batcher.probe(keys.first()?))?;
-        let group = Group::new(&of_probe, reason, TaskScope::answers_peer());
-        let keys = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?))).collect::<Option<_>>()?;
-        Some((group, Member::new(keys, claim)))
+        let own = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?)));
+        let own: Arc<[_]> = own.collect::<Option<_>>()?;
+        let (first, of_first) = own.first()?;
+        let of_probe = match self.batcher.probe(first) {
+            probe if *probe == *first => of_first.clone(),
+            probe => runner::address_of(&self.address, &probe)?,
+        };
+        Some((Group::new(&of_probe, reason, TaskScope::answers_peer()), Member::new(own, claim)))
     }
 
     /// Waits for the runner, as a waiter does for a load of its key.
@@ -153,7 +163,7 @@ where
         // The query may need a key that this call has claimed.
         let Ok(_edge) = batch.claim.as_deref().map(Edge::join).transpose() else { return Next::Alone(None) };
         let (engine, mut watcher) = (own.engine(), Watcher::default());
-        let (mut outcome, mut timeout) = (pin!(batch.outcome()), engine.sleep_until(deadline));
+        let (mut outcome, mut timeout) = (pin!(batch.outcome(own)), engine.sleep_until(deadline));
         let outcome = poll_fn(|context| {
             if let Poll::Ready(outcome) = outcome.as_mut().poll(context) {
                 return Poll::Ready(Some(outcome));
@@ -177,6 +187,12 @@ where
     }
 }
 
+/// Most of the time until the load timeout is left for the query.
+fn wait_for_a_turn<K>(caller: &Member<K>) -> Duration {
+    let deadline = caller.claim.as_ref().map_or(Tick::NEVER, |claim| claim.deadline());
+    LONGEST_WAIT_FOR_A_TURN.min(deadline.since(caller.engine().now()) / 4)
+}
+
 /// Whether a query in the frame of another call is as good as one in this frame. `claim` is the innermost
 /// load.
 fn may_merge(reason: Reason, claim: Option<&Claim>) -> bool {
@@ -197,7 +213,7 @@ fn take<K: Eq + Hash + Clone, V: Clone>(
     own: &Member<K>,
     runner: Option<&Claim>,
 ) -> Next<K, V> {
-    if own.is_refused() || rows.are_private || own.claim.as_ref().is_some_and(|claim| claim.has_read()) {
+    if rows.are_private || own.claim.as_ref().is_some_and(|claim| claim.has_read()) {
         return Next::Alone(None);
     }
     if let Some((own, runner)) = own.claim.as_ref().zip(runner) {

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use foldhash::fast::RandomState;
 use tokio::sync::Semaphore;
+use tokio::task;
 
 use super::batcher::{Batch, Batcher, Group, Member, Outcome, Rows};
 use super::{Address, Next, Reason};
@@ -60,20 +61,21 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
             Reason::Renewal(longest) => self.wait_until(|| false, longest).await,
             _ => self.collect_misses().await,
         }
-        let mut members = self.batcher.close(self.group, &self.batch);
-        // A key expression can treat the probe differently from other keys.
-        members.retain(|member| {
-            let is_same =
-                member.keys.iter().all(|(key, theirs)| address_of(&address, key).as_ref() == Some(theirs));
-            if !is_same {
-                member.refuse();
-            }
-            is_same
+        self.verified(self.batcher.close(self.group, &self.batch), address)
+    }
+
+    /// Refuses the members whose keys have other addresses here, as with a key expression that treats the
+    /// probe differently from other keys. Returns the rest.
+    fn verified(
+        &self,
+        members: Vec<Arc<Member<K>>>,
+        address: impl Fn(&K) -> Option<Address>,
+    ) -> Vec<Arc<Member<K>>> {
+        let (same, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|member| {
+            member.keys.iter().all(|(key, theirs)| address_of(&address, key).as_ref() == Some(theirs))
         });
-        if members.is_empty() {
-            self.batch.finish(Outcome::Failed(Arc::new(Semaphore::new(TURNS))));
-        }
-        members
+        self.batch.refuse(&others);
+        same
     }
 
     async fn collect_misses(&self) {
@@ -112,6 +114,7 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
         &self,
         own: &Member<K>,
         members: Vec<Arc<Member<K>>>,
+        address: impl Fn(&K) -> Option<Address>,
         source: impl Fn(Vec<K>) -> F,
     ) -> Next<K, V> {
         let keys_of = |member: &Member<K>| member.keys.iter().map(|(key, _)| key.clone()).collect::<Vec<_>>();
@@ -125,12 +128,17 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
             );
             own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
         }
-        let count = keys.len();
+        let (count, began_in) = (keys.len(), task::try_id());
         let Some(values) = succeeding(|| source(keys)).await else {
             let turns = Arc::new(Semaphore::new(TURNS));
             self.batch.finish(Outcome::Failed(Arc::clone(&turns)));
             return Next::Alone(Some(turns));
         };
+        if task::try_id() != began_in {
+            // The load around this call has outlived its caller, and may have lost the task-locals of the
+            // key.
+            self.verified(members, address);
+        }
         own.claim.iter().for_each(|claim| claim.divide_dependency_limit(count));
         let are_private = own.claim.as_ref().is_some_and(|claim| claim.has_read_private());
         let rows = Arc::new(Rows { values, are_private });

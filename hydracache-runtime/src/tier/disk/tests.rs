@@ -170,7 +170,7 @@ fn a_report_may_call_the_tier() {
     let (tier, (send, leases)) = (Arc::new(unstarted().max_bytes(LEAST_MAX_BYTES)), channel());
     let inner = Arc::downgrade(&tier);
     let report = move |_: Option<&str>| {
-        drop(send.send(block_on(inner.upgrade().unwrap().read(None, &[])).unwrap().lease))
+        drop(send.send(block_on(inner.upgrade().unwrap().read(None, &[])).unwrap().lease));
     };
     tier.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(report))).unwrap();
     lease(&tier);

@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use hydracache::{HydraCache, cached, cached_impl};
 
 use super::{rows, switched_off};
-use crate::support::{Desk, isolated, runtime_over};
+use crate::support::{Desk, isolated, poll_once, runtime_over};
 
 async fn of_tenant(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u64> {
     desk.load(ids).await.unwrap();
@@ -80,10 +80,10 @@ async fn partly_shared(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u6
 async fn a_key_that_ignores_an_argument_for_some_ids_mixes_no_tenants() {
     isolated(async {
         let desk = Desk::default();
-        partly_shared::one(&desk, 0, 0).await;
-        let calls = [(7, 1), (8, 2), (7, 3)].map(|(tenant, id)| partly_shared::one(&desk, tenant, id));
-        assert_eq!(join_all(calls).await, [7, 8, 7].map(Some));
-        assert_eq!(desk.asked()[1..], [vec![1, 3], vec![2]]);
+        let calls =
+            [(7, 0), (8, 2), (7, 3), (8, 4)].map(|(tenant, id)| partly_shared::one(&desk, tenant, id));
+        assert_eq!(join_all(calls).await, [7, 8, 7, 8].map(Some));
+        assert_eq!(desk.asked(), [[0, 3], [2, 4]]);
     })
     .await;
 }
@@ -103,4 +103,50 @@ async fn calls_in_other_caches_or_runtimes_are_not_merged() {
     let mut asked = desk.asked();
     asked.sort();
     assert_eq!(asked, [vec![0, 2], vec![1, 3], vec![4], vec![5]]);
+}
+
+fn tenant() -> u64 {
+    TENANT.try_with(|tenant| *tenant).unwrap_or(0)
+}
+
+#[cached(name = "batching.late", bulk = ids, batch, key = (tenant(), ids), skip(desk))]
+async fn reads_its_tenant_late(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
+    desk.load(ids).await.unwrap();
+    ids.iter().map(|id| (*id, tenant())).collect()
+}
+
+#[cached(name = "batching.outlives", skip(desk), adopt = "clone")]
+async fn outlives_its_caller(desk: &Desk) -> Option<u64> {
+    reads_its_tenant_late::one(desk, 1).await
+}
+
+#[tokio::test]
+async fn a_runner_that_has_lost_its_task_locals_answers_no_member() {
+    let test = async {
+        let desk = Desk::closed();
+        let (mut runner, mut member) =
+            (Box::pin(outlives_its_caller(&desk)), Box::pin(reads_its_tenant_late::one(&desk, 2)));
+        while desk.loads() == 0 {
+            assert!(poll_once(&mut runner).is_pending() && poll_once(&mut member).is_pending());
+        }
+        drop(runner);
+        desk.open(2);
+        assert_eq!((member.await, desk.asked()), (Some(7), vec![vec![1, 2], vec![2]]));
+    };
+    isolated(TENANT.scope(7, test)).await;
+}
+
+#[cached(name = "batching.names", bulk = names, batch)]
+async fn lengths(names: &[String]) -> HashMap<String, usize> {
+    names.iter().map(|name| (name.clone(), name.len())).collect()
+}
+
+#[tokio::test]
+async fn a_key_that_is_too_long_keeps_no_other_from_being_merged() {
+    isolated(async {
+        let lengths = [2 << 20, 1, 2, 3];
+        assert_eq!(join_all(lengths.map(|length| lengths::one("x".repeat(length)))).await, lengths.map(Some));
+        assert_eq!(lengths::stats().bulk_queries, 2);
+    })
+    .await;
 }
