@@ -117,18 +117,16 @@ pub(crate) async fn refresh_many<K, T, E, F>(
     drop(load.run(loading, |_, _, _| Ok(false)).await);
 }
 
-/// The loaded values, or stale ones in place of a failure if each key has one or was absent.
+/// The loaded values, or stale ones in place of a failure if each key has one.
 fn or_stale<K: Clone, T: MemoryValue, E>(
     loaded: Result<Vec<(K, T)>, Failure<E>>,
     fallbacks: &[(K, Call<T, E>)],
 ) -> Result<Vec<(K, T)>, Failure<E>> {
-    let failure = match loaded {
-        Err(failure) if !fallbacks.is_empty() => failure,
-        loaded => return loaded,
-    };
-    let with_rows = fallbacks.iter().filter(|(_, call)| !call.falls_back_to_absence());
-    let stale = with_rows.map(|(key, call)| Some((key.clone(), call.stale_after(&failure)?.into_value())));
-    stale.collect::<Option<_>>().ok_or(failure)
+    loaded.or_else(|failure| {
+        let stale =
+            |(key, call): &(K, Call<T, E>)| Some((key.clone(), call.stale_after(&failure)?.into_value()));
+        fallbacks.iter().map(stale).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()).ok_or(failure)
+    })
 }
 
 /// The keys of one bulk call.

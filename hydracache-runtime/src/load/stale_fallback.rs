@@ -5,13 +5,11 @@ use std::pin::Pin;
 use std::task::Poll;
 
 use crate::engine::flights::Cancellation;
-use crate::engine::{Claim, track_stale};
-use crate::entry::Entry;
+use crate::engine::track_stale;
 use crate::entry::cached::Source;
-use crate::entry::read::ReadError;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
-use crate::load::{Absence, Answer, Call, Failure, Loaded, admit};
-use crate::sync::{Arc, Handle};
+use crate::load::{Answer, Call, Failure, Loaded, admit};
+use crate::sync::Handle;
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// Waits for the call's own load. Returns a stale value instead if the load fails or exceeds the soft
@@ -62,27 +60,6 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         Some(stale)
     }
 
-    /// Whether the store holds an absence that is valid and not too old. An error that allows no stale value
-    /// has removed it.
-    pub(super) fn falls_back_to_absence(&self) -> bool {
-        let Claim { engine, key, policy, .. } = &*self.own;
-        let is_usable = |entry: &Arc<Entry>| {
-            matches!(self.read(entry), Err(ReadError::Failure(content)) if content.is::<Absence>())
-                && engine.now() < entry.end(policy.keep())
-                && self.may_fall_back_to(entry)
-        };
-        let absence = engine.peek_valid(key.as_ref()).filter(is_usable);
-        absence
-            .inspect(|entry| engine.track_entry(key.as_str(), entry))
-            .inspect(|entry| track_stale(entry))
-            .is_some()
-    }
-
-    fn may_fall_back_to(&self, entry: &Entry) -> bool {
-        self.own.tag_versions.hold_since(entry.stamp)
-            && admit::may_take(&self.own.engine, self.own.key.as_str(), entry, false)
-    }
-
     /// The value in the store, if it is valid and not too old for the policy of the call.
     ///
     /// It is read from the store at this moment. A call never keeps an old value itself, because that value
@@ -93,7 +70,11 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
             return None;
         }
         let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
-        self.may_fall_back_to(&entry).then_some(())?;
+        if !self.own.tag_versions.hold_since(entry.stamp)
+            || !admit::may_take(&self.own.engine, self.own.key.as_str(), &entry, false)
+        {
+            return None;
+        }
         self.read(&entry).ok()?;
         let now = self.own.engine.now();
         // Returning a stale value counts as a use for the time to idle.

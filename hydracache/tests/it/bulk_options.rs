@@ -219,13 +219,12 @@ async fn dangling(source: &Source, ids: &[u64]) -> Result<HashMap<u64, u64>, Fai
 }
 
 #[test]
-fn an_expired_absence_counts_as_a_stale_value() {
+fn a_missing_key_has_no_stale_value() {
     timed(async |source, advance| {
         let old = dangling(source, &[1, 100]).await;
         advance(61);
         source.desk.fail(true);
-        assert_eq!(dangling(source, &[1, 100]).await, old);
-        dangling::invalidate(&100).await.unwrap();
+        assert_eq!(dangling(source, &[1]).await, old);
         assert_eq!(dangling(source, &[1, 100]).await, Err(Failure::Down));
     });
 }
