@@ -172,7 +172,9 @@ impl<K, V> Batcher<K, V> {
         let _probe = groups.is_empty().then(|| self.probe.lock().take());
         drop(groups);
         batch.finish(Outcome::Abandoned);
-        next.inspect(|next| _ = next.changed.notify(usize::MAX));
+        if let Some(next) = next {
+            next.changed.notify(usize::MAX);
+        }
     }
 
     fn take_out(&self, group: &Group, batch: &Arc<Batch<K, V>>) {
