@@ -70,7 +70,8 @@ const WATCH_EVERY: Duration = Duration::from_millis(20);
 /// # tokio::runtime::Builder::new_current_thread().build()?.block_on(async {
 /// assert_eq!(next_run.get::<u8>("answer").await?, Some(42));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
-/// # })
+/// # })?;
+/// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub struct DiskTier {
     path: PathBuf,
