@@ -1,4 +1,4 @@
-//! What one run leaves for the next one, and for those beside it.
+//! Processes that share a folder, one after the other or at the same time.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::PermissionsExt as _;

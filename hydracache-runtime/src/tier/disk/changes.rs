@@ -1,7 +1,7 @@
 //! The file `changes`: the names of changed markers, for the processes that run now.
 //!
-//! Each record is appended with one write, so writers need no lock. The file is never synced. Whoever finds
-//! it full or damaged removes it. Each process then opens a new one, under a new lease.
+//! Each record is appended with one write, so writers need no lock. The file is never synced.
+//! A process removes the file if it is full or damaged. Each process then opens a new one, under a new lease.
 //!
 //! A record has the length of the name (4 bytes), its writer (8), a random number (8), the name, and a
 //! checksum of all that (8). So no two end alike, and a reader notices a file that was cut and has grown

@@ -132,7 +132,8 @@ impl Folder {
         Ok(())
     }
 
-    /// The markers first: a process that is told of a change must find it. Returns whether others were told.
+    /// Changes the markers, and then notifies the other processes, so that they read the new markers.
+    /// Returns whether they were notified.
     async fn change_once(&self, names: &[String]) -> io::Result<bool> {
         let (files, _) = self.files().await?;
         for name in names {
