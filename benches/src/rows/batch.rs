@@ -18,7 +18,8 @@ use crate::rounds::{Effort, Figures};
 use crate::table::Section;
 
 const POSTGRES: &str = "HYDRACACHE_TEST_POSTGRES";
-const ROWS: u64 = 100_000;
+/// More than all samples ask for, so that each key is new.
+const ROWS: u64 = 200_000;
 
 fn trivial(ids: &[u64]) -> HashMap<u64, u64> {
     ids.iter().map(|id| (*id, *id)).collect()
@@ -101,11 +102,16 @@ pub(crate) fn measure(effort: Effort) -> Section {
 /// Adds a sample: the nanoseconds of one `join_all` of `count` calls with new ids, in a row of `repeats`.
 async fn sample<F: Future>(figures: &mut Figures, (count, repeats): (u64, u64), call: impl Fn(u64) -> F) {
     static NEXT: AtomicU64 = AtomicU64::new(0);
+    let row = async || {
+        for _ in 0..repeats {
+            let first = NEXT.fetch_add(count, Ordering::Relaxed);
+            black_box(join_all((first..first + count).map(&call)).await);
+        }
+    };
+    // A warm-up: the contestant before this one may have let the processor sleep.
+    row().await;
     let began = Instant::now();
-    for _ in 0..repeats {
-        let first = NEXT.fetch_add(count, Ordering::Relaxed);
-        black_box(join_all((first..first + count).map(&call)).await);
-    }
+    row().await;
     figures.samples.push(nanos(began.elapsed()) / as_f64(repeats));
 }
 
@@ -143,7 +149,7 @@ async fn with_postgres(rounds: usize, section: &mut Section) {
     let pool = pool.expect("the server runs");
     let create = "drop table if exists hydracache_bench_users; \
         create table hydracache_bench_users (id bigint primary key, name text); \
-        insert into hydracache_bench_users select id, md5(id::text) from generate_series(0, 99999) as id; \
+        insert into hydracache_bench_users select id, md5(id::text) from generate_series(0, 199999) as id; \
         analyze hydracache_bench_users";
     sqlx::raw_sql(create).execute(&pool).await.expect("the table can be created");
     let loader = DataLoader::new(Users(pool.clone()), tokio::spawn).delay(Duration::ZERO);
@@ -161,7 +167,7 @@ async fn with_postgres(rounds: usize, section: &mut Section) {
     sqlx::raw_sql("drop table hydracache_bench_users").execute(&pool).await.expect("the server runs");
     section.times(&all, &all[0]);
     let (queries, keys) = (users::stats().bulk_queries, users::stats().bulk_keys);
-    let is_one = queries == rounds as u64 && keys == 100 * queries && user::stats().loads == keys;
+    let is_one = queries == 2 * rounds as u64 && keys == 100 * queries && user::stats().loads == keys;
     section.holds("100 cold keys are one query", format!("{queries} queries for {keys} keys"), is_one);
     section.at_least("on PostgreSQL: 5 × as fast as single loads", 5.0, all[1].ratio(&all[0]), "×");
 }

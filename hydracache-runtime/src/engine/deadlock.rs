@@ -14,6 +14,8 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Weak;
 
+use foldhash::fast::RandomState;
+
 use super::claim::Claim;
 use super::frame::parent;
 use crate::error::{Error, ErrorKind, preview};
@@ -74,7 +76,7 @@ impl Drop for Edge {
 impl Graph {
     /// Adds all loaders that wait for those in `waiting`. Returns whether one of them serves `claim`.
     fn includes(&self, claim: u64, waiting: &mut Vec<Arc<Claim>>) -> bool {
-        let (mut seen, mut next) = (HashSet::new(), 0);
+        let (mut seen, mut next) = (HashSet::with_hasher(RandomState::default()), 0);
         while let Some(loader) = waiting.get(next).cloned() {
             next += 1;
             if !seen.insert(loader.id()) {

@@ -78,9 +78,12 @@ where
             let leaders = keys.look_in_tier(leaders).await;
             if !leaders.is_empty() {
                 let fallbacks = keys.fallbacks_of(&leaders);
-                let load = BulkLoad::new(leaders, options)?;
-                let loading = load.begin(&mut loader);
-                keys.found.extend(or_stale(keep(load, loading).await, &fallbacks)?);
+                let running = {
+                    let load = BulkLoad::new(leaders, options)?;
+                    let loading = load.begin(&mut loader);
+                    keep(load, loading)
+                };
+                keys.found.extend(or_stale(running.await, &fallbacks)?);
             }
         }
         match keys.failure {
@@ -167,7 +170,8 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> Keys<K, T, E> {
 
     /// Waits until this call leads a key or has all answers. Returns all keys that it leads by then.
     fn poll_leaders(&mut self, context: &mut Context<'_>) -> Poll<Leaders<K, T, E>> {
-        let mut leaders = Vec::new();
+        // A leader is large, and most calls with `batch` have one key. `push` would make room for four.
+        let mut leaders = Vec::with_capacity(if self.have_claimed { 0 } else { self.waiting.len() });
         while self.have_claimed && leaders.is_empty() && !self.waiting.is_empty() {
             if !self.poll_next_key(&mut leaders, context) {
                 return Poll::Pending;

@@ -20,6 +20,10 @@ impl Sleep {
     pub(crate) fn until(clock: Arc<dyn Clock>, tick: Tick) -> Self {
         Self { clock, until: Duration::from_nanos(tick.raw()), alarm: None }
     }
+
+    pub(crate) fn ends_before(&self, tick: Tick) -> bool {
+        self.until < Duration::from_nanos(tick.raw())
+    }
 }
 
 impl Future for Sleep {

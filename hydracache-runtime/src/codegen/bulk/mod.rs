@@ -4,9 +4,9 @@ mod entry;
 mod forms;
 mod renewal;
 
-use std::collections::HashMap;
 use std::future::{Future, ready};
 
+use foldhash::fast::RandomState;
 use futures_util::future::Either;
 
 use self::entry::Found;
@@ -137,8 +137,9 @@ where
             }
             _ => (Look::Fresh, LoadMode::Shared, Reason::Miss),
         };
-        let keys = distinct(keys);
-        let (mut found, mut due) = (HashMap::with_capacity(keys.len()), Vec::new());
+        let keys = if keys.len() > 1 { distinct(keys) } else { keys };
+        let mut found = Values::with_capacity_and_hasher(keys.len(), RandomState::default());
+        let mut due = Vec::new();
         let (mut pending, mut uncached, mut cache) = (Vec::new(), Vec::new(), None);
         for key in &keys {
             let entry = (self.entry)(key, look);
@@ -151,7 +152,11 @@ where
                 }
                 Found::Absence => {}
                 _ => match entry.values.call(entry.at, entry.options, self.error_cloner, mode) {
-                    Ok(call) => pending.push((key.clone(), call)),
+                    Ok(call) => {
+                        // A call is large, and `push` would make room for four.
+                        pending.reserve_exact(usize::from(pending.is_empty()));
+                        pending.push((key.clone(), call));
+                    }
                     Err(bypass) => uncached.push((key.clone(), bypass)),
                 },
             }
@@ -163,8 +168,13 @@ where
             let store_extra =
                 |key: K, value, read_stamp| (self.entry)(&key, Look::Skip).fill(value, read_stamp);
             let keep = |load: BulkLoad<K, V, E>, loading| load.run(loading, store_extra);
-            let loading =
-                bulk::load_many(pending, self.options(), |_: &StoreKey, keys| source(keys, reason), keep);
+            // Boxed, so that a hit has a small future. glibc is also much slower for blocks above 1 KiB.
+            let loading = Box::pin(bulk::load_many(
+                pending,
+                self.options(),
+                |_: &StoreKey, keys| source(keys, reason),
+                keep,
+            ));
             found.extend(loading.await.map_err(|failure| into_user_error(failure, self.error_cloner))?);
         }
         if !uncached.is_empty() {

@@ -14,6 +14,7 @@ use tokio::task;
 
 use crate::sync::stack::grow_stack;
 use crate::sync::{Arc, PlainMutex};
+use crate::time::clock::Tick;
 use crate::time::sleep::Sleep;
 
 /// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and
@@ -191,5 +192,11 @@ impl Watcher {
         }
         load.is_parked.store(true, Ordering::Release);
         Poll::Ready(())
+    }
+
+    /// Whether the last poll, which was pending, has arranged a wake-up before `deadline`. Then the waiter
+    /// needs no timer for that yet.
+    pub(crate) fn wakes_before(&self, deadline: Tick) -> bool {
+        self.pause.as_ref().map_or(self.seen.is_some(), |pause| pause.ends_before(deadline))
     }
 }

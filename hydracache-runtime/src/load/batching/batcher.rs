@@ -6,6 +6,7 @@ use std::any::Any;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 
+use event_listener::EventListener;
 use foldhash::fast::RandomState;
 use smol_str::SmolStr;
 use tokio::sync::Semaphore;
@@ -108,6 +109,9 @@ impl<K, V> Batcher<K, V> {
     where
         K: Clone,
     {
+        if let Some(probe) = &*self.probe.lock() {
+            return Arc::clone(probe);
+        }
         let key = Arc::new(key.clone());
         let probe = Arc::clone(self.probe.lock().get_or_insert_with(|| Arc::clone(&key)));
         drop(key);
@@ -249,8 +253,9 @@ impl<K, V> Batch<K, V> {
     }
 
     pub(super) async fn outcome(&self, member: &Member<K>) -> Outcome<K, V> {
+        // A listener allocates, so it is made only for a wait.
+        let mut ended: Option<EventListener> = None;
         loop {
-            let ended = self.ended.listen();
             match &*self.outcome.lock() {
                 _ if member.is_refused() => return Outcome::Abandoned,
                 Some(Outcome::Rows(rows)) => return Outcome::Rows(Arc::clone(rows)),
@@ -258,7 +263,10 @@ impl<K, V> Batch<K, V> {
                 Some(Outcome::Abandoned) => return Outcome::Abandoned,
                 None => {}
             }
-            ended.await;
+            match ended.take() {
+                Some(ended) => ended.await,
+                None => ended = Some(self.ended.listen()),
+            }
         }
     }
 }

@@ -22,6 +22,7 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::Duration;
 
+use smallvec::SmallVec;
 use tokio::sync::Semaphore;
 
 use self::batcher::{Batch, Group, Member, Outcome, Role, Rows};
@@ -102,6 +103,8 @@ where
         reason: Reason,
         source: impl Fn(Vec<K>) -> F,
     ) -> Result<Values<K, V>, E> {
+        // Most callers only wait. The future of a query is large, so they must not carry it.
+        let source = |keys| Box::pin(source(keys));
         let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
         let deadline = member.engine().now().plus(self.wait_timeout);
         let mut refusals = 0;
@@ -111,11 +114,11 @@ where
                 Role::Member(batch) => self.wait(&group, &batch, &member, deadline).await,
                 Role::Runner(batch) => {
                     let runner = Runner::new(&self.batcher, &group, batch);
-                    let members = runner.watched(runner.collect(reason, &self.address)).await;
+                    let members = runner.watched(pin!(runner.collect(reason, &self.address))).await;
                     if members.is_empty() {
                         return source(keys).await;
                     }
-                    runner.watched(runner.run(&member, members, &self.address, &source)).await
+                    runner.watched(Box::pin(runner.run(&member, members, &self.address, &source))).await
                 }
             };
             refusals += usize::from(member.is_refused());
@@ -143,7 +146,7 @@ where
             return None;
         }
         let own = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?)));
-        let own: Arc<[_]> = own.collect::<Option<_>>()?;
+        let own: Arc<[_]> = own.collect::<Option<SmallVec<[_; 1]>>>()?.into_iter().collect();
         let (first, of_first) = own.first()?;
         let of_probe = match self.batcher.probe(first) {
             probe if *probe == *first => of_first.clone(),
@@ -172,6 +175,8 @@ where
             if watcher.poll(&batch.progress, pause, context).is_ready() {
                 // Its caller no longer polls the runner.
                 self.batcher.abandon(group, batch);
+            } else if watcher.wakes_before(deadline) {
+                return Poll::Pending;
             }
             Pin::new(&mut timeout).poll(context).map(|()| None)
         });

@@ -9,6 +9,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
+use futures_util::FutureExt as _;
 use tokio::sync::Semaphore;
 use tokio::task;
 
@@ -46,9 +47,8 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
     }
 
     /// Lets the members see whether `step` is polled.
-    pub(super) async fn watched<F: Future>(&self, step: F) -> F::Output {
-        let mut step = pin!(step);
-        poll_fn(|context| self.batch.progress.poll(context, |context| step.as_mut().poll(context))).await
+    pub(super) fn watched<F: Future + Unpin>(&self, mut step: F) -> impl Future<Output = F::Output> {
+        poll_fn(move |context| self.batch.progress.poll(context, |context| step.poll_unpin(context)))
     }
 
     /// Waits for members, and closes the batch. Returns those whose keys mean the same to this call.
@@ -117,14 +117,13 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
         address: impl Fn(&K) -> Option<Address>,
         source: impl Fn(Vec<K>) -> F,
     ) -> Next<K, V> {
-        let keys_of = |member: &Member<K>| member.keys.iter().map(|(key, _)| key.clone()).collect::<Vec<_>>();
-        let (mut keys, mut foreign) = (keys_of(own), HashSet::<K, RandomState>::default());
+        let mut keys: Vec<K> = own.keys.iter().map(|(key, _)| key.clone()).collect();
         let wanted: HashSet<K, RandomState> = keys.iter().cloned().collect();
+        let mut foreign = HashSet::with_capacity_and_hasher(self.batch.keys(), RandomState::default());
         for member in &members {
+            let theirs = member.keys.iter().map(|(key, _)| key);
             keys.extend(
-                keys_of(member)
-                    .into_iter()
-                    .filter(|key| !wanted.contains(key) && foreign.insert(key.clone())),
+                theirs.filter(|key| !wanted.contains(key) && foreign.insert((*key).clone())).cloned(),
             );
             own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
         }
