@@ -4,6 +4,7 @@
 
 use std::any::TypeId;
 use std::fmt;
+use std::sync::atomic::AtomicU64;
 use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
@@ -48,6 +49,8 @@ pub(crate) struct Claim {
     pub(super) asks_owner: bool,
     /// Taken before the loader runs.
     pub(crate) read_stamp: ReadStamp,
+    /// How many nanoseconds after the read stamp the load timeout starts.
+    timeout_delay: AtomicU64,
     /// The epoch of the key at the start. See [`Flights`](crate::engine::flights::Flights).
     pub(super) epoch: u64,
     /// How many other loads of the key were running when this one began. Its waiters take their value if they
@@ -101,6 +104,7 @@ impl Claim {
             policy: *policy,
             type_id: TypeId::of::<T>(),
             asks_owner,
+            timeout_delay: AtomicU64::new(0),
             epoch: 0,
             concurrent_loads: 0,
             is_hedge: false,
@@ -123,11 +127,23 @@ impl Claim {
         self.read_stamp.reading
     }
 
-    /// When the load timeout expires. [`Tick::NEVER`] without one.
+    /// When the load timeout expires. [`Tick::NEVER`] without one, and while it is suspended.
     pub(crate) fn deadline(&self) -> Tick {
         match self.policy.load_timeout {
             0 => Tick::NEVER,
-            timeout => self.read_stamp.at.plus(timeout),
+            timeout => self.read_stamp.at.plus(self.timeout_delay.load(Ordering::Relaxed)).plus(timeout),
+        }
+    }
+
+    /// Stops the load timeout, for a loader that waits for a query with the keys of others.
+    pub(crate) fn suspend_timeout(&self) {
+        self.timeout_delay.store(u64::MAX, Ordering::Relaxed);
+    }
+
+    /// Starts the whole load timeout now. Only the loader may call it, see `within_limits`.
+    pub(crate) fn restart_timeout(&self) {
+        if self.policy.load_timeout != 0 {
+            self.timeout_delay.store(self.engine.now().nanos_since(self.read_stamp.at), Ordering::Relaxed);
         }
     }
 

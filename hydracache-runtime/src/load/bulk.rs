@@ -31,7 +31,6 @@ use crate::error::{CacheResult, SharedError};
 use crate::event::{Count, Obstacle};
 use crate::key::StoreKey;
 use crate::sync::Arc;
-use crate::time::clock::Tick;
 
 /// What a loader returned, by key.
 pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
@@ -281,8 +280,7 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> BulkLoad<K, T, E> {
         mut store_extra: impl FnMut(K, T, ReadStamp) -> CacheResult<bool>,
     ) -> Result<Vec<(K, T)>, Failure<E>> {
         let Self { leaders, claims, read_stamp, options } = self;
-        let deadline = if options.uses_policy { claims[0].deadline() } else { Tick::NEVER };
-        let loaded = within_limits(&mut loading, &claims, deadline).await;
+        let loaded = within_limits(&mut loading, &claims, options.uses_policy).await;
         if let Some((_, leader)) = leaders.iter().find(|(_, leader)| Arc::ptr_eq(&leader.claim, &claims[0])) {
             leader.check_context();
         }

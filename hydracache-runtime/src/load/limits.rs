@@ -27,20 +27,23 @@ pub(super) enum Stopped {
     WithoutCaller(Error),
 }
 
-/// Polls a loader until `deadline`. Once it has no caller, it is also stopped: after the time limit of the
-/// cache, when it is cancelled, or when its last waiter leaves while it still queues for a connection.
+/// Polls a loader until its load timeout, if that `applies`. Once it has no caller, it is also stopped: after
+/// the time limit of the cache, when it is cancelled, or when its last waiter leaves while it still queues
+/// for a connection.
 pub(super) fn within_limits<F: Future>(
     loading: &mut Loading<F>,
     claims: &[Arc<Claim>],
-    deadline: Tick,
+    applies: bool,
 ) -> impl Future<Output = Result<F::Output, Stopped>> {
     let engine = &claims[0].engine;
-    let (mut timer, mut detached) = ((deadline != Tick::NEVER).then(|| engine.sleep_until(deadline)), None);
+    let has_timeout = applies && claims[0].policy.load_timeout != 0;
+    let (mut timer, mut detached) = (has_timeout.then(|| engine.sleep_until(Tick::NEVER)), None);
     poll_fn(move |context| {
         if let Poll::Ready(output) = Pin::new(&mut *loading).poll(context) {
             return Poll::Ready(Ok(output));
         }
-        if timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready()) {
+        // The loader may have moved the deadline in this poll.
+        if timer.as_mut().is_some_and(|timer| timer.poll_until(claims[0].deadline(), context).is_ready()) {
             return Poll::Ready(Err(Stopped::AtLoadTimeout));
         }
         let Some(cancellation) = claims[0].cancellation() else { return Poll::Pending };

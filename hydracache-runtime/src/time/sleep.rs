@@ -21,6 +21,16 @@ impl Sleep {
         Self { clock, until: Duration::from_nanos(tick.raw()), alarm: None }
     }
 
+    /// Polls it for another time than before.
+    pub(crate) fn poll_until(&mut self, tick: Tick, context: &mut Context<'_>) -> Poll<()> {
+        if tick == Tick::NEVER {
+            self.alarm = None;
+            return Poll::Pending;
+        }
+        self.until = Duration::from_nanos(tick.raw());
+        Pin::new(self).poll(context)
+    }
+
     pub(crate) fn ends_before(&self, tick: Tick) -> bool {
         self.until < Duration::from_nanos(tick.raw())
     }

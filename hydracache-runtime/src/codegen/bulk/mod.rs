@@ -16,6 +16,7 @@ use super::return_type::Returned;
 use crate::cache::bulk::distinct;
 use crate::engine::{LoadMode, frame};
 use crate::entry::cached::Origin;
+use crate::entry::load_policy::LoadPolicy;
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
@@ -87,8 +88,9 @@ where
         let source = move |keys| values_of::<R, K, V>(form, loader(counted(site, keys, reason)));
         let caller = with_function(site, |state| {
             let address = move |key: &K| (bulk.entry)(key, Look::Address).into_address();
-            let wait_timeout = site.load_policy().wait_timeout;
-            Some(Caller { batcher: state?.batchers.get(), max_keys, wait_timeout, address })
+            let (batcher, policy) = state.map(|state| (state.batchers.get(), state.load_policy(site)))?;
+            let LoadPolicy { wait_timeout, load_timeout, .. } = *policy;
+            Some(Caller { batcher, max_keys, wait_timeout, load_timeout, address })
         });
         match caller {
             Some(caller) => Either::Left(caller.load(keys, reason, source)),

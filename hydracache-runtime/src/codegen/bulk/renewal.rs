@@ -47,9 +47,10 @@ pub fn no_renewal<K>(_: Vec<K>) -> Option<Renewal> {
 }
 
 /// How long the refresh of an entry may wait for other keys. Most of the time that callers still get the
-/// entry is left for the query, and so is most of the load timeout.
+/// entry is left for the query, and so is most of the time that other refreshes wait for it.
 pub(super) fn longest_wait(claim: &Claim, entry: &Entry) -> Duration {
     let now = claim.engine.now();
-    let left = entry.end(claim.policy.stale_while_revalidate).min(claim.deadline()).since(now);
+    let left =
+        entry.end(claim.policy.stale_while_revalidate).min(now.plus(claim.policy.wait_timeout)).since(now);
     LONGEST_WAIT.min(left / 4)
 }

@@ -8,6 +8,9 @@
 //! closes the batch, and only then reads the source, with its own arguments. Whatever goes wrong after that,
 //! a member can ask the source alone.
 //!
+//! The load timeout limits each query, and not the wait for one. Otherwise a slow key, or a runner that is
+//! dropped, would use up the time of the other callers.
+//!
 //! | file | contains |
 //! |---|---|
 //! | `batcher.rs` | the open batches of a function, and what a runner shares with its members |
@@ -30,6 +33,7 @@ use self::runner::Runner;
 use super::bulk::Values;
 use crate::engine::flights::{Watcher, poll_delay};
 use crate::engine::{Claim, Edge, Engine, TaskScope, frame};
+use crate::entry::load_policy::GRACE;
 use crate::event::Count;
 use crate::key::StoreKey;
 use crate::sync::Arc;
@@ -77,6 +81,8 @@ pub(crate) struct Caller<K, V, A> {
     pub(crate) max_keys: usize,
     /// In nanoseconds.
     pub(crate) wait_timeout: u64,
+    /// In nanoseconds; 0 for none.
+    pub(crate) load_timeout: u64,
     /// The address that this call gives any key. `None` if the call must not use a cache.
     pub(crate) address: A,
 }
@@ -106,8 +112,9 @@ where
         // Most callers only wait. The future of a query is large, so they must not carry it.
         let source = |keys| Box::pin(source(keys));
         let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
-        let deadline = member.engine().now().plus(self.wait_timeout);
+        let deadline = member.engine().now().plus(self.longest_wait());
         let mut refusals = 0;
+        member.claim.iter().for_each(|claim| claim.suspend_timeout());
         let turns = loop {
             let member = Arc::new(member.clone());
             let next = match self.batcher.enter(&group, &member, self.max_keys) {
@@ -116,9 +123,10 @@ where
                     let runner = Runner::new(&self.batcher, &group, batch);
                     let members = runner.watched(pin!(runner.collect(reason, &self.address))).await;
                     if members.is_empty() {
-                        return source(keys).await;
+                        return alone(&member, || source(keys)).await;
                     }
-                    runner.watched(Box::pin(runner.run(&member, members, &self.address, &source))).await
+                    let run = runner.run(&member, members, self.load_timeout, &self.address, &source);
+                    runner.watched(Box::pin(run)).await
                 }
             };
             refusals += usize::from(member.is_refused());
@@ -130,10 +138,27 @@ where
             }
         };
         let _turn = match turns {
-            Some(turns) => first_of(turns.acquire_owned(), system_sleep(wait_for_a_turn(&member))).await,
+            Some(turns) => first_of(turns.acquire_owned(), system_sleep(self.wait_for_a_turn())).await,
             None => None,
         };
-        source(keys).await
+        alone(&member, || source(keys)).await
+    }
+
+    /// As for the load of a key: if the query times out first, its members wait for that. So they take turns
+    /// afterwards, and do not all load at once.
+    fn longest_wait(&self) -> u64 {
+        match self.load_timeout {
+            timeout if timeout == 0 || timeout > self.wait_timeout => self.wait_timeout,
+            timeout => self.wait_timeout.max(timeout.saturating_add(GRACE)),
+        }
+    }
+
+    /// A function with a short timeout is in a hurry.
+    fn wait_for_a_turn(&self) -> Duration {
+        match self.load_timeout {
+            0 => LONGEST_WAIT_FOR_A_TURN,
+            timeout => LONGEST_WAIT_FOR_A_TURN.min(Duration::from_nanos(timeout / 4)),
+        }
     }
 
     /// `None` if the call must not be merged.
@@ -192,10 +217,10 @@ where
     }
 }
 
-/// Most of the time until the load timeout is left for the query.
-fn wait_for_a_turn<K>(caller: &Member<K>) -> Duration {
-    let deadline = caller.claim.as_ref().map_or(Tick::NEVER, |claim| claim.deadline());
-    LONGEST_WAIT_FOR_A_TURN.min(deadline.since(caller.engine().now()) / 4)
+/// Starts a query with only the keys of `caller`, which has the whole load timeout.
+fn alone<K, F>(caller: &Member<K>, query: impl FnOnce() -> F) -> F {
+    caller.claim.iter().for_each(|claim| claim.restart_timeout());
+    query()
 }
 
 /// Whether a query in the frame of another call is as good as one in this frame. `claim` is the innermost

@@ -17,7 +17,7 @@ use super::batcher::{Batch, Batcher, Group, Member, Outcome, Rows};
 use super::{Address, Next, Reason};
 use crate::load::bulk::Values;
 use crate::sync::Arc;
-use crate::time::sleep::{first_of, system_sleep};
+use crate::time::sleep::{Sleep, first_of, system_sleep};
 
 /// How often a runner yields while its batch grows.
 const MAX_YIELDS: usize = 8;
@@ -109,11 +109,12 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
         }
     }
 
-    /// Runs one query for this call and its members.
+    /// Runs one query for this call and its members. It fails after `timeout` nanoseconds, unless that is 0.
     pub(super) async fn run<E, F: Future<Output = Result<Values<K, V>, E>>>(
         &self,
         own: &Member<K>,
         members: Vec<Arc<Member<K>>>,
+        timeout: u64,
         address: impl Fn(&K) -> Option<Address>,
         source: impl Fn(Vec<K>) -> F,
     ) -> Next<K, V> {
@@ -128,7 +129,8 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
             own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
         }
         let (count, began_in) = (keys.len(), task::try_id());
-        let Some(values) = succeeding(|| source(keys)).await else {
+        let limit = (timeout != 0).then(|| own.engine().sleep_until(own.engine().now().plus(timeout)));
+        let Some(values) = succeeding(|| source(keys), limit).await else {
             let turns = Arc::new(Semaphore::new(TURNS));
             self.batch.finish(Outcome::Failed(Arc::clone(&turns)));
             return Next::Alone(Some(turns));
@@ -155,11 +157,17 @@ impl<K, V> Drop for Runner<'_, K, V> {
     }
 }
 
-/// `None` after an error or a panic. The key of any caller may have caused it.
-async fn succeeding<T, E, F: Future<Output = Result<T, E>>>(query: impl FnOnce() -> F) -> Option<T> {
+/// `None` after an error, a panic or the `limit`. The key of any caller may have caused it.
+async fn succeeding<T, E, F: Future<Output = Result<T, E>>>(
+    query: impl FnOnce() -> F,
+    mut limit: Option<Sleep>,
+) -> Option<T> {
     let mut query = pin!(async { query().await.ok() });
-    poll_fn(|context| {
-        catch_unwind(AssertUnwindSafe(|| query.as_mut().poll(context))).unwrap_or(Poll::Ready(None))
+    poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| query.as_mut().poll(context))) {
+        Ok(Poll::Pending) => {
+            limit.as_mut().map_or(Poll::Pending, |limit| limit.poll_unpin(context).map(|()| None))
+        }
+        polled => polled.unwrap_or(Poll::Ready(None)),
     })
     .await
 }

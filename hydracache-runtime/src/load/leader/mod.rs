@@ -100,7 +100,7 @@ impl<T: MemoryValue, E> Leader<T, E> {
             self.claim.detach(&Cancellation::new(false));
         }
         let claims = std::slice::from_ref(&*self.claim);
-        match within_limits(&mut loading, claims, self.claim.deadline()).await {
+        match within_limits(&mut loading, claims, true).await {
             Ok(output) => {
                 self.check_context();
                 self.finish(loading.span(), split(&self.claim.key, output))

@@ -2,6 +2,7 @@
 
 mod callers;
 mod groups;
+mod timeouts;
 mod with_features;
 
 use std::collections::HashMap;
