@@ -296,8 +296,7 @@ mod tests {
         float(now.hits - before.hits) / float(now.requests() - before.requests())
     }
 
-    #[tokio::test]
-    async fn the_simulation_is_close_to_caches_of_that_size() {
+    async fn simulated_hit_ratios() -> [f64; 4] {
         let cache = HydraCache::local().max_capacity(4_000).build();
         cache.engine.observe();
         let mut simulation = Simulation::start(&cache.engine);
@@ -314,10 +313,21 @@ mod tests {
         }
         assert!(simulation.lost == 0, "{} accesses were lost", simulation.lost);
         let reads = cache.stats().requests() - simulation.reads_before;
-        for (size, times) in simulation.sizes.iter().zip(TIMES) {
+        simulation.sizes.each_ref().map(|size| simulation.hit_ratio(size, reads))
+    }
+
+    #[tokio::test]
+    async fn the_simulation_is_close_to_caches_of_that_size() {
+        // Each cache has a random seed, and so samples other keys. Now and then one sample is far off.
+        let mut samples = Vec::new();
+        for _ in 0..5 {
+            samples.push(simulated_hit_ratios().await);
+        }
+        for (at, times) in TIMES.into_iter().enumerate() {
             #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few thousand")]
             let real = real_hit_ratio((4_000.0 * times) as u64).await;
-            let simulated = simulation.hit_ratio(size, reads);
+            samples.sort_by(|one, other| one[at].total_cmp(&other[at]));
+            let simulated = samples[2][at];
             assert!((real - simulated).abs() < 0.04, "{times} x: {simulated:.3} simulated, {real:.3} real");
         }
     }
