@@ -178,8 +178,14 @@ impl Frame {
     /// Runs `work` in this frame.
     #[inline]
     pub(crate) fn enter<R>(&mut self, work: impl FnOnce() -> R) -> R {
-        let _entered = Entered::new(self);
+        let _entered = self.entered();
         work()
+    }
+
+    /// The same without a closure: this is the current frame until the result is dropped.
+    #[inline]
+    pub(crate) fn entered(&mut self) -> Entered<'_> {
+        Entered::new(self)
     }
 
     /// Makes this the frame of the current thread, until the thread exits.
@@ -206,7 +212,7 @@ impl Frame {
 }
 
 /// Holds the outer frame, and restores it.
-struct Entered<'a> {
+pub(crate) struct Entered<'a> {
     outer: &'a mut Frame,
     outer_flags: u8,
 }

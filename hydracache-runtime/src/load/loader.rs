@@ -59,8 +59,10 @@ impl LoaderFrame {
 
     #[inline]
     pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
-        let _in_span = (!self.span.is_none()).then(|| self.span.enter());
-        self.frame.enter(|| grow_stack(loader))
+        // Without closures: each would be compiled several times for each cached function.
+        let _in_span = if self.span.is_none() { None } else { Some(self.span.enter()) };
+        let _in_frame = self.frame.entered();
+        grow_stack(loader)
     }
 
     /// Calls the closure that creates the future of a loader.

@@ -1,7 +1,7 @@
 //! Runs a future on a thread that may block.
 
 use std::future::Future;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
@@ -27,6 +27,11 @@ impl Wake for Unpark {
 
 /// Runs a future to completion on the calling thread. The thread is parked while the future is pending.
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
+    poll_until_ready(pin!(future))
+}
+
+/// Generic only in the output, so that it is not compiled for each cached function.
+fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
     let unpark = Arc::new(Unpark { thread: thread::current(), woken: AtomicBool::new(false) });
     let waker = Waker::from(Arc::clone(&unpark));
     let mut context = Context::from_waker(&waker);

@@ -32,23 +32,40 @@ impl Drop for Restore {
 }
 
 /// Runs a loader: on a new stack segment if the enclosing loaders have used their share of this one.
+///
+/// Each cached function has many instances of this, so all that is not generic is in other functions.
 #[inline]
 pub(crate) fn grow_stack<R>(loader: impl FnOnce() -> R) -> R {
-    let outer = NESTING.get();
-    // The tasks of a model are coroutines of one thread.
-    let is_full = |outer: &Nesting| {
-        !cfg!(any(hydracache_shuttle, miri)) && here() < outer.limit && outer.segments < MAX_SEGMENTS
-    };
-    if let Some(Nesting { segments, .. }) = outer.filter(is_full) {
-        let (mut loader, mut result) = (Some(loader), None);
-        on_new_segment(&mut || {
-            let _restore = nest(ON_SEGMENT, segments + 1);
-            result = loader.take().map(|loader| loader());
-        });
-        return result.expect("the loader has run");
+    if let Some(_restore) = stay_on_segment() {
+        return loader();
     }
-    let _restore = outer.is_none().then(|| nest(ON_THREAD, 0));
-    loader()
+    let (mut loader, mut result) = (Some(loader), None);
+    nest_on_new_segment(&mut || {
+        if let Some(loader) = loader.take() {
+            result = Some(loader());
+        }
+    });
+    result.expect("the loader has run")
+}
+
+/// `None` if the loader needs a new segment.
+#[inline]
+#[allow(clippy::option_option, reason = "only the outermost loader has something to restore")]
+fn stay_on_segment() -> Option<Option<Restore>> {
+    let Some(outer) = NESTING.get() else { return Some(Some(nest(ON_THREAD, 0))) };
+    // The tasks of a model are coroutines of one thread.
+    let is_full =
+        !cfg!(any(hydracache_shuttle, miri)) && here() < outer.limit && outer.segments < MAX_SEGMENTS;
+    (!is_full).then_some(None)
+}
+
+#[cold]
+fn nest_on_new_segment(work: &mut dyn FnMut()) {
+    let segments = NESTING.get().map_or(0, |outer| outer.segments);
+    on_new_segment(&mut || {
+        let _restore = nest(ON_SEGMENT, segments + 1);
+        work();
+    });
 }
 
 #[inline]

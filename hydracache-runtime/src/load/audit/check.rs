@@ -6,7 +6,7 @@ use std::future::poll_fn;
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
-use std::task::Poll;
+use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use super::answer::{Answer, Outcome, SourceError};
@@ -23,7 +23,7 @@ use crate::load::loaded::Loaded;
 use crate::load::loader::LoaderFrame;
 use crate::load::request::{Failure, Request};
 use crate::sync::Arc;
-use crate::time::sleep::{first_of, system_sleep};
+use crate::time::sleep::{Sleep, system_sleep};
 
 /// How long a sample waits for a source that is usually fast. Its caller could have the answer already.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -85,15 +85,10 @@ impl<T: MemoryValue, E> Check<T, E> {
         // An error of the loader is not held across an `await`, because it need not be `Send`.
         let now = match self.load(load).await {
             None => return Ok(self.cached),
-            // It runs the loader once, because it must not add to the load of the source.
-            Some(result) if self.is_dry_run() => {
-                let now = result.as_ref().map_err(|error| self.examine(error));
-                self.answer.judge(now.map(|now| self.compare_with(Some(now))), None);
-                return result.map(Loaded::uncached).map_err(Failure::Loader);
-            }
-            Some(result) => result.map_err(|error| self.examine(&error)),
+            Some(result) if self.is_dry_run() => return self.end_dry_run(result),
+            Some(result) => self.examined(result),
         };
-        let outcome = now.as_ref().map(|now| self.compare_with(Some(now))).map_err(SourceError::clone);
+        let outcome = self.outcome_of(&now);
         let is_repeatable = match again {
             Some(again) if self.needs_more_runs(&outcome) => self.repeats(now.as_ref().ok(), again).await,
             _ => None,
@@ -102,6 +97,21 @@ impl<T: MemoryValue, E> Check<T, E> {
             self.answer.fail(outdated).await;
         }
         Ok(self.cached)
+    }
+
+    /// A dry run runs the loader once, because it must not add to the load of the source.
+    fn end_dry_run(&self, result: Result<T, E>) -> Result<Loaded<T>, Failure<E>> {
+        let now = result.as_ref().map_err(|error| self.examine(error));
+        self.answer.judge(now.map(|now| self.compare_with(Some(now))), None);
+        result.map(Loaded::uncached).map_err(Failure::Loader)
+    }
+
+    fn examined(&self, result: Result<T, E>) -> Result<T, SourceError> {
+        result.map_err(|error| self.examine(&error))
+    }
+
+    fn outcome_of(&self, now: &Result<T, SourceError>) -> Outcome {
+        now.as_ref().map(|now| self.compare_with(Some(now))).map_err(SourceError::clone)
     }
 
     /// As [`run`](Self::run), for a loader that cannot be copied.
@@ -213,34 +223,46 @@ impl<T: MemoryValue, E> Check<T, E> {
     }
 
     /// `None` if the loader was stopped. A sample also survives a loader that hangs or panics.
-    async fn load<V>(&self, load: impl Future<Output = Result<V, E>>) -> Option<Result<V, E>> {
+    ///
+    /// This is compiled for each loader, so the work is in the next two functions, which are not.
+    fn load<V>(
+        &self,
+        load: impl Future<Output = Result<V, E>>,
+    ) -> impl Future<Output = Option<Result<V, E>>> {
+        let (frame, mut limit) = self.prepare_load();
+        let mut load = frame.begin(|| load);
+        poll_fn(move |context| self.poll_load(&mut load, limit.as_mut(), context))
+    }
+
+    /// The frame of a run, and the time limit of a sample.
+    fn prepare_load(&self) -> (LoaderFrame, Option<Sleep>) {
         let Answer { claim, audit_scope, reads, .. } = &self.answer;
         // No entry depends on what this loader reads.
-        let mut load = LoaderFrame::new(
-            Frame::current().for_audit(audit_scope).choosing(claim.choice()).tracking_in(reads.as_ref()),
-        )
-        .begin(|| load);
-        let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
+        let frame =
+            Frame::current().for_audit(audit_scope).choosing(claim.choice()).tracking_in(reads.as_ref());
         claim.count(Count::AuditLoad);
-        let load = poll_fn(|context| {
-            catch_unwind(AssertUnwindSafe(|| Pin::new(&mut load).poll(context).map(Some))).unwrap_or_else(
-                |panic| {
-                    if effects::is_stop(&*panic) && !self.is_dry_run() {
-                        self.count_skipped();
-                    } else if !is_sample {
-                        resume_unwind(panic);
-                    }
-                    Poll::Ready(None)
-                },
-            )
-        });
-        if is_sample {
-            first_of(load, system_sleep(self.time_limit().saturating_sub(self.began.elapsed())))
-                .await
-                .flatten()
-        } else {
-            load.await
+        let is_sample = matches!(self.answer.auditor().settings.mode, Mode::OneIn(_));
+        let limit = is_sample.then(|| system_sleep(self.time_limit().saturating_sub(self.began.elapsed())));
+        (LoaderFrame::new(frame), limit)
+    }
+
+    fn poll_load<R>(
+        &self,
+        load: &mut (dyn Future<Output = R> + Unpin),
+        limit_of_sample: Option<&mut Sleep>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<R>> {
+        match catch_unwind(AssertUnwindSafe(|| Pin::new(load).poll(context))) {
+            Ok(Poll::Ready(output)) => return Poll::Ready(Some(output)),
+            Ok(Poll::Pending) => {
+                return limit_of_sample
+                    .map_or(Poll::Pending, |limit| Pin::new(limit).poll(context).map(|()| None));
+            }
+            Err(panic) if effects::is_stop(&*panic) && !self.is_dry_run() => self.count_skipped(),
+            Err(panic) if limit_of_sample.is_none() => resume_unwind(panic),
+            Err(_) => {}
         }
+        Poll::Ready(None)
     }
 
     /// How long all runs of a sample may take together.
