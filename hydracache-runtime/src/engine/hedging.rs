@@ -12,7 +12,7 @@ use super::Engine;
 use super::Slot;
 use super::claim::Claim;
 use crate::engine::flights::{Cancellation, Progress};
-use crate::entry::load_policy::GRACE;
+use crate::entry::load_policy::leaves_at;
 use crate::event::{Counters, LoadTimes};
 use crate::sync::Arc;
 use crate::time::clock::Tick;
@@ -90,8 +90,7 @@ impl Claim {
         }
         let caller_left = self.cancellation().is_some_and(|cancellation| cancellation.caller_left);
         let limit = if caller_left { hedge_delay.caller_left } else { hedge_delay.usual };
-        let overdue = self.read_stamp.at.plus(limit);
-        if self.deadline() <= overdue { overdue.max(self.deadline().plus(GRACE)) } else { overdue }
+        leaves_at(self.read_stamp.at.plus(limit), self.deadline())
     }
 }
 

@@ -18,7 +18,12 @@ const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 ///
 /// Callers that began together have the same timeout. Without this margin the waiters would start a second
 /// load at the moment the first one fails.
-pub(crate) const GRACE: u64 = nanos(Duration::from_millis(100));
+const GRACE: u64 = nanos(Duration::from_millis(100));
+
+/// When a waiter leaves a load: at `own_deadline`, but never just as the load reports its timeout.
+pub(crate) fn leaves_at(own_deadline: Tick, load_deadline: Tick) -> Tick {
+    if load_deadline <= own_deadline { own_deadline.max(load_deadline.plus(GRACE)) } else { own_deadline }
+}
 
 /// The load policy of one call: windows and timeouts in nanoseconds; 0 is off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

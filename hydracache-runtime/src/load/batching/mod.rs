@@ -33,7 +33,7 @@ use self::runner::Runner;
 use super::bulk::Values;
 use crate::engine::flights::{Watcher, poll_delay};
 use crate::engine::{Claim, Edge, Engine, TaskScope, frame};
-use crate::entry::load_policy::GRACE;
+use crate::entry::load_policy::leaves_at;
 use crate::event::Count;
 use crate::key::StoreKey;
 use crate::sync::Arc;
@@ -112,7 +112,7 @@ where
         // Most callers only wait. The future of a query is large, so they must not carry it.
         let source = |keys| Box::pin(source(keys));
         let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
-        let deadline = member.engine().now().plus(self.longest_wait());
+        let deadline = self.wait_deadline(member.engine().now());
         let mut refusals = 0;
         member.claim.iter().for_each(|claim| claim.suspend_timeout());
         let turns = loop {
@@ -146,11 +146,9 @@ where
 
     /// As for the load of a key: if the query times out first, its members wait for that. So they take turns
     /// afterwards, and do not all load at once.
-    fn longest_wait(&self) -> u64 {
-        match self.load_timeout {
-            timeout if timeout == 0 || timeout > self.wait_timeout => self.wait_timeout,
-            timeout => self.wait_timeout.max(timeout.saturating_add(GRACE)),
-        }
+    fn wait_deadline(&self, now: Tick) -> Tick {
+        let of_query = if self.load_timeout == 0 { Tick::NEVER } else { now.plus(self.load_timeout) };
+        leaves_at(now.plus(self.wait_timeout), of_query)
     }
 
     /// A function with a short timeout is in a hurry.

@@ -10,7 +10,7 @@ use crate::engine::flights::{FlightResult, Outcome, Watcher, poll_delay};
 use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
-use crate::entry::load_policy::GRACE;
+use crate::entry::load_policy::leaves_at;
 use crate::entry::value::MemoryValue;
 use crate::event::Count;
 use crate::load::{Failure, admit};
@@ -93,10 +93,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         {
             return Some(Step::Done(Ok(stale)));
         }
-        // If the load timeout of the flight expires first, the call waits a little longer than that.
-        // Otherwise all waiters would load at the moment in which the flight reports its timeout.
-        let (own, theirs) = (self.wait_deadline, claim.deadline());
-        let deadline = if theirs <= own { own.max(theirs.plus(GRACE)) } else { own };
+        let deadline = leaves_at(self.wait_deadline, claim.deadline());
         let overdue_at = claim.overdue_at(self.hedge_delay());
         if now >= deadline {
             self.count(Count::WaitTimeout);

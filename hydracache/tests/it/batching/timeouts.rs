@@ -126,3 +126,19 @@ async fn the_timeout_of_a_lone_miss_starts_with_its_query() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_member_stays_until_the_merged_query_has_reported_its_timeout() {
+    with_settings("{}", async |time| {
+        let desk = Desk::default();
+        let (mut runner, mut member) = (Box::pin(timed::one(&desk, SLOW)), Box::pin(timed::one(&desk, 1)));
+        for _ in 0..4 {
+            assert!(poll_once(&mut runner).is_pending() && poll_once(&mut member).is_pending());
+        }
+        time.pass(10).await;
+        // Its own wait timeout is the same ten seconds.
+        assert!(poll_once(&mut member).is_pending() && poll_once(&mut runner).is_pending());
+        assert_eq!((member.await, timed::stats().wait_timeouts), (Ok(Some(10)), 0));
+    })
+    .await;
+}
