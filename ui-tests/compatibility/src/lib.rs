@@ -6,6 +6,8 @@ pub mod samples;
 pub mod service;
 #[cfg(feature = "sharing")]
 pub mod shared_samples;
+#[cfg(feature = "disk")]
+pub mod tier_samples;
 
 /// A name that no other run has.
 pub fn unique_name() -> String {

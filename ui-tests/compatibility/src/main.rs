@@ -31,7 +31,12 @@ async fn serve(name: &str, folder: &Path, url: &str) -> Result<()> {
         ("postgres", _) => with_outbox(&PgPool::connect(url).await?, folder).await,
         ("mysql", _) => with_outbox(&MySqlPool::connect(url).await?, folder).await,
         #[cfg(feature = "sharing")]
-        ("redis", _) => with_redis(url, folder).await,
+        ("redis", _) => {
+            with_tier(hydracache_cluster::RedisTier::connect(url).prefix(folder.to_string_lossy()), folder)
+                .await
+        }
+        #[cfg(feature = "disk")]
+        ("disk", _) => with_tier(hydracache::DiskTier::open(folder), folder).await,
         #[cfg(feature = "sharing")]
         ("cluster", seeds) => in_cluster(name, seeds, folder).await,
         _ => bail!("`{name}` cannot use `{url}`"),
@@ -54,8 +59,7 @@ where
 }
 
 #[cfg(feature = "sharing")]
-async fn with_redis(url: &str, folder: &Path) -> Result<()> {
-    let tier = hydracache_cluster::RedisTier::connect(url).prefix(folder.to_string_lossy());
+async fn with_tier(tier: impl hydracache::Tier, folder: &Path) -> Result<()> {
     let service =
         install(HydraCache::local().tier(tier).tier_timeout(Duration::from_secs(10)).build(), folder)?;
     answer(
@@ -136,6 +140,8 @@ async fn write_samples(folder: &Path, redis: &str) -> Result<()> {
     samples::write(folder, &install(HydraCache::local().build(), folder)?).await?;
     #[cfg(feature = "sharing")]
     hydracache_compatibility::shared_samples::write(folder, redis).await?;
+    #[cfg(feature = "disk")]
+    hydracache_compatibility::tier_samples::write(folder, redis).await?;
     Ok(())
 }
 

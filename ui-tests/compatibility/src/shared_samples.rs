@@ -64,7 +64,7 @@ async fn read_all_shared(cache: &HydraCache) -> Result<()> {
 }
 
 /// What `read` leaves in Redis.
-async fn redis_records(
+pub(crate) async fn redis_records(
     url: &str,
     read: impl AsyncFn(&HydraCache) -> Result<()>,
 ) -> Result<Vec<(String, Vec<u8>)>> {
