@@ -28,7 +28,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -47,7 +47,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [macos-latest, windows-latest]
-    name: check on ${{ matrix.system }}
+    name: on ${{ matrix.system }}
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
@@ -60,3 +60,4 @@ jobs:
           version: "3.x"
           repo-token: ${{ secrets.GITHUB_TOKEN }}
       - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
+      - run: cargo test --locked --package hydracache-platforms

@@ -1,11 +1,12 @@
 //! The command line. The documentation comments of the tasks are their help texts.
 
 use clap::Parser;
+use clap::builder::PossibleValuesParser;
 
 use crate::suite::quick;
 use crate::{
-    build_time, comments, compatibility, dependencies, features, layers, licences, links, prove, public_api,
-    readme, servers, soak, suite, upgrade,
+    build_time, comments, compatibility, dependencies, features, layers, licences, links, platforms, prove,
+    public_api, readme, servers, soak, suite, upgrade,
 };
 
 /// The details of all `keep-` tasks.
@@ -18,12 +19,13 @@ const KEEPER: &str = "The other tasks start this one for you. It starts the serv
 #[command(bin_name = "cargo xtask", subcommand_value_name = "TASK", subcommand_help_heading = "Tasks")]
 #[command(after_help = "`cargo xtask <TASK> --help` explains one task.")]
 pub(crate) enum Task {
-    /// Runs the checks and all tests of the workspace
+    /// Runs the checks, and tests each behaviour once
     ///
     /// Runs check-comments, check-dependencies, check-layers, check-licences, check-links, check-readme and
-    /// check-public-api. Then starts PostgreSQL, MariaDB and a browser and runs all tests (with cargo-nextest
-    /// if it is installed), the models and the documentation tests. Stops at the first step that fails. After
-    /// a success the last line is `N passed, 0 failed`.
+    /// check-public-api. Then starts PostgreSQL, MariaDB and a browser and runs the tests (with cargo-nextest
+    /// if it is installed), the models and the documentation tests. Checks that the soak runs each test that
+    /// is left out. Stops at the first step that fails. After a success the last line is
+    /// `N passed, 0 failed`.
     ///
     /// Missing servers are installed with apt-get, if the user is root or may use `sudo` without a password.
     /// To use running servers instead, set HYDRACACHE_TEST_POSTGRES, HYDRACACHE_TEST_MARIADB and
@@ -32,17 +34,20 @@ pub(crate) enum Task {
         #[arg(long, help = quick::details())]
         quick: bool,
     },
-    /// Runs the random and race tests for hours, and prints a table
+    /// Runs the checks and tests that are too slow for each change, and prints a table
     ///
-    /// Runs the races, random histories, bus faults, models, simulations of the cluster, killed writers and
-    /// connection cuts with far higher counts than `test`. A failure does not stop the others. The table at
-    /// the end has a line for each group.
+    /// Each part takes at most about 20 minutes on two cores. A failure does not stop the other jobs.
     ///
-    /// To run a single group, set HYDRACACHE_SOAK_ONLY to a part of its name. To change a count, set its
+    /// To run a single job, set HYDRACACHE_SOAK_ONLY to a part of its description. To change a count, set its
     /// variable. This runs ten million simulations of the cluster that no earlier run has seen:
     ///
-    /// HYDRACACHE_SOAK_ONLY=cluster HYDRACACHE_SIMULATIONS=10000000 HYDRACACHE_SEED=1000001 cargo xtask soak
-    Soak,
+    /// HYDRACACHE_SIMULATIONS=10000000 HYDRACACHE_SEED=1000001 cargo xtask soak simulator
+    #[command(after_long_help = soak::details())]
+    Soak {
+        /// The parts to run; by default all
+        #[arg(value_parser = PossibleValuesParser::new(soak::part_names()))]
+        parts: Vec<String>,
+    },
     /// Runs the staleness races for a given time, and writes RELIABILITY.md
     ///
     /// Runs the races of the engine, the databases, the second tier and the cluster in turn, and adds up the
@@ -57,9 +62,9 @@ pub(crate) enum Task {
     /// Runs processes of an earlier release and of this code side by side
     ///
     /// Builds the program in ui-tests/compatibility with both. Three old processes share one outbox, one
-    /// Redis or one cluster. They are replaced one by one while the others work, and one is rolled back.
-    /// After each write, every process must return the new value. HYDRACACHE_UPGRADE_WRITES sets the writes
-    /// in each stage (default 36).
+    /// Redis, one folder or one cluster. They are replaced one by one while the others work, and one is
+    /// rolled back. After each write, every process must return the new value. HYDRACACHE_UPGRADE_WRITES sets
+    /// the writes in each stage (default 36).
     Upgrade {
         /// The earlier release; by default each recorded one
         commit: Option<String>,
@@ -76,6 +81,8 @@ pub(crate) enum Task {
     /// Each model runs in 5,000 random schedules and 5,000 that follow priorities, always the same ones. Set
     /// HYDRACACHE_SCHEDULES to use another number, and new schedules in each run.
     Models,
+    /// Runs clippy on the code that only the models compile
+    LintModels,
     /// Installs the servers of the tests and compiles the models
     ///
     /// `test` does both by itself. They need no lock of the usual target folder, so CI runs this task beside
@@ -149,19 +156,35 @@ pub(crate) enum Task {
     ///
     /// Lists the public items of the five crates, with default and with all features, including old names
     /// that the documentation hides. Each line in ui-tests/compatibility/api must still be there, and each
-    /// new item must be recorded.
+    /// new item must be recorded. A warning of rustdoc, such as a broken link, is an error.
     CheckCompatibility {
         /// Compares with this commit instead of the lists
         commit: Option<String>,
         /// Adds new items to the lists, and never removes one
         #[arg(long)]
         record: bool,
+        /// Runs rustdoc once, with all features; does not notice that an item now needs a feature
+        #[arg(long, conflicts_with_all = ["commit", "record"])]
+        quick: bool,
     },
     /// Builds every feature of every published crate alone
     ///
     /// Runs `cargo check` for each published crate without features, with the default features, and with each
     /// single feature.
-    CheckFeatures,
+    CheckFeatures {
+        /// Makes only twelve builds: each crate without features, and each driver or transport once
+        #[arg(long)]
+        quick: bool,
+    },
+    /// Tests under Wine and QEMU, and compiles for macOS, 32-bit musl and WASI
+    ///
+    /// Needs Linux on x86-64 and micromamba, which installs a compiler into target/servers. Missing emulators
+    /// and linkers are installed with apt-get, like the servers of `test`.
+    CheckPlatforms {
+        /// By default all
+        #[arg(value_parser = PossibleValuesParser::new(platforms::names()))]
+        platforms: Vec<String>,
+    },
     /// Measures the build time of annotated functions
     ///
     /// Writes two crates with 200 functions each into target/build-time: one with `#[cached]`, one with
@@ -175,10 +198,11 @@ impl Task {
         match self {
             Self::Test { quick: true } => suite::run_quick(),
             Self::Test { quick: false } => suite::run(),
-            Self::Soak => soak::run(),
+            Self::Soak { parts } => soak::run(&parts),
             Self::Prove { minutes, debug } => prove::run(minutes.as_deref(), debug),
             Self::Upgrade { commit, samples } => upgrade::run(commit.as_deref(), samples),
             Self::Models => suite::run_models(),
+            Self::LintModels => suite::models::lint(),
             Self::Prepare => suite::prepare(),
             Self::Servers => servers::run(),
             Self::KeepPostgres => servers::keep_postgres(),
@@ -195,8 +219,10 @@ impl Task {
             Self::CheckReadme => readme::check(),
             Self::CheckPublicApi => public_api::check(),
             Self::CheckCompatibility { commit: Some(commit), .. } => compatibility::check_against(&commit),
-            Self::CheckCompatibility { commit: None, record } => compatibility::check(record),
-            Self::CheckFeatures => features::check(),
+            Self::CheckCompatibility { quick: true, .. } => compatibility::check_with_all_features(),
+            Self::CheckCompatibility { record, .. } => compatibility::check(record),
+            Self::CheckFeatures { quick } => features::check(quick),
+            Self::CheckPlatforms { platforms } => platforms::check(&platforms),
             Self::BuildTime => build_time::run(),
         }
     }
@@ -234,7 +260,7 @@ mod tests {
 
     #[test]
     fn a_usage_error_has_another_exit_code_than_a_failed_task() {
-        for line in ["", "tset", "test --fast", "test abc", "soak --quick", "upgrade abc def"] {
+        for line in ["", "tset", "test --fast", "test abc", "soak --quick", "soak all", "upgrade abc def"] {
             assert_eq!(parsed(line).unwrap_err().exit_code(), 2, "{line}");
         }
     }

@@ -9,6 +9,7 @@ mod rustdoc;
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 
@@ -37,18 +38,19 @@ struct Api {
 pub(crate) fn check(record: bool) -> anyhow::Result<()> {
     let (released, current) = (recorded()?, of_workspace(&workspace::root())?);
     ensure_compatible(&released, &current)?;
-    for ((name, released), current) in CRATES.iter().zip(&released).zip(&current) {
-        if record {
-            current.record(name)?;
-            continue;
-        }
-        let new = current.missing_in(released).join("\n  ");
-        ensure!(
-            new.is_empty(),
-            "{name} has new public items; run `cargo xtask check-compatibility --record`:\n  {new}"
-        );
+    if record {
+        return CRATES.iter().zip(&current).try_for_each(|(name, api)| api.record(name));
     }
-    Ok(())
+    ensure_recorded(&released, &current)
+}
+
+/// The same with one run of rustdoc, which cannot tell whether an item needs a feature.
+pub(crate) fn check_with_all_features() -> anyhow::Result<()> {
+    let api = |with_features| Api { with_features, ..Api::default() };
+    let released: Vec<_> = recorded()?.iter().map(|own| api(&own.by_default | &own.with_features)).collect();
+    let current: Vec<_> = with_all_features(&workspace::root())?.into_iter().map(api).collect();
+    ensure_compatible(&released, &current)?;
+    ensure_recorded(&released, &current)
 }
 
 /// Compares the public API with that of a commit.
@@ -76,22 +78,34 @@ fn ensure_compatible(released: &[Api], current: &[Api]) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn of_workspace(root: &std::path::Path) -> anyhow::Result<Vec<Api>> {
-    let list = |features| -> anyhow::Result<Vec<Items>> {
-        rustdoc::write_json(root, &CRATES, features)?.iter().map(|json| listing::items(json)).collect()
-    };
-    let (by_default, all) = (list(Features::Default)?, list(Features::All)?);
-    let packages = workspace::members(root)?;
-    let apis = CRATES.iter().zip(by_default).zip(all).map(|((name, by_default), all)| {
-        let mut with_features = &all - &by_default;
-        let features = packages
-            .iter()
-            .filter(|package| package.name == *name)
-            .flat_map(|package| package.features.keys());
-        with_features.extend(features.map(|feature| format!("feature {feature}")));
-        Api { by_default, with_features }
-    });
-    Ok(apis.collect())
+fn ensure_recorded(released: &[Api], current: &[Api]) -> anyhow::Result<()> {
+    for ((name, released), current) in CRATES.iter().zip(released).zip(current) {
+        let new = current.missing_in(released).join("\n  ");
+        ensure!(
+            new.is_empty(),
+            "{name} has new public items; run `cargo xtask check-compatibility --record`:\n  {new}"
+        );
+    }
+    Ok(())
+}
+
+fn of_workspace(root: &Path) -> anyhow::Result<Vec<Api>> {
+    let lists = items(root, Features::Default)?.into_iter().zip(with_all_features(root)?);
+    Ok(lists.map(|(by_default, all)| Api { with_features: &all - &by_default, by_default }).collect())
+}
+
+/// The items of each crate, and a line for each of its features.
+fn with_all_features(root: &Path) -> anyhow::Result<Vec<Items>> {
+    let (mut lists, packages) = (items(root, Features::All)?, workspace::members(root)?);
+    for (name, items) in CRATES.iter().zip(&mut lists) {
+        let own = packages.iter().filter(|package| package.name == *name);
+        items.extend(own.flat_map(|package| package.features.keys()).map(|name| format!("feature {name}")));
+    }
+    Ok(lists)
+}
+
+fn items(root: &Path, features: Features) -> anyhow::Result<Vec<Items>> {
+    rustdoc::write_json(root, &CRATES, features)?.iter().map(|json| listing::items(json)).collect()
 }
 
 fn recorded() -> anyhow::Result<Vec<Api>> {
@@ -106,7 +120,7 @@ fn recorded() -> anyhow::Result<Vec<Api>> {
         .collect()
 }
 
-fn list_path(name: &str, part: &str) -> std::path::PathBuf {
+fn list_path(name: &str, part: &str) -> PathBuf {
     workspace::root().join(LISTS).join(format!("{name}.{part}.txt"))
 }
 

@@ -6,36 +6,56 @@ use std::time::Instant;
 
 use cargo_metadata::Package;
 
-use crate::suite::quick;
 use crate::workspace;
 
-/// Runs `cargo check` without features, with the default features, and with each single feature.
-pub(crate) fn check() -> anyhow::Result<()> {
-    let metadata = workspace::metadata()?;
+/// The builds that CI makes for each change: a package and its feature. Each crate is built without features,
+/// and each driver or transport once.
+const MAIN_BUILDS: [(&str, &str); 12] = [
+    ("hydracache-runtime", ""),
+    ("hydracache", ""),
+    ("hydracache", "actuator"),
+    ("hydracache", "disk"),
+    ("hydracache-db", ""),
+    ("hydracache-db", "sqlx-postgres"),
+    ("hydracache-db", "diesel-sqlite"),
+    ("hydracache-db", "diesel-async-postgres"),
+    ("hydracache-db", "sea-orm-sqlite"),
+    ("hydracache-cluster", ""),
+    ("hydracache-cluster", "http"),
+    ("hydracache-cluster", "redis"),
+];
+
+/// Runs `cargo check` without features, with the default features, and with each single feature. `only_main`
+/// leaves out all but [`MAIN_BUILDS`].
+pub(crate) fn check(only_main: bool) -> anyhow::Result<()> {
+    let packages = workspace::members(&workspace::root())?;
+    let builds = builds(&packages, only_main);
+    anyhow::ensure!(!builds.is_empty(), "no crate of the workspace can be published");
     let macros = format!("hydracache-macros@{}", env!("CARGO_PKG_VERSION"));
-    let mut builds = 0;
-    for package in metadata.workspace_packages().into_iter().filter(|package| is_published(package)) {
-        for selection in selections(&package.features) {
-            let started = Instant::now();
-            let specification = workspace::specification(package);
-            let mut command =
-                workspace::cargo(&["check", "--quiet", "--locked", "--package", &specification]);
-            // With the macros in each build, `syn` has the same features in most. So they share what depends
-            // on it.
-            command.args(["--package", &macros]).args(selection);
-            let line = workspace::shown(&command);
-            workspace::run(command)?;
-            println!("{line} ({:.1} s)", started.elapsed().as_secs_f64());
-            builds += 1;
-        }
+    for (package, selection) in &builds {
+        let started = Instant::now();
+        let specification = workspace::specification(package);
+        let mut command = workspace::cargo(&["check", "--quiet", "--locked", "--package", &specification]);
+        // With the macros in each build, `syn` has the same features in most. So they share what depends on
+        // it.
+        command.args(["--package", &macros]).args(selection);
+        let line = workspace::shown(&command);
+        workspace::run(command)?;
+        println!("{line} ({:.1} s)", started.elapsed().as_secs_f64());
     }
-    // `cargo xtask test --quick` has features of its own, for which each test needs the right `cfg`.
-    let mut quick_tests = quick::command("check", &metadata);
-    quick_tests.args(["--quiet", "--locked"]);
-    workspace::run(quick_tests)?;
-    anyhow::ensure!(builds > 0, "no crate of the workspace can be published");
-    println!("check-features: {builds} builds succeeded");
+    println!("check-features: {} builds succeeded", builds.len());
     Ok(())
+}
+
+fn builds(packages: &[Package], only_main: bool) -> Vec<(&Package, Vec<&str>)> {
+    let published = packages.iter().filter(|package| is_published(package));
+    let all =
+        published.flat_map(|package| selections(&package.features).into_iter().map(move |it| (package, it)));
+    let is_main = |(package, selection): &(&Package, Vec<&str>)| {
+        let feature = selection.last().filter(|last| !last.starts_with("--")).unwrap_or(&"");
+        MAIN_BUILDS.contains(&(&package.name, feature))
+    };
+    all.filter(|build| !only_main || is_main(build)).collect()
 }
 
 /// `publish = false` in a manifest is an empty list of registries.
@@ -57,6 +77,13 @@ fn selections(features: &BTreeMap<String, Vec<String>>) -> Vec<Vec<&str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_main_build_exists() {
+        let packages = workspace::members(&workspace::root()).unwrap();
+        assert_eq!(builds(&packages, true).len(), MAIN_BUILDS.len());
+        assert!(builds(&packages, false).len() > 40);
+    }
 
     #[test]
     fn each_feature_is_built_alone_beside_none_and_the_defaults() {

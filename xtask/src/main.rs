@@ -9,6 +9,7 @@ mod features;
 mod layers;
 mod licences;
 mod links;
+mod platforms;
 mod prove;
 mod public_api;
 mod readme;

@@ -1,7 +1,6 @@
 //! `cargo xtask check-readme`: cargo and xtask accept each command of the README.
 //!
-//! It compiles nothing. The tests of the examples run the programs, and `check-features` compiles the quick
-//! tests.
+//! It compiles nothing. The tests of the examples run the programs, and the soak runs the quick tests.
 
 use std::process::{Command, Stdio};
 
@@ -20,7 +19,7 @@ pub(crate) fn check() -> anyhow::Result<()> {
     for words in &commands {
         let accepted = match words[0] {
             "xtask" => Task::try_parse_from(words).map_err(Into::into).and_then(|task| match task {
-                Task::Test { quick: true } => plan(quick::command("test", &metadata)),
+                Task::Test { quick: true } => plan(quick::command(&metadata)),
                 _ => Ok(()),
             }),
             _ => plan(without_running(words)),

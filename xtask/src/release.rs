@@ -15,7 +15,7 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
         .with_context(|| {
             format!("there is no commit `{commit}`; a shallow clone needs `git fetch --unshallow`")
         })?;
-    let releases = workspace::metadata()?.target_directory.into_std_path_buf().join("releases");
+    let releases = workspace::target()?.join("releases");
     let folder = releases.join(&id);
     if !folder.exists() {
         fs::create_dir_all(&releases)?;

@@ -3,7 +3,7 @@
 //! Each server has a keeper: a process that stops the server when this program exits, even if it is killed.
 
 mod chromedriver;
-mod conda;
+pub(crate) mod conda;
 mod folder;
 mod install;
 mod keeper;
@@ -20,11 +20,12 @@ use std::io;
 use anyhow::Context as _;
 
 use chromedriver::ChromeDriver;
+pub(crate) use install::ensure_installed as install;
 use keeper::Keeper;
 use postgres::Postgres;
 
-/// A server program.
-struct Kind {
+/// A server, or another program that tests need.
+pub(crate) struct Kind {
     name: &'static str,
     /// The environment variable with the server's URL, for the tests.
     variable: &'static str,
@@ -35,6 +36,18 @@ struct Kind {
     is_installed: fn() -> bool,
     /// The xtask task of the keeper.
     task: &'static str,
+}
+
+impl Kind {
+    /// A program that is only installed, so it has no variable and no keeper.
+    pub(crate) const fn tool(
+        name: &'static str,
+        package: &'static str,
+        programs: &'static str,
+        is_installed: fn() -> bool,
+    ) -> Self {
+        Self { name, variable: "", package, programs, is_installed, task: "" }
+    }
 }
 
 const KINDS: [Kind; 5] = [
@@ -90,35 +103,17 @@ const MYSQL: Kind = Kind {
     task: "keep-mysql",
 };
 
-/// Only installed. Its test starts it, so it has no variable and no keeper.
-const PGBOUNCER: Kind = Kind {
-    name: "PgBouncer",
-    variable: "",
-    package: "pgbouncer",
-    programs: "pgbouncer",
-    is_installed: || program::first_of(&["pgbouncer"]).is_some(),
-    task: "",
-};
+/// The tests of these proxies start them.
+const PGBOUNCER: Kind = Kind::tool("PgBouncer", "pgbouncer", "pgbouncer", || has_program("pgbouncer"));
+const TWEMPROXY: Kind = Kind::tool("twemproxy", "nutcracker", "nutcracker", || has_program("nutcracker"));
 
-/// The same for a proxy in front of Redis.
-const TWEMPROXY: Kind = Kind {
-    name: "twemproxy",
-    variable: "",
-    package: "nutcracker",
-    programs: "nutcracker",
-    is_installed: || program::first_of(&["nutcracker"]).is_some(),
-    task: "",
-};
+/// The tests of Diesel link it.
+const LIBPQ: Kind =
+    Kind::tool("libpq", "libpq-dev", "of its development files", postgres::has_client_library);
 
-/// Only installed: the tests of Diesel link it.
-const LIBPQ: Kind = Kind {
-    name: "libpq",
-    variable: "",
-    package: "libpq-dev",
-    programs: "of its development files",
-    is_installed: postgres::has_client_library,
-    task: "",
-};
+pub(crate) fn has_program(name: &str) -> bool {
+    program::first_of(&[name]).is_some()
+}
 
 /// The running servers. Dropping this stops them. The default has none.
 #[derive(Default)]
@@ -136,9 +131,9 @@ impl Servers {
         for kind in running {
             println!("{}: using the server in {}", kind.name, kind.variable);
         }
-        install::ensure_installed(&[&wanted[..], &[&LIBPQ]].concat())?;
+        install(&[&wanted[..], &[&LIBPQ]].concat())?;
         for proxy in [&PGBOUNCER, &TWEMPROXY] {
-            if install::ensure_installed(&[proxy]).is_err() {
+            if install(&[proxy]).is_err() {
                 eprintln!("warning: the package {} cannot be installed; its test is left out", proxy.package);
             }
         }

@@ -1,168 +1,139 @@
-//! `cargo xtask test`: the one command that runs every check and every test.
+//! `cargo xtask test`: the checks, and each behaviour once. The soak has the rest.
 
 mod count;
+pub(crate) mod models;
 mod progress;
 pub(crate) mod quick;
 mod tee;
 
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::{comments, dependencies, layers, licences, links, public_api, readme, workspace};
+use crate::{comments, dependencies, layers, licences, links, public_api, readme, soak, workspace};
+use count::Results;
+pub(crate) use progress::TestProgram;
+pub(crate) use tee::run_tests;
 
-/// One step of the test command.
-struct Step {
-    name: &'static str,
-    /// Returns the number of tests that passed; a check has none. The servers run from the step `servers` on.
-    run: fn(&mut Servers) -> anyhow::Result<u64>,
-}
-
-/// The checks of the source code, which take seconds.
-const CHECKS: &[Step] = &[
-    Step { name: "check-comments", run: |_| comments::check(false).map(|()| 0) },
-    Step { name: "check-dependencies", run: |_| dependencies::check().map(|()| 0) },
-    Step { name: "check-layers", run: |_| layers::check().map(|()| 0) },
-    Step { name: "check-licences", run: |_| licences::check_if_possible().map(|()| 0) },
-    Step { name: "check-links", run: |_| links::check().map(|()| 0) },
-    Step { name: "check-readme", run: |_| readme::check().map(|()| 0) },
-    Step { name: "check-public-api", run: |_| public_api::check().map(|()| 0) },
-];
-
-/// All tests.
-const TESTS: &[Step] = &[
-    Step { name: "servers", run: start_servers },
-    Step { name: "build", run: |_| progress::build(cargo_test()).map(|()| 0) },
-    Step { name: "tests", run: |servers| tests(servers) },
-    Step { name: "models", run: |_| models() },
-    Step { name: "documentation tests", run: |servers| documentation_tests(servers) },
-];
-
-const QUICK_TESTS: &[Step] = &[
-    Step {
-        name: "build",
-        run: |_| progress::build(quick::command("test", &workspace::metadata()?)).map(|()| 0),
-    },
-    Step { name: "quick tests", run: |_| tee::count_passed(quick::run_command(&workspace::metadata()?)) },
-];
-
-/// Runs every check and every test. The last line of a success is `N passed, 0 failed`.
+/// Runs the checks and the tests. The last line of a success is `N passed, 0 failed`.
 pub(crate) fn run() -> anyhow::Result<()> {
-    let passed = run_steps(CHECKS.iter().chain(TESTS))?;
-    println!("{passed} passed, 0 failed");
+    let mut run = Run::default();
+    run.check_sources()?;
+    // Dropping the servers stops them, also after a failure.
+    let servers = run.step("servers", Servers::start)?;
+    let programs = run.step("build", || progress::build(cargo_test()))?;
+    run.step("check-soak", || soak::coverage::check(&programs))?;
+    run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
+    run.tests("models", models::run)?;
+    run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
+    run.finish();
     Ok(())
 }
 
 /// Runs the checks and the fast tests, and says what is left out.
 pub(crate) fn run_quick() -> anyhow::Result<()> {
-    let passed = run_steps(CHECKS.iter().chain(QUICK_TESTS))?;
-    println!("left out (`cargo xtask test` runs everything):\n{}", quick::left_out());
-    println!("{passed} passed, 0 failed");
+    let (mut run, metadata) = (Run::default(), workspace::metadata()?);
+    run.check_sources()?;
+    run.step("build", || progress::build(quick::command(&metadata)))?;
+    run.tests("quick tests", || run_tests(quick::run_command(&metadata)))?;
+    println!("left out (`cargo xtask test` runs them):\n{}", quick::left_out());
+    run.finish();
     Ok(())
-}
-
-/// Runs the steps until one fails. Returns how many tests passed.
-fn run_steps(steps: impl Iterator<Item = &'static Step>) -> anyhow::Result<u64> {
-    let mut finished = Vec::new();
-    let mut passed = 0;
-    // Dropping the servers stops them, also after a failure.
-    let mut servers = Servers::default();
-    for step in steps {
-        println!("=== {}", step.name);
-        let started = Instant::now();
-        let result = (step.run)(&mut servers);
-        let took = started.elapsed();
-        println!("=== {} {} after {}", step.name, outcome(&result), seconds(took));
-        passed += result.with_context(|| format!("the step `{}` failed", step.name))?;
-        finished.push((step.name, took));
-    }
-    ensure!(passed > 0, "no test ran, so nothing was tested");
-    println!("=== summary");
-    for (name, took) in finished {
-        println!("{name:<24}{:>10}", seconds(took));
-    }
-    Ok(passed)
-}
-
-/// Starts the servers that tests talk to.
-fn start_servers(servers: &mut Servers) -> anyhow::Result<u64> {
-    *servers = Servers::start()?;
-    Ok(0)
-}
-
-/// Runs all tests except documentation tests. A failure does not stop the others.
-fn tests(servers: &Servers) -> anyhow::Result<u64> {
-    let mut command = if workspace::has_cargo_subcommand("nextest") {
-        // Some tests wait for timeouts or for servers, so one more at a time keeps the cores busy.
-        let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get() + 1);
-        workspace::cargo(&["nextest", "run", "--workspace", "--all-features", "--no-fail-fast", &threads])
-    } else {
-        cargo_test()
-    };
-    command.envs(servers.variables());
-    tee::count_passed(command)
-}
-
-fn cargo_test() -> std::process::Command {
-    workspace::cargo(&["test", "--workspace", "--all-features", "--no-fail-fast", "--tests"])
 }
 
 /// `cargo xtask models`.
 pub(crate) fn run_models() -> anyhow::Result<()> {
-    let passed = models()?;
-    ensure!(passed > 0, "no model ran, so nothing was tested");
-    println!("{passed} passed, 0 failed");
+    let mut run = Run::default();
+    run.tests("models", models::run)?;
+    run.finish();
     Ok(())
-}
-
-/// Runs the models of the runtime crate: those in its source, in modules named `models`, and those over its
-/// public API.
-fn models() -> anyhow::Result<u64> {
-    let run = |which: &[&str]| tee::count_passed(models_command(which)?);
-    Ok(run(&["--lib", "models::"])? + run(&["--test", "models"])?)
 }
 
 /// `cargo xtask prepare`.
 pub(crate) fn prepare() -> anyhow::Result<()> {
     drop(Servers::start()?);
-    workspace::run(models_command(&["--no-run", "--lib", "--test", "models"])?)
+    models::build()
 }
 
-fn models_command(which: &[&str]) -> anyhow::Result<std::process::Command> {
-    // A target folder of their own: the flag would make cargo compile everything again in the usual one.
-    let target = workspace::metadata()?.target_directory.join("models");
-    let mut command = workspace::cargo(&["test", "--package", "hydracache-runtime", "--no-fail-fast"]);
-    command.args(["--features", "test-util,planted-bugs", "--target-dir", target.as_str()]);
-    // Optimisation costs a minute of build time and makes the models ten times faster.
-    command.args(["--config", "profile.dev.opt-level=1"]).args(which);
-    // CARGO_ENCODED_RUSTFLAGS takes precedence over RUSTFLAGS, so it must not be set.
-    let flags = models_flags(std::env::var("RUSTFLAGS").ok().as_deref());
-    command.env("RUSTFLAGS", flags).env_remove("CARGO_ENCODED_RUSTFLAGS");
-    Ok(command)
+/// The steps that have ended.
+#[derive(Default)]
+struct Run {
+    steps: Vec<(Duration, String)>,
+    results: Results,
 }
 
-/// Adds the compiler flag of the models to flags that are already set.
-fn models_flags(set: Option<&str>) -> String {
-    format!("{} --cfg hydracache_shuttle", set.unwrap_or_default()).trim_start().to_owned()
-}
+impl Run {
+    fn check_sources(&mut self) -> anyhow::Result<()> {
+        self.step("check-comments", || comments::check(false))?;
+        self.step("check-dependencies", dependencies::check)?;
+        self.step("check-layers", layers::check)?;
+        self.step("check-licences", licences::check_if_possible)?;
+        self.step("check-links", links::check)?;
+        self.step("check-readme", readme::check)?;
+        self.step("check-public-api", public_api::check)
+    }
 
-fn documentation_tests(servers: &Servers) -> anyhow::Result<u64> {
-    let mut command = workspace::cargo(&["test", "--doc", "--workspace", "--all-features", "--no-fail-fast"]);
-    command.envs(servers.variables());
-    tee::count_passed(command)
-}
+    fn tests(&mut self, name: &str, work: impl FnOnce() -> anyhow::Result<Results>) -> anyhow::Result<()> {
+        let results = self.step(name, work)?;
+        ensure!(results.passed > 0, "no test ran in the step `{name}`");
+        self.results = std::mem::take(&mut self.results).and(results);
+        Ok(())
+    }
 
-fn outcome(result: &anyhow::Result<u64>) -> String {
-    match result {
-        Ok(0) => "done".to_owned(),
-        Ok(passed) => format!("done, {passed} passed,"),
-        Err(_) => "FAILED".to_owned(),
+    /// `.ci/run` reads the line with the time.
+    fn step<T>(&mut self, name: &str, work: impl FnOnce() -> anyhow::Result<T>) -> anyhow::Result<T> {
+        println!("=== {name}");
+        let started = Instant::now();
+        let result = work();
+        let (took, outcome) = (started.elapsed(), if result.is_ok() { "done" } else { "FAILED" });
+        println!("=== {name} {outcome} after {} s", took.as_secs());
+        self.steps.push((took, name.to_owned()));
+        result.with_context(|| format!("the step `{name}` failed"))
+    }
+
+    fn finish(self) {
+        print!("{}{}", slowest("tests", self.results.times), slowest("steps", self.steps));
+        println!("{} passed, 0 failed", self.results.passed);
     }
 }
 
-fn seconds(duration: Duration) -> String {
-    format!("{:.1} s", duration.as_secs_f64())
+/// A heading and up to ten lines, or nothing without times.
+fn slowest(what: &str, mut times: Vec<(Duration, String)>) -> String {
+    times.sort_by(|one, other| other.cmp(one));
+    let heading = (!times.is_empty()).then(|| format!("=== slowest {what}\n"));
+    let lines = times.iter().take(10).map(|(took, name)| format!("{:>7} s  {name}\n", took.as_secs()));
+    heading.into_iter().chain(lines).collect()
+}
+
+/// All tests except documentation tests and those of the soak. A failure does not stop the others.
+fn all_tests() -> anyhow::Result<Command> {
+    // Many tests wait for timeouts or for servers, so more threads than cores save time.
+    let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get() + 2);
+    let mut command;
+    if workspace::has_cargo_subcommand("nextest") {
+        command = workspace::cargo(&["nextest", "run", "--workspace", "--all-features", "--no-fail-fast"]);
+        command.args([&threads, "--"]);
+    } else {
+        command = cargo_test();
+        command.arg("--");
+    }
+    command.args(soak::skipped_by_default());
+    Ok(command)
+}
+
+fn cargo_test() -> Command {
+    workspace::cargo(&["test", "--workspace", "--all-features", "--no-fail-fast", "--tests"])
+}
+
+fn documentation_tests() -> Command {
+    workspace::cargo(&["test", "--doc", "--workspace", "--all-features", "--no-fail-fast"])
+}
+
+fn with(servers: &Servers, mut command: Command) -> Command {
+    command.envs(servers.variables());
+    command
 }
 
 #[cfg(test)]
@@ -170,8 +141,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_flag_of_the_models_is_added_to_other_flags() {
-        assert_eq!(models_flags(None), "--cfg hydracache_shuttle");
-        assert_eq!(models_flags(Some("-D warnings")), "-D warnings --cfg hydracache_shuttle");
+    fn the_ten_slowest_are_listed_from_the_top() {
+        let times = (1..=12).map(|seconds| (Duration::from_secs(seconds), format!("test_{seconds}")));
+        let text = slowest("tests", times.collect());
+        assert!(
+            text.starts_with("=== slowest tests\n     12 s  test_12\n") && text.ends_with("3 s  test_3\n")
+        );
+        assert_eq!(slowest("tests", Vec::new()), "");
     }
 }

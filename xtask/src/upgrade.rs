@@ -12,7 +12,7 @@ use deploy::Deploy;
 use program::Program;
 
 /// The releases that changed a stored format or a message.
-const RELEASES: [&str; 3] = ["f0551b1", "f41efbd", "ef48b14"];
+const RELEASES: [&str; 4] = ["f0551b1", "f41efbd", "ef48b14", "1ec29d25"];
 
 /// The default number of writes in each stage.
 const WRITES: usize = 36;
@@ -24,6 +24,7 @@ pub(crate) fn run(commit: Option<&str>, samples: bool) -> anyhow::Result<()> {
     let writes = writes.context("HYDRACACHE_UPGRADE_WRITES must be a number")?;
     let servers = Servers::start()?;
     let redis = servers.url("HYDRACACHE_TEST_REDIS").context("there is no Redis server")?;
+    let new = Program::of_workspace()?;
     for commit in commit.map_or(RELEASES.to_vec(), |commit| vec![commit]) {
         let old = Program::of_release(commit)?;
         if samples {
@@ -31,7 +32,6 @@ pub(crate) fn run(commit: Option<&str>, samples: bool) -> anyhow::Result<()> {
             old.ask(&["samples", &folder.to_string_lossy(), &redis])?;
             continue;
         }
-        let new = Program::of_workspace()?;
         let folder = tempfile::tempdir()?;
         let mut shared = vec![("SQLite", format!("sqlite://{}/outbox.db?mode=rwc", folder.path().display()))];
         for (name, variable) in [("PostgreSQL", "POSTGRES"), ("MariaDB", "MARIADB"), ("MySQL", "MYSQL")] {
@@ -39,8 +39,11 @@ pub(crate) fn run(commit: Option<&str>, samples: bool) -> anyhow::Result<()> {
                 shared.push((name, new.ask(&["create-database", &server])?));
             }
         }
-        if old.shares_values {
+        if old.features.contains(&"sharing") {
             shared.extend([("Redis", redis.clone()), ("cluster", "cluster:".to_owned())]);
+        }
+        if old.features.contains(&"disk") {
+            shared.push(("disk", "disk:".to_owned()));
         }
         for (name, url) in shared {
             let counts = Deploy::new(url, writes)?.roll(&old, &new);

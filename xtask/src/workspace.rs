@@ -34,7 +34,12 @@ pub(crate) fn files(folder: &Path, extension: &str) -> std::io::Result<Vec<PathB
 
 /// A cargo command that runs in the workspace root.
 pub(crate) fn cargo(arguments: &[&str]) -> Command {
-    let mut command = Command::new(cargo_program());
+    command(Path::new(&cargo_program()), arguments)
+}
+
+/// A command that runs in the workspace root, and is or starts cargo.
+pub(crate) fn command(program: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(program);
     command.current_dir(root()).args(arguments);
     // `cargo run` describes xtask in these variables. The build script of `ring` watches them, so all that
     // depends on it would be compiled again whenever a task and plain cargo take turns.
@@ -68,7 +73,8 @@ pub(crate) fn run(mut command: Command) -> anyhow::Result<()> {
 /// The command line, for messages.
 pub(crate) fn shown(command: &Command) -> String {
     let arguments = command.get_args().map(|argument| argument.to_string_lossy().into_owned());
-    std::iter::once("cargo".to_owned()).chain(arguments).collect::<Vec<_>>().join(" ")
+    let program = Path::new(command.get_program()).file_name().unwrap_or_default().display().to_string();
+    std::iter::once(program).chain(arguments).collect::<Vec<_>>().join(" ")
 }
 
 /// The metadata of all packages, with all features and for all platforms.
@@ -81,12 +87,21 @@ pub(crate) fn metadata() -> anyhow::Result<Metadata> {
         .context("`cargo metadata` failed")
 }
 
+/// The folder of the build results.
+pub(crate) fn target() -> anyhow::Result<PathBuf> {
+    Ok(without_dependencies(&root())?.target_directory.into_std_path_buf())
+}
+
 /// The packages of the workspace in `root`, without their dependencies.
 pub(crate) fn members(root: &Path) -> anyhow::Result<Vec<Package>> {
+    Ok(without_dependencies(root)?.packages)
+}
+
+fn without_dependencies(root: &Path) -> anyhow::Result<Metadata> {
     let mut command = MetadataCommand::new();
     let metadata =
         command.cargo_path(cargo_program()).manifest_path(root.join("Cargo.toml")).no_deps().exec();
-    Ok(metadata.context("`cargo metadata` failed")?.packages)
+    metadata.context("`cargo metadata` failed")
 }
 
 /// The name of a package for cargo's command line. It includes the version, because the benchmarks depend on

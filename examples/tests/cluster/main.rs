@@ -8,7 +8,7 @@
 //! | `proxy.rs` | the connections to a node, which can be cut |
 //! | `checker.rs` | finds stale reads in the logs |
 //!
-//! `HYDRACACHE_CLUSTER_FAULTS` is the number of faults of each kind. The default is 5.
+//! `HYDRACACHE_CLUSTER_FAULTS` is the number of faults of each kind. The default is 3.
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 

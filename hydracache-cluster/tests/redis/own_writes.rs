@@ -60,8 +60,10 @@ fn old_answers(url: &str, writes: u32) -> usize {
 fn after_catching_up_another_process_gives_no_old_answer() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
-    assert_eq!(old_answers(&server.url(), 10_000), 0);
-    assert_eq!(old_answers(&(server.url() + "?protocol=resp2"), 500), 0, "without reports");
+    let writes = std::env::var("HYDRACACHE_CATCH_UP_WRITES")
+        .map_or(500, |writes| writes.parse().expect("`HYDRACACHE_CATCH_UP_WRITES` must be a number"));
+    assert_eq!(old_answers(&server.url(), writes), 0);
+    assert_eq!(old_answers(&(server.url() + "?protocol=resp2"), writes / 20), 0, "without reports");
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //! of the hot rows. A read is stale if it begins more than a lease after the invalidation of its version has
 //! returned.
 //!
-//! `HYDRACACHE_PRESSURE_READS` is the least number of reads of each race. The default is 25,000.
+//! `HYDRACACHE_PRESSURE_READS` is the least number of reads of each race. The default is 10,000.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -22,7 +22,9 @@ use crate::server::{Server, on_both_servers};
 const LEASE: Duration = Duration::from_millis(100);
 const ROWS: u64 = 100;
 const READERS: u64 = 2;
-const READS_PER_COLD_LOAD: u64 = 50;
+
+/// With fewer cold loads, the markers of hot rows are rewritten before they can be evicted.
+const READS_PER_COLD_LOAD: u64 = 10;
 
 /// Each row keeps its version for several leases, so that a lost invalidation shows.
 const WRITE_EVERY: Duration = Duration::from_millis(5);
@@ -125,7 +127,7 @@ fn fails(wanted: u64, tier: impl Fn() -> RedisTier, meanwhile: impl FnMut(u64)) 
 
 fn reads() -> u64 {
     std::env::var("HYDRACACHE_PRESSURE_READS")
-        .map_or(25_000, |reads| reads.parse().expect("`HYDRACACHE_PRESSURE_READS` must be a number"))
+        .map_or(10_000, |reads| reads.parse().expect("`HYDRACACHE_PRESSURE_READS` must be a number"))
 }
 
 /// Leaves room for a few hundred cold rows.

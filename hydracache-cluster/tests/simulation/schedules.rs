@@ -1,6 +1,6 @@
 //! Random simulations: thousands of virtual minutes with faults, each determined by its seed.
 //!
-//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 4,000 by default. `HYDRACACHE_SEED` is the first
+//! `HYDRACACHE_SIMULATIONS` is the number of simulations, 500 by default. `HYDRACACHE_SEED` is the first
 //! seed, 1 by default. A single simulation prints its trace, so this tells the story of seed 4711:
 //!
 //! ```sh
@@ -19,6 +19,9 @@ use hydracache_cluster::{PlantedBug, plant};
 
 use crate::chaos;
 use crate::world::{Counts, Violation, World};
+
+/// The usual number of simulations, which is enough to find the planted bugs below.
+const SIMULATIONS: u64 = 500;
 
 /// The number of lines that a failure prints.
 const LAST_LINES: usize = 100;
@@ -39,7 +42,7 @@ fn number(variable: &str, default: u64) -> u64 {
 
 #[test]
 fn random_faults_cause_no_stale_read() {
-    let (count, first) = (number("HYDRACACHE_SIMULATIONS", 4_000), number("HYDRACACHE_SEED", 1));
+    let (count, first) = (number("HYDRACACHE_SIMULATIONS", SIMULATIONS), number("HYDRACACHE_SEED", 1));
     let started = Instant::now();
     let (next, failures) = (AtomicU64::new(first), Mutex::new(Vec::new()));
     let work = || {
@@ -77,7 +80,7 @@ fn random_faults_cause_no_stale_read() {
     }
     let Counts { hits, from_peers, confirmed, skips, .. } = counts;
     assert!(
-        count < 1_000 || [hits, from_peers, confirmed, skips].iter().all(|count| *count > 0),
+        count < SIMULATIONS || [hits, from_peers, confirmed, skips].iter().all(|count| *count > 0),
         "{counts:?}"
     );
 }
@@ -106,6 +109,6 @@ fn random_faults_find_planted_bugs() {
     for bug in bugs {
         let _planted = plant(bug);
         let is_stale = |seed| matches!(simulate(seed, false).0.violation, Some(Violation::StaleRead(_)));
-        assert!((1..=500).any(is_stale), "{bug:?} was not found");
+        assert!((1..=SIMULATIONS).any(is_stale), "{bug:?} was not found");
     }
 }

@@ -1,6 +1,6 @@
 //! The conformance suite that every adapter must pass on every database.
 //!
-//! `HYDRACACHE_COMMITS` sets the number of commits in the stale-read race. The default is 1,000.
+//! `HYDRACACHE_COMMITS` sets the number of commits in the stale-read race. The default is 300.
 #![cfg(all(feature = "sqlx-sqlite", feature = "sqlx-postgres", feature = "sqlx-mysql"))]
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 

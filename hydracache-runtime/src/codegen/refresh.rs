@@ -24,14 +24,14 @@ impl<F> std::fmt::Debug for Refresh<F> {
 }
 
 impl<F: CachedFn> Refresh<F> {
-    /// See [`Load::at_owner`].
+    /// See [`Load::at_owner`](super::Load::at_owner).
     #[must_use]
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         self.miss.find_owner(self.function.describe().values.site, write);
         self
     }
 
-    /// See [`Load::keyed_by`].
+    /// See [`Load::keyed_by`](super::Load::keyed_by).
     #[must_use]
     pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {
         self.miss.keyed_by(write_key);

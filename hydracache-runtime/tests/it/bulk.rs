@@ -12,6 +12,7 @@ use crate::stats::assert_counted;
 use crate::support::{assert_says, cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     get_many_returns_the_cached_values,
     get_many_of_another_type_is_an_error,
     only_missing_keys_are_loaded,

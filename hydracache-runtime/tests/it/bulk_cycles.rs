@@ -12,6 +12,7 @@ use crate::manual_bulk_source::rows;
 use crate::support::{cache, plain, soon};
 
 over_all_stores! {
+    soak:
     a_bulk_loader_may_request_a_key_of_its_batch,
     a_bulk_loader_may_request_keys_of_its_batch_in_bulk,
     a_chain_in_one_batch_is_loaded,

@@ -14,6 +14,7 @@ use crate::refresh_scene::{ManualSource, settle};
 use crate::support::{cache, plain};
 
 over_all_stores! {
+    soak:
     invalidating_one_key_during_a_bulk_load_discards_only_its_row,
     invalidating_a_tag_during_a_bulk_load_discards_all_rows,
     a_value_put_during_a_bulk_load_stays,

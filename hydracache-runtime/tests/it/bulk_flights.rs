@@ -12,6 +12,7 @@ use crate::refresh_scene::{ManualSource, settle};
 use crate::support::{cache, plain, seconds, soon, timed};
 
 over_all_stores! {
+    soak:
     a_bulk_call_joins_the_load_of_a_single_call,
     a_single_call_joins_the_load_of_a_bulk_call,
     a_bulk_call_completes_its_own_loads_before_it_waits_for_others,

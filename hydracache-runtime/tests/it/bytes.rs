@@ -9,6 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::support::{cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     encoded_bytes_can_be_stored_in_another_cache,
     values_of_many_types_survive_encoding,
     an_entry_stored_as_bytes_reads_like_the_original_value,

@@ -13,6 +13,7 @@ use hydracache_runtime::{Alarm, CacheResult, Clock, ErrorKind, Eviction, HydraCa
 use crate::support::{plain, ready, seconds, soon};
 
 over_all_stores! {
+    soak:
     a_load_timeout_works_if_its_alarm_fires_early,
     a_wait_timeout_works_if_its_alarm_fires_early,
     a_load_timeout_works_with_a_coarse_clock,

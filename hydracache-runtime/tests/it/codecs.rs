@@ -8,6 +8,7 @@ use serde::{Serialize, Serializer};
 use crate::support::{assert_says, plain};
 
 over_all_stores! {
+    soak:
     a_custom_codec_is_used_for_bytes,
     bytes_of_another_codec_are_a_miss,
     bytes_after_a_value_are_a_miss,

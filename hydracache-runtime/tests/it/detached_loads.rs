@@ -12,6 +12,7 @@ use crate::refresh_scene::{ManualSource, Scene, revalidating, settle};
 use crate::support::{assert_says, plain, seconds, timed};
 
 over_all_stores! {
+    soak:
     dropped_calls_leave_a_limited_number_of_loads,
     a_load_without_a_caller_ends_after_a_minute,
     a_load_whose_caller_waits_has_no_time_limit,

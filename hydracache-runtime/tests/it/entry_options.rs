@@ -5,6 +5,7 @@ use hydracache_runtime::{CacheOptions, Eviction, Tag, TagSet};
 use crate::support::{cache, plain};
 
 over_all_stores! {
+    soak:
     each_tag_invalidates_the_entry,
     duplicate_tags_count_once,
 }

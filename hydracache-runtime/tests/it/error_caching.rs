@@ -13,6 +13,7 @@ use crate::refresh_scene::{
 use crate::support::{assert_says, plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     calls_return_the_cached_error_without_a_load_until_it_expires,
     the_cached_error_is_the_loaders_own_error,
     a_call_without_error_caching_also_returns_a_cached_error,

@@ -12,6 +12,7 @@ use tokio::runtime::Builder;
 use crate::support::{plain, read_all, ready, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     events_of_a_key_arrive_in_the_order_of_its_changes,
     an_expiry_event_does_not_follow_the_put_of_a_new_value,
     an_eviction_event_does_not_follow_the_put_of_a_new_value,

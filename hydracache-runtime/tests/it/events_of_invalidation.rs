@@ -10,6 +10,7 @@ use hydracache_runtime::{CacheEvent, CacheEventKind, CacheEventOrigin, Eviction}
 use crate::support::{cache, kinds, only, plain, read_all, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     invalidating_a_tag_has_an_event_even_if_the_tag_is_unused,
     each_invalidated_tag_has_its_own_event,
     the_event_of_a_namespace_contains_it_as_in_the_keys,

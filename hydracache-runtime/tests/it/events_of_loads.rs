@@ -16,6 +16,7 @@ use tokio::sync::oneshot;
 use crate::support::{cache, kinds, plain, read_all, ready, seconds, tagged};
 
 over_all_stores! {
+    soak:
     access_events_are_disabled_by_default,
     a_read_has_a_hit_or_a_miss_event,
     peeking_has_no_event,

@@ -14,6 +14,7 @@ use hydracache_runtime::{
 use crate::support::{kinds, plain, read_all, ready, seconds, soon};
 
 over_all_stores! {
+    soak:
     a_refresh_ahead_has_a_hit_and_a_refreshed_event,
     stale_while_revalidate_has_a_stale_and_a_refreshed_event,
     a_failed_refresh_has_no_refreshed_event,

@@ -10,6 +10,7 @@ use hydracache_runtime::{
 use crate::support::{cache, kinds, only, plain, read_all, seconds, soon, tagged, timed};
 
 over_all_stores! {
+    soak:
     a_put_has_an_event_with_its_key_and_tags,
     each_kind_of_put_has_one_event,
     rejected_writes_have_no_event,

@@ -9,6 +9,7 @@ use hydracache_runtime::{CacheEvent, CacheEvents, Eviction, HydraCache};
 use crate::support::{cache, kinds, plain, read_all, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     a_subscription_to_a_key_includes_invalidations_of_several_keys,
     a_subscription_to_a_tag_receives_the_events_of_its_entries,
     a_subscription_of_a_typed_cache_receives_only_its_own_keys,

@@ -5,6 +5,7 @@ use hydracache_runtime::{Eviction, HydraCache};
 use crate::support::{cache, plain, tagged};
 
 over_all_stores! {
+    soak:
     a_value_read_after_taking_the_token_is_stored,
     a_fill_is_rejected_if_the_key_changed_after_the_token,
     an_invalidation_of_another_tag_does_not_reject_a_fill,

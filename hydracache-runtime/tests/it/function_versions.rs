@@ -17,6 +17,7 @@ over_every_bus! {
 }
 
 over_all_stores! {
+    soak:
     an_invalidation_reaches_the_entries_of_other_versions_in_the_same_cache,
     a_load_of_another_version_that_began_earlier_is_not_stored,
 }

@@ -12,6 +12,7 @@ use crate::refresh_scene::{Scene, settle, with_ttl};
 use crate::support::{plain, seconds};
 
 over_all_stores! {
+    soak:
     a_retry_after_a_cancelled_call_does_not_wait_for_its_load,
     a_caller_that_waits_for_a_hung_load_starts_its_own,
     a_load_that_takes_as_long_as_usual_is_not_repeated,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::support::{assert_says, cache, plain};
 
 over_all_stores! {
+    soak:
     a_flipped_bit_is_an_error_and_the_old_entry_stays,
     truncated_or_extended_bytes_are_an_error,
     bytes_without_a_valid_header_are_an_error,

@@ -10,6 +10,7 @@ use crate::refresh_scene::just_before;
 use crate::support::{assert_says, cache, plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     refresh_windows_need_a_ttl,
     the_default_ttl_of_the_cache_is_sufficient,
     refresh_ahead_must_be_shorter_than_the_ttl,

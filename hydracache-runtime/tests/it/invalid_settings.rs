@@ -10,6 +10,7 @@ use crate::custom_store::MapStore;
 use crate::support::{assert_says, cache, plain, seconds};
 
 over_all_stores! {
+    soak:
     a_ttl_of_zero_is_an_error_and_stores_nothing,
     a_ttl_longer_than_the_clock_can_count_is_an_error,
     the_longest_valid_ttl_does_not_expire_early,

@@ -9,6 +9,7 @@ use crate::refresh_scene::{NANO, just_before};
 use crate::support::{assert_says, cache, plain, seconds};
 
 over_all_stores! {
+    soak:
     jitter_shortens_the_ttl_by_at_most_the_given_percentage,
     without_jitter_all_entries_expire_together,
     entry_options_override_the_jitter_of_the_cache,

@@ -14,6 +14,7 @@ use hydracache_runtime::{CacheEvent, CacheEventKind, EventListener, Eviction, Hy
 use crate::support::{cache, plain, seconds, tagged};
 
 over_all_stores! {
+    soak:
     a_listener_to_mutations_receives_them_in_order,
     a_listener_to_accesses_receives_them_if_they_are_enabled,
     a_stateful_listener_receives_all_events,

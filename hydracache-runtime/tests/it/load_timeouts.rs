@@ -15,6 +15,7 @@ use crate::stats::assert_counted;
 use crate::support::{assert_says, plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     a_load_is_cancelled_and_dropped_at_its_timeout,
     a_load_that_ends_in_time_is_not_affected,
     all_waiting_callers_get_the_timeout_error,

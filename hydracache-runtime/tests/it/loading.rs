@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 use crate::support::{cache, in_cycle, plain, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     a_value_is_loaded_once_and_then_cached,
     each_loading_method_applies_its_options,
     the_source_of_the_error_is_the_loaders_own_error,

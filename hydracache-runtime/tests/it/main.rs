@@ -1,4 +1,4 @@
-//! Tests of the public behaviour of the runtime crate, one file per topic. Most run over both built-in
+//! Tests of the public behaviour of the runtime crate, one file per topic. Most run over all built-in
 //! stores.
 
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]

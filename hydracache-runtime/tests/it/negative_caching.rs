@@ -13,6 +13,7 @@ use crate::refresh_scene::{NANO, just_before};
 use crate::support::{assert_says, cache, plain, ready, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     none_is_cached_like_any_value_by_default,
     with_skip_none_a_loaded_none_is_returned_but_not_stored,
     with_skip_none_all_waiting_callers_get_none,

@@ -12,6 +12,7 @@ use crate::stats::assert_counted;
 use crate::support::{plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     a_read_in_the_window_is_a_hit_and_starts_a_background_load,
     a_value_that_is_in_use_never_expires,
     the_ttl_of_a_refreshed_value_starts_with_its_load,

@@ -10,6 +10,7 @@ use crate::functions::{ODD, USERS, call};
 use crate::support::cache;
 
 over_all_stores! {
+    soak:
     a_refresh_loads_although_the_value_is_cached,
     a_request_waits_for_the_look_up,
     a_request_is_not_taken_by_another_function,

@@ -10,6 +10,7 @@ use tracing::{Event, Metadata, Subscriber, span};
 use crate::support::{plain, ready, seconds, timed};
 
 over_all_stores! {
+    soak:
     a_load_that_takes_longer_than_the_time_to_live_is_counted,
     the_first_slow_load_of_each_namespace_is_logged,
 }

@@ -12,6 +12,7 @@ use crate::stats::assert_counted;
 use crate::support::{ready, seconds};
 
 over_all_stores! {
+    soak:
     a_slow_load_returns_the_stale_value_and_continues,
     a_load_that_ends_before_the_soft_timeout_returns_its_value,
     a_load_that_continues_in_the_background_is_not_started_again,

@@ -12,6 +12,7 @@ use crate::stats::assert_counted;
 use crate::support::{plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     after_a_failed_load_the_stale_value_is_returned,
     a_successful_load_returns_its_own_value,
     the_window_for_stale_on_error_starts_at_the_expiry,

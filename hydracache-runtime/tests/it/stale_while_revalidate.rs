@@ -12,6 +12,7 @@ use crate::stats::assert_counted;
 use crate::support::{plain, ready, seconds};
 
 over_all_stores! {
+    soak:
     a_stale_value_is_returned_and_refreshed_in_the_background,
     the_window_for_stale_while_revalidate_starts_at_the_expiry,
     concurrent_calls_in_the_window_start_one_refresh,

@@ -11,6 +11,7 @@ use crate::functions::{ODD, UNKNOWN, USERS, USERS_1, call, look};
 use crate::support::{cache, plain};
 
 over_all_stores! {
+    soak:
     a_call_is_counted_for_its_function_and_its_cache,
     functions_are_counted_apart,
     a_call_with_too_long_a_key_runs_without_the_cache_and_is_counted,

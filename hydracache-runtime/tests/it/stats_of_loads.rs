@@ -11,6 +11,7 @@ use crate::stats::assert_counted;
 use crate::support::{cache, in_cycle, plain, tagged};
 
 over_all_stores! {
+    soak:
     a_load_counts_as_one_miss_and_one_load,
     a_failed_load_is_counted,
     waiting_callers_are_counted_as_joins,

@@ -9,7 +9,18 @@ use hydracache_runtime::{
 };
 
 /// Generates tests from each function, one for each built-in store.
+///
+/// With `soak:`, the test command runs only the default store. That is for tests whose result should not
+/// depend on how a store keeps, replaces or evicts entries.
 macro_rules! over_all_stores {
+    (soak: $($test:ident,)*) => {
+        over_all_stores!(clock Clock $($test)*);
+        mod other_stores {
+            use super::{$($test),*};
+            over_all_stores!(s3_fifo S3Fifo $($test)*);
+            over_all_stores!(tiny_lfu TinyLfu $($test)*);
+        }
+    };
     ($($test:ident,)*) => {
         over_all_stores!(clock Clock $($test)*);
         over_all_stores!(s3_fifo S3Fifo $($test)*);

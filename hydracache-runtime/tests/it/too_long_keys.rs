@@ -10,6 +10,7 @@ use hydracache_runtime::{
 use crate::support::{assert_says, cache, plain};
 
 over_all_stores! {
+    soak:
     the_longest_allowed_key_works_in_every_method,
     every_method_rejects_a_key_that_is_too_long,
     the_namespace_of_a_typed_cache_does_not_count,

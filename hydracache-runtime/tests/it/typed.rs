@@ -7,6 +7,7 @@ use hydracache_runtime::{CacheKeyBuilder, Eviction, Source};
 use crate::support::{cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     a_typed_cache_and_its_raw_key_share_one_entry,
     the_namespace_is_escaped_and_the_key_is_not,
     keys_of_different_namespaces_are_different,

@@ -12,6 +12,7 @@ use crate::refresh_scene::{ENDINGS, NANO, Scene, just_before, settle};
 use crate::support::seconds;
 
 over_all_stores! {
+    soak:
     after_the_wait_timeout_a_waiter_loads_itself,
     after_the_wait_timeout_no_waiter_waits_for_another_one,
     later_callers_join_the_second_load,

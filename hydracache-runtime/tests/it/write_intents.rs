@@ -9,6 +9,7 @@ use crate::refresh_scene::ManualSource;
 use crate::support::{assert_says, cache, plain, ready, seconds, tagged, timed};
 
 over_all_stores! {
+    soak:
     the_value_of_an_undisturbed_write_intent_is_stored,
     the_old_value_stays_visible_until_the_intent_ends,
     two_overlapping_intents_store_nothing,

@@ -10,7 +10,7 @@ use crate::workspace;
 const WRAPPER: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n";
 
 /// With hidden items, because old names are among them.
-const FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow";
+const FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items";
 
 /// The features of the described crates.
 #[derive(Clone, Copy)]
@@ -19,9 +19,10 @@ pub(super) enum Features {
     All,
 }
 
-/// Describes crates of the workspace in `root`. Returns their files, which the next call replaces.
+/// Describes crates of the workspace in `root`. Returns their files, which the next call replaces. With all
+/// features, a warning about today's documentation is an error.
 pub(super) fn write_json(root: &Path, crates: &[&str], features: Features) -> anyhow::Result<Vec<PathBuf>> {
-    let target = workspace::metadata()?.target_directory.into_std_path_buf();
+    let target = workspace::target()?;
     let files: Vec<_> =
         crates.iter().map(|name| target.join("doc").join(name.replace('-', "_") + ".json")).collect();
     for file in files.iter().filter(|file| file.exists()) {
@@ -39,7 +40,10 @@ pub(super) fn write_json(root: &Path, crates: &[&str], features: Features) -> an
         }
     };
     command.current_dir(root).arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
-    command.env("RUSTDOCFLAGS", FLAGS);
+    // Pages link to items of all features, and a release cannot be corrected any more.
+    let has_lints = matches!(features, Features::All) && root == workspace::root();
+    let lints = if has_lints { "-D warnings" } else { "--cap-lints allow" };
+    command.env("RUSTDOCFLAGS", format!("{FLAGS} {lints}"));
     workspace::run(command)?;
     Ok(files)
 }

@@ -40,6 +40,7 @@ const TABLE: &[Row] = &[
     Row { folder: "ui-tests/discovery/forgotten", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "ui-tests/discovery/library", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "ui-tests/edition-2021", ours: USER_OF_THE_FACADE, optional: &[] },
+    Row { folder: "ui-tests/platforms", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "examples", ours: USER_OF_DATABASES, optional: &["hydracache-cluster"] },
     Row { folder: "benches", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },

@@ -1,4 +1,4 @@
-//! Servers that Debian does not have. They come from conda-forge, into `target/servers`.
+//! Programs that Debian does not have. They come from conda-forge, into `target/servers`.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -12,32 +12,39 @@ use crate::workspace;
 const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
 
 /// A package of conda-forge.
-pub(super) struct Package {
+pub(crate) struct Package {
+    /// Several are separated by spaces.
     specification: &'static str,
     program: &'static str,
 }
 
-pub(super) const MYSQL: Package = Package { specification: "mysql-server=8.4", program: "mysqld" };
-pub(super) const VALKEY: Package = Package { specification: "valkey-server=9", program: "valkey-server" };
+pub(super) const MYSQL: Package = Package::new("mysql-server=8.4", "mysqld");
+pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
 
 impl Package {
-    /// The path of the server, if it is installed.
-    pub(super) fn program(&self) -> Option<PathBuf> {
+    pub(crate) const fn new(specification: &'static str, program: &'static str) -> Self {
+        Self { specification, program }
+    }
+
+    /// The path of the program, if it is installed.
+    pub(crate) fn program(&self) -> Option<PathBuf> {
         Some(self.folder().join("bin").join(self.program)).filter(|path| path.is_file())
     }
 
-    /// Installs the server if it is missing. Returns `false`, after a warning, if the tests must do without
-    /// it.
-    pub(super) fn provide(&self) -> anyhow::Result<bool> {
+    /// Installs the program if it is missing.
+    pub(crate) fn install(&self) -> anyhow::Result<()> {
         if self.program().is_some() {
-            return Ok(true);
+            return Ok(());
         }
         let mut command = Command::new("micromamba");
         command.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
-        let installed = program::run(command.arg(self.folder()).arg(self.specification));
-        match installed
+        program::run(command.arg(self.folder()).args(self.specification.split(' ')))
             .with_context(|| format!("`{}` cannot be installed with micromamba", self.specification))
-        {
+    }
+
+    /// The same. Returns `false`, after a warning, if the tests must do without the program.
+    pub(crate) fn provide(&self) -> anyhow::Result<bool> {
+        match self.install() {
             Err(error) if std::env::var_os(REQUIRED).is_none() => {
                 eprintln!("warning: {error:#}; its tests are left out");
                 Ok(false)

@@ -14,7 +14,7 @@ const INSTALL: [&str; 4] = ["apt-get", "install", "-y", "--no-install-recommends
 const UPDATE: [&str; 2] = ["apt-get", "update"];
 
 /// Installs missing servers. If that fails, the error lists them and says what to do.
-pub(super) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
+pub(crate) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
     let missing = || kinds.iter().copied().filter(|kind| !(kind.is_installed)()).collect::<Vec<&Kind>>();
     let absent = missing();
     if absent.is_empty() {
@@ -65,7 +65,7 @@ fn install_line(kinds: &[&Kind]) -> Vec<&'static str> {
 
 /// The error with the missing servers, how to install them, and how to use other ones.
 fn refusal(missing: &[&Kind]) -> String {
-    let mut lines = vec!["the tests need servers that are missing and could not be installed:".to_owned()];
+    let mut lines = vec!["the tests need programs that are missing and could not be installed:".to_owned()];
     lines.extend(
         missing.iter().map(|kind| {
             format!("  {}: package {}, or the programs {}", kind.name, kind.package, kind.programs)
@@ -74,10 +74,10 @@ fn refusal(missing: &[&Kind]) -> String {
     lines.push(format!("To install them on Debian or Ubuntu: sudo {}", install_line(missing).join(" ")));
     let variables: Vec<&str> =
         missing.iter().map(|kind| kind.variable).filter(|name| !name.is_empty()).collect();
-    lines.push(format!(
-        "To use running servers instead, set these variables to their URLs: {}",
-        variables.join(", ")
-    ));
+    if !variables.is_empty() {
+        let variables = variables.join(", ");
+        lines.push(format!("To use running servers instead, set these variables to their URLs: {variables}"));
+    }
     lines.join("\n")
 }
 

@@ -1,10 +1,42 @@
-//! Reads the number of passed tests from the output of a test runner.
+//! Reads the number of passed tests, and their times, from the output of a test runner.
+
+use std::time::Duration;
+
+/// What test runners have reported.
+#[derive(Debug, Default)]
+pub(crate) struct Results {
+    pub(crate) passed: u64,
+    /// Each test with its time. Only cargo-nextest reports them.
+    pub(super) times: Vec<(Duration, String)>,
+}
+
+impl Results {
+    pub(super) fn read(&mut self, line: &str) {
+        self.passed += passed_in(line).unwrap_or(0);
+        self.times.extend(time_in(line));
+    }
+
+    pub(super) fn and(mut self, other: Self) -> Self {
+        self.passed += other.passed;
+        self.times.extend(other.times);
+        self
+    }
+}
+
+/// The time and the name in a line such as `PASS [   0.111s] (  57/4512) hydracache::disk a_test`.
+fn time_in(line: &str) -> Option<(Duration, String)> {
+    let plain = without_colour(line);
+    let (outcome, rest) = plain.split_once(" [")?;
+    let (seconds, rest) = rest.split_once("s] ").filter(|_| matches!(outcome.trim(), "PASS" | "LEAK"))?;
+    let name = rest.split_once(") ").map_or(rest, |(_, name)| name);
+    Some((Duration::try_from_secs_f64(seconds.trim().parse().ok()?).ok()?, name.trim().to_owned()))
+}
 
 /// The number of passed tests in the last line of cargo-nextest or of one libtest program, or `None` for any
 /// other line.
 ///
 /// Lines about failures do not count: after a failure the runner's exit code decides.
-pub(super) fn passed_in(line: &str) -> Option<u64> {
+fn passed_in(line: &str) -> Option<u64> {
     let plain = without_colour(line);
     let plain = plain.trim();
     if plain.starts_with("Summary [") {
@@ -46,6 +78,15 @@ mod tests {
         ] {
             assert_eq!(passed_in(line), Some(passed), "{line}");
         }
+    }
+
+    #[test]
+    fn only_a_test_that_has_ended_has_a_time() {
+        let time = Some((Duration::from_millis(61_500), "hydracache::disk race::a".to_owned()));
+        assert_eq!(time_in("        PASS [  61.500s] (  57/4512) hydracache::disk race::a\n"), time);
+        assert_eq!(time_in("        PASS [  61.500s] hydracache::disk race::a"), time);
+        assert_eq!(time_in("        SLOW [> 60.000s] (─────────) hydracache::disk race::a"), None);
+        assert_eq!(time_in("     Summary [   1.234s] 20 tests run: 20 passed"), None);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::thread;
 
 use cargo_metadata::{Metadata, TargetKind};
 
-use crate::workspace;
+use crate::{soak, workspace};
 
 /// Tests that only the full command runs. New test programs and packages run unless they are added here.
 struct LeftOut {
@@ -26,7 +26,7 @@ const LEFT_OUT: &[LeftOut] = &[
         programs: &["db_suite", "drivers", "feeds"],
     },
     LeftOut {
-        what: "races, planted bugs, models and simulations",
+        what: "races, deep recursions, planted bugs, models and simulations",
         why: "take minutes to run",
         packages: &[],
         programs: &["concurrency", "disk", "models", "planted_bugs", "simulation"],
@@ -56,12 +56,21 @@ const LEFT_OUT: &[LeftOut] = &[
         programs: &[],
     },
     LeftOut {
-        what: "examples, benchmarks, earlier releases and xtask",
+        what: "examples, earlier releases, platforms and xtask",
         why: "depend on many crates that the cache itself does not need",
-        packages: &["hydracache-benches", "hydracache-compatibility", "hydracache-examples", "xtask"],
+        packages: &[
+            "hydracache-benches",
+            "hydracache-compatibility",
+            "hydracache-examples",
+            "hydracache-platforms",
+            "xtask",
+        ],
         programs: &[],
     },
 ];
+
+/// Slow tests in the programs that run, by a part of their names.
+const SLOW: &[&str] = &["table::deep_recursion", "::race::", "histories::a_cached_program"];
 
 /// Everything that compiles fast. `hydracache-db` has only its SQLite driver: the others are most of a full
 /// build.
@@ -83,9 +92,9 @@ pub(super) fn left_out() -> String {
     lines.join("\n")
 }
 
-/// A command of cargo for these tests, such as `test`.
-pub(crate) fn command(verb: &str, metadata: &Metadata) -> Command {
-    let mut command = workspace::cargo(&[verb, "--workspace", "--features", FEATURES, "--lib"]);
+/// `cargo test` for these tests.
+pub(crate) fn command(metadata: &Metadata) -> Command {
+    let mut command = workspace::cargo(&["test", "--workspace", "--features", FEATURES, "--lib"]);
     for package in LEFT_OUT.iter().flat_map(|left_out| left_out.packages) {
         command.args(["--exclude", package]);
     }
@@ -98,11 +107,12 @@ pub(crate) fn command(verb: &str, metadata: &Metadata) -> Command {
 /// The command that runs the tests. It is not cargo-nextest: with a process for each test they take twice as
 /// long.
 pub(super) fn run_command(metadata: &Metadata) -> Command {
-    let mut command = command("test", metadata);
+    let mut command = command(metadata);
     // Some tests wait for timeouts, so more threads than cores save time.
     let threads = 2 * thread::available_parallelism().map_or(1, NonZero::get);
     // `--quiet` prints one line for each program instead of one for each test.
     command.args(["--no-fail-fast", "--", "--quiet", &format!("--test-threads={threads}")]);
+    command.args(soak::skipped_by_default()).args(SLOW.iter().flat_map(|name| ["--skip", name]));
     command
 }
 

@@ -6,11 +6,11 @@ use std::thread;
 
 use anyhow::{Context as _, ensure};
 
-use super::count;
+use super::count::Results;
 use crate::workspace;
 
-/// Runs the command, copies both of its output streams line by line, and returns the number of passed tests.
-pub(super) fn count_passed(mut command: Command) -> anyhow::Result<u64> {
+/// Runs the command, copies both of its output streams line by line, and returns what they report.
+pub(crate) fn run_tests(mut command: Command) -> anyhow::Result<Results> {
     let name = workspace::shown(&command);
     if std::io::stdout().is_terminal() {
         // The runner writes to a pipe and would otherwise use no colours.
@@ -29,21 +29,21 @@ pub(super) fn count_passed(mut command: Command) -> anyhow::Result<u64> {
     });
     let status = child.wait().with_context(|| format!("cannot wait for {name}"))?;
     ensure!(status.success(), "{name} ended with {status}");
-    Ok(from_stdout? + from_stderr?)
+    Ok(from_stdout?.and(from_stderr?))
 }
 
 /// Copies all bytes, line by line, and adds up the passed tests in the lines.
-fn copy_counting(from: impl Read, mut to: impl Write) -> anyhow::Result<u64> {
+fn copy_counting(from: impl Read, mut to: impl Write) -> anyhow::Result<Results> {
     let mut from = BufReader::new(from);
     let mut line = Vec::new();
-    let mut passed = 0;
+    let mut results = Results::default();
     while from.read_until(b'\n', &mut line)? > 0 {
         to.write_all(&line)?;
         to.flush()?;
-        passed += count::passed_in(&String::from_utf8_lossy(&line)).unwrap_or(0);
+        results.read(&String::from_utf8_lossy(&line));
         line.clear();
     }
-    Ok(passed)
+    Ok(results)
 }
 
 #[cfg(test)]
@@ -55,7 +55,7 @@ mod tests {
         let output =
             b"running\ntest result: ok. 2 passed; 0 failed\n\xff\ntest result: ok. 3 passed; 0 failed";
         let mut copied = Vec::new();
-        assert_eq!(copy_counting(&output[..], &mut copied).unwrap(), 5);
+        assert_eq!(copy_counting(&output[..], &mut copied).unwrap().passed, 5);
         assert_eq!(copied, output);
     }
 }

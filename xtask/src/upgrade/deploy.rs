@@ -78,7 +78,7 @@ impl Deploy {
         let before = self.hits;
         (0..self.writes).try_for_each(|_| self.write(nodes))?;
         ensure!(self.hits - before >= self.writes, "the processes hardly cache, so the run proves nothing");
-        if self.url.starts_with("redis") || self.is_cluster() {
+        if ["redis", "disk", "cluster"].iter().any(|kind| self.url.starts_with(kind)) {
             self.share_a_value(nodes, is_new)?;
         }
         Ok(())

@@ -12,15 +12,19 @@ pub(super) const FOLDER: &str = "ui-tests/compatibility";
 const PACKAGE: &str = "hydracache-compatibility";
 const EXECUTABLE: &str = "compatibility-node";
 
+/// The features of the program. A release supports one if this manifest declares this feature.
+const FEATURES: [(&str, &str, &str); 2] =
+    [("sharing", "hydracache-cluster/Cargo.toml", "redis"), ("disk", "hydracache/Cargo.toml", "disk")];
+
 pub(super) struct Program {
     pub(super) path: PathBuf,
-    /// Whether its release has the second tier and the cluster.
-    pub(super) shares_values: bool,
+    /// Those that its release supports.
+    pub(super) features: Vec<&'static str>,
 }
 
 impl Program {
     pub(super) fn of_workspace() -> anyhow::Result<Self> {
-        Self::build(&workspace::root(), "current", true)
+        Self::build(&workspace::root(), "current")
     }
 
     /// Puts today's source of the program into the workspace of a release, and builds it there.
@@ -32,12 +36,8 @@ impl Program {
             let file = file?;
             fs::copy(file.path(), to.join("src").join(file.file_name()))?;
         }
-        let shares_values =
-            fs::read_to_string(root.join("hydracache-cluster/Cargo.toml"))?.contains("\nredis = ");
-        fs::write(
-            to.join("Cargo.toml"),
-            manifest(&fs::read_to_string(from.join("Cargo.toml"))?, shares_values),
-        )?;
+        let today = fs::read_to_string(from.join("Cargo.toml"))?;
+        fs::write(to.join("Cargo.toml"), manifest(&today, &supported_features(&root)?))?;
         let members = fs::read_to_string(root.join("Cargo.toml"))?;
         if !members.contains(FOLDER) {
             fs::write(
@@ -45,26 +45,24 @@ impl Program {
                 members.replacen("members = [", &format!("members = [\"{FOLDER}\","), 1),
             )?;
         }
-        Self::build(&root, "earlier", shares_values)
+        Self::build(&root, "earlier")
     }
 
-    fn build(root: &Path, label: &str, shares_values: bool) -> anyhow::Result<Self> {
-        let target = workspace::metadata()?.target_directory.into_std_path_buf();
+    fn build(root: &Path, label: &str) -> anyhow::Result<Self> {
+        let (target, features) = (workspace::target()?, supported_features(root)?);
         let mut command = workspace::cargo(&["build", "--quiet", "--package", PACKAGE]);
-        command.current_dir(root).arg("--target-dir").arg(&target);
-        // Only the simulator needs these optimised.
-        command.args(
-            ["hydracache-cluster", "protobuf"]
-                .iter()
-                .filter(|_| shares_values)
-                .map(|name| format!("--config=profile.dev.package.{name}.opt-level=0")),
-        );
-        command.args(shares_values.then_some("--all-features"));
+        command.current_dir(root).arg("--target-dir").arg(&target).args(["--features", &features.join(",")]);
+        if features.contains(&"sharing") {
+            // Earlier releases optimise them for their simulator.
+            let crates = ["hydracache-cluster", "protobuf"];
+            command.args(crates.map(|name| format!("--config=profile.dev.package.{name}.opt-level=0")));
+        }
         workspace::run(command)?;
         // The next build replaces the file.
         let path = target.join("releases").join(label);
+        fs::create_dir_all(target.join("releases"))?;
         fs::copy(target.join("debug").join(EXECUTABLE), &path)?;
-        Ok(Self { path, shares_values })
+        Ok(Self { path, features })
     }
 
     /// Runs the program to its end, and returns its output.
@@ -73,12 +71,25 @@ impl Program {
     }
 }
 
-/// The manifest without what a release may not know: the dependencies of the tests, and those for sharing
-/// values.
-fn manifest(today: &str, shares_values: bool) -> String {
+fn supported_features(root: &Path) -> anyhow::Result<Vec<&'static str>> {
+    let mut supported = Vec::new();
+    for (feature, manifest, needed) in FEATURES {
+        if fs::read_to_string(root.join(manifest))?.contains(&format!("\n{needed} = ")) {
+            supported.push(feature);
+        }
+    }
+    Ok(supported)
+}
+
+/// The manifest without what a release may not know: the dependencies of the tests, and those of other
+/// features than these.
+fn manifest(today: &str, features: &[&str]) -> String {
     let lines = today.lines().take_while(|line| *line != "[dev-dependencies]");
-    let known = lines.filter(|line| shares_values || !line.contains("optional = true"));
-    let known =
-        known.map(|line| if !shares_values && line.starts_with("sharing =") { "sharing = []" } else { line });
-    known.flat_map(|line| [line, "\n"]).collect()
+    let known = lines.filter(|line| features.contains(&"sharing") || !line.contains("optional = true"));
+    let is_unsupported = |name| FEATURES.iter().any(|known| known.0 == name) && !features.contains(&name);
+    let known = known.map(|line| match line.split_once(" = ") {
+        Some((name, _)) if is_unsupported(name) => format!("{name} = []\n"),
+        _ => format!("{line}\n"),
+    });
+    known.collect()
 }

@@ -105,6 +105,13 @@ pub(super) fn is_on_network(_: &Path) -> bool {
     false
 }
 
+#[cfg(not(any(unix, windows)))]
+mod this_system {
+    compile_error!(
+        "the feature `disk` of HydraCache needs the files and threads of Unix or Windows; for other targets, \
+         such as WASI, leave it out: enable it under `[target.'cfg(any(unix, windows))'.dependencies]`"
+    );
+}
 #[cfg(unix)]
 use unix as this_system;
 #[cfg(windows)]

@@ -41,8 +41,9 @@ async fn slow_write(source: &Source, id: u64) {
 fn sums_orders_and_slow_writes_raise_no_alarm() {
     // With no grace period at all, each write is slower than that.
     let ((runtime, _), source) = (audited(Audit::test().after_writes(false)), Source::default());
+    let hits = std::env::var("HYDRACACHE_AUDITED_HITS").map_or(10_000, |hits| hits.parse().unwrap());
     runtime.sync_scope(|| {
-        for id in 0..5_000 {
+        for id in 0..hits / 20 {
             row(&source, id);
             let mut write = Box::pin(slow_write(&source, id));
             assert!(write.as_mut().now_or_never().is_none());
@@ -51,7 +52,7 @@ fn sums_orders_and_slow_writes_raise_no_alarm() {
             }
             write.now_or_never().unwrap();
         }
-        assert!(report().checked >= 100_000 && report().outdated == 0, "{:?}", report());
+        assert!(report().checked >= hits && report().outdated == 0, "{:?}", report());
     });
 }
 

@@ -1,0 +1,39 @@
+name: Soak
+
+on:
+  schedule:
+    - cron: "17 3 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  RUSTUP_TOOLCHAIN: "1.95"
+  # As in `.ci/run`.
+  CARGO_INCREMENTAL: "0"
+  CARGO_PROFILE_DEV_DEBUG: "false"
+  HYDRACACHE_TEST_ALL_SERVERS: "1"
+
+jobs:
+  soak:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [features, quick, packages, platforms, engine, models, simulator, cluster, tiers, databases, upgrade, benchmarks]
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    container:
+      image: rust:1.95-bookworm
+      options: --init
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The rolling upgrade builds earlier releases.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory "$PWD" && apt-get update && rustup component add clippy
+      - run: cargo xtask soak ${{ matrix.part }}

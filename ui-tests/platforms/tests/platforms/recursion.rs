@@ -1,0 +1,39 @@
+//! Deep recursions, which continue on additional stack segments.
+
+use hydracache::{Runtime, cached};
+
+/// On platforms with segments, this needs many times the stack of a thread.
+const LEVELS: u64 = if cfg!(any(
+    all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")),
+    target_os = "macos",
+    all(windows, target_arch = "x86_64")
+)) {
+    5_000
+} else {
+    50
+};
+
+#[cached]
+fn count_down(from: u64, panics: bool) -> u64 {
+    match from {
+        0 if panics => panic!("the end of the recursion"),
+        0 => 0,
+        _ => count_down(from - 1, panics) + 1,
+    }
+}
+
+#[test]
+fn a_deep_recursion_returns_its_value() {
+    Runtime::isolated().sync_scope(|| {
+        assert_eq!(count_down(LEVELS, false), LEVELS);
+    });
+}
+
+#[test]
+fn a_panic_unwinds_through_all_segments() {
+    Runtime::isolated().sync_scope(|| {
+        let panic = std::panic::catch_unwind(|| count_down(LEVELS / 5, true)).unwrap_err();
+        assert_eq!(panic.downcast_ref(), Some(&"the end of the recursion"));
+        assert_eq!(count_down(LEVELS / 5, false), LEVELS / 5, "the segments can be used again");
+    });
+}

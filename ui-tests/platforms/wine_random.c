@@ -1,0 +1,8 @@
+// `std` takes its random numbers from `bcryptprimitives.dll`, which Wine 8 lacks.
+#include <windows.h>
+
+BOOLEAN NTAPI SystemFunction036(PVOID buffer, ULONG length); // Documented as `RtlGenRandom`.
+
+__declspec(dllexport) BOOL WINAPI ProcessPrng(PBYTE buffer, SIZE_T length) {
+    return length <= MAXDWORD && SystemFunction036(buffer, (ULONG)length);
+}

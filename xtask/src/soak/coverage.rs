@@ -1,0 +1,178 @@
+//! Checks that the test command and the soak together run every test, and that no job of the soak has lost
+//! its tests.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+use anyhow::ensure;
+use cargo_metadata::Target;
+
+use super::job::{Run, Tests};
+use super::parts;
+use crate::suite::TestProgram;
+use crate::workspace;
+
+/// Asks each program which tests it would run. Cargo builds those with `test = false` only for the soak.
+pub(crate) fn check(built: &[TestProgram]) -> anyhow::Result<()> {
+    let jobs = parts::jobs().filter_map(|job| match job.run {
+        Run::Tests(tests) => Some(tests),
+        _ => None,
+    });
+    let mut coverage = Coverage::new(jobs.collect());
+    for program in built {
+        let list = |arguments: &[&str]| list(program, arguments);
+        coverage.add_built(&program.package, &program.name, &super::skipped_by_default(), list)?;
+    }
+    for package in workspace::members(&workspace::root())? {
+        // A program or library with `test = false` may simply have no tests.
+        let has_tests = |target: &Target| target.is_test() || coverage.has_job_for(&target.name);
+        let unbuilt: Vec<_> =
+            package.targets.iter().filter(|target| !target.test && has_tests(target)).collect();
+        for target in unbuilt {
+            coverage.add_unbuilt(&package.name, &target.name);
+        }
+    }
+    let problems = coverage.problems();
+    ensure!(
+        problems.is_empty(),
+        "change xtask/src/soak/parts.rs, or the tests:\n  {}",
+        problems.join("\n  ")
+    );
+    println!("check-soak: {} tests run here, and {} only in the soak", coverage.by_default, coverage.in_soak);
+    Ok(())
+}
+
+type Names = BTreeSet<String>;
+
+/// The tests that these arguments select.
+fn list(program: &TestProgram, arguments: &[&str]) -> anyhow::Result<Names> {
+    let output =
+        workspace::output(Command::new(&program.path).args(["--list", "--format=terse"]).args(arguments))?;
+    Ok(output.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect())
+}
+
+#[derive(Default)]
+struct Coverage {
+    jobs: Vec<Tests>,
+    /// The programs and filters of jobs that select a test.
+    in_use: BTreeSet<(&'static str, &'static str)>,
+    never_run: Vec<String>,
+    by_default: usize,
+    in_soak: usize,
+}
+
+impl Coverage {
+    fn new(jobs: Vec<Tests>) -> Self {
+        Self { jobs, ..Self::default() }
+    }
+
+    fn add_built(
+        &mut self,
+        package: &str,
+        program: &str,
+        skips: &[&str],
+        list: impl Fn(&[&str]) -> anyhow::Result<Names>,
+    ) -> anyhow::Result<()> {
+        let (all, ignored) = (list(&[])?, list(&["--ignored"])?);
+        let by_default = &list(skips)? - &ignored;
+        let mut in_soak = Names::new();
+        for selection in self.selections(package, program) {
+            let selected = &list(&[selection.1])? - &ignored;
+            self.in_use.extend((!selected.is_empty()).then_some(selection));
+            in_soak.extend(&selected - &by_default);
+        }
+        let never_run = all.iter().filter(|test| !by_default.contains(*test) && !in_soak.contains(*test));
+        self.never_run.extend(never_run.map(|test| format!("`{test}` in `{program}` of {package}")));
+        self.by_default += by_default.len();
+        self.in_soak += in_soak.len();
+        Ok(())
+    }
+
+    /// Its tests are unknown, so a job must run all of them.
+    fn add_unbuilt(&mut self, package: &str, program: &str) {
+        match self.selections(package, program).into_iter().find(|(_, filter)| filter.is_empty()) {
+            Some(selection) => _ = self.in_use.insert(selection),
+            None => self.never_run.push(format!("the program `{program}` of {package}")),
+        }
+    }
+
+    fn has_job_for(&self, program: &str) -> bool {
+        self.jobs.iter().any(|job| job.program == program)
+    }
+
+    fn selections(&self, package: &str, program: &str) -> Vec<(&'static str, &'static str)> {
+        let is_built = |job: &&Tests| job.optimised_package.is_none_or(|only| only == package);
+        self.jobs.iter().filter(|job| job.program == program).filter(is_built).flat_map(selections).collect()
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let unused =
+            self.jobs.iter().flat_map(selections).filter(|selection| !self.in_use.contains(selection));
+        let unused = unused.map(|(program, filter)| format!("`{filter}` selects no test of `{program}`"));
+        self.never_run.iter().map(|what| format!("nothing runs {what}")).chain(unused).collect()
+    }
+}
+
+/// The program with each filter. The empty filter selects all tests.
+fn selections(job: &Tests) -> Vec<(&'static str, &'static str)> {
+    let filters = if job.filters.is_empty() { &[""] } else { job.filters };
+    filters.iter().map(|filter| (job.program, *filter)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The problems of a program with three tests, of which the test command skips `slow`.
+    fn problems(jobs: &[Tests], ignored: &[&str]) -> Vec<String> {
+        let list = |arguments: &[&str]| {
+            let is_selected = |test: &&str| match arguments {
+                ["--ignored"] => ignored.contains(test),
+                ["--skip", filter] => !test.contains(filter),
+                filters => filters.iter().all(|filter| test.contains(filter)),
+            };
+            Ok(["fast", "slow::one", "slow::two"]
+                .into_iter()
+                .filter(is_selected)
+                .map(str::to_owned)
+                .collect())
+        };
+        let mut coverage = Coverage::new(jobs.to_vec());
+        coverage.add_built("cache", "it", &["--skip", "slow"], list).unwrap();
+        coverage.problems()
+    }
+
+    fn job(filters: &'static [&'static str]) -> Tests {
+        Tests { program: "it", filters, optimised_package: None }
+    }
+
+    #[test]
+    fn a_skipped_test_needs_a_job_for_its_program_and_package() {
+        assert!(problems(&[job(&["slow"])], &[]).is_empty());
+        assert_eq!(problems(&[job(&["one"])], &[]), ["nothing runs `slow::two` in `it` of cache"]);
+        for elsewhere in
+            [Tests { program: "ui", ..job(&[]) }, Tests { optimised_package: Some("db"), ..job(&[]) }]
+        {
+            assert_eq!(problems(&[elsewhere], &[]).len(), 3);
+        }
+    }
+
+    #[test]
+    fn an_ignored_test_runs_nowhere() {
+        assert_eq!(problems(&[job(&[])], &["fast"]), ["nothing runs `fast` in `it` of cache"]);
+    }
+
+    #[test]
+    fn a_filter_whose_tests_were_renamed_is_reported() {
+        assert_eq!(problems(&[job(&["slow", "race"])], &[]), ["`race` selects no test of `it`"]);
+    }
+
+    #[test]
+    fn a_program_that_the_test_command_does_not_build_must_run_whole() {
+        for (filters, problems) in [(&[][..], 0), (&["some"], 2)] {
+            let mut coverage = Coverage::new(vec![job(filters)]);
+            coverage.add_unbuilt("benches", "it");
+            assert_eq!(coverage.problems().len(), problems);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! One command of the soak.
+
+use std::process::Command;
+
+use anyhow::Context as _;
+
+use crate::workspace;
+
+#[derive(Clone, Copy)]
+pub(super) struct Job {
+    pub(super) what: &'static str,
+    pub(super) run: Run,
+    /// The environment variable for the length of the run, and its value unless it is already set.
+    pub(super) count: Option<(&'static str, &'static str)>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Run {
+    /// A task of this program, with its arguments.
+    Xtask(&'static [&'static str]),
+    /// A script of the workspace, with its arguments.
+    Script(&'static [&'static str]),
+    Tests(Tests),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Tests {
+    /// The name of a test program, or of a crate with unit tests. Several packages may have one of that name.
+    pub(super) program: &'static str,
+    /// A test runs if its name contains one of these. Without any, all run.
+    pub(super) filters: &'static [&'static str],
+    /// Only this package is built, with optimisation. Otherwise the build of the test command is used.
+    pub(super) optimised_package: Option<&'static str>,
+}
+
+impl Job {
+    const fn new(what: &'static str, run: Run) -> Self {
+        Self { what, run, count: None }
+    }
+
+    pub(super) const fn xtask(what: &'static str, words: &'static [&'static str]) -> Self {
+        Self::new(what, Run::Xtask(words))
+    }
+
+    pub(super) const fn script(what: &'static str, words: &'static [&'static str]) -> Self {
+        Self::new(what, Run::Script(words))
+    }
+
+    pub(super) const fn tests(
+        what: &'static str,
+        program: &'static str,
+        filters: &'static [&'static str],
+    ) -> Self {
+        Self::new(what, Run::Tests(Tests { program, filters, optimised_package: None }))
+    }
+
+    pub(super) const fn optimised(mut self, package: &'static str) -> Self {
+        let Run::Tests(tests) = &mut self.run else { panic!("only tests can be optimised") };
+        tests.optimised_package = Some(package);
+        self
+    }
+
+    pub(super) const fn count(self, variable: &'static str, value: &'static str) -> Self {
+        Self { count: Some((variable, value)), ..self }
+    }
+
+    pub(super) fn description(&self) -> String {
+        match self.chosen_count() {
+            Some((variable, value)) => format!("{} ({variable}={value})", self.what),
+            None => self.what.to_owned(),
+        }
+    }
+
+    pub(super) fn command(&self) -> anyhow::Result<Command> {
+        let mut command = match self.run {
+            Run::Xtask(words) => workspace::command(&std::env::current_exe()?, words),
+            Run::Script(words) => workspace::command(&workspace::root().join(words[0]), &words[1..]),
+            Run::Tests(tests) => tests.command()?,
+        };
+        command.envs(self.chosen_count());
+        Ok(command)
+    }
+
+    fn chosen_count(&self) -> Option<(&'static str, String)> {
+        self.count.map(|(variable, usual)| (variable, std::env::var(variable).unwrap_or(usual.to_owned())))
+    }
+}
+
+impl Tests {
+    fn command(self) -> anyhow::Result<Command> {
+        let packages = workspace::members(&workspace::root())?;
+        let mut targets = packages.iter().flat_map(|package| &package.targets);
+        let target = targets.find(|target| target.name == self.program);
+        let target = target.with_context(|| format!("there is no test program `{}`", self.program))?;
+        let mut command = workspace::cargo(&["test", "--all-features", "--no-fail-fast"]);
+        if target.is_lib() {
+            command.arg("--lib");
+        } else {
+            command.args([if target.is_bin() { "--bin" } else { "--test" }, self.program]);
+        }
+        match self.optimised_package {
+            Some(package) => command.args(["--profile", "soak", "--package", package]),
+            None => command.arg("--workspace"),
+        };
+        command.args(["--", "--quiet"]).args(self.filters);
+        Ok(command)
+    }
+}

@@ -1,0 +1,146 @@
+//! The parts of the soak, and the tests that the test command leaves to it.
+
+use super::job::Job;
+
+/// Jobs that together take at most about 20 minutes on two cores.
+pub(super) struct Part {
+    pub(super) name: &'static str,
+    pub(super) jobs: &'static [Job],
+    pub(super) needs_servers: bool,
+}
+
+const fn part(name: &'static str, jobs: &'static [Job]) -> Part {
+    Part { name, jobs, needs_servers: false }
+}
+
+/// The test command skips each test whose name contains one of these.
+pub(super) const ONLY_IN_SOAK: &[&[&str]] = &[
+    OTHER_STORES,
+    REPEATED_ENGINE_RACES,
+    REPEATED_DATABASE_RACES,
+    EVICTION_POLICIES,
+    SIMULATED_SIZES,
+    STRIPPED_BUILD,
+];
+
+const OTHER_STORES: &[&str] = &["::other_stores::"];
+
+/// The test command has the default store, and a tier behind a memory that is too small.
+const REPEATED_ENGINE_RACES: &[&str] = &[
+    "tiny_lfu_are_never_stale",
+    "with_a_tier::typed_reads_are_never_stale",
+    "with_a_tier::calls_with_late_tags_are_never_stale",
+];
+
+/// The test command has each database and each driver once.
+const REPEATED_DATABASE_RACES: &[&str] = &[
+    "sqlx_on_sqlite::races",
+    "sqlx_on_postgres::races",
+    "sqlx_on_mariadb::races",
+    "sea_orm_on_sqlite::races",
+    "sea_orm_on_postgres::races",
+    "diesel_blocking::on_postgres::races",
+    "diesel_async::on_mariadb::races",
+];
+
+/// The test command has one policy of Redis, in the other races under pressure.
+const EVICTION_POLICIES: &[&str] = &["pressure_race::with_each_policy_of_eviction"];
+
+const SIMULATED_SIZES: &[&str] = &["the_simulation_is_close_to_caches_of_that_size"];
+
+const STRIPPED_BUILD: &[&str] = &["in_a_build_that_removes_unused_code"];
+
+const RUNTIME: &str = "hydracache-runtime";
+
+pub(super) const PARTS: &[Part] = &[
+    part("features", FEATURES),
+    part("quick", &[Job::xtask("the quick tests, with their own features", &["test", "--quick"])]),
+    part("packages", PACKAGES),
+    part("platforms", &[Job::xtask("Windows, ARM, macOS, musl and WASI", &["check-platforms"])]),
+    part("engine", ENGINE),
+    part("models", MODELS),
+    part("simulator", SIMULATOR),
+    part("cluster", CLUSTER),
+    Part { needs_servers: true, ..part("tiers", TIERS) },
+    Part { needs_servers: true, ..part("databases", DATABASES) },
+    part("upgrade", UPGRADE),
+    part("benchmarks", BENCHMARKS),
+];
+
+const FEATURES: &[Job] = &[
+    Job::xtask("each feature of each crate alone", &["check-features"]),
+    Job::xtask("the public items with default features", &["check-compatibility"]),
+    Job::script("the HTML documentation", &[".ci/check-documentation"]),
+];
+
+const PACKAGES: &[Job] = &[
+    Job::script("programs that depend on the packages, by git and by path", &[".ci/check-packages", "all"]),
+    Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
+    Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
+    Job::tests("registrations in a stripped build", "discovery", STRIPPED_BUILD),
+];
+
+const ENGINE: &[Job] = &[
+    Job::tests("rounds of racing threads", "concurrency", &[])
+        .optimised(RUNTIME)
+        .count("HYDRACACHE_ROUNDS", "1000000"),
+    Job::tests("behaviour over the other stores", "it", OTHER_STORES),
+    Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", "20000"),
+    Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", "10000"),
+    Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", "1000000"),
+    Job::tests("audited hits", "it", &["audit::race::", "audit::habits::sums"])
+        .count("HYDRACACHE_AUDITED_HITS", "1000000"),
+    Job::tests("the report on other cache sizes", "hydracache_runtime", SIMULATED_SIZES),
+];
+
+const MODELS: &[Job] = &[
+    Job::xtask("clippy on the models", &["lint-models"]),
+    Job::xtask("new schedules of each model", &["models"]).count("HYDRACACHE_SCHEDULES", "100000"),
+];
+
+const SIMULATOR: &[Job] = &[Job::tests("simulations of the cluster with random faults", "simulation", &[])
+    .optimised("hydracache-cluster")
+    .count("HYDRACACHE_SIMULATIONS", "100000")];
+
+const CLUSTER: &[Job] = &[
+    Job::tests("faults of each kind in three processes", "cluster", &["no_read_is_stale"])
+        .count("HYDRACACHE_CLUSTER_FAULTS", "30"),
+    Job::tests("nested reads of three nodes", "owner_loads", &["nested::in_cluster::"])
+        .count("HYDRACACHE_NESTED_CLUSTER_READS", "1000000"),
+];
+
+const TIERS: &[Job] = &[
+    Job::tests("reads over a Redis that loses keys", "redis", &["race::reads_with"])
+        .count("HYDRACACHE_TIER_READS", "200000"),
+    Job::tests("reads over a server that evicts or moves names", "redis", &["pressure_race"])
+        .count("HYDRACACHE_PRESSURE_READS", "25000"),
+    Job::tests("reads of a write in another process", "redis", &["own_writes::after_catching_up"])
+        .count("HYDRACACHE_CATCH_UP_WRITES", "10000"),
+    Job::tests("nested reads of two processes on Redis", "owner_loads", &["nested::on_redis::"])
+        .count("HYDRACACHE_NESTED_TIER_READS", "200000"),
+    Job::tests("calls of eight processes on one folder", "disk", &["race::no_call_is_stale"])
+        .count("HYDRACACHE_DISK_CALLS", "100000"),
+];
+
+const DATABASES: &[Job] = &[
+    Job::tests("commits in the race of each driver and database", "db_suite", &["::races::", "the_race_on"])
+        .count("HYDRACACHE_COMMITS", "2000"),
+    Job::tests("writers that are killed after a commit", "feeds", &["killed::"])
+        .count("HYDRACACHE_OUTBOX_KILLS", "200"),
+    Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", "50"),
+    Job::tests("writes that are read from a standby that lags", "owner_loads", &["replicas::"])
+        .count("HYDRACACHE_REPLICA_ROUNDS", "10000"),
+];
+
+const UPGRADE: &[Job] =
+    &[Job::xtask("rolling deploys from each release", &["upgrade"])
+        .count("HYDRACACHE_UPGRADE_WRITES", "100")];
+
+const BENCHMARKS: &[Job] = &[
+    Job::tests("the harness of the benchmarks", "hydracache-benches", &[]),
+    Job::tests("what the page on moving over says of other caches", "moving_over", &[]),
+];
+
+pub(super) fn jobs() -> impl Iterator<Item = &'static Job> {
+    PARTS.iter().flat_map(|part| part.jobs)
+}

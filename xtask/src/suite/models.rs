@@ -1,0 +1,58 @@
+//! Builds and runs the models of the runtime crate, with the model checker in place of locks and atomics.
+
+use std::process::Command;
+
+use super::count::Results;
+use super::run_tests;
+use crate::workspace;
+
+/// The arguments of each run. Optimisation makes a model ten times faster.
+const RUNS: [&[&str]; 2] = [
+    &["--test", "models"],
+    // The few models beside the code are small, and optimising all unit tests with them takes minutes.
+    &["--config=profile.dev.package.hydracache-runtime.opt-level=0", "--lib", "models::"],
+];
+
+pub(super) fn run() -> anyhow::Result<Results> {
+    RUNS.iter().try_fold(Results::default(), |all, run| Ok(all.and(run_tests(tests(run)?)?)))
+}
+
+pub(super) fn build() -> anyhow::Result<()> {
+    RUNS.iter().try_for_each(|run| workspace::run(tests(&[run, &["--no-run"][..]].concat())?))
+}
+
+/// `cargo xtask lint-models`.
+pub(crate) fn lint() -> anyhow::Result<()> {
+    workspace::run(cargo("clippy", &["--all-features", "--lib", "--tests", "--", "-D", "warnings"])?)
+}
+
+fn tests(arguments: &[&str]) -> anyhow::Result<Command> {
+    let mut command = cargo("test", &["--features", "test-util,planted-bugs", "--no-fail-fast"])?;
+    command.arg("--config=profile.dev.opt-level=1").args(arguments);
+    Ok(command)
+}
+
+fn cargo(verb: &str, arguments: &[&str]) -> anyhow::Result<Command> {
+    let mut command = workspace::cargo(&[verb, "--package", "hydracache-runtime"]);
+    // A target folder of their own: the flag would make cargo compile everything again in the usual one.
+    command.arg("--target-dir").arg(workspace::target()?.join("models")).args(arguments);
+    // CARGO_ENCODED_RUSTFLAGS takes precedence over RUSTFLAGS, so it must not be set.
+    let flags = with_model_flag(std::env::var("RUSTFLAGS").ok().as_deref());
+    command.env("RUSTFLAGS", flags).env_remove("CARGO_ENCODED_RUSTFLAGS");
+    Ok(command)
+}
+
+fn with_model_flag(flags: Option<&str>) -> String {
+    format!("{} --cfg hydracache_shuttle", flags.unwrap_or_default()).trim_start().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_flag_of_the_models_is_added_to_other_flags() {
+        assert_eq!(with_model_flag(None), "--cfg hydracache_shuttle");
+        assert_eq!(with_model_flag(Some("-D warnings")), "-D warnings --cfg hydracache_shuttle");
+    }
+}
