@@ -26,7 +26,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
@@ -36,4 +36,4 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$PWD" && apt-get update && rustup component add clippy
-      - run: cargo xtask soak ${{ matrix.part }}
+      - run: cargo xtask soak --times 10 ${{ matrix.part }}

@@ -47,6 +47,9 @@ pub(crate) enum Task {
         /// The parts to run; by default all
         #[arg(value_parser = PossibleValuesParser::new(soak::part_names()))]
         parts: Vec<String>,
+        /// Multiplies the count of each race and random test
+        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+        times: u32,
     },
     /// Runs the staleness races for a given time, and writes RELIABILITY.md
     ///
@@ -198,7 +201,7 @@ impl Task {
         match self {
             Self::Test { quick: true } => suite::run_quick(),
             Self::Test { quick: false } => suite::run(),
-            Self::Soak { parts } => soak::run(&parts),
+            Self::Soak { parts, times } => soak::run(&parts, times),
             Self::Prove { minutes, debug } => prove::run(minutes.as_deref(), debug),
             Self::Upgrade { commit, samples } => upgrade::run(commit.as_deref(), samples),
             Self::Models => suite::run_models(),
@@ -260,7 +263,16 @@ mod tests {
 
     #[test]
     fn a_usage_error_has_another_exit_code_than_a_failed_task() {
-        for line in ["", "tset", "test --fast", "test abc", "soak --quick", "soak all", "upgrade abc def"] {
+        for line in [
+            "",
+            "tset",
+            "test --fast",
+            "test abc",
+            "soak --quick",
+            "soak all",
+            "soak --times 0",
+            "upgrade abc def",
+        ] {
             assert_eq!(parsed(line).unwrap_err().exit_code(), 2, "{line}");
         }
     }

@@ -34,11 +34,12 @@ pub(crate) fn skipped_by_default() -> Vec<&'static str> {
     parts::ONLY_IN_SOAK.concat().into_iter().flat_map(|filter| ["--skip", filter]).collect()
 }
 
-/// Runs the named parts, or all. A failure does not stop the other jobs. Prints a table at the end.
-pub(crate) fn run(names: &[String]) -> anyhow::Result<()> {
+/// Runs the named parts, or all, with a multiple of their counts. A failure does not stop the other jobs.
+/// Prints a table at the end.
+pub(crate) fn run(names: &[String], times: u32) -> anyhow::Result<()> {
     let only = std::env::var(ONLY).unwrap_or_default();
     let parts = PARTS.iter().filter(|part| names.is_empty() || names.iter().any(|name| name == part.name));
-    let jobs = parts.flat_map(|part| part.jobs.iter().map(move |job| (part, job)));
+    let jobs = parts.flat_map(|part| part.jobs.iter().map(move |job| (part, job.times(times))));
     let jobs: Vec<_> = jobs.filter(|(_, job)| job.what.contains(&only)).collect();
     ensure!(!jobs.is_empty(), "{ONLY}: no job of these parts has `{only}` in its description");
 
@@ -46,9 +47,9 @@ pub(crate) fn run(names: &[String]) -> anyhow::Result<()> {
     for (part, job) in jobs {
         println!("=== {}: {}", part.name, job.description());
         let started = Instant::now();
-        let result = run_job(part, job, &mut servers).inspect_err(|error| eprintln!("error: {error:#}"));
+        let result = run_job(part, &job, &mut servers).inspect_err(|error| eprintln!("error: {error:#}"));
         failed += usize::from(result.is_err());
-        lines.push(line(part.name, job, result.is_ok(), started.elapsed()));
+        lines.push(line(part.name, &job, result.is_ok(), started.elapsed()));
     }
     println!("=== table\n| part | job | result | time |\n|---|---|---|--:|\n{}", lines.join("\n"));
     ensure!(failed == 0, "{failed} of {} jobs failed; see the table", lines.len());
@@ -81,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_line_has_the_count_the_result_and_the_time() {
-        let job = Job::xtask("rounds", &["models"]).count("UNSET_ROUNDS", "100");
+        let job = Job::xtask("rounds", &["models"]).count("UNSET_ROUNDS", 20).times(5);
         let passed = line("races", &job, true, Duration::from_millis(2_900));
         assert_eq!(passed, "| races | rounds (UNSET_ROUNDS=100) | passed | 2 s |");
         assert!(line("races", &job, false, Duration::ZERO).contains("FAILED"));

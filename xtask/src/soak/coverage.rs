@@ -25,7 +25,7 @@ pub(crate) fn check(built: &[TestProgram]) -> anyhow::Result<()> {
     }
     for package in workspace::members(&workspace::root())? {
         // A program or library with `test = false` may simply have no tests.
-        let has_tests = |target: &Target| target.is_test() || coverage.has_job_for(&target.name);
+        let has_tests = |target: &Target| target.is_test() || !coverage.selections(&target.name).is_empty();
         let unbuilt: Vec<_> =
             package.targets.iter().filter(|target| !target.test && has_tests(target)).collect();
         for target in unbuilt {
@@ -76,7 +76,7 @@ impl Coverage {
         let (all, ignored) = (list(&[])?, list(&["--ignored"])?);
         let by_default = &list(skips)? - &ignored;
         let mut in_soak = Names::new();
-        for selection in self.selections(package, program) {
+        for selection in self.selections(program) {
             let selected = &list(&[selection.1])? - &ignored;
             self.in_use.extend((!selected.is_empty()).then_some(selection));
             in_soak.extend(&selected - &by_default);
@@ -90,19 +90,14 @@ impl Coverage {
 
     /// Its tests are unknown, so a job must run all of them.
     fn add_unbuilt(&mut self, package: &str, program: &str) {
-        match self.selections(package, program).into_iter().find(|(_, filter)| filter.is_empty()) {
+        match self.selections(program).into_iter().find(|(_, filter)| filter.is_empty()) {
             Some(selection) => _ = self.in_use.insert(selection),
             None => self.never_run.push(format!("the program `{program}` of {package}")),
         }
     }
 
-    fn has_job_for(&self, program: &str) -> bool {
-        self.jobs.iter().any(|job| job.program == program)
-    }
-
-    fn selections(&self, package: &str, program: &str) -> Vec<(&'static str, &'static str)> {
-        let is_built = |job: &&Tests| job.optimised_package.is_none_or(|only| only == package);
-        self.jobs.iter().filter(|job| job.program == program).filter(is_built).flat_map(selections).collect()
+    fn selections(&self, program: &str) -> Vec<(&'static str, &'static str)> {
+        self.jobs.iter().filter(|job| job.program == program).flat_map(selections).collect()
     }
 
     fn problems(&self) -> Vec<String> {
@@ -143,18 +138,14 @@ mod tests {
     }
 
     fn job(filters: &'static [&'static str]) -> Tests {
-        Tests { program: "it", filters, optimised_package: None }
+        Tests { program: "it", filters, is_optimised: false }
     }
 
     #[test]
-    fn a_skipped_test_needs_a_job_for_its_program_and_package() {
+    fn a_skipped_test_needs_a_job_for_its_program() {
         assert!(problems(&[job(&["slow"])], &[]).is_empty());
         assert_eq!(problems(&[job(&["one"])], &[]), ["nothing runs `slow::two` in `it` of cache"]);
-        for elsewhere in
-            [Tests { program: "ui", ..job(&[]) }, Tests { optimised_package: Some("db"), ..job(&[]) }]
-        {
-            assert_eq!(problems(&[elsewhere], &[]).len(), 3);
-        }
+        assert_eq!(problems(&[Tests { program: "ui", ..job(&[]) }], &[]).len(), 3);
     }
 
     #[test]

@@ -6,12 +6,20 @@ use anyhow::Context as _;
 
 use crate::workspace;
 
+/// The engine and the protocol of the cluster. Optimising all crates would take longer than their races.
+const OPTIMISED: &[&str] = &[
+    "--profile=soak",
+    "--package=hydracache-runtime",
+    "--package=hydracache-cluster",
+    "--features=hydracache-runtime/test-util,hydracache-cluster/planted-bugs",
+];
+
 #[derive(Clone, Copy)]
 pub(super) struct Job {
     pub(super) what: &'static str,
     pub(super) run: Run,
     /// The environment variable for the length of the run, and its value unless it is already set.
-    pub(super) count: Option<(&'static str, &'static str)>,
+    pub(super) count: Option<(&'static str, u64)>,
 }
 
 #[derive(Clone, Copy)]
@@ -29,8 +37,8 @@ pub(super) struct Tests {
     pub(super) program: &'static str,
     /// A test runs if its name contains one of these. Without any, all run.
     pub(super) filters: &'static [&'static str],
-    /// Only this package is built, with optimisation. Otherwise the build of the test command is used.
-    pub(super) optimised_package: Option<&'static str>,
+    /// Whether it uses the build [`OPTIMISED`] instead of that of the test command.
+    pub(super) is_optimised: bool,
 }
 
 impl Job {
@@ -51,17 +59,22 @@ impl Job {
         program: &'static str,
         filters: &'static [&'static str],
     ) -> Self {
-        Self::new(what, Run::Tests(Tests { program, filters, optimised_package: None }))
+        Self::new(what, Run::Tests(Tests { program, filters, is_optimised: false }))
     }
 
-    pub(super) const fn optimised(mut self, package: &'static str) -> Self {
+    pub(super) const fn optimised(mut self) -> Self {
         let Run::Tests(tests) = &mut self.run else { panic!("only tests can be optimised") };
-        tests.optimised_package = Some(package);
+        tests.is_optimised = true;
         self
     }
 
-    pub(super) const fn count(self, variable: &'static str, value: &'static str) -> Self {
+    pub(super) const fn count(self, variable: &'static str, value: u64) -> Self {
         Self { count: Some((variable, value)), ..self }
+    }
+
+    /// The same job with a multiple of its count.
+    pub(super) fn times(self, times: u32) -> Self {
+        Self { count: self.count.map(|(variable, value)| (variable, value * u64::from(times))), ..self }
     }
 
     pub(super) fn description(&self) -> String {
@@ -82,7 +95,7 @@ impl Job {
     }
 
     fn chosen_count(&self) -> Option<(&'static str, String)> {
-        self.count.map(|(variable, usual)| (variable, std::env::var(variable).unwrap_or(usual.to_owned())))
+        self.count.map(|(variable, usual)| (variable, std::env::var(variable).unwrap_or(usual.to_string())))
     }
 }
 
@@ -92,16 +105,13 @@ impl Tests {
         let mut targets = packages.iter().flat_map(|package| &package.targets);
         let target = targets.find(|target| target.name == self.program);
         let target = target.with_context(|| format!("there is no test program `{}`", self.program))?;
-        let mut command = workspace::cargo(&["test", "--all-features", "--no-fail-fast"]);
+        let mut command = workspace::cargo(&["test", "--no-fail-fast"]);
         if target.is_lib() {
             command.arg("--lib");
         } else {
             command.args([if target.is_bin() { "--bin" } else { "--test" }, self.program]);
         }
-        match self.optimised_package {
-            Some(package) => command.args(["--profile", "soak", "--package", package]),
-            None => command.arg("--workspace"),
-        };
+        command.args(if self.is_optimised { OPTIMISED } else { &["--workspace", "--all-features"] });
         command.args(["--", "--quiet"]).args(self.filters);
         Ok(command)
     }

@@ -50,8 +50,6 @@ const SIMULATED_SIZES: &[&str] = &["the_simulation_is_close_to_caches_of_that_si
 
 const STRIPPED_BUILD: &[&str] = &["in_a_build_that_removes_unused_code"];
 
-const RUNTIME: &str = "hydracache-runtime";
-
 pub(super) const PARTS: &[Part] = &[
     part("features", FEATURES),
     part("quick", &[Job::xtask("the quick tests, with their own features", &["test", "--quick"])]),
@@ -82,59 +80,58 @@ const PACKAGES: &[Job] = &[
 
 const ENGINE: &[Job] = &[
     Job::tests("rounds of racing threads", "concurrency", &[])
-        .optimised(RUNTIME)
-        .count("HYDRACACHE_ROUNDS", "1000000"),
+        .optimised()
+        .count("HYDRACACHE_ROUNDS", 300_000),
     Job::tests("behaviour over the other stores", "it", OTHER_STORES),
-    Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", "20000"),
-    Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", "10000"),
-    Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", "1000000"),
+    Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", 2_000),
+    Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", 1_000),
+    Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", 1_000_000),
     Job::tests("audited hits", "it", &["audit::race::", "audit::habits::sums"])
-        .count("HYDRACACHE_AUDITED_HITS", "1000000"),
+        .count("HYDRACACHE_AUDITED_HITS", 100_000),
     Job::tests("the report on other cache sizes", "hydracache_runtime", SIMULATED_SIZES),
 ];
 
 const MODELS: &[Job] = &[
     Job::xtask("clippy on the models", &["lint-models"]),
-    Job::xtask("new schedules of each model", &["models"]).count("HYDRACACHE_SCHEDULES", "100000"),
+    Job::xtask("new schedules of each model", &["models"]).count("HYDRACACHE_SCHEDULES", 10_000),
 ];
 
 const SIMULATOR: &[Job] = &[Job::tests("simulations of the cluster with random faults", "simulation", &[])
-    .optimised("hydracache-cluster")
-    .count("HYDRACACHE_SIMULATIONS", "100000")];
+    .optimised()
+    .count("HYDRACACHE_SIMULATIONS", 20_000)];
 
 const CLUSTER: &[Job] = &[
     Job::tests("faults of each kind in three processes", "cluster", &["no_read_is_stale"])
-        .count("HYDRACACHE_CLUSTER_FAULTS", "30"),
+        .count("HYDRACACHE_CLUSTER_FAULTS", 10),
     Job::tests("nested reads of three nodes", "owner_loads", &["nested::in_cluster::"])
-        .count("HYDRACACHE_NESTED_CLUSTER_READS", "1000000"),
+        .count("HYDRACACHE_NESTED_CLUSTER_READS", 100_000),
 ];
 
 const TIERS: &[Job] = &[
     Job::tests("reads over a Redis that loses keys", "redis", &["race::reads_with"])
-        .count("HYDRACACHE_TIER_READS", "200000"),
+        .count("HYDRACACHE_TIER_READS", 100_000),
     Job::tests("reads over a server that evicts or moves names", "redis", &["pressure_race"])
-        .count("HYDRACACHE_PRESSURE_READS", "25000"),
+        .count("HYDRACACHE_PRESSURE_READS", 25_000),
     Job::tests("reads of a write in another process", "redis", &["own_writes::after_catching_up"])
-        .count("HYDRACACHE_CATCH_UP_WRITES", "10000"),
+        .count("HYDRACACHE_CATCH_UP_WRITES", 10_000),
     Job::tests("nested reads of two processes on Redis", "owner_loads", &["nested::on_redis::"])
-        .count("HYDRACACHE_NESTED_TIER_READS", "200000"),
+        .count("HYDRACACHE_NESTED_TIER_READS", 100_000),
     Job::tests("calls of eight processes on one folder", "disk", &["race::no_call_is_stale"])
-        .count("HYDRACACHE_DISK_CALLS", "100000"),
+        .count("HYDRACACHE_DISK_CALLS", 50_000),
 ];
 
 const DATABASES: &[Job] = &[
     Job::tests("commits in the race of each driver and database", "db_suite", &["::races::", "the_race_on"])
-        .count("HYDRACACHE_COMMITS", "2000"),
+        .count("HYDRACACHE_COMMITS", 1_000),
     Job::tests("writers that are killed after a commit", "feeds", &["killed::"])
-        .count("HYDRACACHE_OUTBOX_KILLS", "200"),
-    Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", "50"),
+        .count("HYDRACACHE_OUTBOX_KILLS", 50),
+    Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", 20),
     Job::tests("writes that are read from a standby that lags", "owner_loads", &["replicas::"])
-        .count("HYDRACACHE_REPLICA_ROUNDS", "10000"),
+        .count("HYDRACACHE_REPLICA_ROUNDS", 1_000),
 ];
 
 const UPGRADE: &[Job] =
-    &[Job::xtask("rolling deploys from each release", &["upgrade"])
-        .count("HYDRACACHE_UPGRADE_WRITES", "100")];
+    &[Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100)];
 
 const BENCHMARKS: &[Job] = &[
     Job::tests("the harness of the benchmarks", "hydracache-benches", &[]),
