@@ -14,6 +14,12 @@ env:
   CARGO_INCREMENTAL: "0"
   CARGO_PROFILE_DEV_DEBUG: "false"
   HYDRACACHE_TEST_ALL_SERVERS: "1"
+  # These races run longer than `--times` would make them. Each run simulates seeds of its own.
+  HYDRACACHE_COMMITS: "20000"
+  HYDRACACHE_PRESSURE_READS: "1000000"
+  HYDRACACHE_TIER_READS: "5000000"
+  HYDRACACHE_SIMULATIONS: "1000000"
+  HYDRACACHE_SEED: ${{ github.run_number }}000000
 
 jobs:
   soak:
@@ -26,7 +32,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init
-    timeout-minutes: 180
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:

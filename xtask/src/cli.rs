@@ -175,7 +175,8 @@ pub(crate) enum Task {
     /// Runs `cargo check` for each published crate without features, with the default features, and with each
     /// single feature.
     CheckFeatures {
-        /// Makes only twelve builds: each crate without features, and each driver or transport once
+        /// Makes only twelve builds: each crate without features, each driver once, and the most used
+        /// features
         #[arg(long)]
         quick: bool,
     },

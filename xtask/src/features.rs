@@ -9,7 +9,7 @@ use cargo_metadata::Package;
 use crate::workspace;
 
 /// The builds that CI makes for each change: a package and its feature. Each crate is built without features,
-/// and each driver or transport once.
+/// and each driver with one database.
 const MAIN_BUILDS: [(&str, &str); 12] = [
     ("hydracache-runtime", ""),
     ("hydracache", ""),

@@ -40,7 +40,7 @@ pub(crate) fn run(names: &[String], times: u32) -> anyhow::Result<()> {
     let only = std::env::var(ONLY).unwrap_or_default();
     let parts = PARTS.iter().filter(|part| names.is_empty() || names.iter().any(|name| name == part.name));
     let jobs = parts.flat_map(|part| part.jobs.iter().map(move |job| (part, job.times(times))));
-    let jobs: Vec<_> = jobs.filter(|(_, job)| job.what.contains(&only)).collect();
+    let jobs: Vec<_> = jobs.filter(|(_, job)| job.description().contains(&only)).collect();
     ensure!(!jobs.is_empty(), "{ONLY}: no job of these parts has `{only}` in its description");
 
     let (mut lines, mut failed, mut servers) = (Vec::new(), 0, None);

@@ -87,8 +87,8 @@ impl Run {
         println!("=== {name}");
         let started = Instant::now();
         let result = work();
-        let (took, outcome) = (started.elapsed(), if result.is_ok() { "done" } else { "FAILED" });
-        println!("=== {name} {outcome} after {} s", took.as_secs());
+        let (took, outcome) = (started.elapsed(), if result.is_ok() { "took" } else { "FAILED after" });
+        println!("=== {name} {outcome} {} s", took.as_secs());
         self.steps.push((took, name.to_owned()));
         result.with_context(|| format!("the step `{name}` failed"))
     }

@@ -12,7 +12,8 @@
 //! The load of the name `held` prints `loading`, and ends with the next line of the input.
 
 use std::error::Error;
-use std::io;
+use std::time::Duration;
+use std::{io, thread};
 
 use hydracache::{DiskTier, HydraCache, Runtime, cached};
 
@@ -27,6 +28,11 @@ fn item(source: &str, name: &str) -> String {
 
 /// Without a folder as its argument, the program relies on its settings.
 fn main() -> Result<(), Box<dyn Error>> {
+    // A test that waits for an answer then fails, and does not hang.
+    thread::spawn(|| {
+        thread::sleep(Duration::from_mins(10));
+        std::process::abort();
+    });
     let mut cache = HydraCache::local();
     if let Some(folder) = std::env::args_os().nth(1) {
         cache = cache.tier(DiskTier::open(folder).max_bytes(2 << 20));

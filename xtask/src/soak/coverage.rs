@@ -2,6 +2,7 @@
 //! its tests.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::ensure;
@@ -24,12 +25,10 @@ pub(crate) fn check(built: &[TestProgram]) -> anyhow::Result<()> {
         coverage.add_built(&program.package, &program.name, &super::skipped_by_default(), list)?;
     }
     for package in workspace::members(&workspace::root())? {
-        // A program or library with `test = false` may simply have no tests.
-        let has_tests = |target: &Target| target.is_test() || !coverage.selections(&target.name).is_empty();
-        let unbuilt: Vec<_> =
-            package.targets.iter().filter(|target| !target.test && has_tests(target)).collect();
-        for target in unbuilt {
-            coverage.add_unbuilt(&package.name, &target.name);
+        for target in package.targets.iter().filter(|target| !target.test) {
+            if has_tests(target)? {
+                coverage.add_unbuilt(&package.name, &target.name);
+            }
         }
     }
     let problems = coverage.problems();
@@ -40,6 +39,26 @@ pub(crate) fn check(built: &[TestProgram]) -> anyhow::Result<()> {
     );
     println!("check-soak: {} tests run here, and {} only in the soak", coverage.by_default, coverage.in_soak);
     Ok(())
+}
+
+/// Searches the source, because the tests of this target are not compiled.
+fn has_tests(target: &Target) -> anyhow::Result<bool> {
+    let root = target.src_path.as_std_path();
+    let files = match root.parent().filter(|_| root.ends_with("main.rs") || root.ends_with("lib.rs")) {
+        Some(folder) => {
+            let is_own = |file: &PathBuf| !file.starts_with(folder.join("bin"));
+            workspace::files(folder, "rs")?.into_iter().filter(is_own).collect()
+        }
+        None => vec![root.to_owned()],
+    };
+    let is_attribute =
+        |line: &str| line.starts_with("#[test]") || line.starts_with("#[") && line.contains("::test");
+    for file in files {
+        if std::fs::read_to_string(file)?.lines().map(str::trim_start).any(is_attribute) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 type Names = BTreeSet<String>;
@@ -156,6 +175,15 @@ mod tests {
     #[test]
     fn a_filter_whose_tests_were_renamed_is_reported() {
         assert_eq!(problems(&[job(&["slow", "race"])], &[]), ["`race` selects no test of `it`"]);
+    }
+
+    #[test]
+    fn tests_are_found_in_the_source_of_a_target() {
+        let packages = workspace::members(&workspace::root()).unwrap();
+        let target =
+            |name| packages.iter().flat_map(|package| &package.targets).find(|it| it.name == name).unwrap();
+        let names = ["hydracache-benches", "moving_over", "quickstart", "hydracache_examples"];
+        assert_eq!(names.map(|name| has_tests(target(name)).unwrap()), [true, true, false, false]);
     }
 
     #[test]

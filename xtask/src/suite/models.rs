@@ -14,7 +14,11 @@ const RUNS: [&[&str]; 2] = [
 ];
 
 pub(super) fn run() -> anyhow::Result<Results> {
-    RUNS.iter().try_fold(Results::default(), |all, run| Ok(all.and(run_tests(tests(run)?)?)))
+    RUNS.iter().try_fold(Results::default(), |all, run| {
+        let results = run_tests(tests(run)?)?;
+        anyhow::ensure!(results.passed > 0, "`{}` selects no model", run.join(" "));
+        Ok(all.and(results))
+    })
 }
 
 pub(super) fn build() -> anyhow::Result<()> {

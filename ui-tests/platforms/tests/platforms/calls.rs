@@ -75,10 +75,11 @@ fn no_thread_reads_an_invalidated_value() {
     const LAST: u64 = 1_000;
     let (runtime, source, invalidated) = (Runtime::isolated(), AtomicU64::new(0), AtomicU64::new(0));
     let read = || {
-        while let oldest @ ..LAST = invalidated.load(SeqCst) {
-            let read = version(&source, 1);
+        eventually("the writer ends", || {
+            let (oldest, read) = (invalidated.load(SeqCst), version(&source, 1));
             assert!(read >= oldest, "version {read} after the invalidation for version {oldest}");
-        }
+            oldest == LAST
+        });
     };
     let write = || {
         for next in 1..=LAST {

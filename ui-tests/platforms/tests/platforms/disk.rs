@@ -94,7 +94,8 @@ mod replacing_open_files {
 
     #[test]
     fn the_folder_may_be_deleted() {
-        keeps_sharing_after(|files, _| fs::remove_dir_all(files).unwrap());
+        // The process may create a file again before the folder is gone.
+        keeps_sharing_after(|files, _| eventually("it is deleted", || fs::remove_dir_all(files).is_ok()));
     }
 
     #[test]
