@@ -175,8 +175,7 @@ pub(crate) enum Task {
     /// Runs `cargo check` for each published crate without features, with the default features, and with each
     /// single feature.
     CheckFeatures {
-        /// Makes only twelve builds: each crate without features, each driver once, and the most used
-        /// features
+        /// Builds the crates only without features, with each driver, and with the most used features
         #[arg(long)]
         quick: bool,
     },
@@ -225,7 +224,8 @@ impl Task {
             Self::CheckCompatibility { commit: Some(commit), .. } => compatibility::check_against(&commit),
             Self::CheckCompatibility { quick: true, .. } => compatibility::check_with_all_features(),
             Self::CheckCompatibility { record, .. } => compatibility::check(record),
-            Self::CheckFeatures { quick } => features::check(quick),
+            Self::CheckFeatures { quick: true } => features::check_main(),
+            Self::CheckFeatures { quick: false } => features::check_all(),
             Self::CheckPlatforms { platforms } => platforms::check(&platforms),
             Self::BuildTime => build_time::run(),
         }

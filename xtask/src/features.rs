@@ -8,54 +8,52 @@ use cargo_metadata::Package;
 
 use crate::workspace;
 
-/// The builds that CI makes for each change: a package and its feature. Each crate is built without features,
-/// and each driver with one database.
-const MAIN_BUILDS: [(&str, &str); 12] = [
-    ("hydracache-runtime", ""),
-    ("hydracache", ""),
-    ("hydracache", "actuator"),
-    ("hydracache", "disk"),
-    ("hydracache-db", ""),
-    ("hydracache-db", "sqlx-postgres"),
-    ("hydracache-db", "diesel-sqlite"),
-    ("hydracache-db", "diesel-async-postgres"),
-    ("hydracache-db", "sea-orm-sqlite"),
-    ("hydracache-cluster", ""),
-    ("hydracache-cluster", "http"),
-    ("hydracache-cluster", "redis"),
+/// The features that CI builds for each change, as `package/feature`. Each line is one call of cargo, so that
+/// the runtime is compiled once for it. No crate has more than one feature in a line.
+const MAIN_FEATURES: [&[&str]; 5] = [
+    &[],
+    &["hydracache/actuator", "hydracache-db/sqlx-postgres", "hydracache-cluster/http"],
+    &["hydracache/disk", "hydracache-db/diesel-sqlite", "hydracache-cluster/redis"],
+    &["hydracache-db/diesel-async-postgres", "hydracache-cluster/nats"],
+    &["hydracache-db/sea-orm-sqlite"],
 ];
 
-/// Runs `cargo check` without features, with the default features, and with each single feature. `only_main`
-/// leaves out all but [`MAIN_BUILDS`].
-pub(crate) fn check(only_main: bool) -> anyhow::Result<()> {
-    let packages = workspace::members(&workspace::root())?;
-    let builds = builds(&packages, only_main);
-    anyhow::ensure!(!builds.is_empty(), "no crate of the workspace can be published");
-    let macros = format!("hydracache-macros@{}", env!("CARGO_PKG_VERSION"));
-    for (package, selection) in &builds {
-        let started = Instant::now();
-        let specification = workspace::specification(package);
-        let mut command = workspace::cargo(&["check", "--quiet", "--locked", "--package", &specification]);
-        // With the macros in each build, `syn` has the same features in most. So they share what depends on
-        // it.
-        command.args(["--package", &macros]).args(selection);
-        let line = workspace::shown(&command);
-        workspace::run(command)?;
-        println!("{line} ({:.1} s)", started.elapsed().as_secs_f64());
+/// Runs `cargo check` without features, with the default features, and with each single feature.
+pub(crate) fn check_all() -> anyhow::Result<()> {
+    let (published, macros) = (published()?, format!("hydracache-macros@{}", env!("CARGO_PKG_VERSION")));
+    for package in &published {
+        for selection in selections(&package.features) {
+            // With the macros in each build, `syn` has the same features in most. So they share what depends
+            // on it.
+            check(&[workspace::specification(package), macros.clone()], &selection)?;
+        }
     }
-    println!("check-features: {} builds succeeded", builds.len());
     Ok(())
 }
 
-fn builds(packages: &[Package], only_main: bool) -> Vec<(&Package, Vec<&str>)> {
-    let published = packages.iter().filter(|package| is_published(package));
-    let all =
-        published.flat_map(|package| selections(&package.features).into_iter().map(move |it| (package, it)));
-    let is_main = |(package, selection): &(&Package, Vec<&str>)| {
-        let feature = selection.last().filter(|last| !last.starts_with("--")).unwrap_or(&"");
-        MAIN_BUILDS.contains(&(&package.name, feature))
-    };
-    all.filter(|build| !only_main || is_main(build)).collect()
+/// Runs `cargo check` with [`MAIN_FEATURES`]. One crate may hide there that another lacks a feature of a
+/// dependency.
+pub(crate) fn check_main() -> anyhow::Result<()> {
+    let packages: Vec<_> = published()?.iter().map(workspace::specification).collect();
+    let check =
+        |features: &&[&str]| check(&packages, &["--no-default-features", "--features", &features.join(",")]);
+    MAIN_FEATURES.iter().try_for_each(check)
+}
+
+fn check(packages: &[String], selection: &[&str]) -> anyhow::Result<()> {
+    let (mut command, started) = (workspace::cargo(&["check", "--quiet", "--locked"]), Instant::now());
+    command.args(packages.iter().flat_map(|package| ["--package", package])).args(selection);
+    let line = workspace::shown(&command);
+    workspace::run(command)?;
+    println!("{line} ({:.1} s)", started.elapsed().as_secs_f64());
+    Ok(())
+}
+
+fn published() -> anyhow::Result<Vec<Package>> {
+    let published: Vec<_> =
+        workspace::members(&workspace::root())?.into_iter().filter(is_published).collect();
+    anyhow::ensure!(!published.is_empty(), "no crate of the workspace can be published");
+    Ok(published)
 }
 
 /// `publish = false` in a manifest is an empty list of registries.
@@ -77,13 +75,6 @@ fn selections(features: &BTreeMap<String, Vec<String>>) -> Vec<Vec<&str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn each_main_build_exists() {
-        let packages = workspace::members(&workspace::root()).unwrap();
-        assert_eq!(builds(&packages, true).len(), MAIN_BUILDS.len());
-        assert!(builds(&packages, false).len() > 40);
-    }
 
     #[test]
     fn each_feature_is_built_alone_beside_none_and_the_defaults() {

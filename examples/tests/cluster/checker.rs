@@ -70,12 +70,16 @@ impl Report {
         Ok(report)
     }
 
+    /// With less, a run would prove little.
+    pub(crate) fn has_enough_work(&self) -> bool {
+        self.reads >= 10_000 && self.confirmed >= 500
+    }
+
     pub(crate) fn check(&self) -> Result<(), Failed> {
         if !self.stale.is_empty() {
             return Err(format!("stale reads: {self:#?}").into());
         }
-        // Otherwise the run would prove little.
-        if self.reads < 10_000 || self.confirmed < 500 {
+        if !self.has_enough_work() {
             return Err(format!("the nodes have hardly worked: {self:?}").into());
         }
         Ok(())

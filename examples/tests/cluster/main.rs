@@ -55,6 +55,8 @@ fn reads_do_not_wait_for_a_dead_owner() -> Result<(), Failed> {
     Err(format!("reads have waited for too long: {report:?}").into())
 }
 
+const EXTRA_FAULTS: usize = 10;
+
 fn faults() -> u32 {
     std::env::var("HYDRACACHE_CLUSTER_FAULTS")
         .map_or(3, |faults| faults.parse().expect("`HYDRACACHE_CLUSTER_FAULTS` must be a number"))
@@ -62,7 +64,11 @@ fn faults() -> u32 {
 
 fn no_read_is_stale_while_nodes_fail() -> Result<(), Failed> {
     let mut cluster = Cluster::start(None)?;
-    for fault in 0..faults() as usize {
+    // On a busy machine the nodes work more slowly, so they get more faults and with them more time.
+    for fault in 0..faults() as usize + EXTRA_FAULTS {
+        if fault >= faults() as usize && cluster.report()?.has_enough_work() {
+            break;
+        }
         let node = fault % 3;
         cluster.kill_and_restart(node)?;
         cluster.pause(node + 1, LONG)?;

@@ -126,6 +126,11 @@ impl Cluster {
         for node in &mut self.nodes {
             node.kill()?;
         }
+        self.report()
+    }
+
+    /// What the logs say so far.
+    pub(crate) fn report(&self) -> Result<Report, Failed> {
         let logs = NODES.iter().map(|node_id| self.folder.path().join(format!("{node_id}.log")));
         Ok(Report::read(logs)?)
     }

@@ -18,7 +18,8 @@ pub(super) const ONLY_IN_SOAK: &[&[&str]] = &[
     OTHER_STORES,
     REPEATED_ENGINE_RACES,
     REPEATED_DATABASE_RACES,
-    EVICTION_POLICIES,
+    REPEATED_PRESSURE_RACES,
+    REPEATED_PLANTED_BUGS,
     SIMULATED_SIZES,
     STRIPPED_BUILD,
 ];
@@ -28,7 +29,7 @@ const OTHER_STORES: &[&str] = &["::other_stores::"];
 /// The test command has the default store, and a tier behind a memory that is too small.
 const REPEATED_ENGINE_RACES: &[&str] = &[
     "tiny_lfu_are_never_stale",
-    "with_a_tier::typed_reads_are_never_stale",
+    "with_a_tier::typed_reads_",
     "with_a_tier::calls_with_late_tags_are_never_stale",
 ];
 
@@ -43,8 +44,16 @@ const REPEATED_DATABASE_RACES: &[&str] = &[
     "diesel_async::on_mariadb::races",
 ];
 
-/// The test command has one policy of Redis, in the other races under pressure.
-const EVICTION_POLICIES: &[&str] = &["pressure_race::with_each_policy_of_eviction"];
+/// The test command has the race on a full server with a replica. A small tracking table and a moving slot
+/// also have tests without a race.
+const REPEATED_PRESSURE_RACES: &[&str] = &[
+    "pressure_race::with_each_policy_of_eviction",
+    "pressure_race::with_a_small_tracking_table",
+    "pressure_race::with_a_slot_that_moves",
+];
+
+/// The test command finds this bug on SQLite.
+const REPEATED_PLANTED_BUGS: &[&str] = &["invalidates_first_on_postgres", "invalidates_first_on_mariadb"];
 
 const SIMULATED_SIZES: &[&str] = &["the_simulation_is_close_to_caches_of_that_size"];
 
@@ -123,6 +132,7 @@ const TIERS: &[Job] = &[
 const DATABASES: &[Job] = &[
     Job::tests("commits in the race of each driver and database", "db_suite", &["::races::", "the_race_on"])
         .count("HYDRACACHE_COMMITS", 1_000),
+    Job::tests("the planted bug of that race on servers", "planted_bugs", REPEATED_PLANTED_BUGS),
     Job::tests("writers that are killed after a commit", "feeds", &["killed::"])
         .count("HYDRACACHE_OUTBOX_KILLS", 50),
     Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", 20),
