@@ -18,5 +18,6 @@ mod send;
 mod support;
 mod table;
 mod waiting;
+mod watched_bus;
 mod world;
 mod writes;

@@ -20,6 +20,7 @@ use tempfile::TempDir;
 
 use crate::entrances::{Source, runtime_of};
 use crate::support::{HUNG, block_on, until};
+use crate::watched_bus::WatchedBus;
 
 /// Runs the buses and the loads whose callers have left.
 pub(crate) static TOKIO: LazyLock<tokio::runtime::Runtime> = LazyLock::new(|| {
@@ -43,7 +44,7 @@ pub(crate) struct Nodes {
     pub(crate) near: Runtime,
     /// Shares a tier with `near`, or owns all keys. In memory it is `near` itself.
     pub(crate) far: Runtime,
-    place: Place,
+    bus: Arc<WatchedBus>,
     clock: ManualClock,
     lifetimes: Lifetimes,
     disks: Vec<Arc<DiskTier>>,
@@ -54,6 +55,7 @@ impl Nodes {
     pub(crate) fn new(place: Place, near: LocalBuilder, far: LocalBuilder, source: &Arc<dyn Source>) -> Self {
         let (clock, lifetimes, tier) = (ManualClock::new(), Lifetimes::default(), InMemoryTier::new());
         let (cluster, owner) = (Arc::new(InMemoryCluster::new("promises")), Arc::default());
+        let bus = Arc::new(WatchedBus::new(cluster.invalidation_bus()));
         let folder = (place == Place::Disk).then(|| tempfile::tempdir().unwrap());
         let mut disks = Vec::new();
         let mut node = |id: &'static str, settings: LocalBuilder| {
@@ -67,7 +69,8 @@ impl Nodes {
                     local.tier(TimedTier(disk, lifetimes.clone())).build()
                 }
                 Place::Owner => {
-                    let member = Member { id, cluster: cluster.clone(), owner: Arc::clone(&owner) };
+                    let member =
+                        Member { id, cluster: cluster.clone(), bus: bus.clone(), owner: Arc::clone(&owner) };
                     let builder =
                         HydraCache::member().local(local).node_id(id).control_plane(Arc::new(member));
                     TOKIO.block_on(builder.start()).unwrap()
@@ -79,23 +82,19 @@ impl Nodes {
         };
         let near = node("near", near);
         let far = if place == Place::Memory { near.clone() } else { node("far", far) };
-        Self { near, far, place, clock, lifetimes, disks, _folder: folder }
+        Self { near, far, bus, clock, lifetimes, disks, _folder: folder }
     }
 
     /// Waits until each node has what the other one has sent.
     pub(crate) fn deliver(&self) {
-        let [near, far] = [&self.near, &self.far].map(Runtime::default_cache);
         for disk in &self.disks {
             // A read reports the changes of others. `catch_up` would also end the copies without a lease.
             block_on(disk.read(None, &[])).unwrap();
         }
-        for (from, to) in [(near, far), (far, near)] {
-            block_on(from.drain(HUNG)).unwrap();
-            if self.place == Place::Owner {
-                let sent = from.stats().distributed_invalidations_published;
-                until("the bus has delivered", || to.stats().distributed_invalidations_applied >= sent);
-            }
+        for node in [&self.near, &self.far] {
+            block_on(node.default_cache().drain(HUNG)).unwrap();
         }
+        until("the bus has delivered", || self.bus.is_applied());
     }
 
     pub(crate) fn advance(&self, time: Duration) {
@@ -156,6 +155,7 @@ impl Tier for TimedTier {
 struct Member {
     id: &'static str,
     cluster: Arc<InMemoryCluster>,
+    bus: Arc<WatchedBus>,
     owner: Arc<OnceLock<Arc<dyn PeerFunctions>>>,
 }
 
@@ -180,7 +180,7 @@ impl ClusterControlPlane for Member {
     }
 
     fn invalidation_bus(&self) -> Arc<dyn CacheInvalidationBus> {
-        self.cluster.invalidation_bus()
+        self.bus.clone()
     }
 
     fn loads(&self) -> Option<Arc<dyn ClusterLoads>> {

@@ -111,7 +111,8 @@ pub struct CacheStats {
     pub distributed_invalidations_replaced: u64,
     /// Invalidations received from other caches, including duplicates.
     pub distributed_invalidations_received: u64,
-    /// Invalidations of other caches that were applied, including replayed ones.
+    /// Invalidations of other caches that were applied, including replayed ones. Each is counted just before
+    /// it takes effect.
     pub distributed_invalidations_applied: u64,
     /// Invalidations of other caches that arrived again and were applied again. Applying one twice is cheap;
     /// ignoring it could lose it.
