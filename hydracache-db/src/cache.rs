@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hydracache_runtime::db_support::{
-    KeyBuf, add_namespace, count_as, functions_with_tags, is_key_of_function, publish_too,
+    KeyBuf, add_namespace, count_as, functions_with_tags, invalidate_exactly, is_key_of_function, publish_too,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -21,6 +21,8 @@ use crate::notifier::Notifier;
 /// All keys and tags belong to the namespace. So two `DbCache`s on one cache never invalidate each other by
 /// accident; [`global_tag`](crate::DbQuery::global_tag) does it on purpose. Cloning is cheap and returns a
 /// handle to the same namespace.
+///
+/// [`HydraCache::invalidate_tag`] and `#[invalidates]` reach the queries with that tag in all namespaces.
 ///
 /// Its invalidations also reach the annotated functions on the same cache, in a transaction or outside:
 ///
@@ -157,7 +159,7 @@ impl DbCache {
 
     #[track_caller]
     fn invalidate_in_cache(&self, tags: Vec<Tag>) -> WriteReceipt {
-        let invalidated = self.cache().invalidate_tags(&tags);
+        let invalidated = invalidate_exactly(self.cache(), &tags);
         self.published(invalidated, || {
             tags.iter().map(|tag| CacheInvalidation::Tag(tag.to_string())).collect()
         })

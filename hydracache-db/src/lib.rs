@@ -10,8 +10,8 @@
 //! - **The driver keeps its job.** Pools, queries, transactions and row mapping stay as they are. A cached
 //!   read only adds a key and tags.
 //! - **The commit invalidates.** A [`DbTransaction`] is a transaction of the driver with a list of
-//!   invalidations. They are applied after the commit, also if its outcome is unknown, and never after a
-//!   rollback.
+//!   invalidations. They are applied after the commit, also if its outcome is unknown, and not after a
+//!   rollback that has undone everything.
 //! - **Other processes follow.** A transactional [`outbox`] carries the invalidations to them. In PostgreSQL,
 //!   triggers can report the changes that any program makes to a table: see [`postgres`].
 //! - **Missing rows are cached too** (negative caching), and so are empty lists. Errors are never cached.

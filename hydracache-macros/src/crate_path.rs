@@ -6,11 +6,17 @@ use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::{Ident, Path};
 
-use self::manifest::name_of;
+use self::manifest::{name_in_every_build, name_of};
 use crate::diagnostics::{generated, respanned};
 
 const FACADE: &str = "hydracache";
 const DATABASE: &str = "hydracache-db";
+
+/// The path of another crate, if the user's crate depends on it outside of tests too.
+pub(crate) fn dependency(package: &str) -> Option<TokenStream> {
+    let name = Ident::new(&name_in_every_build(package)?, Span::call_site());
+    Some(quote!(::#name))
+}
 
 /// The path of the facade: the value of the option `crate`, or the name in the user's `Cargo.toml`.
 #[derive(Debug)]

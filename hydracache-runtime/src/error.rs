@@ -42,7 +42,8 @@ pub enum ErrorKind {
     NoLoader,
     /// The load took longer than its `load_timeout`.
     LoadTimeout,
-    /// A loader requested, directly or through other loaders, the key that it is loading, for the third time.
+    /// A loader requested, directly or through other loaders, the key that it is loading, without end: deeper
+    /// than its thread would allow without the cache, or in more than 1,024 levels that each wait.
     LoadCycle,
     /// A fill token belongs to another cache.
     ForeignToken,
@@ -112,6 +113,13 @@ impl Error {
     }
 
     fn of_loader(message: String, source: Box<dyn StdError + Send + Sync>) -> Self {
+        // A cycle fails thousands of nested loads. A cause for each would overflow the stack of their `drop`.
+        let is_cycle = |error: &Self| error.kind() == ErrorKind::LoadCycle;
+        let has_cycle =
+            |error: &&Self| error.load_error().and_then(LoadError::downcast_ref).is_some_and(is_cycle);
+        if let Some(inner) = source.downcast_ref::<Self>().filter(has_cycle) {
+            return inner.clone();
+        }
         let load =
             LoadError { message: source.to_string(), kind: ErrorKind::Load, source: Some(source.into()) };
         Self(Arc::new(Inner {

@@ -10,11 +10,11 @@ use ::diesel::connection::TransactionManagerStatus;
 use ::diesel_async::methods::ExecuteDsl;
 use ::diesel_async::{AsyncConnection, TransactionManager};
 
-use super::backend::{DieselBackend, insert_statements};
-use super::status::{can_roll_back, check_commit_ends_transaction, check_not_nested};
+use super::backend::{DieselBackend, insert_statements, may_commit_early};
+use super::status::{check_commit_ends_transaction, depth, outer_depth};
 use crate::cache::DbCache;
 use crate::error::{DbError, Result};
-use crate::transaction::{Invalidations, wait_for_other_processes};
+use crate::transaction::{Invalidations, PROBE, wait_for_other_processes};
 
 /// An async closure that runs in a transaction, and whose future is `Send`.
 ///
@@ -86,23 +86,23 @@ impl DbCache {
         R: Send + 'a,
     {
         async move {
-            check_not_nested(status(connection))?;
+            let outer = outer_depth(status(connection))?;
             let begun = C::TransactionManager::begin_transaction(connection).await;
             begun.map_err(|error| DbError::from_statement("begin", error))?;
-            let mut invalidations = Invalidations::new(self);
+            let mut invalidations = Invalidations::new(self, may_commit_early::<C::Backend>());
             let value = match catch_panic(body(&mut *connection, &mut invalidations)).await {
                 Ok(Ok(value)) => value,
                 Ok(Err(error)) => {
-                    roll_back(connection, &invalidations).await;
+                    roll_back(connection, &invalidations, outer).await;
                     return Err(error);
                 }
                 Err(panic) => {
-                    roll_back(connection, &invalidations).await;
+                    roll_back(connection, &invalidations, outer).await;
                     resume_unwind(panic)
                 }
             };
-            if let Err(error) = prepare_commit(connection, &invalidations).await {
-                roll_back(connection, &invalidations).await;
+            if let Err(error) = prepare_commit(connection, &invalidations, outer).await {
+                roll_back(connection, &invalidations, outer).await;
                 return Err(error.into());
             }
             let pending = invalidations.into_pending_commit();
@@ -118,12 +118,20 @@ fn status<C: AsyncConnection>(connection: &mut C) -> &TransactionManagerStatus {
 }
 
 /// Checks that the commit will end the transaction, and writes the outbox.
-async fn prepare_commit<C>(connection: &mut C, invalidations: &Invalidations) -> Result<()>
+async fn prepare_commit<C>(connection: &mut C, invalidations: &Invalidations, outer_depth: u32) -> Result<()>
 where
     C: AsyncConnection,
     C::Backend: DieselBackend,
 {
-    check_commit_ends_transaction(status(connection))?;
+    check_commit_ends_transaction(status(connection), outer_depth)?;
+    write_outbox(connection, invalidations).await
+}
+
+async fn write_outbox<C>(connection: &mut C, invalidations: &Invalidations) -> Result<()>
+where
+    C: AsyncConnection,
+    C::Backend: DieselBackend,
+{
     for statement in insert_statements::<C::Backend>(&invalidations.outbox_batch())? {
         let written = ExecuteDsl::execute(statement, connection).await;
         written.map_err(|error| DbError::from_outbox("write_outbox", error))?;
@@ -131,16 +139,36 @@ where
     Ok(())
 }
 
-/// Rolls back the transaction and all nested ones.
-async fn roll_back<C: AsyncConnection>(connection: &mut C, invalidations: &Invalidations) {
-    invalidations.roll_back();
-    while can_roll_back(status(connection)) {
+/// Rolls back the transaction and all nested ones. Invalidates if that leaves changes behind. Errors are only
+/// logged, because the caller returns the one that caused the rollback.
+async fn roll_back<C>(connection: &mut C, invalidations: &Invalidations, outer_depth: u32)
+where
+    C: AsyncConnection,
+    C::Backend: DieselBackend,
+{
+    if !leaves_changes(connection, invalidations).await {
+        invalidations.roll_back();
+    } else if let Err(error) = write_outbox(connection, invalidations).await {
+        tracing::warn!(%error, "other processes miss the changes that a rollback has left behind");
+    }
+    while depth(status(connection)) > outer_depth {
         if let Err(error) = C::TransactionManager::rollback_transaction(connection).await {
-            // Only logged, because the caller returns the error that caused the rollback.
             tracing::warn!(%error, "cannot roll back a transaction");
-            return;
+            break;
         }
     }
+    if invalidations.needs_probe() {
+        wait_for_other_processes(invalidations.apply()).await;
+    }
+}
+
+async fn leaves_changes<C: AsyncConnection>(connection: &mut C, invalidations: &Invalidations) -> bool {
+    for statement in if invalidations.needs_probe() { &PROBE[..] } else { &[] } {
+        if connection.batch_execute(statement).await.is_err() {
+            return true;
+        }
+    }
+    false
 }
 
 /// Returns the output of a future, or its panic.

@@ -52,6 +52,11 @@ pub(super) fn insert_statements<DB: DieselBackend>(batch: &OutboxBatch) -> Resul
     Ok(statements.map(|(sql, values)| DB::statement(sql, values)).collect())
 }
 
+/// Whether the backend is that of MySQL and MariaDB, also without a feature for it.
+pub(super) fn may_commit_early<DB>() -> bool {
+    std::any::type_name::<DB>().ends_with("::Mysql")
+}
+
 fn dialect<DB: 'static>() -> Result<Dialect> {
     let known: &[(TypeId, Dialect)] = &[
         #[cfg(feature = "diesel-sqlite")]

@@ -10,31 +10,38 @@ pub(super) fn may_be_in_transaction(status: &TransactionManagerStatus) -> bool {
     !matches!(status.transaction_depth(), Ok(None))
 }
 
-/// Returns an error inside a transaction: the commit of a nested one commits nothing, and nobody here would
-/// see the commit of the outer one.
-pub(super) fn check_not_nested(status: &TransactionManagerStatus) -> Result<()> {
-    if let Ok(Some(_)) = status.transaction_depth() {
-        let message = "the connection is already in a transaction: add the invalidations to that one";
-        return Err(DbError::new(DbErrorKind::NestedTransaction, Context::of("begin"), message));
+/// The depth to which a new transaction returns: 1 after `begin_test_transaction`, otherwise 0.
+///
+/// Inside other transactions it is an error: the commit of a nested one commits nothing, and nobody here
+/// would see the commit of the outer one. That of a test never commits.
+pub(super) fn outer_depth(status: &TransactionManagerStatus) -> Result<u32> {
+    match depth(status) {
+        0 => Ok(0),
+        // Diesel shows this flag nowhere else.
+        1 if format!("{status:?}").contains("test_transaction: true") => Ok(1),
+        _ => {
+            let message = "the connection is already in a transaction: add the invalidations to that one";
+            Err(DbError::new(DbErrorKind::NestedTransaction, Context::of("begin"), message))
+        }
     }
-    Ok(())
 }
 
 /// Returns an error if a nested transaction is still open, because the commit would then end only that one.
 ///
 /// If the closure has ended the whole transaction itself, this passes. The commit then fails, with an unknown
 /// outcome.
-pub(super) fn check_commit_ends_transaction(status: &TransactionManagerStatus) -> Result<()> {
-    match status.transaction_depth() {
-        Ok(Some(depth)) if depth.get() > 1 => {
-            let message = "a nested transaction is still open; everything was rolled back";
-            Err(DbError::new(DbErrorKind::NotCommitted, Context::of("commit"), message))
-        }
-        _ => Ok(()),
+pub(super) fn check_commit_ends_transaction(
+    status: &TransactionManagerStatus,
+    outer_depth: u32,
+) -> Result<()> {
+    if depth(status) > outer_depth + 1 {
+        let message = "a nested transaction is still open; everything was rolled back";
+        return Err(DbError::new(DbErrorKind::NotCommitted, Context::of("commit"), message));
     }
+    Ok(())
 }
 
-/// Whether there is an open transaction, on a connection that still works.
-pub(super) fn can_roll_back(status: &TransactionManagerStatus) -> bool {
-    matches!(status.transaction_depth(), Ok(Some(_)))
+/// The number of open transactions. It is 0 on a connection that no longer works.
+pub(super) fn depth(status: &TransactionManagerStatus) -> u32 {
+    status.transaction_depth().ok().flatten().map_or(0, u32::from)
 }

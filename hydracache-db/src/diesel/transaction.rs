@@ -5,21 +5,21 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use ::diesel::connection::{Connection, TransactionManager, TransactionManagerStatus};
 use ::diesel::query_dsl::methods::ExecuteDsl;
 
-use super::backend::{DieselBackend, insert_statements};
-use super::status::{can_roll_back, check_commit_ends_transaction, check_not_nested};
+use super::backend::{DieselBackend, insert_statements, may_commit_early};
+use super::status::{check_commit_ends_transaction, depth, outer_depth};
 use crate::cache::DbCache;
 use crate::error::{DbError, Result};
-use crate::transaction::{Invalidations, block_for_other_processes};
+use crate::transaction::{Invalidations, PROBE, block_for_other_processes};
 
 impl DbCache {
     /// Runs a closure in a transaction, commits it, and then applies the invalidations that the closure has
     /// added.
     ///
     /// It works like `Connection::transaction` of Diesel. If the closure returns an error or panics, the
-    /// transaction is rolled back, and nothing is invalidated. After it returns, no read in this process
-    /// returns what the transaction has invalidated. It also waits until a bus, a second tier or a cluster
-    /// has confirmed the invalidations. A failure there is logged and retried, and is not an error of the
-    /// commit.
+    /// transaction is rolled back, and nothing is invalidated, unless MySQL
+    /// [has already committed](crate::DbTransaction). After it returns, no read in this process returns what
+    /// the transaction has invalidated. It also waits until a bus, a second tier or a cluster has confirmed
+    /// the invalidations. A failure there is logged and retried, and is not an error of the commit.
     ///
     /// With [`DbCache::with_outbox`], the invalidations are also written to the database, in the same
     /// transaction.
@@ -33,7 +33,8 @@ impl DbCache {
     /// [`DbError`] of one of these kinds:
     ///
     /// - [`NestedTransaction`](crate::DbErrorKind::NestedTransaction) if the connection is already in a
-    ///   transaction. The closure does not run.
+    ///   transaction. The closure does not run. That of `begin_test_transaction` does not count: the closure
+    ///   then runs in a savepoint, and its targets are invalidated when it is released.
     /// - [`Outbox`](crate::DbErrorKind::Outbox) if the outbox could not be written. The transaction was
     ///   rolled back.
     /// - [`CommitUnknown`](crate::DbErrorKind::CommitUnknown) if the connection broke during the commit, or
@@ -70,24 +71,24 @@ impl DbCache {
         E: From<DbError>,
         F: FnOnce(&mut C, &mut Invalidations) -> std::result::Result<R, E>,
     {
-        check_not_nested(status(connection))?;
+        let outer = outer_depth(status(connection))?;
         let begun = C::TransactionManager::begin_transaction(connection);
         begun.map_err(|error| DbError::from_statement("begin", error))?;
-        let mut invalidations = Invalidations::new(self);
+        let mut invalidations = Invalidations::new(self, may_commit_early::<C::Backend>());
         // Unwind safe: the rollback resets the connection.
         let value = match catch_unwind(AssertUnwindSafe(|| body(connection, &mut invalidations))) {
             Ok(Ok(value)) => value,
             Ok(Err(error)) => {
-                roll_back(connection, &invalidations);
+                roll_back(connection, &invalidations, outer);
                 return Err(error);
             }
             Err(panic) => {
-                roll_back(connection, &invalidations);
+                roll_back(connection, &invalidations, outer);
                 resume_unwind(panic)
             }
         };
-        if let Err(error) = prepare_commit(connection, &invalidations) {
-            roll_back(connection, &invalidations);
+        if let Err(error) = prepare_commit(connection, &invalidations, outer) {
+            roll_back(connection, &invalidations, outer);
             return Err(error.into());
         }
         let pending = invalidations.into_pending_commit();
@@ -102,12 +103,20 @@ fn status<C: Connection>(connection: &mut C) -> &TransactionManagerStatus {
 }
 
 /// Checks that the commit will end the transaction, and writes the outbox.
-fn prepare_commit<C>(connection: &mut C, invalidations: &Invalidations) -> Result<()>
+fn prepare_commit<C>(connection: &mut C, invalidations: &Invalidations, outer_depth: u32) -> Result<()>
 where
     C: Connection,
     C::Backend: DieselBackend,
 {
-    check_commit_ends_transaction(status(connection))?;
+    check_commit_ends_transaction(status(connection), outer_depth)?;
+    write_outbox(connection, invalidations)
+}
+
+fn write_outbox<C>(connection: &mut C, invalidations: &Invalidations) -> Result<()>
+where
+    C: Connection,
+    C::Backend: DieselBackend,
+{
     for statement in insert_statements::<C::Backend>(&invalidations.outbox_batch())? {
         let written = ExecuteDsl::execute(statement, connection);
         written.map_err(|error| DbError::from_outbox("write_outbox", error))?;
@@ -115,14 +124,29 @@ where
     Ok(())
 }
 
-/// Rolls back the transaction and all nested ones.
-fn roll_back<C: Connection>(connection: &mut C, invalidations: &Invalidations) {
-    invalidations.roll_back();
-    while can_roll_back(status(connection)) {
+/// Rolls back the transaction and all nested ones. Invalidates if that leaves changes behind. Errors are only
+/// logged, because the caller returns the one that caused the rollback.
+fn roll_back<C>(connection: &mut C, invalidations: &Invalidations, outer_depth: u32)
+where
+    C: Connection,
+    C::Backend: DieselBackend,
+{
+    if !leaves_changes(connection, invalidations) {
+        invalidations.roll_back();
+    } else if let Err(error) = write_outbox(connection, invalidations) {
+        tracing::warn!(%error, "other processes miss the changes that a rollback has left behind");
+    }
+    while depth(status(connection)) > outer_depth {
         if let Err(error) = C::TransactionManager::rollback_transaction(connection) {
-            // Only logged, because the caller returns the error that caused the rollback.
             tracing::warn!(%error, "cannot roll back a transaction");
-            return;
+            break;
         }
     }
+    if invalidations.needs_probe() {
+        block_for_other_processes(invalidations.apply());
+    }
+}
+
+fn leaves_changes<C: Connection>(connection: &mut C, invalidations: &Invalidations) -> bool {
+    invalidations.needs_probe() && PROBE.iter().any(|statement| connection.batch_execute(statement).is_err())
 }

@@ -1,9 +1,9 @@
 //! Bulk reads: many rows by their ids, with one query for all misses.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::{Hash, Hasher};
 
-use hydracache_runtime::db_support::{PerEntryOptions, get_many_or_load};
+use hydracache_runtime::db_support::{PerEntryOptions, get_many_or_load, report_unasked};
 use hydracache_runtime::{CacheEntity, CacheKey, CacheValue, KeySegment, Tag};
 
 use super::policy::PreparedQueryPolicy;
@@ -18,8 +18,8 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 /// (negative caching). A [`RefreshPolicy`](crate::RefreshPolicy) has no effect on bulk reads.
 ///
 /// The database may return a row for an id that differs from the requested one, for example in a
-/// case-insensitive column. Such a row is cached under its own id. With
-/// [`IGNORE_CASE`](CacheEntity::IGNORE_CASE) both are one id, and the result has the row once, under the
+/// case-insensitive column. Such a row is cached under its own id. That read caches no absence, and warns.
+/// With [`IGNORE_CASE`](CacheEntity::IGNORE_CASE) both are one id, and the result has the row once, under the
 /// id as requested.
 ///
 /// ```
@@ -148,7 +148,16 @@ where
                     let Some(id) = id_of(&row) else { return Err(missing_id::<T>(context).into()) };
                     rows.push((IdWithKey::new(&prepared, id), Some(row)));
                 }
+                let unasked = unasked_row(&missing, &rows, has_case_variants).map(|key| key.key.clone());
                 let mut found = without_own_row(missing, if has_case_variants { &rows } else { &[] });
+                if let Some(unasked) = unasked {
+                    // The database may have taken it for one of the ids that seem to have no row.
+                    let with_row: HashSet<_> = rows.iter().map(|(key, _)| key).collect();
+                    if found.extract_if(.., |(key, row)| row.is_none() && !with_row.contains(key)).count() > 0
+                    {
+                        report_unasked(prepared.view(), unasked.as_str());
+                    }
+                }
                 // For a key that is in the list twice, the last row counts.
                 found.append(&mut rows);
                 Ok::<_, BoxError>(found)
@@ -175,6 +184,25 @@ where
     }
 }
 
+/// The first row whose id is none of `asked`, nor a case variant of one.
+fn unasked_row<'r, I, T>(
+    asked: &[IdWithKey<I>],
+    rows: &'r [(IdWithKey<I>, T)],
+    has_case_variants: bool,
+) -> Option<&'r IdWithKey<I>> {
+    let exact: HashSet<_> = asked.iter().collect();
+    let mut others = rows.iter().map(|(key, _)| key).filter(|key| !exact.contains(key)).peekable();
+    if !has_case_variants || others.peek().is_none() {
+        return others.next();
+    }
+    let similar: HashSet<_> = asked.iter().flat_map(case_variants).collect();
+    others.find(|key| !case_variants(key).any(|tag| similar.contains(&tag)))
+}
+
+fn case_variants<I>(key: &IdWithKey<I>) -> impl Iterator<Item = Tag> + use<I> {
+    Tag::from(key.as_ref()).with_case_variants().into_iter()
+}
+
 /// What each id gets if no row has its key: usually `None`, for a row that does not exist.
 ///
 /// A row whose id is a case variant may belong to this id or another. Only the database knows. So such an id
@@ -183,7 +211,6 @@ fn without_own_row<I, T: Clone>(
     missing: Vec<IdWithKey<I>>,
     rows: &[(IdWithKey<I>, Option<T>)],
 ) -> Vec<(IdWithKey<I>, Option<T>)> {
-    let case_variants = |key: &IdWithKey<I>| Tag::from(key.as_ref()).with_case_variants().into_iter();
     let similar: HashMap<_, _> =
         rows.iter().flat_map(|(key, row)| case_variants(key).map(move |tag| (tag, row))).collect();
     let is_alone = missing.len() == 1;

@@ -100,8 +100,7 @@ macro_rules! query_options_methods {
             self.tag(name)
         }
 
-        /// Adds a tag outside the namespace, for
-        /// [`HydraCache::invalidate_tag`](hydracache_runtime::HydraCache::invalidate_tag).
+        /// Adds a tag outside the namespace, which the invalidations of other `DbCache`s reach too.
         pub fn global_tag(mut self, tag: impl Into<hydracache_runtime::Tag>) -> Self {
             self.query_options_mut().change(|options| options.tag(tag));
             self

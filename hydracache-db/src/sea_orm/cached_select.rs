@@ -26,14 +26,13 @@ use crate::query::{QueryCachePolicy, QueryOptions, query_options_methods};
 ///
 /// | query | tags | invalidated by |
 /// |---|---|---|
-/// | every query | the name of each table that it returns rows of | `invalidate_collection("users")` |
+/// | every query | the name of each table that it reads, also in a join or a subquery | `invalidate_collection("users")` |
 /// | `find_by_id(42)` with [`one`](Self::one) | `users:42` | `invalidate_row::<Users>(42)`, `invalidate_entity_named("users", 42)` |
 /// | every other query | the list tag of each table | `invalidate_row::<Users>(id)` with any id |
 ///
 /// Tags belong to the namespace of the cache and contain the name of the table without its schema. With an
-/// additional filter, `find_by_id` is treated like every other query. Tables that appear only in a `join`, a
-/// filter or a subquery are not detected: add them with [`collection_tag`](Self::collection_tag) if their
-/// changes affect the result.
+/// additional filter, `find_by_id` is treated like every other query. The tables behind a view or a function
+/// of the database are not in the statement: add them with [`collection_tag`](Self::collection_tag).
 ///
 /// # Example
 ///

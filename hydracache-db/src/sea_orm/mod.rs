@@ -72,6 +72,7 @@ mod query_key;
 mod read;
 mod select;
 mod source;
+mod tables;
 mod transaction;
 
 pub use ::sea_orm;

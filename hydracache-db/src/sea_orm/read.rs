@@ -12,6 +12,7 @@ use super::primary_key::row_tag;
 use super::query_key::{Shape, key_of};
 use super::select::SeaOrmSelect;
 use super::source::{RunOn, SeaOrmSource};
+use super::tables::tables_in;
 use crate::boxed::BoxFuture;
 use crate::entity_tags::list_tag;
 use crate::error::Result;
@@ -99,6 +100,9 @@ where
         if let Some(table) = tables.first() {
             policy.key.get_or_insert_with(|| key_of(table, &statement, shape, type_name::<S::Item>()));
             policy.subject.get_or_insert_with(|| (*table).to_owned().into());
+        }
+        for joined in tables_in(&statement.sql).iter().filter(|table| !tables.contains(&table.as_str())) {
+            policy = policy.tags([list_tag(joined), Tag::from(joined.as_str())]);
         }
         let of_tables = tables.into_iter().map(|table| (table, Some(Tag::from(table))));
         let of_entities = entities

@@ -72,6 +72,14 @@ impl DriverTransaction for DatabaseTransaction {
         Ok(())
     }
 
+    fn may_commit_early(&self) -> bool {
+        self.get_database_backend() == DbBackend::MySql
+    }
+
+    async fn accepts(&mut self, sql: &'static str) -> bool {
+        self.execute_unprepared(sql).await.is_ok()
+    }
+
     async fn commit(self) -> Result<()> {
         Self::commit(self).await.map_err(DbError::from_commit)
     }

@@ -70,6 +70,17 @@ where
         Ok(())
     }
 
+    fn may_commit_early(&self) -> bool {
+        // `Any` may be MySQL.
+        matches!(DB::NAME, "MySQL" | "Any")
+    }
+
+    fn accepts(&mut self, sql: &'static str) -> impl Future<Output = bool> + Send {
+        let connection: &mut DB::Connection = self;
+        let executed = connection.execute(sql);
+        async { executed.await.is_ok() }
+    }
+
     /// If an earlier statement has failed in PostgreSQL, the server rolls back instead of committing. sqlx
     /// reports that as a commit, and the transaction invalidates although nothing has changed.
     async fn commit(self) -> Result<()> {

@@ -12,24 +12,30 @@ use crate::outbox::record_unknown_commit;
 /// cache the old row again. They are also applied if the outcome is unknown, and if this value is dropped
 /// before there is one, because the commit may succeed. It may even succeed later than that, so its rows are
 /// not cached for a while.
-pub(crate) struct PendingCommit(Option<CommitList>);
+pub(crate) struct PendingCommit {
+    list: Option<CommitList>,
+    /// An earlier statement may have committed.
+    may_be_committed: bool,
+}
 
 impl PendingCommit {
-    pub(super) fn new(list: CommitList) -> Self {
+    pub(super) fn new(list: CommitList, may_be_committed: bool) -> Self {
         if planted(PlantedBug::CommitInvalidatesFirst) {
             list.commit().fire();
         }
-        Self(Some(list))
+        Self { list: Some(list), may_be_committed }
     }
 
     /// Invalidates, unless the commit has certainly failed.
     pub(crate) fn finish(mut self, outcome: Result<()>) -> Result<WriteReceipt> {
-        let list = self.0.take().unwrap_or_default();
+        let list = self.list.take().unwrap_or_default();
         match outcome {
             Ok(()) => Ok(list.commit()),
             Err(error) => {
                 if may_have_succeeded(&error) {
                     apply_unconfirmed(&list);
+                } else if self.may_be_committed && error.kind() != DbErrorKind::CommitUnknown {
+                    list.commit().fire();
                 } else {
                     list.roll_back();
                 }
@@ -41,7 +47,7 @@ impl PendingCommit {
 
 impl Drop for PendingCommit {
     fn drop(&mut self) {
-        if let Some(list) = self.0.take() {
+        if let Some(list) = self.list.take() {
             apply_unconfirmed(&list);
         }
     }

@@ -53,6 +53,18 @@ pub trait DriverTransaction: Send {
     #[doc(hidden)]
     fn write_outbox(&mut self, batch: OutboxBatch) -> impl Future<Output = Result<()>> + Send;
 
+    /// Whether the database is MySQL or MariaDB, see `early_commit.rs`.
+    #[doc(hidden)]
+    fn may_commit_early(&self) -> bool {
+        false
+    }
+
+    /// Whether a statement succeeds.
+    #[doc(hidden)]
+    fn accepts(&mut self, _sql: &'static str) -> impl Future<Output = bool> + Send {
+        std::future::ready(false)
+    }
+
     /// Commits the transaction.
     ///
     /// # Errors

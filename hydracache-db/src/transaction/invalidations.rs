@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use hydracache_runtime::{AtCommit, CacheInvalidation, CommitList};
+use hydracache_runtime::{AtCommit, CacheInvalidation, CommitList, WriteReceipt};
 
 use super::commit::PendingCommit;
 use crate::cache::DbCache;
@@ -93,18 +93,20 @@ pub(super) use invalidates_methods;
 
 /// The invalidations of a transaction that runs in a closure, as with Diesel.
 ///
-/// They are applied after the commit. After a rollback, nothing is invalidated.
+/// They are applied after the commit, or after a rollback that leaves changes behind.
 /// `#[invalidates(.., at = commit(..))]` adds to them as well.
 pub struct Invalidations {
     db: DbCache,
     pub(super) list: CommitList,
+    /// A statement may have committed, so dropping this applies the list. See `early_commit.rs`.
+    may_be_committed: bool,
 }
 
 impl Invalidations {
     invalidates_methods!();
 
-    pub(crate) fn new(db: &DbCache) -> Self {
-        Self { db: db.clone(), list: CommitList::new() }
+    pub(crate) fn new(db: &DbCache, may_commit_early: bool) -> Self {
+        Self { db: db.clone(), list: CommitList::new(), may_be_committed: may_commit_early }
     }
 
     fn pending(&self) -> &Self {
@@ -130,6 +132,21 @@ impl Invalidations {
         }
     }
 
+    /// Whether the database must be asked before a rollback, with `PROBE`.
+    pub(crate) fn needs_probe(&self) -> bool {
+        self.may_be_committed && !self.list.is_empty()
+    }
+
+    /// Applies everything, because a rollback has left changes behind.
+    pub(crate) fn apply(&self) -> WriteReceipt {
+        self.list.commit()
+    }
+
+    /// The list, for a caller that finishes it.
+    pub(super) fn into_list(mut self) -> CommitList {
+        std::mem::take(&mut self.list)
+    }
+
     /// Forgets everything, because the transaction was rolled back.
     pub(crate) fn roll_back(&self) {
         self.list.roll_back();
@@ -137,7 +154,16 @@ impl Invalidations {
 
     /// To be called right before the commit is sent.
     pub(crate) fn into_pending_commit(self) -> PendingCommit {
-        PendingCommit::new(self.list)
+        let may_be_committed = self.may_be_committed;
+        PendingCommit::new(self.into_list(), may_be_committed)
+    }
+}
+
+impl Drop for Invalidations {
+    fn drop(&mut self) {
+        if self.needs_probe() {
+            self.apply().fire();
+        }
     }
 }
 

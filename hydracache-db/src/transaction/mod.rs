@@ -2,6 +2,7 @@
 
 mod commit;
 mod driver;
+mod early_commit;
 mod invalidations;
 mod outside;
 
@@ -22,6 +23,7 @@ pub(crate) use commit::block_for_other_processes;
 pub(crate) use commit::wait_for_other_processes;
 pub(crate) use driver::DetachedCommit;
 pub use driver::{BeginTransaction, DriverTransaction};
+pub(crate) use early_commit::PROBE;
 pub use invalidations::Invalidations;
 use invalidations::invalidates_methods;
 
@@ -30,6 +32,10 @@ use invalidations::invalidates_methods;
 /// It dereferences to the driver's connection, which runs the statements. [`commit`](Self::commit) commits
 /// first and then invalidates. After a rollback or a refused commit, or if the transaction is dropped,
 /// nothing is invalidated, because nothing has changed. A commit with an unknown outcome invalidates.
+///
+/// In MySQL and MariaDB a statement such as `ALTER TABLE` commits, and MyISAM has no transactions. So there
+/// [`rollback`](Self::rollback) asks the server whether changes remain, and invalidates if so. A dropped
+/// transaction and a refused commit cannot ask. They always invalidate, but do not write the outbox.
 ///
 /// With [`DbCache::with_outbox`], the list is also written to the database in the same transaction. So other
 /// processes receive the invalidations, even if this process dies right after the commit.
@@ -51,9 +57,10 @@ impl DbCache {
     pub async fn begin<B: BeginTransaction>(&self, on: B) -> Result<DbTransaction<B::Transaction>> {
         // Taken before the transaction can have a snapshot: what it reads is cached as of this moment.
         let since = read_stamp(self.cache());
+        let transaction = on.begin_transaction().await?;
         Ok(DbTransaction {
-            transaction: on.begin_transaction().await?,
-            invalidations: Invalidations::new(self),
+            invalidations: Invalidations::new(self, transaction.may_commit_early()),
+            transaction,
             fills: Fills { cache: self.cache().clone(), since, list: Vec::new() },
             detached_commit: B::DETACHED_COMMIT,
         })
@@ -91,12 +98,14 @@ impl<X: DriverTransaction> DbTransaction<X> {
     ///   still commit. If the server commits later than that, a read in between can cache the old row. An
     ///   [outbox follower](crate::outbox) repairs this: from then on it also applies the rows of its own
     ///   process.
-    pub async fn commit(self) -> Result<()> {
-        let Self { invalidations, mut transaction, fills, detached_commit } = self;
-        let batch = invalidations.outbox_batch();
-        if !batch.is_empty() {
-            transaction.write_outbox(batch).await?;
+    pub async fn commit(mut self) -> Result<()> {
+        if let Err(error) = self.write_outbox().await {
+            if !self.leaves_changes().await {
+                self.invalidations.roll_back();
+            }
+            return Err(error);
         }
+        let Self { invalidations, transaction, fills, detached_commit } = self;
         let cache = invalidations.db().cache().clone();
         let after = AfterCommit { pending: invalidations.into_pending_commit(), fills };
         let invalidated = match detached_commit {
@@ -107,14 +116,34 @@ impl<X: DriverTransaction> DbTransaction<X> {
         Ok(())
     }
 
-    /// Rolls the transaction back. Nothing is invalidated.
+    /// Rolls the transaction back. Nothing is invalidated, unless MySQL or MariaDB has already committed.
     ///
     /// # Errors
     ///
     /// The errors of the driver. The transaction is not committed in any case.
-    pub async fn rollback(self) -> Result<()> {
-        self.invalidations.roll_back();
-        self.transaction.rollback().await
+    pub async fn rollback(mut self) -> Result<()> {
+        if !self.leaves_changes().await {
+            self.invalidations.roll_back();
+            return self.transaction.rollback().await;
+        }
+        let written = self.write_outbox().await;
+        let rolled_back = self.transaction.rollback().await;
+        wait_for_other_processes(self.invalidations.apply()).await;
+        rolled_back.and(written)
+    }
+
+    async fn write_outbox(&mut self) -> Result<()> {
+        let batch = self.invalidations.outbox_batch();
+        if batch.is_empty() { Ok(()) } else { self.transaction.write_outbox(batch).await }
+    }
+
+    async fn leaves_changes(&mut self) -> bool {
+        for statement in if self.invalidations.needs_probe() { &PROBE[..] } else { &[] } {
+            if !self.transaction.accepts(statement).await {
+                return true;
+            }
+        }
+        false
     }
 
     /// Returns the driver's own transaction and the list of invalidations.
@@ -123,7 +152,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
     /// [`CommitList::roll_back`]. The outbox is not written, and rows that were read in the transaction are
     /// not cached.
     pub fn into_inner(self) -> (X, CommitList) {
-        (self.transaction, self.invalidations.list)
+        (self.transaction, self.invalidations.into_list())
     }
 
     /// The connection, and the list for values to cache after the commit.

@@ -20,6 +20,15 @@ async fn the_race_on_mysql_has_no_stale_read() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn on_mysql_a_rollback_invalidates_only_if_it_leaves_changes() {
+    let start = harness::Suite::<harness::on_sqlx::OnSqlx<sqlx::MySql>>::on_mysql;
+    if let (Some(clean), Some(changed)) = (start().await, start().await) {
+        behaviours::transactions::a_rollback_invalidates_nothing(clean).await;
+        behaviours::transactions::changes_that_a_rollback_leaves_are_invalidated(changed).await;
+    }
+}
+
 #[cfg(feature = "sea-orm-sqlite")]
 db_suite!(sea_orm_on_sqlite, crate::harness::on_sea_orm::OnSeaOrm<crate::harness::on_sea_orm::Sqlite>);
 #[cfg(feature = "sea-orm-postgres")]

@@ -31,6 +31,7 @@ macro_rules! db_suite {
                 a_tag_of_a_transaction_reaches_annotated_functions,
                 a_rollback_invalidates_nothing,
                 a_dropped_transaction_invalidates_nothing,
+                changes_that_a_rollback_leaves_are_invalidated,
                 a_commit_with_a_broken_connection_invalidates,
                 a_rejected_commit_invalidates_nothing,
             }

@@ -135,6 +135,34 @@ async fn a_bulk_read_lets_the_database_decide_whose_row_it_is() {
     }
 }
 
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "member")]
+struct Member {
+    #[hydracache(id)]
+    name: String,
+}
+
+#[tokio::test]
+async fn without_ignore_case_a_row_for_another_id_stores_no_absence() {
+    let Some(url) = servers::mariadb().await else { return };
+    let (pool, db) =
+        (MySqlPool::connect(&url).await.unwrap(), DbCache::new(HydraCache::local().build(), "db"));
+    let fill = "create table members (name varchar(20)); insert into members values ('ADA')";
+    sqlx::raw_sql(fill).execute(&pool).await.unwrap();
+    let query = |names: Vec<String>| {
+        let (pool, query) = (pool.clone(), sqlx::query_scalar("select name from members where name = ?"));
+        let found = async move { query.bind(&names[0]).fetch_all(&pool).await };
+        async { Ok::<Vec<_>, sqlx::Error>(found.await?.into_iter().map(|name| Member { name }).collect()) }
+    };
+    db.for_entities::<Member>(["ada".to_owned()]).load_many(query).await.unwrap();
+    let one = query(vec!["ada".to_owned()]);
+    let found = db
+        .for_entity::<Member>("ada".to_owned())
+        .load_optional(|| async { one.await.map(|mut all| all.pop()) });
+    assert_eq!(found.await.unwrap().map(|member| member.name).as_deref(), Some("ADA"));
+    assert_eq!(db.cache().stats().not_stored, 1);
+}
+
 #[allow(unreachable_pub, reason = "the derives of SeaORM make everything public")]
 mod accounts {
     use sea_orm::entity::prelude::*;

@@ -1,8 +1,8 @@
 //! Every way into a cached call keeps every promise. Public API only; no server.
 //!
 //! `table.rs` runs each rule of `rules.rs` for each entrance, outcome and place. A new promise is one
-//! function in `rules.rs` and one line in `table.rs`. A new way to call the cache is one item of `ENTRANCES`,
-//! which the random histories use too.
+//! function in `rules.rs` or `loaders.rs`, and one line in `table.rs`. A new way to call the cache is one
+//! item of `ENTRANCES`, which the random histories use too.
 //!
 //! `PROMISES_CELL="read_back/bulk"` runs only the cells whose name contains this text.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
@@ -11,6 +11,7 @@ mod cycles;
 mod entrances;
 mod histories;
 mod lifetimes;
+mod loaders;
 mod places;
 mod recursion;
 mod rules;

@@ -125,6 +125,10 @@ pub(crate) fn value_tag_reaches_outer(cell: Cell) {
     reaches_outer(cell, true, invalidate_tags());
 }
 
+pub(crate) fn manual_tag_reaches_outer(cell: Cell) {
+    reaches_outer(cell, false, async { cache().invalidate_tag("row:0").await.unwrap() });
+}
+
 pub(crate) fn lifetime_is_passed_on(cell: Cell) {
     let world = filled(cell, false);
     let new = world.row.set(Outcome::Value, 2);

@@ -9,13 +9,18 @@ use crate::places::{Place, small_thread};
 use crate::support::HUNG;
 use crate::world::{Cell, Outcome};
 
+mod all {
+    pub(super) use crate::loaders::*;
+    pub(super) use crate::rules::*;
+}
+
 macro_rules! rules {
     ($($rule:ident),* $(,)?) => {
         const RULES: &[&str] = &[$(stringify!($rule)),*];
         $(
             #[test]
             fn $rule() {
-                check(stringify!($rule), crate::rules::$rule);
+                check(stringify!($rule), all::$rule);
             }
         )*
     };
@@ -25,6 +30,7 @@ rules![
     key_reaches_outer,
     argument_tag_reaches_outer,
     value_tag_reaches_outer,
+    manual_tag_reaches_outer,
     lifetime_is_passed_on,
     late_call_gets_nothing_older,
     read_back,
@@ -36,6 +42,10 @@ rules![
     audit_checks_what_was_found,
     old_outcome_ends_with_the_lag,
     chosen_source_is_never_old,
+    retry_by_recursion_ends,
+    tracked_task_never_waits_for_its_loader,
+    deep_loader_has_the_stack_of_its_thread,
+    failed_hedge_fails_only_its_caller,
 ];
 
 /// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.
@@ -45,6 +55,8 @@ const IMPOSSIBLE: &[(&str, &str)] = &[
     ("*/database/Bypass/*", "a query bypasses the cache only in the transaction of a driver"),
     ("value_tag_reaches_outer/manual/*/*", "`CacheOptions` takes no closure of the value"),
     ("refresh_fences_a_slower_load/manual|database/*/*", "only a handle has `refresh`"),
+    ("failed_hedge_fails_only_its_caller/*/Bypass/*", "bypassed calls do not wait for each other"),
+    ("failed_hedge_fails_only_its_caller/batch/*/*", "a merged query that fails is repeated"),
     ("load_has_a_span/*/Bypass/*", "a bypassed call is not a load"),
     ("deep_recursion_is_dropped/blocking/*/*", "a blocking call cannot be dropped"),
     ("audit_checks_what_was_found/*/Error|Bypass/*", "nothing is stored that could be checked"),

@@ -60,13 +60,24 @@ pub(crate) struct OneRow {
     /// Makes the next query wait for `release` after it has read the row. That query resets it.
     pub(crate) holds: AtomicBool,
     pub(crate) release: Notify,
+    replacements: Mutex<Vec<Replacement>>,
 }
+
+type Replacement = Box<dyn FnOnce() -> BoxFuture<'static, Seen> + Send>;
 
 impl OneRow {
     /// Changes the row without an invalidation. Returns what a caller should get from now on.
     pub(crate) fn set(&self, outcome: Outcome, version: u64) -> Seen {
         *self.state.lock().unwrap() = (outcome, version);
         outcome.seen(version)
+    }
+
+    /// Makes one query do something else than read the row.
+    pub(crate) fn instead_of_next_query(
+        &self,
+        query: impl FnOnce() -> BoxFuture<'static, Seen> + Send + 'static,
+    ) {
+        self.replacements.lock().unwrap().push(Box::new(query));
     }
 
     pub(crate) fn replicate(&self) {
@@ -78,6 +89,10 @@ impl Source for OneRow {
     fn query(self: Arc<Self>, id: u64) -> BoxFuture<'static, Seen> {
         if id > 0 {
             return (self.entrance.read)(id - 1);
+        }
+        let replacement = self.replacements.lock().unwrap().pop();
+        if let Some(query) = replacement {
+            return query();
         }
         self.queries.fetch_add(1, SeqCst);
         *self.span.lock().unwrap() = tracing::Span::current().metadata().map(tracing::Metadata::name);
@@ -132,6 +147,7 @@ impl World {
             span: Mutex::default(),
             holds: AtomicBool::new(false),
             release: Notify::new(),
+            replacements: Mutex::default(),
         });
         let nodes = Nodes::new(cell.place, near, far, &(row.clone() as _));
         Self { row, nodes, old: cell.outcome.seen(1) }

@@ -7,6 +7,7 @@ pub(crate) mod owner;
 mod parse;
 mod refresh;
 pub(crate) mod rules;
+pub(crate) mod shared_connections;
 pub(crate) mod signature;
 pub(crate) mod tokens;
 mod values;

@@ -107,7 +107,7 @@ impl Signature {
     }
 
     /// The generics of the `impl` block and of the function.
-    fn all_generics(&self) -> impl Iterator<Item = &Generics> {
+    pub(super) fn all_generics(&self) -> impl Iterator<Item = &Generics> {
         let own = &self.item.sig.generics;
         self.owner.iter().map(|owner| &owner.generics).chain([own])
     }
@@ -128,15 +128,21 @@ impl Signature {
         self.all_generics().flat_map(Generics::const_params).map(|param| &param.ident)
     }
 
-    /// The arguments that may be connections: those that are `&mut`, have a name and no `#[cfg]`.
+    /// The arguments that are `&mut`, and so may be connections.
     pub(crate) fn connections(&self) -> impl Iterator<Item = &Argument> {
+        self.unconditional_arguments()
+            .filter(|argument| argument.is_exclusive() && argument.pattern.is_none())
+    }
+
+    /// The arguments that have no `#[cfg]`.
+    pub(super) fn unconditional_arguments(&self) -> impl Iterator<Item = &Argument> {
         let attributes = self.item.sig.inputs.iter().filter_map(|input| match input {
             FnArg::Typed(typed) => Some(&typed.attrs),
             FnArg::Receiver(_) => None,
         });
         self.arguments.iter().zip(attributes).filter_map(|(argument, attributes)| {
             let may_be_absent = attributes.iter().any(|attribute| attribute.path().is_ident("cfg"));
-            (argument.is_exclusive() && argument.pattern.is_none() && !may_be_absent).then_some(argument)
+            (!may_be_absent).then_some(argument)
         })
     }
 

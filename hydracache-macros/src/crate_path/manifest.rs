@@ -10,13 +10,23 @@ use toml_parser::parser::{Event, EventKind, parse_document};
 
 /// The name of a package in the crate that is compiled, if it is that crate or one of its dependencies.
 pub(super) fn name_of(package: &str) -> Option<String> {
+    find(package, |_, _| true)
+}
+
+/// The same without dev-dependencies.
+pub(super) fn name_in_every_build(package: &str) -> Option<String> {
+    find(package, |manifest, name| manifest.outside_tests.contains(name))
+}
+
+fn find(package: &str, accepts: fn(&Manifest, &String) -> bool) -> Option<String> {
     let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
     let manifest = Manifest::in_folder(&folder)?;
     let workspace = match &manifest.path_of_workspace {
         Some(path) => Manifest::in_folder(&folder.join(path)),
         None => folder.ancestors().filter_map(Manifest::in_folder).find(|found| found.is_workspace),
     };
-    manifest.name_of(package, &workspace.unwrap_or_default()).map(|name| name.replace('-', "_"))
+    let name = manifest.name_of(package, &workspace.unwrap_or_default())?;
+    accepts(&manifest, name).then(|| name.replace('-', "_"))
 }
 
 #[derive(Debug, Default)]
@@ -26,6 +36,8 @@ struct Manifest {
     path_of_workspace: Option<String>,
     is_workspace: bool,
     dependencies: Vec<String>,
+    /// The dependencies that are not only dev-dependencies.
+    outside_tests: Vec<String>,
     /// The dependencies with `workspace = true`.
     inherited: Vec<String>,
     /// The package of each renamed dependency.
@@ -62,8 +74,9 @@ impl Manifest {
                 self.packages_of_workspace.insert(name.to_owned(), value);
             }
             ["target", _, ref key @ ..] => self.add(key, value),
-            ["dependencies" | "dev-dependencies", name, ref field @ ..] => {
+            [table @ ("dependencies" | "dev-dependencies"), name, ref field @ ..] => {
                 self.dependencies.push(name.to_owned());
+                self.outside_tests.extend((table == "dependencies").then(|| name.to_owned()));
                 match field {
                     ["package"] => _ = self.packages.insert(name.to_owned(), value),
                     ["workspace"] => self.inherited.push(name.to_owned()),

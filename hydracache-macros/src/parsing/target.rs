@@ -64,7 +64,12 @@ impl Target {
     }
 
     fn is_method(&self) -> bool {
-        self.path.segments.iter().nth_back(1).is_some_and(|owner| is_type(&owner.ident))
+        self.owner().is_some()
+    }
+
+    /// For a method: the name of its type.
+    pub(crate) fn owner(&self) -> Option<&syn::Ident> {
+        self.path.segments.iter().nth_back(1).map(|owner| &owner.ident).filter(|name| is_type(name))
     }
 
     /// The descriptor of the cached function.

@@ -3,10 +3,13 @@
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::visit::{self, Visit};
+use syn::visit_mut::{self, VisitMut};
 use syn::{
     AngleBracketedGenericArguments, GenericArgument, Ident, Lifetime, ParenthesizedGenericArguments,
-    PathArguments, Type, TypeFnPtr, TypeImplTrait, TypeParamBound, TypeReference,
+    PathArguments, Signature, Type, TypeFnPtr, TypeImplTrait, TypeParamBound, TypeReference,
 };
+
+use crate::diagnostics::generated;
 
 /// The first part of a type that borrows from something that is not `'static`.
 pub(crate) fn borrowed(ty: &Type) -> Option<TokenStream> {
@@ -29,6 +32,37 @@ pub(crate) fn opaque(ty: &Type) -> Option<TypeImplTrait> {
     let mut found = Found(None);
     found.visit_type(ty);
     found.0
+}
+
+/// Names each `'_` in an argument such as `impl Executor<'_>`. Only an `async fn` may leave it anonymous.
+pub(crate) fn name_opaque_lifetimes(signature: &mut Signature) {
+    #[derive(Default)]
+    struct Naming {
+        is_inside: bool,
+        named: Vec<Lifetime>,
+    }
+    impl VisitMut for Naming {
+        fn visit_type_impl_trait_mut(&mut self, opaque: &mut TypeImplTrait) {
+            let was_inside = std::mem::replace(&mut self.is_inside, true);
+            visit_mut::visit_type_impl_trait_mut(self, opaque);
+            self.is_inside = was_inside;
+        }
+        fn visit_lifetime_mut(&mut self, lifetime: &mut Lifetime) {
+            if self.is_inside && lifetime.ident == "_" {
+                *lifetime =
+                    Lifetime::new(&format!("'__opaque_{}", self.named.len()), generated(lifetime.span()));
+                self.named.push(lifetime.clone());
+            }
+        }
+        // There `'_` belongs to the function type.
+        fn visit_parenthesized_generic_arguments_mut(&mut self, _: &mut ParenthesizedGenericArguments) {}
+        fn visit_type_fn_ptr_mut(&mut self, _: &mut TypeFnPtr) {}
+    }
+    let mut naming = Naming::default();
+    signature.inputs.iter_mut().for_each(|input| naming.visit_fn_arg_mut(input));
+    for lifetime in naming.named {
+        signature.generics.params.insert(0, syn::parse_quote!(#lifetime));
+    }
 }
 
 fn first_reference(ty: &Type, is_wanted: fn(Option<&Lifetime>) -> bool) -> Option<TokenStream> {

@@ -75,7 +75,12 @@ pub(crate) fn uses_name(expr: &Expr, name: &str) -> bool {
 
 /// Whether a word is among the [`words`] of some tokens.
 pub(crate) fn mentions(tokens: &TokenStream, word: &str) -> bool {
-    words(tokens.clone(), false).iter().any(|found| found == word.trim_start_matches("r#"))
+    words_of(tokens).iter().any(|found| found == word.trim_start_matches("r#"))
+}
+
+/// The [`words`] of some tokens.
+pub(crate) fn words_of(tokens: &TokenStream) -> Vec<String> {
+    words(tokens.clone(), false)
 }
 
 /// The names in some tokens, without `r#`. Inside of macros also those that a string captures, as in

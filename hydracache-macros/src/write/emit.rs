@@ -5,7 +5,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Expr, Ident};
+use syn::{Expr, Ident, ReceiverKind};
 
 use super::cache_put::Put;
 use super::invalidates::Invalidates;
@@ -15,7 +15,7 @@ use super::rows::Rows;
 use super::tags::Tag;
 use super::timing::At;
 use crate::cached::signature::Signature;
-use crate::cached::tokens::connection::state_of;
+use crate::cached::tokens::connection::{state_by_name, state_of, state_of_shared};
 use crate::cached::tokens::return_type::{may_be_result, returned_as};
 use crate::cached::tokens::{import, runtime_at};
 use crate::crate_path::Facade;
@@ -235,7 +235,7 @@ impl Wrapping {
         };
         let span = generated(signature.span());
         let names = signature.connections().map(|connection| &connection.name);
-        let asked = on_connections(quote_spanned!(span=> #guard.again()), signature);
+        let asked = on_exclusive(quote_spanned!(span=> #guard.again()), signature);
         let run = quote_spanned!(span=> { #(#[allow(unused_variables)] let #names = &mut *#names;)* #run });
         (run, quote_spanned!(span=> let #guard = #asked;))
     }
@@ -276,6 +276,19 @@ fn facts(targets: Vec<String>, tags: Vec<String>, at: At, puts: bool) -> TokenSt
 
 /// Tells the guard of a write about the arguments that may be connections in a transaction.
 fn on_connections(guard: TokenStream, signature: &Signature) -> TokenStream {
+    let span = generated(signature.span());
+    // A repository may be generic over its connection.
+    let receiver =
+        signature.item.sig.receiver().filter(|it| matches!(it.kind, ReceiverKind::Reference(_, _, None)));
+    let of_receiver =
+        receiver.map(|receiver| state_by_name(&receiver.self_token.to_token_stream(), false, span));
+    let states =
+        signature.shared_connections(false).map(|connection| state_of_shared(&connection)).chain(of_receiver);
+    on_exclusive(quote_spanned!(span=> #guard #(.on #states)*), signature)
+}
+
+/// The same for only the arguments that are `&mut`.
+fn on_exclusive(guard: TokenStream, signature: &Signature) -> TokenStream {
     let states = signature.connections().map(state_of);
     quote_spanned!(generated(signature.span())=> #guard #(.on #states)*)
 }

@@ -143,7 +143,7 @@ impl CommitList {
         let _as_one = AsOne::new(items.iter().map(|item| (&item.engine.invalidating, &item.what)));
         let mut panicked = None;
         let applied = items.into_iter().filter_map(|Item { engine, what, place }| {
-            // If dropping one value panics, the remaining invalidations must still be applied.
+            // If a store of the user panics, the remaining invalidations must still be applied.
             let applied = catch_unwind(AssertUnwindSafe(|| engine.request(what, Initiator::At(place))));
             applied.map_err(|panic| panicked = Some(panic)).ok()
         });

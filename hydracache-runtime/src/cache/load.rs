@@ -22,7 +22,7 @@ impl HydraCache {
     ///
     /// - [`Load`](crate::ErrorKind::Load) if the loader fails. Its error is the
     ///   [`source`](std::error::Error::source).
-    /// - [`LoadCycle`](crate::ErrorKind::LoadCycle) if the loader needs its own key, again and again.
+    /// - [`LoadCycle`](crate::ErrorKind::LoadCycle) if the loader needs its own key without end.
     /// - Invalid options and [`KeyTooLong`](crate::ErrorKind::KeyTooLong), before the loader runs.
     ///
     /// # Cancel safety

@@ -288,7 +288,8 @@ impl HydraCache {
         self.ops().expire(key.as_ref(), Initiator::here())
     }
 
-    /// Invalidates every entry with this tag, in constant time.
+    /// Invalidates every entry with this tag, in constant time. That includes the queries of each `DbCache`
+    /// on this cache.
     ///
     /// Running loads with this tag will not be stored. The memory of the entries is freed later in the
     /// background.
@@ -319,7 +320,9 @@ impl HydraCache {
     fn invalidate_tag_by(&self, tag: &str, by: Initiator<'_>) -> WriteReceipt {
         let _unqueued = self.engine.begin_invalidation();
         let applied = self.engine.invalidate_tag(tag, by);
-        self.engine.announced(applied, || CacheInvalidation::Tag(tag.to_owned()))
+        let receipt = self.engine.announced(applied, || CacheInvalidation::Tag(tag.to_owned()));
+        let of_queries = self.engine.in_db_namespaces(tag).into_iter();
+        of_queries.map(|what| self.engine.request(what, by)).fold(receipt, WriteReceipt::and)
     }
 
     /// Invalidates every entry with at least one of `tags`.

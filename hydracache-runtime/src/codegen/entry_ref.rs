@@ -13,7 +13,7 @@ use crate::entry::options::CacheOptions;
 use crate::functions::call_site::CallSite;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::key::{CacheKey, KeyBuf};
+use crate::key::{CacheKey, KeyBuf, Through};
 use crate::sync::Arc;
 
 /// The entry of one call of an annotated function.
@@ -24,6 +24,11 @@ pub struct EntryRef<F> {
     key: CacheKey,
     /// The tag that the key shares with its case variants. Each change of the entry invalidates it.
     case_variants: Option<Box<str>>,
+    /// The key has the type of a transaction or a connection, while reads have that of the pool. So a change
+    /// concerns all entries of the function.
+    means_all: bool,
+    /// `when` or `enabled` forbids to store the value.
+    declined: bool,
 }
 
 impl<F: CachedFn> Entries<'_, F> {
@@ -36,11 +41,19 @@ impl<F: CachedFn> Entries<'_, F> {
             cache: self.cache.cloned(),
             key: key.to_key(),
             case_variants: key.tag_of_case_variants(),
+            means_all: key.through != Through::Pool,
+            declined: false,
         }
     }
 }
 
 impl<F: CachedFn> EntryRef<F> {
+    /// The entry for a call that may store a value only if `holds` is true.
+    #[must_use]
+    pub fn when(self, holds: bool) -> Self {
+        Self { declined: !holds, ..self }
+    }
+
     /// The key.
     pub fn key(self) -> CacheKey {
         self.key
@@ -57,6 +70,7 @@ impl<F: CachedFn> EntryRef<F> {
     pub fn put(self, options: CacheOptions, value: ValueOf<F>) -> WriteReceipt {
         let values = self.function.describe().values;
         let options = values.with_value(options.tags(self.case_variants.as_deref()), &value);
+        let options = options.filter(|_| !self.declined && !self.means_all);
         self.write(|ops, key| match options {
             Some(options) => ops.put(key, value, &values.format, &options),
             // The new value must not be stored, but it makes the stored one outdated.
@@ -88,7 +102,11 @@ impl<F: CachedFn> EntryRef<F> {
         self.write(work).map(|found| found || existed)
     }
 
-    fn other_case_variants(&self) -> Option<CacheInvalidation> {
+    /// The other entries that each change of this one invalidates.
+    fn others(&self) -> Option<CacheInvalidation> {
+        if self.means_all {
+            return Some(CacheInvalidation::Namespace(self.site().escaped_namespace().to_owned()));
+        }
         self.case_variants.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
     }
 
@@ -96,7 +114,7 @@ impl<F: CachedFn> EntryRef<F> {
         let site = self.site();
         with(site, self.cache.as_ref(), |function| match function {
             Some(function) => {
-                if let Some(others) = self.other_case_variants() {
+                if let Some(others) = self.others() {
                     function.engine.request(others, Initiator::Caller).fire();
                 }
                 work(&function.ops(), self.key.as_str())
@@ -108,7 +126,7 @@ impl<F: CachedFn> EntryRef<F> {
     /// The invalidation of the entry, to be applied later.
     pub fn pending(self) -> PendingInvalidation {
         let own = || CacheInvalidation::Key(self.key.as_str().to_owned());
-        pending_of(self.site(), self.cache.as_ref(), own).and(|_| self.other_case_variants())
+        pending_of(self.site(), self.cache.as_ref(), own).and(|_| self.others())
     }
 
     /// Opens a write intent. Call it before the source is written.
@@ -119,8 +137,8 @@ impl<F: CachedFn> EntryRef<F> {
             let key = located.ops().owned_key(self.key.as_str())?;
             Ok((Arc::clone(located.engine), Some(located.engine.open_intent(key))))
         });
-        let all_case_variants = self.case_variants.is_some().then(|| Guard::new([self.pending()]));
-        Writing::new(of, values, options, all_case_variants)
+        let instead = (self.others().is_some() || self.declined).then(|| Guard::new([self.pending()]));
+        Writing::new(of, values, options, instead)
     }
 
     fn site(&self) -> &'static CallSite {

@@ -135,8 +135,8 @@ pub(super) fn split<R: Returned>(_: &StoreKey, output: R::Output) -> Result<R::V
 ///
 /// # Panics
 ///
-/// If the error type cannot hold it. This happens only for a load that waits for itself, which would recurse
-/// forever without the cache.
+/// If the error type cannot hold it. This happens only for a load that needs its own key without end, which
+/// would overflow the stack without the cache.
 pub(super) fn into_user_error<E>(failure: Failure<E>, error_cloner: ErrorCloner<E>) -> E {
     match failure {
         Failure::Loader(error) => error,

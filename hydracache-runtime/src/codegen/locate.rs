@@ -13,7 +13,7 @@ use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
-use crate::key::{KeyBuf, KeyRef};
+use crate::key::{KeyBuf, KeyRef, Through};
 use crate::load::{Bypass, Function as _, Miss};
 use crate::memory::InsertionCount;
 use crate::sync::{Arc, PlainMutex};
@@ -118,6 +118,10 @@ pub(super) fn reach<'a, 'k>(
     if function.state.is_bypassed() {
         return Err(bypass(&function, Some(written)));
     }
+    if let Through::Transaction(name) = written.through {
+        report_undecided(site, name);
+        return Err(bypass(&function, None));
+    }
     match written.stored() {
         Ok(text) => {
             let key = function.engine.key(text);
@@ -152,7 +156,8 @@ pub(super) fn missed(
 pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
     bypass_key(
         &function.ops(),
-        key.and_then(|key| key.stored().ok()),
+        // A write on the pool names another key than that of a connection.
+        key.filter(|key| key.through == Through::Pool).and_then(|key| key.stored().ok()),
         key.and_then(KeyBuf::tag_of_case_variants).as_deref(),
     )
 }
@@ -167,6 +172,21 @@ pub(super) fn bypass_key(
     let mut bypass = Bypass::begin(ops, key, None)?;
     bypass.add_tags(case_variants.map(Into::into).as_slice());
     Some(bypass)
+}
+
+#[cold]
+pub(super) fn report_undecided(site: &'static CallSite, name: &str) {
+    warn_of(site, Obstacle::MayBeTransaction, &format_args!("its `{name}` may be in a transaction"));
+}
+
+/// Reports an obstacle of a call that does not know its cache yet.
+#[cold]
+pub(super) fn warn_of(site: &'static CallSite, obstacle: Obstacle, why: &dyn std::fmt::Display) {
+    let is_reported = with(site, None, |function| function.map(|it| it.ops().report_obstacle(obstacle, why)));
+    if is_reported.is_none() && site.should_log_once() {
+        let (_, effect, fix) = obstacle.facts();
+        tracing::warn!(function = site.name(), "{effect}: {why}. {fix}");
+    }
 }
 
 #[cold]

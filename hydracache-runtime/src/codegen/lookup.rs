@@ -175,7 +175,7 @@ impl<F: CachedFn> Entries<'_, F> {
 
     /// A call that bypasses the cache, because `when` or `enabled` is false.
     #[cold]
-    fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
+    pub(super) fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
         let (site, mut written) = (self.function.describe().values.site, KeyBuf::new());
         let has_key = Bypass::is_needed() && !site.has_guarded_key();
         if has_key {

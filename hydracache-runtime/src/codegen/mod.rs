@@ -35,6 +35,7 @@ mod audit_arguments;
 pub(crate) mod bounds;
 mod bulk;
 mod captures;
+mod connection_types;
 mod deprecated;
 mod entry_ref;
 mod equality;
@@ -52,7 +53,9 @@ pub mod probes;
 mod refresh;
 mod request;
 mod return_type;
+mod shared_connection;
 mod transaction;
+mod types_in_key;
 mod value_members;
 mod write;
 mod write_body;
@@ -106,7 +109,9 @@ pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
 };
+pub use self::shared_connection::{AskShared, Shared, state_by_size};
 pub use self::transaction::{TransactionState, TransactionWatch};
+pub use self::types_in_key::{push_self, push_type, push_type_of, push_type_of_text};
 pub use self::value_members::members_of;
 pub use self::write::{Guard, Published, Writing, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};

@@ -8,6 +8,7 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use super::connection_types::ConnectionType;
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{UnconfirmedWrite, frame};
@@ -15,7 +16,7 @@ use crate::functions::test_failure;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::sync::PlainMutex;
 
-/// The state of an argument that is passed as `&mut`.
+/// The state of an argument that may be a connection.
 #[derive(Debug)]
 pub enum TransactionState {
     /// A connection outside a transaction.
@@ -28,21 +29,34 @@ pub enum TransactionState {
     OfTest,
     /// The argument has this type, of which nothing is known.
     Unknown(&'static str),
+    /// The argument is itself a transaction, which the function cannot end.
+    Transaction,
+    /// A connection of this type, which cannot tell.
+    Undecided(&'static str),
+    /// The argument has nothing to do with a database.
+    NoConnection,
 }
 
 impl TransactionState {
+    /// For a `&mut` of a type that no feature knows.
+    pub fn of_unknown(name: &'static str) -> Self {
+        let is_transaction = ConnectionType::of(name) == ConnectionType::Transaction;
+        // The function may take a transaction out of an `Option`, and commit it.
+        if is_transaction && !name.starts_with("core::") { Self::Transaction } else { Self::Unknown(name) }
+    }
+
     /// Whether a read on the connection may use the cache.
     #[inline]
     pub fn is_closed(&self) -> bool {
-        !self.is_in_transaction() && !matches!(self, Self::Unknown(_))
+        !self.may_be_in_transaction() && !matches!(self, Self::Unknown(_))
     }
 
     #[inline]
-    pub(super) fn is_in_transaction(&self) -> bool {
+    pub(super) fn may_be_in_transaction(&self) -> bool {
         match self {
-            Self::Open | Self::OfTest => true,
+            Self::Open | Self::OfTest | Self::Transaction | Self::Undecided(_) => true,
             Self::Watched(_, phase) => is_open(*phase),
-            Self::Closed | Self::Unknown(_) => false,
+            Self::Closed | Self::Unknown(_) | Self::NoConnection => false,
         }
     }
 
@@ -105,6 +119,10 @@ fn is_open(phase: u64) -> bool {
 pub(super) struct Connections {
     watched: Vec<(TransactionWatch, u64)>,
     is_any_open: bool,
+    /// The same for arguments that are not asked again.
+    has_transaction: bool,
+    /// The type of a connection that cannot tell.
+    undecided: Option<&'static str>,
     /// The write may be visible before the commits of `watched`.
     is_any_other: bool,
 }
@@ -115,7 +133,9 @@ impl Connections {
             TransactionState::Closed | TransactionState::OfTest => self.is_any_other = true,
             TransactionState::Open => (self.is_any_open, self.is_any_other) = (true, true),
             TransactionState::Watched(watch, phase) => self.watched.push((watch, phase)),
-            TransactionState::Unknown(_) => state.warn_if_unknown(place),
+            TransactionState::Transaction => (self.has_transaction, self.is_any_other) = (true, true),
+            TransactionState::Undecided(name) => (self.undecided, self.is_any_other) = (Some(name), true),
+            TransactionState::Unknown(_) | TransactionState::NoConnection => state.warn_if_unknown(place),
         }
     }
 
@@ -133,11 +153,15 @@ impl Connections {
         for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
             watch.invalidations.add_pending(pending.clone(), place);
         }
-        if self.is_any_open
-            && !pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true))
-        {
+        let is_repeated =
+            || pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true));
+        if (self.is_any_open || self.has_transaction) && !is_repeated() {
             pending.mark_unconfirmed(UnconfirmedWrite::Abandoned);
             report_open_transaction(place);
+        } else if let Some(name) = self.undecided.filter(|_| !is_repeated()) {
+            // Most such connections are in no transaction, so caching goes on.
+            pending.mark_unconfirmed(UnconfirmedWrite::Failed);
+            report_undecided(name, place);
         }
         if self.may_be_visible() { pending.apply(place) } else { Vec::new() }
     }
@@ -161,6 +185,17 @@ fn report_open_transaction(place: &'static Location<'static>) {
         tracing::warn!(
             "{message}. Until then, its targets are not cached in this process for the `abandoned_write_timeout`, and \
              are invalidated again after it"
+        );
+    }
+}
+
+#[cold]
+fn report_undecided(name: &str, place: &'static Location<'static>) {
+    if is_first_warning(place) {
+        tracing::warn!(
+            "the write at {place} cannot tell whether its `{name}` is in a transaction, where it would invalidate too early; \
+             pass the pool, name the type of the argument, or put `#[invalidates]` with the same targets on the function that \
+             commits. Until then, its targets are invalidated again after the `abandoned_write_timeout`"
         );
     }
 }

@@ -14,7 +14,6 @@ use crate::engine::{Engine, Intent, OpenWrite, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::{CacheChoice, CallSite};
-use crate::functions::db_tags;
 use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -42,7 +41,7 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
         },
         (None, _) => PendingInvalidation::in_all(runtime.caches(), &what),
     };
-    pending.and(|engine| db_tags::in_namespaces(engine, tag.as_str()))
+    pending.and(|engine| engine.in_db_namespaces(tag.as_str()))
 }
 
 /// Invalidates after a write. If the guard is dropped without an outcome, it invalidates too, because the
@@ -107,7 +106,7 @@ impl Guard {
         let (pending, place) = (mem::take(&mut self.pending), self.place);
         let (_as_one, mut panicked) = (PendingInvalidation::as_one(&pending), None);
         let applied = pending.into_iter().filter_map(|pending| {
-            // A value that panics when it is dropped must not prevent the other invalidations.
+            // A store of the user that panics must not prevent the other invalidations.
             let applied = catch_unwind(AssertUnwindSafe(|| self.connections.invalidate(pending, place)));
             applied.map_err(|panic| panicked = Some(panic)).ok()
         });
@@ -126,7 +125,7 @@ impl Drop for Guard {
             pending.mark_unconfirmed(UnconfirmedWrite::of_drop());
             let invalidate = || Published(self.connections.invalidate(pending, self.place)).fire();
             if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
-                tracing::error!("dropping a value that a write invalidated panicked");
+                tracing::error!("the invalidation after a write panicked");
             }
         }
     }
@@ -202,7 +201,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
     #[track_caller]
     pub fn on(mut self, connection: TransactionState) -> Self {
         if self.instead.is_none()
-            && connection.is_in_transaction()
+            && connection.may_be_in_transaction()
             && let Ok((engine, Some(intent))) = &self.of
         {
             let key = CacheInvalidation::Key(intent.key.as_str().to_owned());

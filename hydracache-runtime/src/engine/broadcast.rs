@@ -14,8 +14,7 @@ impl Engine {
     /// or after an error, nothing is published.
     ///
     /// Call it after the invalidation was applied. The message gets its number here, and messages are
-    /// published in this order. If dropping an invalidated value panics in the caller, this function is not
-    /// reached and the invalidation is not published.
+    /// published in this order.
     pub(crate) fn announced<T>(
         &self,
         local: CacheResult<T>,

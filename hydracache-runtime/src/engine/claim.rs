@@ -33,6 +33,26 @@ pub(crate) struct Missing {
     pub(crate) absent_since: Option<InsertionCount>,
 }
 
+/// The loads around a load.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Depth {
+    pub(super) levels: u32,
+    /// Those that had waited for something before they made their call.
+    pub(super) waiting_levels: u32,
+}
+
+impl Depth {
+    /// That of a load inside `parent`.
+    #[inline]
+    fn inside(parent: &Claim) -> Self {
+        let has_waited = parent.progress().is_some_and(|progress| progress.polls() > 1);
+        Self {
+            levels: parent.depth.levels.saturating_add(1),
+            waiting_levels: parent.depth.waiting_levels.saturating_add(has_waited.into()),
+        }
+    }
+}
+
 /// One run of a loader. A call that missed creates it, but it begins only if that call becomes the leader.
 pub(crate) struct Claim {
     /// This and the next three are those of [`Missing`].
@@ -58,8 +78,21 @@ pub(crate) struct Claim {
     pub(crate) concurrent_loads: u32,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,
-    /// The load whose loader has made the call.
-    pub(super) parent: Option<Weak<Claim>>,
+    /// The oldest load that was overdue when this one began.
+    pub(super) overdue: Option<Weak<Claim>>,
+    /// This load has failed while that one was still running.
+    pub(super) has_failed_beside: std::sync::atomic::AtomicBool,
+    /// After such a failure beside this load: the age in nanoseconds before which it is not overdue again.
+    pub(super) awaited_for: AtomicU64,
+    /// Set under the lock of the key, when the load has left the flight table.
+    pub(super) has_left: std::sync::atomic::AtomicBool,
+    /// The load whose loader has made the call, or has started its task.
+    parent: Option<Weak<Claim>>,
+    /// Whether the call is in the task of that load.
+    pub(super) is_in_its_task: bool,
+    pub(super) depth: Depth,
+    /// A load around this one, or this one, is known to need itself without end.
+    pub(super) is_in_cycle: std::sync::atomic::AtomicBool,
     /// Identifies the annotated write around the call; 0 for none. Only calls inside it may join the load.
     pub(super) write: usize,
     /// Created under the lock of the key.
@@ -90,7 +123,7 @@ impl Claim {
         settings: EntrySettings,
         policy: &LoadPolicy,
         asks_owner: bool,
-        (parent, write): (Option<&Arc<Self>>, usize),
+        (parent, spawner, write): (Option<&Arc<Self>>, Option<Weak<Self>>, usize),
     ) -> Arc<Self> {
         let Missing { engine, counters, key, absent_since } = missing;
         Arc::new(Self {
@@ -108,7 +141,14 @@ impl Claim {
             epoch: 0,
             concurrent_loads: 0,
             is_hedge: false,
-            parent: parent.map(Arc::downgrade),
+            overdue: None,
+            has_failed_beside: false.into(),
+            awaited_for: AtomicU64::new(0),
+            has_left: false.into(),
+            parent: parent.map(Arc::downgrade).or(spawner),
+            is_in_its_task: parent.is_some(),
+            depth: parent.map(|parent| Depth::inside(parent)).unwrap_or_default(),
+            is_in_cycle: parent.is_some_and(|parent| parent.is_in_cycle.load(Ordering::Relaxed)).into(),
             write,
             flight: OnceBox::new(),
             cancellation: OnceLock::new(),
@@ -217,6 +257,11 @@ impl Claim {
 
     /// The load that waits for this one, because it leads it.
     pub(super) fn parent(&self) -> Option<Arc<Self>> {
+        self.is_in_its_task.then(|| self.waiting_load())?
+    }
+
+    /// The parent, or the load that has started the task of this one and may wait for it.
+    pub(super) fn waiting_load(&self) -> Option<Arc<Self>> {
         self.parent.as_ref().filter(|_| self.cancellation.get().is_none())?.upgrade()
     }
 
@@ -224,13 +269,14 @@ impl Claim {
     /// it. A write may hold locks, and a bulk load holds the claims of other keys.
     pub(crate) fn may_block_others(&self) -> bool {
         self.write != 0
-            || std::iter::successors(self.parent(), |claim| claim.parent())
+            || std::iter::successors(self.waiting_load(), |claim| claim.waiting_load())
                 .any(|claim| claim.batch.get().is_some())
     }
 
     /// Separates a background refresh from the call that starts it.
     pub(crate) fn leave_caller(&mut self) {
         (self.parent, self.write, self.recursions) = (None, 0, OnceBox::new());
+        (self.depth, self.is_in_cycle) = Default::default();
     }
 
     /// Makes this claim stand for a loader that also serves `others`.

@@ -7,7 +7,7 @@ use crate::engine::flights::{FlightResult, Outcome};
 use crate::entry::{Entry, StoredBy};
 use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::store::Displaced;
-use crate::sync::Arc;
+use crate::sync::{Arc, Ordering};
 
 /// Completes a claim. Call [`store`](Self::store), then [`notify`](Self::notify).
 pub(crate) struct Completion<'a> {
@@ -42,6 +42,8 @@ impl<'a> Completion<'a> {
         if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
             self.result = None;
         }
+        // Dropped after the lock: it may be the last reference.
+        let successor = claim.successor();
         let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
             if is_answer && (entry.is_none() || !has_value) {
                 shard.record_load(key);
@@ -53,7 +55,12 @@ impl<'a> Completion<'a> {
                 if is_answer {
                     slot.record_answer(claim.id());
                 }
+                claim.has_left.store(true, Ordering::Relaxed);
                 slot.current.take_if(|current| Arc::ptr_eq(current, claim));
+                if slot.current.is_none() {
+                    slot.current =
+                        successor.as_ref().filter(|slow| !slow.has_left.load(Ordering::Relaxed)).cloned();
+                }
             });
             let Some(entry) = entry else { return false };
             if !claim.is_still_absent() && engine.is_superseded(key, entry, displaced) {

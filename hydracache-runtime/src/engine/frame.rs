@@ -8,6 +8,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::mem::ManuallyDrop;
+use std::sync::Weak;
 
 use tokio::task;
 
@@ -57,6 +58,8 @@ pub(crate) struct TaskScope {
 pub(crate) struct Frame {
     /// The parent of the calls in this frame: the load that waits for them.
     load: Option<Arc<Claim>>,
+    /// Without a parent: the load that has started this task with `tracked`, and may wait for it.
+    spawner: Option<Weak<Claim>>,
     /// Where the outcomes of the calls are recorded, if not in `load`.
     reads: Option<Arc<Reads>>,
     /// Whether the outcomes become dependencies.
@@ -73,6 +76,7 @@ pub(crate) struct Frame {
 impl Frame {
     pub(crate) const EMPTY: Self = Self {
         load: None,
+        spawner: None,
         reads: None,
         is_tracked: false,
         task: None,
@@ -97,6 +101,7 @@ impl Frame {
             let is_own = frame.is_of_this_task();
             Self {
                 load: frame.load.clone().filter(|_| is_own),
+                spawner: frame.spawner.clone().filter(|_| is_own),
                 reads: frame.reads.clone().filter(|_| is_own),
                 is_tracked: frame.is_tracked && is_own,
                 task: None,
@@ -112,7 +117,7 @@ impl Frame {
     /// For the loader of `claim`.
     #[inline(always)]
     pub(crate) fn for_load(mut self, claim: &Arc<Claim>) -> Self {
-        (self.load, self.reads) = (Some(Arc::clone(claim)), None);
+        (self.load, self.spawner, self.reads) = (Some(Arc::clone(claim)), None, None);
         self.is_tracked = !claim.settings.independent;
         self.choice = claim.choice().cloned();
         if self.audit.is_some() || claim.engine.auditor().is_some_and(Auditor::is_test) {
@@ -157,7 +162,8 @@ impl Frame {
     pub(super) fn for_other_task(self) -> Self {
         let is_needed = self.is_tracked || !self.writes.is_empty();
         let reads = self.record().filter(|_| is_needed).cloned();
-        Self { load: None, reads, audit: None, ..self }
+        let spawner = self.load.as_ref().map(Arc::downgrade).or(self.spawner);
+        Self { load: None, spawner, reads, audit: None, ..self }
     }
 
     /// Adds what [`for_other_task`](Self::for_other_task) has returned.
@@ -165,6 +171,9 @@ impl Frame {
         self.writes.extend(&caller.writes.running());
         if caller.reads.is_some() {
             (self.reads, self.is_tracked) = (caller.reads.clone(), caller.is_tracked);
+        }
+        if self.load.is_none() && caller.spawner.is_some() {
+            self.spawner.clone_from(&caller.spawner);
         }
         if caller.choice.is_some() {
             self.choice.clone_from(&caller.choice);
@@ -288,6 +297,12 @@ pub(crate) fn may_be_in_write() -> bool {
 #[inline(always)]
 pub(crate) fn parent() -> Option<Arc<Claim>> {
     with_own_frame(IS_SET, |frame| frame.load.clone())
+}
+
+/// For a call without a [`parent`]: the load that may wait for its task.
+#[inline]
+pub(crate) fn spawner() -> Option<Weak<Claim>> {
+    with_own_frame(IS_SET, |frame| frame.spawner.clone())
 }
 
 /// Calls `work` if the outcome of this call becomes a dependency. It must not call user code.

@@ -2,11 +2,14 @@
 //! same key.
 //!
 //! A load can hang, for example on a dead connection. Without hedging, all callers of the key would wait for
-//! it until their wait timeout expires. The first value to arrive is stored.
+//! it until their wait timeout expires. The first value to arrive is stored. If a later load fails, for
+//! example because the first one has the last connection, the other callers wait for the first one again.
 //!
 //! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the
 //! exception: the newest one is cancelled to make room. So each new caller gets a load of its own, while the
 //! oldest ones continue, and a source that is slow but works still fills the cache.
+
+use std::sync::Weak;
 
 use super::Engine;
 use super::Slot;
@@ -14,7 +17,7 @@ use super::claim::Claim;
 use crate::engine::flights::{Cancellation, Progress};
 use crate::entry::load_policy::leaves_at;
 use crate::event::{Counters, LoadTimes};
-use crate::sync::Arc;
+use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
 
 /// No load is started beside another one if the key already has this many.
@@ -76,6 +79,52 @@ impl Claim {
         }
     }
 
+    /// For a load that begins because this one is overdue.
+    pub(super) fn oldest_beside(self: &Arc<Self>) -> Weak<Self> {
+        self.overdue.clone().filter(|older| older.strong_count() > 0).unwrap_or_else(|| Arc::downgrade(self))
+    }
+
+    /// The load beside which this one was started, if that may still return a value to its caller.
+    fn slow_load(&self) -> Option<Arc<Self>> {
+        let is_running = |slow: &Arc<Self>| !slow.has_left.load(Ordering::Relaxed) && !slow.is_parked();
+        self.overdue.as_ref()?.upgrade().filter(is_running)
+    }
+
+    /// Call it for an outage, before the claim is completed.
+    pub(crate) fn record_outage(&self) {
+        let Some(slow) = self.slow_load() else { return };
+        self.has_failed_beside.store(true, Ordering::Relaxed);
+        if !slow.has_lost_caller() {
+            let age = self.engine.now().nanos_since(slow.read_stamp.at);
+            slow.awaited_for
+                .fetch_max(age.saturating_mul(MUCH_LONGER).min(slow.policy.wait_timeout), Ordering::Relaxed);
+        }
+    }
+
+    /// Whether the failure of this load concerns only its caller, because a slower load was still running.
+    pub(crate) fn has_failed_beside_another(&self) -> bool {
+        self.has_failed_beside.load(Ordering::Relaxed)
+    }
+
+    /// The load that callers join when this one has left.
+    #[inline]
+    pub(super) fn successor(&self) -> Option<Arc<Self>> {
+        self.has_failed_beside_another().then(|| self.slow_load())?
+    }
+
+    /// Whether a load has failed beside this one, and callers still wait for this one instead.
+    pub(crate) fn is_awaited_again(&self, now: Tick) -> bool {
+        self.awaited_for.load(Ordering::Relaxed) != 0 && now < self.awaited_until()
+    }
+
+    fn awaited_until(&self) -> Tick {
+        self.read_stamp.at.plus(self.awaited_for.load(Ordering::Relaxed))
+    }
+
+    fn has_lost_caller(&self) -> bool {
+        self.cancellation().is_some_and(|cancellation| cancellation.caller_left)
+    }
+
     fn is_parked(&self) -> bool {
         self.progress().is_some_and(Progress::is_parked)
     }
@@ -88,9 +137,8 @@ impl Claim {
         if self.is_parked() {
             return self.read_stamp.at;
         }
-        let caller_left = self.cancellation().is_some_and(|cancellation| cancellation.caller_left);
-        let limit = if caller_left { hedge_delay.caller_left } else { hedge_delay.usual };
-        leaves_at(self.read_stamp.at.plus(limit), self.deadline())
+        let limit = if self.has_lost_caller() { hedge_delay.caller_left } else { hedge_delay.usual };
+        leaves_at(self.read_stamp.at.plus(limit).max(self.awaited_until()), self.deadline())
     }
 }
 

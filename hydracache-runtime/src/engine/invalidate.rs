@@ -4,7 +4,6 @@
 //! `key/versions.rs`.
 
 use std::iter;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use super::Shard;
 use super::{Change, Engine, Initiator, ReadStamp};
@@ -188,7 +187,7 @@ impl Engine {
         for shard in self.flights.all() {
             shard.lock().record_writes(covers, seq);
         }
-        // Dropped after the search: if the drop of one value panics, the other entries must still be removed.
+        // Dropped after the search, so that no destructor of the user delays the removal of other entries.
         let mut removed = Vec::new();
         self.memory.store().visit(&mut |key, entry| {
             if covers(key.as_str()) && entry.stamp < seq {
@@ -203,9 +202,7 @@ impl Engine {
         let mut displaced = Displaced::default();
         self.memory.store().collect(&mut displaced);
         self.release(displaced);
-        let count = removed.len() as u64;
-        drop_each(removed);
-        count
+        removed.len() as u64
     }
 
     /// Invalidates every entry, in constant time.
@@ -270,16 +267,5 @@ impl Engine {
     /// Publishes an event. Do not call it under a lock.
     fn publish_now(&self, kind: CacheEventKind, by: Initiator<'_>, parts: impl FnOnce() -> Parts) {
         self.publish(Change { kind, by }, &mut Wakes::default(), parts);
-    }
-}
-
-/// Drops all entries, and then resumes the first panic. A second panic during unwinding would abort the
-/// process.
-pub(super) fn drop_each(entries: Vec<Arc<Entry>>) {
-    let dropped = entries.into_iter().map(|entry| catch_unwind(AssertUnwindSafe(|| drop(entry))));
-    // `collect` first: all entries must be dropped, not only those before the first panic.
-    let panics: Vec<_> = dropped.filter_map(Result::err).collect();
-    if let Some(first) = panics.into_iter().next() {
-        resume_unwind(first);
     }
 }

@@ -22,14 +22,15 @@
 //! | `new_entry.rs` | from options and a value to an entry |
 //! | `put.rs`, `write_intent.rs` | values that do not come from a load |
 //! | `invalidate.rs` | remove, expire, tag, namespace, prefix, flush |
-//! | `zones.rs` | the entries of a key in other time zones |
+//! | `zones.rs` | the entries of a key in other time zones, and of other types |
+//! | `db_tags.rs` | the queries of `hydracache-db` that a tag reaches |
 //! | `write_targets.rs` | writes that have not invalidated all their targets yet |
 //! | `unconfirmed.rs` | writes that may still happen after their invalidation |
 //! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
 //! | `unsent.rs` | waits until everything is sent, also when the process exits |
 //! | `second_tier/` | values that several processes share |
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
-//! | `nested/`, `deadlock.rs` | cached calls inside loaders |
+//! | `nested/`, `deadlock.rs`, `cycles.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
 //! | `lag.rs`, `source_choice.rs` | sources that show a write only some time after its invalidation |
 //! | `auditing.rs`, `open_writes.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
@@ -40,6 +41,8 @@ mod bus_worker;
 mod claim;
 mod commit;
 mod context_hook;
+mod cycles;
+mod db_tags;
 mod deadlock;
 mod detached_place;
 pub(crate) mod flights;
@@ -98,7 +101,10 @@ pub(crate) use auditing::audited_engines;
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Completion;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
-pub(crate) use deadlock::{Edge, WouldDeadlock, cycle};
+pub(crate) use cycles::cycle;
+pub(crate) use db_tags::EntityNames;
+pub use db_tags::list_tag;
+pub(crate) use deadlock::{Edge, WouldDeadlock};
 pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use hedging::HedgeDelay;
@@ -182,6 +188,8 @@ pub(crate) struct Engine {
     zones: zones::Zones,
     /// The namespaces of `hydracache-db` in this cache.
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
+    /// Set with the first of them.
+    db_entities: OnceLock<&'static EntityNames>,
     /// Set when a follower applies an outbox to this cache.
     pub(crate) has_follower: OnceLock<()>,
     /// Set when the cache is passed to a runtime.
@@ -341,6 +349,7 @@ impl Engine {
             unconfirmed_writes: unconfirmed::UnconfirmedWrites::default(),
             zones: zones::Zones::default(),
             db_namespaces: PlainMutex::default(),
+            db_entities: OnceLock::new(),
             has_follower: OnceLock::new(),
             in_a_runtime: OnceLock::new(),
             link: OnceLock::new(),

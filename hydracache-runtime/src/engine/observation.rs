@@ -8,7 +8,7 @@ use smol_str::SmolStr;
 use super::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::event::{
-    CacheEventKind, CacheEventOrigin, CacheEvents, Counters, EventListener, Filter, ListenerHandle,
+    CacheEventKind, CacheEventOrigin, CacheEvents, Count, Counters, EventListener, Filter, ListenerHandle,
     LoadFailure, MissReason, Obstacle, Profile, Watched,
 };
 use crate::key::{KeyRef, StoreKey};
@@ -180,7 +180,9 @@ impl Engine {
         why: &dyn Display,
     ) {
         let (_, effect, fix) = obstacle.facts();
-        self.count(function, obstacle.into());
+        if let Some(count) = Count::of_obstacle(obstacle) {
+            self.count(function, count);
+        }
         if self.profile(function).obstacles.add(obstacle, namespace, why) {
             tracing::warn!(
                 function = namespace.replace("%3A", ":"),

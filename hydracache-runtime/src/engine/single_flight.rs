@@ -125,8 +125,10 @@ impl Engine {
                 return FlightStart::Found(entry);
             }
             let slot = shard.enter(&own.key);
-            let overdue = slot.overdue(now, request.hedge_delay).filter(|_| request.mode == LoadMode::Shared);
+            let overdue = slot.overdue(now, request.hedge_delay);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
+            claim.overdue = overdue.as_ref().map(Claim::oldest_beside);
+            let overdue = overdue.filter(|_| request.mode == LoadMode::Shared);
             claim.begin(slot, now, overdue.is_some());
             surplus = overdue.filter(|_| slot.is_crowded());
             // A load that everybody may join stays current beside one inside a write.
@@ -162,11 +164,12 @@ impl Engine {
             && claim.read_stamp.stamp >= request.since
             && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
             && own.tag_versions.hold_since(claim.read_stamp.stamp);
+        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
         let joinable = (is_recent || own.shares_recursion_with(claim))
             && claim.type_id == own.type_id
             && !(claim.asks_owner && request.answers_peer)
             && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared))
-            && request.timed_out.as_ref().is_none_or(|timed_out| !Arc::ptr_eq(timed_out, claim))
+            && (!has_left || (claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)))
             && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
         joinable.then(|| Arc::clone(claim))
     }

@@ -17,7 +17,6 @@ use std::time::{Duration, Instant};
 use std::{panic, thread};
 
 use super::Engine;
-use super::invalidate::drop_each;
 use crate::key::StoreKey;
 use crate::memory::store::Displaced;
 use crate::sync::fork::process_id;
@@ -84,27 +83,24 @@ impl Engine {
         self.sweep.dead.swap(false, Ordering::AcqRel);
         self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
         let now = self.now();
-        // Dropped at the end: if the drop of one value panics, the pass must be complete.
-        let (mut removed, mut dead) = (0, Vec::new());
+        let mut removed = 0;
         self.memory.store().visit(&mut |key, entry| {
             if self.is_kept(entry, now) {
                 self.sweep.record_expiring(self.kept_until(entry));
             } else {
                 let owned: StoreKey = key.to_owned();
                 removed += u64::from(self.remove_expired(owned.as_ref(), entry));
-                dead.push(Arc::clone(entry));
             }
         });
         let mut displaced = Displaced::default();
         self.memory.store().collect(&mut displaced);
         self.release(displaced);
-        dead.extend(self.memory.hot_caches.take_removed());
-        let dropped = panic::catch_unwind(AssertUnwindSafe(|| drop_each(dead)));
+        drop(self.memory.hot_caches.take_removed());
         self.validity.prune();
         if let Some(version_table) = self.version_table.get() {
             version_table.prune();
         }
-        dropped.map_or_else(|panic| panic::resume_unwind(panic), |()| removed)
+        removed
     }
 }
 
@@ -174,9 +170,10 @@ fn run() {
             }
         }
         for engine in all_engines() {
-            // Dropping a value may panic. The thread must survive that, because it serves other caches too.
+            // A store or a clock of the user may panic. The thread must survive that, because it serves other
+            // caches too.
             if panic::catch_unwind(AssertUnwindSafe(|| visit(engine))).is_err() {
-                tracing::error!("dropping an expired value panicked");
+                tracing::error!("the removal of expired values panicked");
             }
         }
     }
@@ -185,8 +182,9 @@ fn run() {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.expire_unconfirmed_writes();
+    engine.fail_stalled_publication();
     engine.judge_suspects();
-    drop_each(engine.memory.hot_caches.take_removed());
+    drop(engine.memory.hot_caches.take_removed());
     let (state, began) = (&engine.sweep, Instant::now());
     if state.is_due(|| engine.now()) && *state.paused_until.lock() <= began {
         engine.sweep();

@@ -106,7 +106,7 @@ impl Engine {
     fn repeat(&self, invalidations: Vec<CacheInvalidation>) {
         let _as_one = AsOne::new(invalidations.iter().map(|what| (&self.invalidating, what)));
         for what in invalidations {
-            // A value that panics when it is dropped must not prevent the other invalidations.
+            // A store of the user that panics must not prevent the other invalidations.
             let _ = catch_unwind(AssertUnwindSafe(|| self.request(what, Initiator::Sweep).fire()));
         }
     }

@@ -1,10 +1,11 @@
-//! A write of a key reaches its entries in all time zones, see `key/zones.rs`.
+//! A write of a key reaches its entries in all time zones and of all types, see `key/zones.rs`.
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Engine, Initiator};
+use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
-use crate::key::zones::{TAG, may_have_time, without_zones};
+use crate::key::zones::{TAG, may_have_marks, without_zones};
 use crate::sync::PlainMutex;
 use crate::tag::TagVersions;
 
@@ -41,9 +42,20 @@ impl Engine {
             self.remove_one(self.key(&in_utc), by);
             self.remove_other_versions(&in_utc, by);
         }
-        if may_have_time(&in_utc) && self.needs_zone_tags() {
+        if may_have_marks(&in_utc) && self.needs_zone_tags() {
             self.validity.invalidate_tag(&tag_of_instants(key));
             self.sweep.record_dead();
+        }
+    }
+
+    /// Call it before a `refresh`, whose load replaces the entry of only one zone or type.
+    #[cold]
+    pub(crate) fn end_other_variants(&self, key: &str) {
+        if without_zones(key).len() < key.len() {
+            // Also in a second tier, from which the old values would return.
+            self.request(CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
+        } else {
+            self.remove_other_zones(key, Initiator::Caller);
         }
     }
 

@@ -1,6 +1,7 @@
 //! One cache entry: its value, its tags and its expiry time.
 
 pub(crate) mod cached;
+mod contained;
 pub(crate) mod content;
 pub(crate) mod encoding;
 pub(crate) mod holders;

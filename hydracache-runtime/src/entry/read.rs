@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::entry::content::{CachedError, Content, Encoded, InEntry};
+use crate::entry::contained::Contained;
+use crate::entry::content::{CachedError, Content, Encoded};
 use crate::entry::encoding::{CacheCodec, encode};
 use crate::entry::type_info::{Encodable, InMemory};
 use crate::entry::value::ValueFormat;
@@ -36,11 +37,7 @@ impl dyn Content {
     /// The value, if it is a part of the entry: the fastest case.
     #[inline]
     pub(crate) fn value_in_entry<T: 'static>(&self, format: &ValueFormat<T>) -> Option<&T> {
-        if format.may_be_encoded() {
-            self.as_a::<InEntry<T, Encodable>>().map(|content| &content.0)
-        } else {
-            self.as_a::<InEntry<T, InMemory>>().map(|content| &content.0)
-        }
+        if format.may_be_encoded() { self.value_of::<T, Encodable>() } else { self.value_of::<T, InMemory>() }
     }
 
     /// The value, if it has this type and needs no decoding.
@@ -131,7 +128,7 @@ impl Encoded {
         version: u32,
     ) -> Result<(), Error> {
         let value = format.decode(&self.bytes, codec, version)?;
-        self.decoded.get_or_init(|| (Arc::new(value), format.info()));
+        self.decoded.get_or_init(|| (Contained::new(Arc::new(value)), format.info()));
         Ok(())
     }
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::entry::Unfinished;
-use crate::entry::content::{InArc, InEntry};
+use crate::entry::content::{InArc, in_entry};
 use crate::entry::encoding::read_back::ReadBack;
 use crate::entry::encoding::{CacheCodec, decode, fingerprint};
 use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable};
@@ -88,10 +88,6 @@ impl<T: CacheValue + PartialEq + fmt::Debug> Equality<T> {
 fn learn_and_decode<T: CacheValue>(bytes: &[u8], codec: &dyn CacheCodec, version: u32) -> Result<T, Error> {
     ReadBack::learn::<T>();
     decode(bytes, codec, version)
-}
-
-fn in_entry<T: Send + Sync + 'static, M: Mode<T>>(value: T) -> Unfinished {
-    Unfinished::new(InEntry::<T, M>::new(value))
 }
 
 impl<T> Clone for ValueFormat<T> {

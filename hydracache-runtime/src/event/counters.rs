@@ -89,19 +89,25 @@ counts! {
     BusClosed distributed_invalidation_receivers_closed,
 }
 
-impl From<Obstacle> for Count {
-    fn from(obstacle: Obstacle) -> Self {
-        match obstacle {
+impl Count {
+    /// The counter of an obstacle. `None` if its call is counted as bypassed anyway.
+    pub(crate) fn of_obstacle(obstacle: Obstacle) -> Option<Self> {
+        Some(match obstacle {
+            Obstacle::MayBeTransaction | Obstacle::UnknownCondition => return None,
             Obstacle::InvalidCall => Self::Bypassed,
-            Obstacle::NotStored | Obstacle::InvalidatesItself | Obstacle::LostContext => Self::NotStored,
+            Obstacle::NotStored
+            | Obstacle::InvalidatesItself
+            | Obstacle::LostContext
+            | Obstacle::UnaskedKey => Self::NotStored,
             Obstacle::ExpiresWhileLoading => Self::ExpiredLoad,
             Obstacle::NotDecoded => Self::DecodeFailure,
+            Obstacle::WaitTimeout => Self::WaitTimeout,
             Obstacle::NotEncoded
             | Obstacle::InnerValues
             | Obstacle::Followed
             | Obstacle::NameCollision
             | Obstacle::Arguments => Self::NotShared,
-        }
+        })
     }
 }
 

@@ -19,6 +19,10 @@ pub(crate) enum Obstacle {
     Arguments,
     InvalidatesItself,
     LostContext,
+    MayBeTransaction,
+    UnknownCondition,
+    UnaskedKey,
+    WaitTimeout,
 }
 
 impl Obstacle {
@@ -83,6 +87,28 @@ impl Obstacle {
                 "a background load is cancelled, because its key is another one there",
                 "If the key reads a task-local, pass it as an argument, or carry it with `carry_context` of the cache. \
                  Arguments that the key passes to a function must be `Clone` and `Send`",
+            ),
+            Self::MayBeTransaction => (
+                "may_be_transaction",
+                "the call bypasses the cache, because what it reads may never be committed",
+                "Pass the pool, or name the type of the argument, as in `&DatabaseConnection` or `&mut PgConnection`",
+            ),
+            Self::UnknownCondition => (
+                "unknown_condition",
+                "a bulk function with `entries` bypasses the cache",
+                "Let `when` and `enabled` use only the arguments of the key, without `await`. Or remove `entries`",
+            ),
+            Self::UnaskedKey => (
+                "unasked_key",
+                "a bulk load has returned a key that nobody asked for, so the keys that it left out are not cached as absent",
+                "If the source ignores case, add `ignore_case` to the entity, or use `IgnoreCase` in the key. Otherwise return \
+                 only the requested keys",
+            ),
+            Self::WaitTimeout => (
+                "wait_timeout",
+                "a call has waited in vain for another load of its key, and loads by itself",
+                "If the loader waits for a task that needs the same key, start that with `hydracache::spawn` or `tracked`. If \
+                 it is slow, raise `wait_timeout`. If it hangs, set `load_timeout`",
             ),
         }
     }

@@ -69,7 +69,7 @@ pub struct CacheStats {
     /// still queued for a connection. See [`max_detached_loads`](crate::LocalBuilder::max_detached_loads) and
     /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout). They count as `cancelled` too.
     pub adopted_ended: u64,
-    /// Loads rejected because they would have waited for themselves.
+    /// Loads rejected because they need their own key without end.
     pub load_cycles: u64,
     /// Reads that found a value of another type.
     pub type_mismatches: u64,
@@ -79,7 +79,7 @@ pub struct CacheStats {
     /// or because no cache is configured for them.
     pub bypassed: u64,
     /// Loaded values that were returned but not stored: too large, of unknown size, or with invalid tags or
-    /// an invalid time to live.
+    /// an invalid time to live. Also bulk loads whose absences were not stored.
     pub not_stored: u64,
     /// Values that other processes do not get, for a lasting reason: for example, the value does not come
     /// back equal from its own bytes. The first case of each reason is logged as a warning.

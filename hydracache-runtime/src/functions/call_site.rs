@@ -38,6 +38,8 @@ pub struct Facts {
     pub has_tags_of_value: bool,
     /// The key may read something other than the arguments, such as a task-local.
     pub key_reads_context: bool,
+    /// The key may have marks for types that the signature does not name.
+    pub has_type_marks: bool,
     pub refresh: RefreshOptions,
     pub settings: &'static [(&'static str, &'static str)],
     pub package: &'static str,
@@ -71,6 +73,7 @@ impl Facts {
             has_guarded_key: false,
             has_tags_of_value: false,
             key_reads_context: false,
+            has_type_marks: false,
             refresh: RefreshOptions::new(),
             settings: &[],
             package,
@@ -109,6 +112,7 @@ pub struct CallSite {
     pub(super) installed: OnceLock<Option<&'static FunctionState>>,
     /// See [`prefix`](Self::prefix).
     pub(super) prefix: OnceLock<Box<str>>,
+    has_only_receiver: OnceLock<bool>,
     has_logged: AtomicBool,
     has_lost_a_load: AtomicBool,
 }
@@ -124,6 +128,7 @@ impl CallSite {
             position: OnceLock::new(),
             installed: OnceLock::new(),
             prefix: OnceLock::new(),
+            has_only_receiver: OnceLock::new(),
             has_logged: AtomicBool::new(false),
             has_lost_a_load: AtomicBool::new(false),
         }
@@ -180,6 +185,17 @@ impl CallSite {
 
     pub(crate) fn key_reads_context(&self) -> bool {
         self.facts.key_reads_context
+    }
+
+    /// Whether the method belongs to one type, and not to a generic block or a trait. `receiver` is `Self` in
+    /// any of its calls.
+    #[inline]
+    pub(crate) fn has_only_receiver(&self, receiver: &str) -> bool {
+        *self.has_only_receiver.get_or_init(|| {
+            let (path, function) = ((self.facts.path)(), self.function());
+            path.starts_with(&format!("{receiver}::{function}::"))
+                || path.contains(&format!("<impl {receiver}>::{function}::"))
+        })
     }
 
     pub(crate) fn has_tags_of_value(&self) -> bool {

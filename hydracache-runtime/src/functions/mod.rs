@@ -25,7 +25,6 @@ pub(crate) mod cache_registry;
 pub(crate) mod call_site;
 pub(crate) mod config;
 pub(crate) mod coverage;
-pub(crate) mod db_tags;
 pub(crate) mod deprecated;
 pub(crate) mod entity;
 pub(crate) mod for_peers;

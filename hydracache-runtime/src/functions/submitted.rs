@@ -11,7 +11,8 @@ use super::invalidator::Invalidator;
 use super::{module_defaults, name_collisions};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::Function;
-use crate::key::{KeyBuf, register_versions};
+use crate::engine::EntityNames;
+use crate::key::{CacheKeyBuilder, KeyBuf, register_type_marks, register_versions};
 
 /// The registration of one annotated function.
 #[doc(hidden)]
@@ -27,8 +28,20 @@ static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     functions.sort_by_key(|site| (site.name(), site.version(), site.file(), site.line()));
     name_collisions::set_prefixes(&functions);
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
+    register_type_marks(
+        functions.iter().filter(|site| site.facts.has_type_marks).map(|site| site.escaped_namespace()),
+    );
     functions
 });
+
+/// The names of all entities, as they stand in tags.
+pub(crate) fn entity_names() -> &'static EntityNames {
+    static NAMES: LazyLock<Box<EntityNames>> = LazyLock::new(|| {
+        let escaped = |name| CacheKeyBuilder::new().segment(name).build_string();
+        entities().iter().map(|one| (escaped(one.entity()), one.collection().map(escaped))).collect()
+    });
+    &NAMES
+}
 
 /// The index of each function in [`FUNCTIONS`], by its address.
 static POSITIONS: LazyLock<HashMap<usize, usize>> =

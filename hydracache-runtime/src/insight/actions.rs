@@ -80,11 +80,12 @@ impl Insight {
                 (entries, keys.into_iter().map(CacheInvalidation::Key).collect())
             }
             What::Tag(tag) => {
-                let stored = forms::stored(tag);
-                let entries = count(known, |_, entry| {
-                    entry.tag_versions.tag_names().any(|name| forms::are_same(name, &stored))
-                });
-                (entries, vec![CacheInvalidation::Tag(tag.clone())])
+                let mut all = vec![CacheInvalidation::Tag(tag.clone())];
+                all.extend(engine.in_db_namespaces(tag));
+                let stored: Vec<_> =
+                    all.iter().filter_map(CacheInvalidation::text).map(forms::stored).collect();
+                let is_meant = |name: &str| stored.iter().any(|tag| forms::are_same(name, tag));
+                (count(known, |_, entry| entry.tag_versions.tag_names().any(is_meant)), all)
             }
             What::Namespace(name) => {
                 let namespaces = self.namespaces(name);

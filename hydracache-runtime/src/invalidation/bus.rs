@@ -73,9 +73,9 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     /// # Cost
     ///
     /// Set a timeout. A cache publishes its messages one at a time, so a slow call delays all later messages,
-    /// and callers that await an invalidation wait as long. The time must not depend on the speed of the
-    /// subscribers. After the cache is dropped, its last messages are published until none is accepted for
-    /// ten seconds.
+    /// and callers that await an invalidation wait as long. After ten seconds they get `NotConfirmed`. After
+    /// twenty the call is cancelled and repeated. The time must not depend on the speed of the subscribers.
+    /// After the cache is dropped, its last messages are published until none is accepted for ten seconds.
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()>;
 
     /// Starts a subscription. Every message published after this call returns is received, or its loss is

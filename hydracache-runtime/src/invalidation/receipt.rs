@@ -31,8 +31,8 @@ const LONGEST_STANDSTILL: Duration = Duration::from_secs(10);
 /// # Errors
 ///
 /// The error of the write itself. [`NotConfirmed`](crate::ErrorKind::NotConfirmed) if the bus did not accept
-/// the invalidation: it is done in this process, and publishing is retried until it succeeds.
-/// [`Error::position`](crate::Error::position) names the message.
+/// the invalidation, or has not answered for ten seconds. It is done in this process, and publishing is
+/// retried until it succeeds. [`Error::position`](crate::Error::position) names the message.
 ///
 /// # Cancellation
 ///

@@ -21,6 +21,7 @@ const INLINE: usize = STORED_KEY_BYTES;
 pub struct KeyBuf {
     form: Form,
     case: Case,
+    pub(crate) through: Through,
     compact: CompactKey,
     inline: ArrayString<INLINE>,
     spilled: Heap,
@@ -76,6 +77,18 @@ enum Case {
     Tag,
 }
 
+/// How a call reaches its database, as far as the types in its key show that.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Through {
+    /// Or through nothing that is known.
+    #[default]
+    Pool,
+    /// A write means the entries of the pool too, which have other keys.
+    Connection,
+    /// The same, and a read must not use the cache. It has the name of the type.
+    Transaction(&'static str),
+}
+
 impl KeyBuf {
     /// An empty tag.
     #[inline]
@@ -118,6 +131,14 @@ impl KeyBuf {
             return;
         }
         self.spill(text);
+    }
+
+    /// Appends the name of a type as a mark, see `zones.rs`.
+    #[inline(always)]
+    pub(crate) fn push_type_mark(&mut self, name: &'static str) {
+        if self.add_compact_value(Kind::TYPE, [name.as_ptr().addr() as u64, name.len() as u64]) {
+            zones::write_type_mark(name, &mut |piece| self.push_raw(piece));
+        }
     }
 
     /// Adds a value to the compact form. Returns whether its text is wanted too.

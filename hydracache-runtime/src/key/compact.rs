@@ -66,6 +66,8 @@ impl Kind {
     pub(super) const DURATION: Self = Self(27);
     pub(super) const SOCKET_V4: Self = Self(28);
     pub(super) const SOCKET_V6: Self = Self(29);
+    /// The address and the length of the name of a type.
+    pub(super) const TYPE: Self = Self(30);
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`].
     const TEXT: u8 = 32;
 

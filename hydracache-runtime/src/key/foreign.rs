@@ -84,20 +84,29 @@ impl<Zone: chrono::TimeZone> KeySegment for chrono::DateTime<Zone> {
         let seconds = chrono::Offset::fix(self.offset()).local_minus_utc();
         // An offset that is more than its seconds has a name, as those of `chrono-tz` do.
         if size_of::<Zone::Offset>() > size_of::<chrono::FixedOffset>() {
-            write_named_offset(seconds, &format!("{:?}", self.offset()), out);
+            write_named_offset(seconds, &format!("{:?} {}", self.offset(), identity(&self.timezone())), out);
         } else {
             write_offset(seconds, out);
         }
     }
 }
 
-/// Writes an offset with its abbreviation, which a result may contain.
+/// Tells zones with the same offset apart, such as Berlin and Paris. `TimeZone` has no name.
+///
+/// In `chrono-tz` each zone is a variant. Its number may change with a release of that crate, so the local
+/// time of the place before all zones follows it.
+#[cfg(feature = "chrono")]
+fn identity<Zone: chrono::TimeZone>(zone: &Zone) -> String {
+    let long_ago = chrono::NaiveDate::from_ymd_opt(1800, 1, 1).expect("that day exists");
+    let local_time = chrono::Offset::fix(&zone.offset_from_utc_date(&long_ago)).local_minus_utc();
+    format!("{} {local_time}", super::variant_of(zone))
+}
+
+/// Writes an offset with the names that a result may contain.
 #[cfg(feature = "chrono")]
 fn write_named_offset(seconds: i32, name: &str, out: &mut SegmentWriter<'_>) {
-    if seconds != 0 || name != "UTC" {
-        let name = name.replace(|c| ['%', ':', super::zones::END].contains(&c), "_");
-        out.already_escaped(&super::zones::mark(format_args!("{seconds} {name}")));
-    }
+    let name = name.replace(|c| ['%', ':', super::zones::END].contains(&c), "_");
+    out.already_escaped(&super::zones::mark(format_args!("{seconds} {name}")));
 }
 
 /// Writes the seconds that a zone is ahead of UTC.

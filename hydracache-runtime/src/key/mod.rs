@@ -9,12 +9,14 @@ mod composite;
 pub(crate) mod digest;
 mod float;
 mod foreign;
+mod function;
 mod ignore_case;
 mod limit;
 mod segment;
 mod serialized;
 pub(crate) mod stored;
 mod system;
+mod variant;
 mod versions;
 pub(crate) mod zones;
 
@@ -33,14 +35,17 @@ pub use segment::{KeySegment, SegmentWriter};
 pub use serialized::Serialized;
 pub use stored::STORED_KEY_BYTES;
 
+pub(crate) use buffer::Through;
 pub(crate) use compact::{CompactKey, KeptKey, KeyHead, KeyParts};
 pub(crate) use limit::{Writer, check_key, is_within};
 pub(crate) use segment::escape_into;
 pub(crate) use stored::KeyRoom;
+pub(crate) use variant::variant_of;
 pub(crate) use versions::{
     PRIVATE_LABEL, in_all_versions, in_other_versions, is_private, register as register_versions, version_of,
     without_version,
 };
+pub(crate) use zones::register_type_marks;
 
 /// The key of a cache entry: segments joined by `:`. Segments are escaped, so different lists of segments
 /// give different keys.

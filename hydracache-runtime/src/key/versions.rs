@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 
 use foldhash::HashMap;
 
+use super::function::split;
 use super::zones::without_zones;
 
 /// The namespaces `name@version` of all functions of this process, by their escaped name.
@@ -24,14 +25,6 @@ pub(crate) fn register(namespaces: impl Iterator<Item = &'static str>) {
         }
     }
     let _ = NAMESPACES.set(by_name);
-}
-
-/// The name and the version of the function to which a key, prefix or namespace belongs, and the rest of the
-/// text.
-fn split(text: &str) -> Option<(&str, &str, &str)> {
-    let (namespace, rest) = text.split_at(text.find(':').unwrap_or(text.len()));
-    let (name, version) = namespace.rsplit_once('@')?;
-    version.parse::<u32>().is_ok().then_some((name, namespace, rest))
 }
 
 /// The same key, prefix or namespace for each other version of its function in this process. Empty for a

@@ -1,7 +1,8 @@
-//! Time zones in keys.
+//! Marks in keys: time zones, and the types that a signature does not name.
 //!
 //! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function
-//! may return something else there. An invalidation concerns the instant, and so all zones:
+//! may return something else there. So does `%type(u64)` for an `impl Trait`. An invalidation concerns the
+//! value, and so all zones and types:
 //!
 //! - Other processes get the key without marks, which earlier releases have too.
 //! - An entry with marks has the tag of its instants, whose version each write of such a key bumps.
@@ -9,27 +10,58 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
+use std::sync::OnceLock;
+
+use foldhash::HashSet;
 
 use super::digest::head_of;
+use super::function::function_of;
 
 const BEGIN: &str = "%zone(";
+const BEGIN_OF_TYPE: &str = "%type(";
 pub(super) const END: char = ')';
 
 /// The beginning of the tags of instants.
 pub(crate) const TAG: &str = "%zones:";
+
+/// The escaped names of the functions whose keys may have marks of types.
+static WITH_TYPES: OnceLock<HashSet<&'static str>> = OnceLock::new();
+
+/// Registers these functions by their escaped namespaces. Only the first call has an effect.
+pub(crate) fn register_type_marks(namespaces: impl Iterator<Item = &'static str>) {
+    let _ = WITH_TYPES.set(namespaces.filter_map(function_of).collect());
+}
 
 /// The mark of a zone whose text is escaped and has no `)`.
 pub(super) fn mark(zone: impl Display) -> String {
     format!("{BEGIN}{zone}{END}")
 }
 
+pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
+    write(BEGIN_OF_TYPE);
+    for part in name.split_inclusive(['%', ':', END]) {
+        let escapes = [('%', "%25"), (':', "%3A"), (END, "%29")];
+        let escaped = escapes.into_iter().find_map(|(last, escape)| Some([part.strip_suffix(last)?, escape]));
+        escaped.unwrap_or([part, ""]).into_iter().for_each(&mut *write);
+    }
+    write(")");
+}
+
+/// Whether there may be entries that have this key with marks.
+#[inline]
+pub(crate) fn may_have_marks(key: &str) -> bool {
+    let with_types = WITH_TYPES.get().filter(|all| !all.is_empty());
+    may_have_time(key)
+        || with_types.is_some_and(|all| function_of(key).is_some_and(|name| all.contains(name)))
+}
+
 /// Whether a key without marks may contain a time of day, whose `:` is escaped once or more.
 #[inline]
-pub(crate) fn may_have_time(key: &str) -> bool {
+fn may_have_time(key: &str) -> bool {
     key.as_bytes().contains(&b'%') && (key.contains("3A") || head_of(key).is_some())
 }
 
-/// The same string in UTC. Borrowed if it has no marks.
+/// The same string in UTC, and without types. Borrowed if it has no marks.
 #[inline]
 pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     // Most keys have a `%`, but few have a parenthesis.
@@ -42,12 +74,18 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
 
 /// `None` also for a manual key that only resembles one with marks.
 fn remove_marks(text: &str) -> Option<String> {
-    let (first, rest) = text.split_once(BEGIN)?;
-    let mut instants = first.to_owned();
-    for marked in rest.split(BEGIN) {
-        instants.push_str(marked.split_once(END)?.1);
+    let without_types = remove_all(text, BEGIN_OF_TYPE).filter(|_| function_of(text).is_some());
+    let instants = remove_all(without_types.as_deref().unwrap_or(text), BEGIN);
+    instants.filter(|instants| may_have_marks(instants)).or(without_types)
+}
+
+fn remove_all(text: &str, begin: &str) -> Option<String> {
+    let (first, rest) = text.split_once(begin)?;
+    let mut kept = first.to_owned();
+    for marked in rest.split(begin) {
+        kept.push_str(marked.split_once(END)?.1);
     }
-    (may_have_time(&instants) && !instants.contains(BEGIN)).then_some(instants)
+    (!kept.contains(begin)).then_some(kept)
 }
 
 #[cfg(test)]
@@ -57,6 +95,15 @@ mod tests {
     #[test]
     fn all_marks_are_removed() {
         assert_eq!(without_zones("a:1%3A2%zone(60)%,3%3A4%zone(-60 CET):b"), "a:1%3A2%,3%3A4:b");
+    }
+
+    #[test]
+    fn a_type_is_a_mark_only_in_the_key_of_a_function() {
+        let mut mark = String::new();
+        write_type_mark("(a::B, fn())", &mut |piece| mark.push_str(piece));
+        assert_eq!(mark, "%type((a%3A%3AB, fn(%29%29)");
+        assert_eq!(without_zones(&format!("f@0:1%3A2%zone(60){mark}{mark}")), "f@0:1%3A2");
+        assert_eq!(without_zones(&format!("manual:7{mark}")), format!("manual:7{mark}"));
     }
 
     #[test]

@@ -315,6 +315,14 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> BulkLoad<K, T, E> {
                 None => absent.push(leader),
             }
         }
+        // It may be the row of an absent key, in a source that ignores case.
+        let has_unasked = !values.is_empty();
+        if has_unasked && options.caches_absence && !absent.is_empty() {
+            claims[0].report_obstacle(
+                Obstacle::UnaskedKey,
+                &format_args!("it has returned {} of them", values.len()),
+            );
+        }
         for (key, value) in values.into_iter().filter(|_| stores_extras) {
             if let Err(error) = store_extra(key, value, read_stamp) {
                 claims[0].report_obstacle(Obstacle::NotStored, &error);
@@ -322,7 +330,7 @@ impl<K: Eq + Hash + Clone, T: MemoryValue, E> BulkLoad<K, T, E> {
         }
         // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.
         for leader in absent {
-            leader.commit_absence(options.caches_absence);
+            leader.commit_absence(options.caches_absence && !has_unasked);
         }
         Ok(found)
     }

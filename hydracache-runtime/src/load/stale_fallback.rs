@@ -4,11 +4,14 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 
+use crate::engine::Claim;
 use crate::engine::flights::Cancellation;
 use crate::engine::track_stale;
+use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
 use crate::load::{Answer, Call, Failure, Loaded, admit};
+use crate::sync::Arc;
 use crate::sync::Handle;
 
 impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
@@ -65,17 +68,7 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
     /// It is read from the store at this moment. A call never keeps an old value itself, because that value
     /// could have been invalidated meanwhile.
     pub(super) fn stale_fallback(&self) -> Option<Loaded<T>> {
-        let policy = &self.own.policy;
-        if policy.keep() == 0 {
-            return None;
-        }
-        let entry = self.own.engine.stale_fallback(self.own.key.as_ref(), policy)?;
-        if !self.own.tag_versions.hold_since(entry.stamp)
-            || !admit::may_take(&self.own.engine, self.own.key.as_str(), &entry, false)
-        {
-            return None;
-        }
-        self.read(&entry).ok()?;
+        let (entry, policy) = (self.stale_entry()?, &self.own.policy);
         let now = self.own.engine.now();
         // Returning a stale value counts as a use for the time to idle.
         entry.touch(|| now);
@@ -88,5 +81,14 @@ impl<T: Clone + Send + Sync + 'static, E> Call<T, E> {
         let key = self.own.key.as_str();
         self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key, Some(&entry));
         Some(self.loaded(&entry, Source::Stale))
+    }
+
+    /// The entry that [`stale_fallback`](Self::stale_fallback) would return.
+    pub(super) fn stale_entry(&self) -> Option<Arc<Entry>> {
+        let Claim { engine, key, policy, tag_versions, .. } = &*self.own;
+        let entry = (policy.keep() > 0).then(|| engine.stale_fallback(key.as_ref(), policy))??;
+        let may_take =
+            tag_versions.hold_since(entry.stamp) && admit::may_take(engine, key.as_str(), &entry, false);
+        (may_take && self.read(&entry).is_ok()).then_some(entry)
     }
 }

@@ -7,9 +7,8 @@ use std::hash::Hash;
 pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
 pub use crate::cache::key_ops::{LoadRequest as Request, ReadThrough};
-pub use crate::engine::{Checkpoint, TierPause, Turn};
+pub use crate::engine::{Checkpoint, TierPause, Turn, list_tag};
 pub use crate::entry::validity::ReadStamp;
-pub use crate::functions::db_tags::list_tag;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
 pub use crate::key::{KeyBuf, STORED_KEY_BYTES};
@@ -23,7 +22,8 @@ use crate::cache::typed::TypedCache;
 use crate::engine::{self, Initiator};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue};
-use crate::error::{CacheResult, Error};
+use crate::error::{CacheResult, Error, preview};
+use crate::event::Obstacle;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyRoom;
@@ -82,8 +82,23 @@ pub fn after_commit_blocking() {
 
 /// Registers a namespace of query results in a cache. Returns the prefix of its tags.
 pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
-    cache.engine.db_namespaces.lock().insert(namespace.to_owned());
-    crate::functions::db_tags::prefix(namespace)
+    cache.engine.add_db_namespace(namespace, crate::functions::submitted::entity_names())
+}
+
+/// Invalidates these tags, and not what they mean in the namespaces of query results.
+#[track_caller]
+pub fn invalidate_exactly(cache: &HydraCache, tags: &[Tag]) -> WriteReceipt {
+    let by = Initiator::here();
+    let request = |tag: &Tag| cache.engine.request(CacheInvalidation::Tag(tag.to_string()), by);
+    tags.iter().map(request).fold(WriteReceipt::new(Ok(())), WriteReceipt::and)
+}
+
+/// Counts a bulk read whose absences are not stored, because it has returned a row for another key. Warns
+/// once.
+pub fn report_unasked<V: MemoryValue>(view: &TypedCache<V>, key: &str) {
+    view.with_key(key, |ops, key| {
+        ops.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned `{}`", preview(key)))
+    });
 }
 
 /// Counts the reads of a view under the name of a query, so that the actuator lists it like a function.

@@ -19,6 +19,7 @@ pub(crate) mod model;
 #[cfg(not(hydracache_shuttle))]
 mod park;
 pub(crate) mod stack;
+mod thread_stack;
 pub(crate) mod worker;
 
 pub(crate) use std::sync::Arc;

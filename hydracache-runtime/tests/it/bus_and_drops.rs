@@ -156,3 +156,15 @@ async fn two_panicking_drops_do_not_abort_the_process() {
     removed.arm();
     dropped_on_the_thread_of_the_bus(removed).await;
 }
+
+#[tokio::test]
+async fn a_panicking_drop_neither_reaches_a_write_nor_keeps_it_from_the_others() {
+    let (a, mut b) = two(&in_memory(64));
+    let bombs = Bombs::default();
+    bombs.put(&a, "1");
+    bombs.put(&b, "1");
+    bombs.arm();
+    a.cache.remove("bombs:1").await.unwrap();
+    b.remote_by_itself(Removed).await;
+    assert_eq!(bombs.panics(), 1);
+}

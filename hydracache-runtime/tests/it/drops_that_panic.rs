@@ -1,6 +1,5 @@
 //! A value that panics when it is dropped, at the moment in which a load of its key begins.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use hydracache_runtime::{Error, HydraCache};
@@ -20,7 +19,7 @@ impl Drop for Value {
 }
 
 #[test]
-fn a_load_that_cannot_begin_does_not_block_its_key() {
+fn a_load_returns_its_value_although_the_old_one_panics() {
     let store = EvictsMeanwhile { during_peek: true, ..Default::default() };
     let cache = HydraCache::local().store(store).build();
     let values = cache.typed_memory_only::<Arc<Value>>("values");
@@ -29,6 +28,7 @@ fn a_load_that_cannot_begin_does_not_block_its_key() {
     let load = || {
         ready(values.get_or_load("k", plain(), async || Ok::<_, Error>(Arc::new(Value { panics: false }))))
     };
-    catch_unwind(AssertUnwindSafe(load)).expect_err("the load drops the old value");
-    load().expect("the key is not being loaded any more");
+    assert!(!load().unwrap().panics);
+    assert!(!load().unwrap().panics);
+    assert_eq!((cache.stats().loads, cache.stats().hits), (1, 1));
 }

@@ -21,6 +21,7 @@ mod bus_publishing;
 mod bus_random;
 mod bus_receiving;
 mod bus_shutdown;
+mod bus_stalls;
 mod bus_with_a_runtime;
 mod bus_with_a_stopped_clock;
 mod bus_with_wrong_data;

@@ -1,6 +1,5 @@
 //! Invalidation by key prefix: it matches whole segments, and also affects running loads.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -247,8 +246,7 @@ async fn a_panicking_drop_does_not_keep_other_entries_cached(eviction: Eviction)
         bombs.put(key, Arc::new(Bomb(Arc::clone(&panics))), plain()).await.unwrap();
     }
     read_all(&mut events);
-    let invalidate = || cache.invalidate_prefix("user:1").fire();
-    catch_unwind(AssertUnwindSafe(invalidate)).expect_err("the panic propagates to the caller");
+    cache.invalidate_prefix("user:1").await.unwrap();
     assert_eq!(panics.load(Ordering::SeqCst), 2, "all values were dropped before the call returned");
     assert_eq!(left(&cache, &ALL).await, ["user:2"]);
     assert_eq!(cache.diagnostics().await.estimated_entries, 1);

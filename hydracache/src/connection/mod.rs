@@ -41,10 +41,30 @@
 //! trait of the driver count, and so do your types that dereference to a connection. `#[cached]` refuses
 //! other arguments that are written as `&mut`. A write whose driver lacks its feature logs a warning.
 //!
+//! # A pool or a transaction
+//!
+//! An argument such as `db: &impl ConnectionTrait` is a pool in one call and a transaction in the next. The
+//! attributes recognise it by the name of its type. That needs no feature, and works with SeaORM 1.1 and 2.0,
+//! and with sqlx 0.8 and 0.9. They ask `impl Trait`, type parameters, `dyn ConnectionTrait`, and references,
+//! `Arc`s and `Option`s whose type is named like a transaction.
+//!
+//! | given | a read | a write |
+//! |---|---|---|
+//! | a pool, or `None` | caches as usual | invalidates as usual |
+//! | a transaction | bypasses the cache | as [above](#writes-in-a-transaction) |
+//! | a type that cannot tell | bypasses the cache, and warns once | warns once, and invalidates again after the `abandoned_write_timeout` |
+//!
+//! These cannot tell. Pass the pool, or name the type in the signature:
+//!
+//! - A single connection behind `impl Executor` or `impl Acquire`, or in an `Option`. `&mut *tx` and
+//!   `&mut *conn` have one type.
+//! - Your own implementation of `ConnectionTrait`, and a type such as `Repository<DatabaseTransaction>`.
+//! - `dyn ConnectionTrait` in a crate that does not depend on `sea-orm` itself.
+//!
 //! # Limits
 //!
-//! - Only arguments that are written as `&mut T` are asked. That excludes `self`, `Option<&mut _>`, an alias
-//!   of a reference, an `impl Executor` of sqlx and a connection of SeaORM.
+//! - A transaction in a field is seen only if the type is generic over it. One behind your own `dyn Trait`,
+//!   or behind an alias whose name does not end in `Transaction`, `Tx` or `Txn`, is not seen.
 //! - `impl SimpleConnection` and `dyn BoxableConnection` cannot tell: take `impl Connection`. For a struct
 //!   that contains a connection, implement [`InTransaction`].
 //! - A driver does not know of a transaction that a statement such as `BEGIN` has opened.

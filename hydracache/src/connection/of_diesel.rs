@@ -13,7 +13,8 @@ use hydracache_runtime::codegen::{TransactionState, TransactionWatch};
 /// feature `diesel`.
 ///
 /// The outermost `transaction` then returns after the invalidation, also in other processes. A rollback
-/// invalidates nothing. A commit with an unknown outcome invalidates, and pauses the caching of its targets.
+/// invalidates nothing, except in MySQL and MariaDB, where a statement may have committed. A commit with an
+/// unknown outcome invalidates, and pauses the caching of its targets.
 ///
 /// Diesel reports commits only to the instrumentation of a connection, and a connection has only one. So your
 /// program sets it, before it opens its pool. It does not apply to diesel-async, and does not write the
@@ -32,6 +33,8 @@ pub struct CommitHook {
     watch: TransactionWatch,
     /// The next statement is the commit.
     is_committing: bool,
+    /// The database is MySQL or MariaDB, where a statement such as `ALTER TABLE` commits.
+    may_commit_early: bool,
 }
 
 impl CommitHook {
@@ -55,7 +58,16 @@ impl CommitHook {
             inner: Some(Box::new(instrumentation)),
             watch: TransactionWatch::default(),
             is_committing: false,
+            may_commit_early: false,
         }
+    }
+
+    fn roll_back(&self) {
+        self.watch.set_open(false);
+        if self.may_commit_early {
+            self.watch.invalidations().commit().fire();
+        }
+        self.watch.invalidations().roll_back();
     }
 
     fn finish_commit(&mut self, error: Option<&Error>) {
@@ -64,7 +76,7 @@ impl CommitHook {
         let published = match error {
             _ if invalidations.is_empty() => return,
             None => invalidations.commit(),
-            Some(error) if is_refusal(error) => return invalidations.roll_back(),
+            Some(error) if is_refusal(error) => return self.roll_back(),
             Some(_) => invalidations.commit_in_doubt(),
         };
         if let Err(error) = published.wait_blocking() {
@@ -80,10 +92,7 @@ impl Instrumentation for CommitHook {
                 self.watch.set_open(true);
             }
             InstrumentationEvent::CommitTransaction { depth, .. } => self.is_committing = depth.get() == 1,
-            InstrumentationEvent::RollbackTransaction { depth, .. } if depth.get() == 1 => {
-                self.watch.set_open(false);
-                self.watch.invalidations().roll_back();
-            }
+            InstrumentationEvent::RollbackTransaction { depth, .. } if depth.get() == 1 => self.roll_back(),
             InstrumentationEvent::FinishQuery { error, .. } if self.is_committing => {
                 self.is_committing = false;
                 self.finish_commit(*error);
@@ -123,7 +132,10 @@ fn is_refusal(error: &Error) -> bool {
 pub(super) fn state<C: Connection>(connection: &mut C) -> TransactionState {
     let state = of_status(C::TransactionManager::transaction_manager_status_mut(connection));
     // Diesel hides this method from its documentation, but every connection implements it.
-    let Some(CommitHook { watch, .. }) = connection.instrumentation().downcast_mut() else { return state };
+    let Some(CommitHook { watch, may_commit_early, .. }) = connection.instrumentation().downcast_mut() else {
+        return state;
+    };
+    *may_commit_early = std::any::type_name::<C::Backend>().ends_with("::Mysql");
     match state {
         TransactionState::Closed => {
             // Diesel reports a `BEGIN` also if it fails.

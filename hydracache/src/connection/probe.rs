@@ -94,7 +94,7 @@ impl<C: ?Sized> Ask<C> for Known<C> {
 
 impl<C: ?Sized> Ask<C> for Unknown {
     fn ask(self, _: &mut C) -> TransactionState {
-        TransactionState::Unknown(type_name::<C>())
+        TransactionState::of_unknown(type_name::<C>())
     }
 }
 

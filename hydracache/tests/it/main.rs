@@ -41,6 +41,7 @@ mod renewing;
 mod segments;
 mod serialized_keys;
 mod shapes;
+mod shared_conditions;
 mod spawning;
 mod stale_if;
 mod support;
@@ -51,6 +52,7 @@ mod threads;
 mod tier_only;
 #[cfg(feature = "tower")]
 mod tier_service;
+mod unnamed_types;
 #[cfg(feature = "test-util")]
 mod unshared_values;
 mod writes;

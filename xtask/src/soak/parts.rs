@@ -83,6 +83,7 @@ const FEATURES: &[Job] = &[
 const PACKAGES: &[Job] = &[
     Job::script("programs that depend on the packages, by git and by path", &[".ci/check-packages", "all"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
+    Job::script("transactions of SeaORM 1.1 and sqlx 0.8", &[".ci/check-older-drivers"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
     Job::tests("registrations in a stripped build", "discovery", STRIPPED_BUILD),
 ];

@@ -3,6 +3,7 @@
 use hydracache_db::DbErrorKind;
 
 use super::transactions::rejected_write;
+use crate::harness::database::Kind;
 use crate::harness::suite::not_applicable;
 use crate::harness::{Adapter, End, Suite, Write};
 
@@ -71,7 +72,8 @@ pub(crate) async fn a_commit_with_a_broken_connection_writes_no_outbox_rows<A: A
     let error = suite.transact_with_outbox(Write::rename(1, "Augusta"), cut).await.unwrap_err();
     assert_eq!((error.kind(), error.operation()), (DbErrorKind::Outbox, "write_outbox"), "{error:?}");
     assert_eq!(suite.outbox_rows_and_renamed_users().await, (0, 0));
-    assert!(suite.is_cached(1).await, "no commit was sent");
+    // In MariaDB a statement may have committed, and the connection can no longer tell.
+    assert_eq!(suite.is_cached(1).await, !matches!(A::KIND, Kind::MariaDb), "no commit was sent");
 }
 
 pub(crate) async fn without_outbox_tables_nothing_is_committed<A: Adapter>(suite: Suite<A>) {

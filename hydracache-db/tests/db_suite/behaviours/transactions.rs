@@ -2,6 +2,7 @@
 
 use hydracache_db::DbErrorKind;
 
+use crate::harness::database::Kind;
 use crate::harness::suite::not_applicable;
 use crate::harness::user::by_id;
 use crate::harness::{Adapter, End, ReadInTransaction, Suite, Write};
@@ -57,10 +58,12 @@ async fn assert_changes_nothing<A: Adapter>(suite: &Suite<A>, end: End) {
     suite.name(1).await;
     suite.names().await;
     let rows = suite.adapter.rows_read();
+    // Nobody can ask MariaDB whether a statement has committed a transaction that is dropped.
+    let is_certain = !matches!((A::KIND, &end), (Kind::MariaDb, End::Dropped));
     suite.transact(Write::rename(1, "Augusta"), end).await.unwrap();
     assert_eq!(suite.name(1).await, "Ada");
     assert_eq!(suite.names().await, ["Ada", "Grace", "Edith"]);
-    assert_eq!(suite.adapter.rows_read(), rows, "all reads were hits");
+    assert!(suite.adapter.rows_read() == rows || !is_certain, "all reads were hits");
     suite.users.clear().await.unwrap();
     assert_eq!(suite.name(1).await, "Ada");
 }
@@ -71,6 +74,21 @@ pub(crate) async fn a_rollback_invalidates_nothing<A: Adapter>(suite: Suite<A>) 
 
 pub(crate) async fn a_dropped_transaction_invalidates_nothing<A: Adapter>(suite: Suite<A>) {
     assert_changes_nothing(&suite, End::Dropped).await;
+}
+
+pub(crate) async fn changes_that_a_rollback_leaves_are_invalidated<A: Adapter>(suite: Suite<A>) {
+    if !matches!(A::KIND, Kind::MariaDb) {
+        return not_applicable("a rollback undoes everything");
+    }
+    let check = async |name: &str, statement: &str, end: End| {
+        suite.name(1).await;
+        suite.transact(Write::rename(1, name).sql(statement), end).await.unwrap();
+        assert_eq!(suite.name(1).await, name);
+    };
+    check("Augusta", "alter table users comment 'rolled back'", End::Rollback).await;
+    check("Byron", "alter table users comment 'dropped'", End::Dropped).await;
+    suite.other_program().run("alter table users engine = MyISAM").await;
+    check("Lovelace", "do 1", End::Rollback).await;
 }
 
 pub(crate) async fn a_commit_with_a_broken_connection_invalidates<A: Adapter>(suite: Suite<A>) {

@@ -1,5 +1,6 @@
 //! The attributes on functions that take a connection of a driver.
 
+mod behind_generics;
 mod on_diesel;
 mod on_diesel_async;
 mod on_sqlx;

@@ -10,6 +10,7 @@ use diesel_async::{
     AnsiTransactionManager, AsyncConnection, RunQueryDsl, SimpleAsyncConnection, TransactionManager,
 };
 use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel, diesel_async};
+use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 
 use super::{Conn, DIALECT, new_database};
@@ -230,7 +231,7 @@ async fn a_cancelled_closure_invalidates_nothing() {
         _ = transaction => unreachable!("the body does not end"),
         reached = at_gate => reached.unwrap(),
     }
-    assert!(is_cached(&cache).await);
+    assert_eq!(is_cached(&cache).await, DIALECT != Dialect::MySql, "there a statement may have committed");
     drop(connection);
     assert_eq!(name(&mut database.connect().await).await, "Ada");
 }
@@ -354,4 +355,26 @@ mod of_deadpool {
         let other = cache.entity::<String>("user", 7).diesel_load_one(&pool, query()).await;
         assert_eq!(other.unwrap_err().kind(), DbErrorKind::PoolExhausted);
     }
+}
+
+#[tokio::test]
+async fn after_begin_test_transaction_a_transaction_is_a_savepoint() {
+    let Some((database, mut connection)) = filled().await else { return };
+    let cache = users();
+    read(&cache, &mut connection).await;
+    connection.begin_test_transaction().await.unwrap();
+    for (commits, expected) in [(false, "Ada"), (true, "Grace")] {
+        let result = cache.transaction_async(&mut connection, async |connection, invalidations| {
+            invalidations.invalidates_entity_named("user", 42);
+            rename(connection).await?;
+            if commits { Ok(()) } else { Err(Error::RollbackTransaction) }
+        });
+        assert_eq!((result.await.is_ok(), is_cached(&cache).await), (commits, !commits));
+        assert_eq!(name(&mut connection).await, expected);
+    }
+    assert_eq!(
+        name(&mut database.connect().await).await,
+        "Ada",
+        "the transaction of the test is not committed"
+    );
 }

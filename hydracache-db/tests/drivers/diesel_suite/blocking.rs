@@ -314,3 +314,24 @@ async fn a_closure_that_ends_the_transaction_itself_is_detected() {
     assert_eq!(name(&mut connection), "Grace");
     assert!(!is_cached(&cache).await, "the transaction was committed by the closure");
 }
+
+#[tokio::test]
+async fn after_begin_test_transaction_a_transaction_is_a_savepoint() {
+    let Some((database, mut connection)) = filled() else { return };
+    let cache = users();
+    connection.begin_test_transaction().unwrap();
+    for (commits, expected) in [(false, "Ada"), (true, "Grace")] {
+        cached(&cache).await;
+        let result = cache.transaction(&mut connection, |connection, invalidations| {
+            invalidations.invalidates_entity_named("user", 42);
+            rename(connection)?;
+            let nested = cache.transaction(connection, |_, _| Ok::<_, DbError>(()));
+            assert_eq!(nested.unwrap_err().kind(), DbErrorKind::NestedTransaction, "as outside of tests");
+            if commits { Ok(()) } else { Err(Error::RollbackTransaction) }
+        });
+        assert_eq!((result.is_ok(), is_cached(&cache).await), (commits, !commits));
+        assert_eq!(name(&mut connection), expected);
+    }
+    drop(connection);
+    assert_eq!(name(&mut database.connect()), "Ada", "the transaction of the test was not committed");
+}

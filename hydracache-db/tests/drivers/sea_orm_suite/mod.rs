@@ -76,6 +76,7 @@ macro_rules! tests_on {
             a_composite_primary_key_identifies_a_row,
             rows_can_be_converted_into_other_types,
             a_query_can_return_rows_of_two_tables,
+            a_write_of_a_joined_table_invalidates_the_query,
             tagged_by_adds_the_tags_of_the_entity,
             explicit_settings_override_the_defaults,
             require_one_ignores_a_cached_missing_row,

@@ -220,3 +220,24 @@ pub(crate) async fn errors_of_queries_are_classified(place: Place) {
     let error = Users::find().cached(&place.cache).all(&place.db).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::PoolExhausted);
 }
+
+pub(crate) async fn a_write_of_a_joined_table_invalidates_the_query(place: Place) {
+    use sea_orm::QueryTrait as _;
+
+    let is_draft = || posts::Column::Title.eq("Draft");
+    let authors = Posts::find().select_only().column(posts::Column::UserId).filter(is_draft()).into_query();
+    let queries = [
+        Users::find().inner_join(Posts).filter(is_draft()),
+        Users::find().filter(users::Column::Id.in_subquery(authors)),
+        Users::find_by_id(42).inner_join(Posts).filter(is_draft()),
+    ];
+    for (title, expected) in [("Notes", None), ("Draft", Some(42))] {
+        place.run(&format!("update posts set title = '{title}'")).await;
+        place.cache.invalidate_row::<Posts>(1).await.unwrap();
+        for query in queries.iter().chain(&queries) {
+            let found = query.clone().cached(&place.cache).one(&place.db).await.unwrap();
+            assert_eq!(found.map(|user| user.id), expected);
+        }
+    }
+    assert_eq!(place.cache.cache().stats().loads, 6);
+}

@@ -72,7 +72,8 @@ async fn each_tag_invalidates() {
     let mut last = db.read(policy.clone()).await;
     for tag in ["one", "two:2", "set:1", "set:2", "users"] {
         db.cache.invalidate_tag(tag).await.unwrap();
-        assert_eq!(db.read(policy.clone()).await, last, "`{tag}` is one of the namespace");
+        last += 1;
+        assert_eq!(db.read(policy.clone()).await, last, "`{tag}` of the whole cache");
         db.queries.invalidate_tag(tag).await.unwrap();
         last += 1;
         assert_eq!(db.read(policy.clone()).await, last, "`{tag}`");

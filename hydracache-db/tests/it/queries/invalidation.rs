@@ -55,7 +55,8 @@ async fn namespaces_are_isolated() {
     other.clear().await.unwrap();
     assert!(is_cached(&one, "user:42").await);
     cache.invalidate_tag("user:42").await.unwrap();
-    assert!(is_cached(&one, "user:42").await, "a raw tag does not affect a namespace");
+    assert!(!is_cached(&one, "user:42").await, "a tag of the cache reaches each namespace");
+    load(one.entity("user", 42)).await;
     assert!(one.invalidate_key("user:42").await.unwrap());
     assert!(!is_cached(&one, "user:42").await);
     assert_eq!((one.namespace(), one.cache().name()), ("one", cache.name()));
@@ -131,5 +132,18 @@ async fn an_entity_is_loaded_again_after_an_invalidation() {
     one.invalidate_collection("rows").await.unwrap();
     assert_eq!(row(&one, 1).await, 3);
     cache.invalidate_tag("row:1").await.unwrap();
-    assert_eq!(row(&one, 1).await, 3, "a raw tag does not affect a namespace");
+    assert_eq!(row(&one, 1).await, 4, "a tag of the cache reaches each namespace");
+}
+
+#[tokio::test]
+async fn a_tag_of_the_cache_reaches_all_namespaces_and_that_of_a_namespace_only_its_own() {
+    let one = db();
+    let other = DbCache::new(one.cache().clone(), "other");
+    for db in [&one, &other] {
+        load(db.cached().key("price").tag("prices")).await;
+    }
+    one.invalidate_tag("prices").await.unwrap();
+    assert_eq!((is_cached(&one, "price").await, is_cached(&other, "price").await), (false, true));
+    one.cache().invalidate_tag("prices").await.unwrap();
+    assert!(!is_cached(&other, "price").await);
 }

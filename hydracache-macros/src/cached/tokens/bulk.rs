@@ -3,12 +3,13 @@
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{FnArg, Ident, Type};
+use syn::{FnArg, Ident, Receiver, ReceiverKind, Type};
 
 use crate::cached::args::{Args, OnNone};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::{Expansion, runtime_at};
-use crate::diagnostics::generated;
+use crate::diagnostics::{generated, spelled};
+use crate::parsing::target::Target;
 use crate::parsing::types::type_argument;
 
 /// The argument that holds the keys.
@@ -193,10 +194,26 @@ impl Expansion<'_> {
     /// The entry of one key. With the option `entries`, it belongs to the function named there.
     fn entry_of_one(&self) -> TokenStream {
         if let Some(target) = &self.args.entries {
-            return target.on_handle_with("in_bulk", &quote_spanned!(self.output_span()=> __look));
+            let instance = self.instance_for(target).into_iter();
+            return target
+                .on_handle_with("in_bulk", &quote_spanned!(self.output_span()=> __look #(, #instance)*));
         }
         let mode = self.mode();
-        self.entry_in_bulk(Some(&quote_spanned!(self.output_span()=> ::<_, #mode>)))
+        self.entry_in_bulk(Some(&quote_spanned!(self.output_span()=> ::<_, #mode>)), None)
+    }
+
+    /// If `target` is a method: the instance for its conditions, as an `Option`.
+    fn instance_for(&self, target: &Target) -> Option<TokenStream> {
+        let (span, of_target) = (self.output_span(), target.owner()?);
+        let runtime = runtime_at(span);
+        let is_own = of_target == "Self"
+            || self.signature.owner.as_ref().is_some_and(|it| *of_target == spelled(&it.ty));
+        Some(match self.signature.item.sig.receiver() {
+            Some(Receiver { kind: ReceiverKind::Reference(..), self_token, .. }) if is_own => {
+                quote_spanned!(span=> #runtime::Some(#self_token))
+            }
+            _ => quote_spanned!(span=> #runtime::None),
+        })
     }
 
     /// The marker type for async or blocking functions: `Awaited` or `Blocking`.
@@ -208,10 +225,16 @@ impl Expansion<'_> {
     }
 
     /// The entry of one key of this function. `__look` tells what to look for. `types` are the
-    /// type arguments, where the compiler cannot infer them.
-    pub(crate) fn entry_in_bulk(&self, types: Option<&TokenStream>) -> TokenStream {
-        let (patterns, entries) = (self.before_cache(), self.entries());
+    /// type arguments, where the compiler cannot infer them. `holds` are the conditions of the function.
+    pub(crate) fn entry_in_bulk(
+        &self,
+        types: Option<&TokenStream>,
+        holds: Option<TokenStream>,
+    ) -> TokenStream {
+        let (span, patterns, entries) = (self.output_span(), self.before_cache(), self.entries());
+        let when = holds.as_ref().map(|_| quote_spanned!(span=> .when_known(__holds)));
+        let holds = holds.map(|holds| self.let_holds(&holds, span));
         let (key, options) = (self.key(), self.options());
-        quote_spanned!(self.output_span()=> #patterns #entries.in_bulk #types(__look, #key, || #options))
+        quote_spanned!(span=> #holds #patterns #entries #when.in_bulk #types(__look, #key, || #options))
     }
 }

@@ -2,12 +2,9 @@
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
-use syn::spanned::Spanned;
 
-use super::connection::is_outside_transaction;
 use super::{Expansion, runtime_at};
 use crate::cached::args::Adopt;
-use crate::diagnostics::generated;
 use crate::parsing::types::is_clone;
 
 impl Expansion<'_> {
@@ -137,19 +134,6 @@ impl Expansion<'_> {
         let this = self.signature.item.sig.receiver().map(|receiver| &receiver.self_token);
         let (this, body) = (this.map(|this| quote!(#this,)), self.body_path());
         self.trusted(quote_spanned!(self.output_span()=> #body(#this #(#names),*)))
-    }
-
-    /// Whether this call uses the cache, if the attribute has conditions or the function has connections.
-    pub(super) fn condition(&self) -> Option<TokenStream> {
-        let conditions = self.args.enabled.iter().chain(&self.args.when);
-        let each: Vec<_> = conditions
-            .map(|condition| {
-                quote_spanned!(generated(condition.span())=> ({ let __holds: bool = #condition; __holds }))
-            })
-            .chain(self.signature.connections().map(is_outside_transaction))
-            .collect();
-        let patterns = self.borrowed_patterns(&self.condition_uses);
-        (!each.is_empty()).then(|| quote!({ #patterns #(#each)&&* }))
     }
 
     /// Statements that bind the argument patterns which `cache = expression` uses.

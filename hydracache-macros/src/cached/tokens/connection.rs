@@ -1,14 +1,16 @@
-//! Arguments that are passed as `&mut`, and may be connections to a database.
+//! Arguments that may be connections to a database.
 
 use proc_macro2::TokenStream;
-use quote::quote_spanned;
+use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
 use super::runtime_at;
+use crate::cached::shared_connections::SharedConnection;
 use crate::cached::signature::Argument;
+use crate::crate_path::dependency;
 use crate::diagnostics::generated;
 
-/// The `TransactionState` of an argument of any type.
+/// The `TransactionState` of a `&mut` argument of any type.
 pub(crate) fn state_of(argument: &Argument) -> TokenStream {
     ask(argument, "state_of")
 }
@@ -16,6 +18,28 @@ pub(crate) fn state_of(argument: &Argument) -> TokenStream {
 /// Whether a connection is outside a transaction. For other types, the compiler reports an error.
 pub(super) fn is_outside_transaction(argument: &Argument) -> TokenStream {
     ask(argument, "is_outside_transaction")
+}
+
+/// The `TransactionState` of an argument that is not `&mut`.
+pub(crate) fn state_of_shared(connection: &SharedConnection<'_>) -> TokenStream {
+    let SharedConnection { argument: Argument { name, ty, .. }, is_declared, pointers_to_dyn } = connection;
+    let span = generated(ty.span());
+    if let Some((pointers, sea_orm)) =
+        pointers_to_dyn.and_then(|pointers| Some((pointers, dependency("sea-orm")?)))
+    {
+        let (runtime, stars) = (runtime_at(span), std::iter::repeat_n(quote!(*), pointers));
+        return quote_spanned! {span=>
+            (#runtime::state_by_size::<#sea_orm::DatabaseConnection, #sea_orm::DatabaseTransaction>(&#(#stars)* #name))
+        };
+    }
+    let star = matches!(ty, syn::Type::Reference(_)).then(|| quote!(*));
+    state_by_name(&quote_spanned!(span=> &#star #name), *is_declared, span)
+}
+
+/// The `TransactionState` that the name of a type shows. `value` is a reference.
+pub(crate) fn state_by_name(value: &TokenStream, is_declared: bool, span: proc_macro2::Span) -> TokenStream {
+    let runtime = runtime_at(span);
+    quote_spanned!(span=> ({ use #runtime::AskShared as _; (&&#runtime::Shared(#value)).__state(#is_declared) }))
 }
 
 fn ask(argument: &Argument, question: &str) -> TokenStream {

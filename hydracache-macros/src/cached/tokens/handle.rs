@@ -156,12 +156,14 @@ impl Expansion<'_> {
             quote_spanned!(at=> #runtime::EntryRef<#function>),
             quote_spanned!(at=> #patterns #entries.at(#key)),
         );
+        let instance =
+            self.signature.owner.as_ref().map(|_| quote_spanned!(at=> , __instance: #runtime::Option<&Self>));
         let in_bulk = self.handle_function(
             "in_bulk",
             &with_options,
-            quote_spanned!(at=> __look: #runtime::Look),
+            quote_spanned!(at=> __look: #runtime::Look #instance),
             quote_spanned!(at=> #runtime::BulkEntry<#value, #mode>),
-            self.entry_in_bulk(None),
+            self.entry_in_bulk(None, self.condition_in_bulk(&with_options)),
         );
         let this_entry = self.call_of_handle("entry", &of_entry);
         let one = |name: &str, returned: TokenStream| {
@@ -180,6 +182,11 @@ impl Expansion<'_> {
         } else {
             (quote_spanned!(at=> let __options = #options;), quote_spanned!(at=> __options))
         };
+        let holds = self.condition_in_handle(&with_options);
+        let this_entry =
+            if holds.is_some() { quote_spanned!(at=> #this_entry.when(__holds)) } else { this_entry };
+        let before: TokenStream =
+            holds.map(|holds| self.let_holds(&holds, at)).into_iter().chain([before]).collect();
         let put = self.handle_function(
             "put",
             &with_options,

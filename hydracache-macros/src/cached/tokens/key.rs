@@ -9,11 +9,14 @@ use syn::{Expr, ExprLit, Ident, Lit};
 
 use super::by_reference::by_reference;
 use super::context::reads_context;
+use super::runtime_at;
 use super::uses::Uses;
 use crate::cached::args::{Args, Receiver};
 use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
 use crate::parsing::template::{self, Piece};
+use crate::parsing::types::opaque;
+use crate::parsing::values::words_of;
 
 /// The string of a key or a tag.
 #[derive(Debug)]
@@ -26,6 +29,7 @@ pub(crate) struct Written {
     in_context: Vec<(usize, Uses)>,
     /// How it is shown in the registry.
     pub(crate) shown: String,
+    pub(super) has_type_marks: bool,
 }
 
 #[derive(Debug)]
@@ -34,6 +38,8 @@ enum Part {
     Raw(String),
     /// A reference to a value, which becomes one escaped segment.
     Segment(TokenStream, Span),
+    /// A statement that writes the name of a type.
+    Type(TokenStream),
 }
 
 impl Written {
@@ -73,6 +79,10 @@ fn statements(parts: &[Part]) -> TokenStream {
     for part in parts {
         match part {
             Part::Raw(part) => text.push_str(part),
+            Part::Type(statement) => {
+                statements.extend((!text.is_empty()).then(|| raw(&std::mem::take(&mut text))));
+                statements.extend(statement.clone());
+            }
             Part::Segment(value, span) => {
                 statements.extend((!text.is_empty()).then(|| raw(&std::mem::take(&mut text))));
                 statements.extend(quote_spanned!(generated(*span)=> __key.push_segment(#value);));
@@ -106,7 +116,8 @@ pub(crate) enum Arguments<'a> {
 pub(crate) fn of_function(args: &Args, signature: &Signature, errors: &mut Errors) -> Written {
     let mut segments = Segments::new(signature, Arguments::References { bulk: args.bulk.as_ref() });
     for name in signature.type_parameters() {
-        segments.value(quote!(::core::any::type_name::<#name>()), name.span());
+        segments.separate();
+        segments.type_name(&quote!(push_type::<#name>), &TokenStream::new());
     }
     for name in signature.const_parameters() {
         segments.value(quote!(&#name), name.span());
@@ -129,6 +140,7 @@ pub(crate) fn of_function(args: &Args, signature: &Signature, errors: &mut Error
         Some(Expr::Tuple(tuple)) => tuple.elems.iter().for_each(|part| segments.part(part, errors)),
         Some(part) => segments.part(part, errors),
     }
+    segments.unnamed_types();
     segments.written
 }
 
@@ -167,8 +179,14 @@ impl<'a> Segments<'a> {
     fn new(signature: &'a Signature, arguments: Arguments<'a>) -> Self {
         let uses = Uses::nothing(signature);
         let whole = uses.arguments.clone();
-        let written =
-            Written { parts: Vec::new(), uses, whole, in_context: Vec::new(), shown: String::new() };
+        let written = Written {
+            parts: Vec::new(),
+            uses,
+            whole,
+            in_context: Vec::new(),
+            shown: String::new(),
+            has_type_marks: false,
+        };
         Self { signature, arguments, written, begun: false }
     }
 
@@ -190,6 +208,31 @@ impl<'a> Segments<'a> {
     fn value(&mut self, value: TokenStream, span: Span) {
         self.separate();
         self.written.parts.push(Part::Segment(value, span));
+    }
+
+    /// Adds a call of a function of the runtime that writes a type. `arguments` come before the key.
+    fn type_name(&mut self, function: &TokenStream, arguments: &TokenStream) {
+        let span = generated(self.signature.span());
+        let runtime = runtime_at(span);
+        self.written.parts.push(Part::Type(quote_spanned!(span=> #runtime::#function(#arguments __key);)));
+    }
+
+    /// Adds the types that callers choose, and that have no name in the signature.
+    fn unnamed_types(&mut self) {
+        let (signature, uses) = (self.signature, self.written.uses.clone());
+        for Argument { name, ty, .. } in uses.of(signature).filter(|argument| opaque(&argument.ty).is_some())
+        {
+            let function = if only_converts(ty) { quote!(push_type_of_text) } else { quote!(push_type_of) };
+            self.type_name(&function, &quote!(#name,));
+            self.written.has_type_marks = true;
+        }
+        if signature.owner.is_none() && signature.has_receiver() {
+            self.type_name(
+                &quote!(push_self::<Self>),
+                &quote_spanned!(generated(signature.span())=> __site, || (),),
+            );
+            self.written.has_type_marks = true;
+        }
     }
 
     /// Adds one part of the option `key`. A string is always a template.
@@ -304,6 +347,13 @@ impl<'a> Segments<'a> {
         };
         Some(format!("`{{{}}}`: {why}", shown(expr)))
     }
+}
+
+/// Whether the bounds of a type show a string only as its text.
+fn only_converts(ty: &syn::Type) -> bool {
+    const WORDS: &str = "impl AsRef Borrow Into Display ToString KeySegment Clone Copy Send Sync Sized Debug static \
+                         str String Path PathBuf OsStr u8 std fmt path hydracache";
+    words_of(&ty.to_token_stream()).iter().all(|word| WORDS.split_whitespace().any(|known| known == word))
 }
 
 /// The variable that an expression such as `id`, `&id` or `Serialized(&filter)` has all of.

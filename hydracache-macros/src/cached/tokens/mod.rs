@@ -10,6 +10,7 @@ pub(crate) mod bulk;
 mod by_reference;
 mod call;
 mod captures;
+mod conditions;
 pub(crate) mod connection;
 mod context;
 mod deprecated;

@@ -17,6 +17,7 @@ use crate::cached::args::Cache;
 use crate::cached::owner::this;
 use crate::cached::signature::Argument;
 use crate::diagnostics::{call_over, generated};
+use crate::parsing::types::name_opaque_lifetimes;
 use crate::parsing::values::{mentions, uses_name};
 
 impl Expansion<'_> {
@@ -35,7 +36,9 @@ impl Expansion<'_> {
     /// `impl Future<Output = output>`.
     pub(crate) fn unawaited(&self, mut signature: Signature, output: &TokenStream) -> Signature {
         let future = Ident::new("__Future", generated(self.signature.span()));
-        signature.asyncness = None;
+        if signature.asyncness.take().is_some() {
+            name_opaque_lifetimes(&mut signature);
+        }
         signature.output = if self.signature.is_async() {
             syn::parse_quote!(-> impl #future<Output = #output>)
         } else {
@@ -432,7 +435,7 @@ fn without_lifetimes(generics: Generics) -> Generics {
     if borrows(&without.params) { generics } else { without }
 }
 
-fn is_lint(attribute: &Attribute) -> bool {
+pub(super) fn is_lint(attribute: &Attribute) -> bool {
     ["allow", "expect", "warn", "deny", "forbid"].iter().any(|lint| attribute.path().is_ident(lint))
 }
 

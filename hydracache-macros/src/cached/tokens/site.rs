@@ -127,6 +127,9 @@ impl Expansion<'_> {
         if self.key.uses_in_context().is_some() {
             fact("key_reads_context", quote!(true));
         }
+        if self.key.has_type_marks {
+            fact("has_type_marks", quote!(true));
+        }
         if args.weight.is_some() {
             fact("has_weight", quote!(true));
         }

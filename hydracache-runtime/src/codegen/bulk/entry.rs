@@ -5,12 +5,13 @@ use std::marker::PhantomData;
 use tokio::runtime::Handle;
 
 use crate::codegen::function::{CachedFn, Entries, ValueOf, Values};
-use crate::codegen::locate::{Missed, bypass_key, no_cache, ops_of, with};
+use crate::codegen::locate::{Missed, bypass_key, ops_of, warn_of, with};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::error::CacheResult;
+use crate::event::Obstacle;
 use crate::functions::runtime::with_function;
-use crate::key::KeyBuf;
+use crate::key::{KeyBuf, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
 
@@ -77,6 +78,16 @@ pub trait CanBlock {}
 impl CanBlock for Blocking {}
 
 impl<F: CachedFn> Entries<'_, F> {
+    /// As [`when`](Self::when). `None` is a condition that the bulk call cannot evaluate.
+    #[must_use]
+    pub fn when_known(self, holds: Option<bool>) -> Self {
+        if holds.is_none() {
+            let why = "it cannot evaluate the `when` or `enabled` of this function";
+            warn_of(self.function.describe().values.site, Obstacle::UnknownCondition, &why);
+        }
+        self.when(holds == Some(true))
+    }
+
     /// Finds the entry of a key. A key that cannot be cached is counted as a bypass.
     pub fn in_bulk<K, Mode>(
         self,
@@ -86,7 +97,9 @@ impl<F: CachedFn> Entries<'_, F> {
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let values = self.function.describe().values;
-        let (found, at) = if look == Look::Address {
+        let (found, at) = if self.declined {
+            (Found::Nothing, if look == Look::Address { Err(None) } else { self.decline(write_key, of_key) })
+        } else if look == Look::Address {
             (self.address(write_key, of_key).map_or(Found::Nothing, Found::Address), Err(None))
         } else {
             let mut at = self.skip(write_key, of_key);
@@ -102,6 +115,9 @@ impl<F: CachedFn> Entries<'_, F> {
     fn address<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Option<Address> {
         let mut written = KeyBuf::new();
         write_key(of_key, &mut written);
+        if let Through::Transaction(_) = written.through {
+            return None;
+        }
         with(self.function.describe().values.site, self.cache, |function| {
             let engine = function?.engine;
             Some(Address { key: engine.key(written.stored().ok()?).to_owned(), engine: engine.clone() })
@@ -152,7 +168,7 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     /// Stores a value that the function returned for a key that was not requested.
     pub(super) fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
         let site = self.values.site;
-        let Ok(at) = &self.at else { return Err(no_cache(site)) };
+        let Ok(at) = &self.at else { return Ok(false) };
         let Some(options) = self.values.with_value(self.options.tags(at.case_variants()), &value) else {
             return ops_of(&at.missing, site).refuse_found(at.missing.key.as_str(), read_stamp);
         };

@@ -1,4 +1,4 @@
-//! Protects the bus thread against panics and endless calls, of the bus as well as of cached values.
+//! Protects the bus thread against panics and endless calls, of the bus as well as of the store.
 
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -30,8 +30,8 @@ pub(super) async fn catch_panics<F: Future>(call: impl FnOnce() -> F) -> Result<
     .await
 }
 
-/// Runs `work` if the cache still exists. Catches panics of values that are dropped meanwhile: an
-/// invalidation drops values, and so does the end of the cache, if its last handle is dropped during `work`.
+/// Runs `work` if the cache still exists. Catches panics of a store of the user, also at the end of the
+/// cache, if its last handle is dropped during `work`.
 ///
 /// These are two separate steps. If the cache were dropped while a first panic unwinds, a second one would
 /// abort the process.
@@ -40,7 +40,7 @@ pub(super) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
     let worked = catch_unwind(AssertUnwindSafe(|| work(&engine)));
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(engine)));
     if worked.is_err() || dropped.is_err() {
-        tracing::error!("a cached value panicked when it was dropped after an invalidation from the bus");
+        tracing::error!("an invalidation from the bus panicked");
     }
 }
 

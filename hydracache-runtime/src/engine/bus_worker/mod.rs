@@ -5,12 +5,7 @@
 //! built anywhere. The thread holds the cache weakly. After the cache was dropped, it sends the remaining
 //! messages and values, and exits. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
 //!
-//! Known limits:
-//!
-//! - If the bus silently drops every message of a publisher, from the first one on, nobody notices.
-//! - If one `publish` never returns, the later messages wait too, and so do callers that await them.
-//!   Transports must limit their own calls. Reads, local invalidations and the drop of the cache are not
-//!   affected.
+//! Limit: if the bus silently drops every message of a publisher, from the first one on, nobody notices.
 
 mod guard;
 mod lag;
@@ -49,6 +44,9 @@ const MAX_TIER_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// How long the thread of a dropped cache waits for the bus to accept a message.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long callers wait for one call of `publish`. The buses of this project give up earlier.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The cache's side of the connection. Dropping it stops the thread.
 #[derive(Debug)]
@@ -103,6 +101,18 @@ impl Drop for Link {
 }
 
 impl Engine {
+    /// Ends the waits for a `publish` that has not returned. Call it from another thread, because `publish`
+    /// may block that of the bus.
+    pub(super) fn fail_stalled_publication(&self) {
+        if self.link.get().is_some_and(|link| link.queue.fail_if_stalled(STALL_TIMEOUT)) {
+            tracing::warn!(
+                cache = self.config.name,
+                "the invalidation bus has not returned from `publish` for {STALL_TIMEOUT:?}, so writes no longer wait \
+                 for it, and other processes may keep old values; give the calls of its transport a timeout"
+            );
+        }
+    }
+
     /// Whether an invalidation waits for the bus or the tier.
     pub(super) fn has_unpublished(&self) -> bool {
         self.link.get().is_some_and(|link| link.queue.has_invalidations())

@@ -10,7 +10,7 @@ use std::sync::Weak;
 use std::time::{Duration, Instant};
 
 use super::guard::{catch_panics, double, with_engine};
-use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT};
+use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT, STALL_TIMEOUT};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::event::Count;
@@ -96,8 +96,13 @@ impl Publisher {
         }
     }
 
+    /// Cancels a call that hangs, because the next one may get another connection.
     async fn publish(&self, message: CacheInvalidationMessage) -> Result<(), Error> {
-        catch_panics(|| self.bus.publish(message)).await.and_then(|published| published)
+        self.queue.set_attempt(Some(Instant::now()));
+        let published =
+            first_of(catch_panics(|| self.bus.publish(message)), system_sleep(2 * STALL_TIMEOUT)).await;
+        self.queue.set_attempt(None);
+        published.unwrap_or_else(|| Err(PublishQueue::stalled(2 * STALL_TIMEOUT)))?
     }
 
     fn count(&self, count: Count, by: u64) {

@@ -145,7 +145,7 @@ impl Subscriber {
     }
 
     fn apply(&self, message: &CacheInvalidationMessage) {
-        // One at a time: if dropping one value panics, the others must still be invalidated.
+        // One at a time: if a store of the user panics for one, the others must still be invalidated.
         for one in message.invalidation().each() {
             with_engine(&self.engine, |engine| {
                 engine.count(None, Count::BusApplied);

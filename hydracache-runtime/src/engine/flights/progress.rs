@@ -81,8 +81,7 @@ impl Progress {
         if cfg!(hydracache_shuttle) {
             return load(context);
         }
-        let polls = self.state.load(Ordering::Relaxed) >> 2;
-        self.state.store(((polls + 1) << 2) | POLLING, Ordering::Relaxed);
+        self.state.store(((self.polls() + 1) << 2) | POLLING, Ordering::Relaxed);
         self.is_parked.store(false, Ordering::Relaxed);
         let polled = load(&mut Context::from_waker(&waker_ref(self)));
         if polled.is_pending() {
@@ -110,6 +109,12 @@ impl Progress {
     pub(crate) fn release(&self) {
         let _wakers =
             std::mem::replace(&mut *self.wakers.lock(), Wakers { has_returned: true, ..Wakers::default() });
+    }
+
+    /// How often the load was polled.
+    #[inline]
+    pub(crate) fn polls(&self) -> u64 {
+        self.state.load(Ordering::Relaxed) >> 2
     }
 
     pub(crate) fn is_parked(&self) -> bool {

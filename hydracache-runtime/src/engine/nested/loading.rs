@@ -48,7 +48,7 @@ impl Claim {
     /// Counts a query for the loader around it. Many of one function are the pattern "N+1".
     #[inline]
     pub(crate) fn count_query(&self) {
-        if self.parent.is_some() && self.engine.recorder().is_some() {
+        if self.is_in_its_task && self.engine.recorder().is_some() {
             self.count_inner_query();
         }
     }

@@ -8,7 +8,7 @@ use crate::fault_injection::{PlantedBug, planted};
 use crate::key::without_version;
 use crate::nested::{Dependent as _, Written};
 
-/// A change in progress. It is recorded when this is dropped, so also if a removed value panics.
+/// A change in progress. It is recorded when this is dropped, so also after a panic.
 #[must_use = "keep it until the cache is changed"]
 pub(crate) struct Writing<'a> {
     engine: &'a Engine,

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::mem;
+use std::time::{Duration, Instant};
 
 use event_listener::Event;
 use smallvec::SmallVec;
@@ -57,6 +58,8 @@ struct State {
     closed: bool,
     /// The error of the last attempt, until an attempt succeeds.
     broken: Option<Error>,
+    /// When the running call of the bus began.
+    attempt: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -226,13 +229,34 @@ impl PublishQueue {
         if error.kind() == ErrorKind::Encode && state.flush_instead(sequence) {
             return;
         }
-        state.broken = Some(error.clone());
-        let resolvers: Vec<_> =
-            state.queue.iter_mut().flat_map(|queued| mem::take(&mut queued.resolvers)).collect();
+        let resolvers = state.break_with(error);
         drop(state);
-        for resolver in resolvers {
-            resolver.failed(error);
+        resolvers.iter().for_each(|resolver| resolver.failed(error));
+    }
+
+    /// Records when a call of the bus began, or that it has returned.
+    pub(crate) fn set_attempt(&self, began: Option<Instant>) {
+        self.state.lock().attempt = began;
+    }
+
+    /// As [`failed`](Self::failed), if messages wait for a call of the bus that is older than `timeout`.
+    /// Returns whether the bus has worked until now.
+    pub(crate) fn fail_if_stalled(&self, timeout: Duration) -> bool {
+        let mut state = self.state.lock();
+        let is_stalled = state.attempt.is_some_and(|began| began.elapsed() >= timeout);
+        if !is_stalled || state.queue.is_empty() || state.broken.is_some() {
+            return false;
         }
+        let error = Self::stalled(timeout);
+        let resolvers = state.break_with(&error);
+        drop(state);
+        resolvers.iter().for_each(|resolver| resolver.failed(&error));
+        true
+    }
+
+    /// The error for a call of the bus that has not returned.
+    pub(crate) fn stalled(timeout: Duration) -> Error {
+        Error::Backend(format!("the invalidation bus has not returned from `publish` within {timeout:?}"))
     }
 
     /// Waits until there is a message to publish. Returns `false` if the queue is empty and closed.
@@ -300,6 +324,12 @@ impl PublishQueue {
 impl State {
     fn len(&self) -> u64 {
         self.queue.iter().map(|queued| queued.message.invalidation().count()).sum()
+    }
+
+    /// Records a failure. Returns the resolvers of all waiting messages.
+    fn break_with(&mut self, error: &Error) -> Vec<Resolver> {
+        self.broken = Some(error.clone());
+        self.queue.iter_mut().flat_map(|queued| mem::take(&mut queued.resolvers)).collect()
     }
 
     /// Replaces all waiting messages and `more` invalidations by one flush, which takes over their tickets.

@@ -2,6 +2,7 @@
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use event_listener::EventListener;
 
@@ -12,7 +13,7 @@ use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::leaves_at;
 use crate::entry::value::MemoryValue;
-use crate::event::Count;
+use crate::event::{Count, Obstacle};
 use crate::load::{Failure, admit};
 use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
@@ -93,10 +94,16 @@ impl<T: MemoryValue, E> Call<T, E> {
         {
             return Some(Step::Done(Ok(stale)));
         }
+        // The source has refused a second load, so the window for errors applies.
+        if let Some(stale) = claim.is_awaited_again(now).then(|| self.stale_fallback()).flatten() {
+            return Some(Step::Done(Ok(stale)));
+        }
         let deadline = leaves_at(self.wait_deadline, claim.deadline());
         let overdue_at = claim.overdue_at(self.hedge_delay());
         if now >= deadline {
-            self.count(Count::WaitTimeout);
+            let waited = Duration::from_nanos(self.own.policy.wait_timeout);
+            self.own
+                .report_obstacle(Obstacle::WaitTimeout, &format_args!("its `wait_timeout` is {waited:?}"));
             self.end_wait();
             self.stop_waiting();
         } else if now >= overdue_at && self.own.engine.can_leave(claim) {
@@ -113,8 +120,9 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     fn on_result(&mut self, claim: &Claim, result: &FlightResult) -> Option<Step<T, E>> {
         self.end_wait();
+        let is_spared = claim.has_failed_beside_another() && self.stale_entry().is_none();
         let step = match result {
-            FlightResult::Done(outcome, record) if self.admits(claim, record) => {
+            FlightResult::Done(outcome, record) if !is_spared && self.admits(claim, record) => {
                 self.on_outcome(outcome, record)
             }
             _ => None,

@@ -72,6 +72,9 @@ impl<T: MemoryValue, E> Call<T, E> {
     ) -> Result<Self, Box<(Missing, Error)>> {
         let Miss { missing, namespace, arrival, mut extras } = miss;
         let (engine, mut tag_versions) = (&missing.engine, TagVersions::new(namespace));
+        if request.mode == LoadMode::ForceReload {
+            engine.end_other_variants(missing.key.as_str());
+        }
         engine.take_zone_version(missing.key.as_str(), &mut tag_versions);
         let mut tagged = engine.validity.take_versions(&mut tag_versions, &options.tags);
         if !tags.is_empty() {
@@ -86,8 +89,8 @@ impl<T: MemoryValue, E> Call<T, E> {
         let asks_owner =
             at_owner.map(|call| call.timeout = Duration::from_nanos(policy.wait_timeout)).is_some();
         let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
-        let own =
-            Claim::new::<T>(missing, tag_versions, settings, policy, asks_owner, (parent.as_ref(), write));
+        let around = (parent.as_ref(), frame::spawner(), write);
+        let own = Claim::new::<T>(missing, tag_versions, settings, policy, asks_owner, around);
         own.track_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {

@@ -202,6 +202,9 @@ impl<T: MemoryValue, E> Leader<T, E> {
         self.claim.record_end();
         self.claim.count(count);
         self.claim.emit(CacheEventKind::LoadFailed, None);
+        if allows_stale {
+            self.claim.record_outage();
+        }
         let record = self.record_of_error(outcome, !allows_stale);
         if allows_stale && !record.is_private() {
             self.claim.back_off();

@@ -127,13 +127,15 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     /// An error is stored if the call caches errors, unless the store holds a value that the call may return
-    /// instead.
+    /// instead, or a slower load may still return one.
     pub(in crate::load) fn record_of_error(&self, outcome: Outcome, is_answer: bool) -> Record {
         let Claim { engine, key, settings, policy, .. } = &**self.claim;
         let error = if let Outcome::Failed(shared) = &outcome { shared.clone() } else { None };
         let has_fallback =
             || engine.peek_valid(key.as_ref()).is_some_and(|older| engine.now() < older.end(policy.keep()));
-        let is_cached = error.is_some() && settings.errors.is_some() && (is_answer || !has_fallback());
+        let is_cached = error.is_some()
+            && settings.errors.is_some()
+            && (is_answer || (!has_fallback() && !self.claim.has_failed_beside_another()));
         self.record_without_value(outcome, settings.after_failure(), (error, is_cached), is_answer)
     }
 

@@ -27,11 +27,15 @@ fn sum(cache: HydraCache, key: String, needed: Vec<String>) -> BoxFuture<'static
     .boxed()
 }
 
-/// Loads key `at` of a ring in which each key needs the next one. Its first load waits at `barrier`.
+/// The steps of a ring that does not end.
+const ENDLESS: u64 = u64::MAX;
+
+/// Loads key `at` of a ring in which each key needs the next one, for `steps` more. Its first load waits at
+/// `barrier`.
 fn in_ring(
     cache: HydraCache,
-    at: u64,
-    keys: u64,
+    (at, keys): (u64, u64),
+    steps: u64,
     barrier: Option<Arc<Barrier>>,
 ) -> BoxFuture<'static, CacheResult<u64>> {
     async move {
@@ -40,11 +44,19 @@ fn in_ring(
             if let Some(barrier) = barrier {
                 barrier.wait().await;
             }
-            in_ring(inner, (at + 1) % keys, keys, None).await
+            let Some(steps) = steps.checked_sub(1) else { return Ok(7) };
+            in_ring(inner, ((at + 1) % keys, keys), steps, None).await
         };
         cache.get_or_load(format!("k{at}"), CacheOptions::new(), load).await
     }
     .boxed()
+}
+
+/// A cycle is reported at a depth that its thread would not survive, so these threads have small stacks.
+fn on_small_threads(test: impl Future<Output = ()> + Send + 'static) {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let runtime = builder.worker_threads(4).thread_stack_size(160 << 10).enable_time().build().unwrap();
+    runtime.block_on(runtime.spawn(test)).unwrap();
 }
 
 /// The innermost error of the cache, below the errors of the loaders that passed it on.
@@ -60,16 +72,39 @@ fn assert_cycle(error: &Error, names: &[&str]) {
     }
 }
 
-#[tokio::test]
-async fn a_loader_that_requests_its_own_key_is_an_error() {
-    for eviction in EVICTIONS {
-        let cache = roomy(eviction);
-        let error =
-            within("a load that requests itself", in_ring(cache.clone(), 0, 1, None)).await.unwrap_err();
-        assert_cycle(&error, &["`k0` -> `k0`"]);
-        assert_eq!(cache.stats().load_cycles, 1, "{eviction:?}");
-        assert_eq!(within("the key afterwards", sum(cache, "k0".to_owned(), vec![])).await.unwrap(), 1);
+#[test]
+fn a_loader_that_always_requests_its_own_key_is_an_error() {
+    on_small_threads(async {
+        for eviction in EVICTIONS {
+            let cache = roomy(eviction);
+            let error =
+                within("a load that requests itself", in_ring(cache.clone(), (0, 1), ENDLESS, None)).await;
+            assert_cycle(&error.unwrap_err(), &["`k0` -> `k0`"]);
+            assert_eq!(cache.stats().load_cycles, 1, "{eviction:?}");
+            assert_eq!(within("the key afterwards", sum(cache, "k0".to_owned(), vec![])).await.unwrap(), 1);
+        }
+    });
+}
+
+/// Each level asks twice, so the time would grow exponentially if each call descended to the limit.
+#[test]
+fn a_loader_that_ignores_the_error_of_a_cycle_ends() {
+    fn stubborn(cache: HydraCache) -> BoxFuture<'static, CacheResult<u64>> {
+        let inner = cache.clone();
+        let load = || async move {
+            let _ = stubborn(inner.clone()).await;
+            stubborn(inner).await
+        };
+        async move { cache.get_or_load("k0", CacheOptions::new(), load).await }.boxed()
     }
+    on_small_threads(async {
+        assert_cycle(&stubborn(roomy(Eviction::Clock)).await.unwrap_err(), &["`k0` -> `k0`"])
+    });
+}
+
+#[tokio::test]
+async fn a_loader_may_request_its_own_key_ten_thousand_times() {
+    assert_eq!(in_ring(roomy(Eviction::Clock), (0, 1), 10_000, None).await.unwrap(), 7);
 }
 
 #[tokio::test]
@@ -78,39 +113,48 @@ async fn a_loader_may_request_its_own_key_once() {
     assert_eq!(within("a load that requests itself once", call).await.unwrap(), 2);
 }
 
-#[tokio::test]
-async fn two_loaders_that_request_each_other_in_one_task_are_an_error() {
-    for eviction in EVICTIONS {
-        let error = within("two keys", in_ring(roomy(eviction), 0, 2, None)).await.unwrap_err();
-        assert_cycle(&error, &["`k0` -> `k1` -> `k0`"]);
-    }
+#[test]
+fn two_loaders_that_request_each_other_in_one_task_are_an_error() {
+    on_small_threads(async {
+        let error =
+            within("two keys", in_ring(roomy(Eviction::Clock), (0, 2), ENDLESS, None)).await.unwrap_err();
+        assert_cycle(&error, &["`k0` -> `k1`", "`k1` -> `k0`"]);
+    });
 }
 
 /// Each key is loaded by its own task. When all loads are running, each requests the next key.
-async fn ring(eviction: Eviction, keys: u64) -> Vec<CacheResult<u64>> {
+async fn ring(eviction: Eviction, keys: u64, steps: u64) -> Vec<CacheResult<u64>> {
     let cache = roomy(eviction);
     let barrier = Arc::new(Barrier::new(usize::try_from(keys).unwrap()));
-    let tasks = (0..keys).map(|n| tokio::spawn(in_ring(cache.clone(), n, keys, Some(Arc::clone(&barrier)))));
+    let tasks =
+        (0..keys).map(|n| tokio::spawn(in_ring(cache.clone(), (n, keys), steps, Some(Arc::clone(&barrier)))));
     let results = within("a ring of tasks", join_all(tasks)).await;
     results.into_iter().map(|result| result.expect("no task panics")).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn tasks_whose_loads_form_a_cycle_get_an_error_that_names_it() {
+async fn tasks_whose_loads_go_around_a_ring_three_times_get_their_values() {
     for eviction in EVICTIONS {
         for keys in [2_u64, 3, 10] {
             for _ in 0..50 {
-                let results = ring(eviction, keys).await;
-                let errors: Vec<_> = results.iter().filter_map(|result| result.as_ref().err()).collect();
-                assert_eq!(errors.len(), results.len(), "{eviction:?}");
-                let names: Vec<_> = (0..keys).map(|n| format!("k{n}")).collect();
-                let names: Vec<_> = names.iter().map(String::as_str).collect();
-                for error in errors {
-                    assert_cycle(error, &names);
-                }
+                let results = ring(eviction, keys, 3 * keys).await;
+                assert!(results.iter().all(|result| matches!(result, Ok(7))), "{eviction:?}: {results:?}");
             }
         }
     }
+}
+
+#[test]
+fn tasks_whose_loads_form_a_cycle_get_an_error_that_names_it() {
+    on_small_threads(async {
+        for keys in [2_u64, 3, 10] {
+            let names: Vec<_> = (0..keys).map(|n| format!("k{n}")).collect();
+            let names: Vec<_> = names.iter().map(String::as_str).collect();
+            for result in ring(Eviction::Clock, keys, ENDLESS).await {
+                assert_cycle(&result.unwrap_err(), &names);
+            }
+        }
+    });
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

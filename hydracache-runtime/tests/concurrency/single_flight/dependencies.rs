@@ -25,22 +25,29 @@ enum Needs {
     Any,
 }
 
-/// Calls `key`. Its loader requests up to two others, sequentially or concurrently.
+/// How many loads ran inside a load of their own key.
+static REPEATS: AtomicU64 = AtomicU64::new(0);
+
+/// Calls `key`. Its loader requests up to two others, sequentially or concurrently. `around` has a bit for
+/// the key of each load around the call.
 fn call(
     cache: HydraCache,
     needs: Needs,
-    key: u64,
+    (key, around): (u64, u64),
     seed: Arc<AtomicU64>,
 ) -> BoxFuture<'static, CacheResult<u64>> {
     async move {
         let inner = cache.clone();
         let load = || async move {
             let mut dice = Dice::new(seed.fetch_add(1, Ordering::Relaxed));
+            REPEATS.fetch_add(around >> key & 1, Ordering::Relaxed);
             yield_now().await;
             let lowest = if needs == Needs::Higher { key + 1 } else { 0 };
             let next = |dice: &mut Dice| (lowest < KEYS).then(|| lowest + dice.roll(KEYS - lowest));
             let asked: Vec<_> = (0..dice.roll(3)).filter_map(|_| next(&mut dice)).collect();
-            let calls = asked.into_iter().map(|other| call(inner.clone(), needs, other, Arc::clone(&seed)));
+            let calls = asked
+                .into_iter()
+                .map(|other| call(inner.clone(), needs, (other, around | 1 << key), Arc::clone(&seed)));
             let mut sum = 0;
             if dice.roll(2) == 0 {
                 for result in join_all(calls).await {
@@ -76,7 +83,7 @@ async fn play(cache: &HydraCache, needs: Needs) -> Vec<Error> {
             let mut errors = Vec::new();
             for _ in 0..CALLS {
                 let key = dice.roll(KEYS);
-                let mut asked = pin!(call(cache.clone(), needs, key, Arc::clone(&seed)));
+                let mut asked = pin!(call(cache.clone(), needs, (key, 0), Arc::clone(&seed)));
                 if dice.roll(4) == 0 {
                     let _ = poll!(asked.as_mut());
                 } else {
@@ -108,9 +115,8 @@ async fn loads_with_cycles_always_end() {
     for eviction in EVICTIONS {
         let cache = roomy(eviction);
         let errors = play(&cache, Needs::Any).await;
-        assert!(cache.stats().load_cycles > 0, "{eviction:?}: at least one cycle must have occurred");
-        let other = errors.iter().find(|error| is_other(error));
-        assert!(other.is_none(), "{eviction:?}: {other:?}");
+        assert!(REPEATS.swap(0, Ordering::Relaxed) > 0, "{eviction:?}: no load has needed its own key");
+        assert!(errors.is_empty(), "{eviction:?}: each recursion ends by chance, but: {:?}", errors.first());
         // All loads have finished, so every key can be loaded.
         for key in 0..KEYS {
             cache.remove(key.to_string()).await.unwrap();

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use futures_util::future::join_all;
+use futures_util::future::{LocalBoxFuture, join_all};
 use hydracache_runtime::codegen::ErrorProbe;
 use hydracache_runtime::codegen::probes::*;
 use hydracache_runtime::{CacheOptions, ErrorKind, LoadError};
@@ -138,15 +138,12 @@ async fn all_callers_of_a_failed_load_get_the_same_variant() {
 
 #[tokio::test]
 async fn an_error_of_the_cache_itself_is_converted() {
-    for eviction in EVICTIONS {
-        let function = Function::new(roomy(eviction));
-        let error_cloner = error_cloner!(Status);
-        let again = || function.try_call(1, error_cloner, || async { Err(Status::NotFound) });
-        let twice = || function.try_call(1, error_cloner, again);
-        let result = within("a load that requests itself", function.try_call(1, error_cloner, twice)).await;
-        let Err(Status::Unavailable(error)) = result else { panic!("{eviction:?}: {result:?}") };
-        assert_eq!(error.kind(), ErrorKind::LoadCycle);
+    fn endless(function: &Function) -> LocalBoxFuture<'_, Result<Row, Status>> {
+        Box::pin(async { function.try_call(1, error_cloner!(Status), || endless(function)).await })
     }
+    let result = endless(&Function::new(roomy(EVICTIONS[0]))).await;
+    let Err(Status::Unavailable(error)) = result else { panic!("{result:?}") };
+    assert_eq!(error.kind(), ErrorKind::LoadCycle);
 }
 
 #[tokio::test]

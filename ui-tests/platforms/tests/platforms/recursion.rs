@@ -37,3 +37,20 @@ fn a_panic_unwinds_through_all_segments() {
         assert_eq!(count_down(LEVELS / 5, false), LEVELS / 5, "the segments can be used again");
     });
 }
+
+/// Each level needs 64 KiB.
+fn parse(levels: u64) -> u8 {
+    let frame = std::hint::black_box([1_u8; 64 << 10]);
+    if levels == 0 { frame[0] } else { parse(levels - 1) & frame[0] }
+}
+
+#[cached]
+fn parsed_below(levels: u64) -> u8 {
+    if levels == 0 { parse(100) } else { parsed_below(levels - 1) }
+}
+
+#[test]
+fn a_loader_on_a_segment_has_the_stack_of_its_thread() {
+    let call = || Runtime::isolated().sync_scope(|| parsed_below(LEVELS / 10));
+    assert_eq!(std::thread::Builder::new().stack_size(256 << 20).spawn(call).unwrap().join().unwrap(), 1);
+}

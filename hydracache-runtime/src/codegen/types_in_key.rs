@@ -1,0 +1,68 @@
+//! The types of a generic call, as parts of its key.
+
+#![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
+
+use std::any::{type_name, type_name_of_val};
+
+use super::connection_types::ConnectionType;
+use crate::functions::call_site::CallSite;
+use crate::key::{KeyBuf, Through};
+
+/// Writes a type parameter, as a segment.
+#[inline(always)]
+pub fn push_type<T: ?Sized>(key: &mut KeyBuf) {
+    key.push_segment(type_name::<T>());
+    if key.has_text() {
+        record_connection(type_name::<T>(), key);
+    }
+}
+
+/// Writes the type behind an `impl Trait`, as a mark. So an invalidation reaches all types, and also the
+/// releases whose keys have none.
+#[inline(always)]
+pub fn push_type_of<T: ?Sized>(_: &T, key: &mut KeyBuf) {
+    key.push_type_mark(type_name::<T>());
+}
+
+/// The same for bounds such as `AsRef<str>`, to which all strings look alike. They share their entries.
+#[inline(always)]
+pub fn push_type_of_text<T: ?Sized>(value: &T, key: &mut KeyBuf) {
+    let name = type_name::<T>();
+    let name = name.strip_prefix("&&").or_else(|| name.strip_prefix('&')).unwrap_or(name);
+    if !matches!(
+        name,
+        "str" | "alloc::string::String" | "alloc::borrow::Cow<'_, str>" | "alloc::sync::Arc<str>"
+    ) {
+        push_type_of(value, key);
+    }
+}
+
+/// The same for `Self`, in a method whose `impl` block may be generic. `closure` is any closure in the
+/// method.
+#[inline(always)]
+pub fn push_self<T: ?Sized>(site: &CallSite, closure: impl Fn(), key: &mut KeyBuf) {
+    if site.has_only_receiver(type_name::<T>()) {
+        return;
+    }
+    // In a trait it begins like `<A as Size<u8>>::`. Nothing else shows the parameters of the trait.
+    let in_trait = Some(type_name_of_val(&closure)).filter(|path| path.starts_with('<'));
+    let name = in_trait.and_then(|path| path.rsplit_once(">::")).map_or(type_name::<T>(), |(name, _)| name);
+    key.push_type_mark(name);
+    if key.has_text() {
+        record_connection(name, key);
+    }
+}
+
+fn record_connection(name: &'static str, key: &mut KeyBuf) {
+    match ConnectionType::of(name) {
+        ConnectionType::Transaction | ConnectionType::AroundTransaction => {
+            key.through = Through::Transaction(name);
+        }
+        // A type parameter behind `&mut` is asked, and has entries of its own.
+        ConnectionType::Single if !name.starts_with('&') => {}
+        ConnectionType::PoolOrTransaction | ConnectionType::Single if key.through == Through::Pool => {
+            key.through = Through::Connection;
+        }
+        _ => {}
+    }
+}
