@@ -177,6 +177,9 @@ impl AtCommit for Invalidations {
 
 impl fmt::Debug for Invalidations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Invalidations").field("db", &self.db).field("list", &self.list).finish()
+        f.debug_struct("Invalidations")
+            .field("db", &self.db)
+            .field("list", &self.list)
+            .finish_non_exhaustive()
     }
 }

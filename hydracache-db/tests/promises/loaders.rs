@@ -41,8 +41,8 @@ pub(crate) fn tracked_task_never_waits_for_its_loader(cell: Cell) {
 /// The last level of a recursion needs more stack than a usual thread has.
 pub(crate) fn deep_loader_has_the_stack_of_its_thread(cell: Cell) {
     fn use_stack(kilobytes: usize) -> u8 {
-        let frame = black_box([1_u8; 64 << 10]);
-        if kilobytes > 64 { use_stack(kilobytes - 64) & frame[0] } else { frame[0] }
+        let frame = black_box([1_u8; 16 << 10]);
+        if kilobytes > 16 { use_stack(kilobytes - 16) & frame[0] } else { frame[0] }
     }
     let (world, read) = (World::new(cell), cell.entrance().read);
     world.row.instead_of_next_query(|| async { Seen::Row(use_stack(6 << 10).into()) }.boxed());

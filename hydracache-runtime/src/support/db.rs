@@ -97,7 +97,7 @@ pub fn invalidate_exactly(cache: &HydraCache, tags: &[Tag]) -> WriteReceipt {
 /// once.
 pub fn report_unasked<V: MemoryValue>(view: &TypedCache<V>, key: &str) {
     view.with_key(key, |ops, key| {
-        ops.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned `{}`", preview(key)))
+        ops.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned `{}`", preview(key)));
     });
 }
 

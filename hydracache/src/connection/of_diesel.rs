@@ -164,3 +164,25 @@ fn of_status(status: &TransactionManagerStatus) -> TransactionState {
         _ => TransactionState::Open,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroU32;
+
+    use hydracache_runtime::{CacheInvalidation, CacheOptions, HydraCache};
+
+    use super::*;
+
+    #[test]
+    fn a_rollback_invalidates_only_where_a_statement_may_have_committed() {
+        for (may_commit_early, expected) in [(false, Some(1)), (true, None)] {
+            let (cache, mut hook) = (HydraCache::local().build(), CommitHook::new());
+            hook.may_commit_early = may_commit_early;
+            cache.put("row", 1_u8, CacheOptions::new()).fire();
+            hook.on_connection_event(InstrumentationEvent::begin_transaction(NonZeroU32::MIN));
+            hook.watch.invalidations().add(&cache, CacheInvalidation::Key("row".to_owned()));
+            hook.on_connection_event(InstrumentationEvent::rollback_transaction(NonZeroU32::MIN));
+            assert_eq!(cache.peek::<u8>("row").unwrap(), expected);
+        }
+    }
+}

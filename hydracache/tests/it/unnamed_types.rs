@@ -98,7 +98,7 @@ fn greeting(name: impl AsRef<str>) -> String {
 
 #[hydracache::test(audit = false)]
 async fn strings_share_their_entry_if_the_function_cannot_tell_them_apart() {
-    greeting::put("ada".to_owned(), "Hi".to_owned()).await.unwrap();
+    greeting::put(String::from("ada"), "Hi".to_owned()).await.unwrap();
     assert_eq!(
         [greeting("ada"), greeting(std::borrow::Cow::from("ada")), greeting(Arc::<str>::from("ada"))],
         ["Hi"; 3]

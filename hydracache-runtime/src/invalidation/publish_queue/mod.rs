@@ -231,7 +231,9 @@ impl PublishQueue {
         }
         let resolvers = state.break_with(error);
         drop(state);
-        resolvers.iter().for_each(|resolver| resolver.failed(error));
+        for resolver in resolvers {
+            resolver.failed(error);
+        }
     }
 
     /// Records when a call of the bus began, or that it has returned.
@@ -250,7 +252,9 @@ impl PublishQueue {
         let error = Self::stalled(timeout);
         let resolvers = state.break_with(&error);
         drop(state);
-        resolvers.iter().for_each(|resolver| resolver.failed(&error));
+        for resolver in resolvers {
+            resolver.failed(&error);
+        }
         true
     }
 

@@ -98,7 +98,7 @@ fn a_loader_that_ignores_the_error_of_a_cycle_ends() {
         async move { cache.get_or_load("k0", CacheOptions::new(), load).await }.boxed()
     }
     on_small_threads(async {
-        assert_cycle(&stubborn(roomy(Eviction::Clock)).await.unwrap_err(), &["`k0` -> `k0`"])
+        assert_cycle(&stubborn(roomy(Eviction::Clock)).await.unwrap_err(), &["`k0` -> `k0`"]);
     });
 }
 

@@ -38,15 +38,15 @@ fn a_panic_unwinds_through_all_segments() {
     });
 }
 
-/// Each level needs 64 KiB.
+/// Each level needs 16 KiB.
 fn parse(levels: u64) -> u8 {
-    let frame = std::hint::black_box([1_u8; 64 << 10]);
+    let frame = std::hint::black_box([1_u8; 16 << 10]);
     if levels == 0 { frame[0] } else { parse(levels - 1) & frame[0] }
 }
 
 #[cached]
 fn parsed_below(levels: u64) -> u8 {
-    if levels == 0 { parse(100) } else { parsed_below(levels - 1) }
+    if levels == 0 { parse(400) } else { parsed_below(levels - 1) }
 }
 
 #[test]
