@@ -3,7 +3,7 @@
 use hydracache_cluster::ErrorKind;
 use hydracache_runtime::CacheOptions;
 
-use crate::nodes::{Node, settings, three};
+use crate::nodes::{Node, TIMEOUT, settings, three};
 
 /// Each node invalidates a value that all of them have.
 async fn assert_invalidations_are_final(nodes: &[Node]) {
@@ -20,6 +20,8 @@ async fn assert_invalidations_are_final(nodes: &[Node]) {
         while let Err(error) = writer.cache.invalidate_tag("orders").await {
             attempts += 1;
             assert!(attempts < 5, "{error}");
+            // Until that one is confirmed, each further attempt would fail at once.
+            writer.cache.drain(TIMEOUT).await.unwrap();
         }
         for node in nodes {
             assert_eq!(node.cache.get::<u8>("order:7").await.unwrap(), None);

@@ -8,7 +8,7 @@ use hydracache_runtime::HydraCache;
 use tokio::time::{Instant, sleep};
 
 /// Longer than an election and the end of all leases, also on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node and its cache.
 pub(crate) struct Node {

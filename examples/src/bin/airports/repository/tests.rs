@@ -128,6 +128,8 @@ async fn a_cancelled_rename_invalidates_its_entries() {
     let (airports, _database) = loaded().await;
     let before = heathrow(&airports).await;
     airports.of_country("GB").await.unwrap();
+    // Without this lock, SQLite's thread could finish the query within one poll.
+    let _other_writer = airports.pool.begin_with("BEGIN IMMEDIATE").await.unwrap();
     let mut renaming = Box::pin(airports.rename(&before, "Cancelled"));
     assert!(poll_once(renaming.as_mut()).await.is_none(), "the query has begun");
     drop(renaming);
