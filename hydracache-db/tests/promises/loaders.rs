@@ -1,4 +1,4 @@
-//! The promises about what a loader may do, and about callers beside it. They are rows of the table too.
+//! Rows of the table of promises about loaders: recursion, tracked tasks, stack size and hedged loads.
 
 use std::hint::black_box;
 use std::sync::Arc;
