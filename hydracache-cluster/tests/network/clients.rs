@@ -40,7 +40,10 @@ async fn invalidations_are_final_on_clients_also_after_the_leader_has_died() {
         node.until("no client is a member", |status| status.voters.len() == 3 && status.learners.is_empty())
             .await;
     }
-    nodes.retain(|node| node.cluster.status().leader != Some(node.cluster.status().member));
+    // Asked once: a leader that is dropped hands over at once, and its successor must stay.
+    let leader = nodes[0].cluster.status().leader;
+    nodes.retain(|node| Some(node.cluster.status().member) != leader);
+    assert_eq!(nodes.len(), 5);
     assert_invalidations_are_final(&nodes).await;
     nodes.pop().unwrap().cluster.decommission().await.unwrap();
     assert_invalidations_are_final(&nodes).await;
