@@ -188,12 +188,16 @@ pub(crate) enum Task {
         #[arg(value_parser = PossibleValuesParser::new(platforms::names()))]
         platforms: Vec<String>,
     },
-    /// Measures the build time of annotated functions
+    /// Measures what one more cached function costs a build, beside `cached`
     ///
-    /// Writes two crates with 200 functions each into target/build-time: one with `#[cached]`, one with
-    /// hand-written calls of `get_or_load`. Runs `cargo check` and `cargo build` on each three times, with
-    /// compiled dependencies, and prints the medians, their ratio, and whether the ratio meets its aim.
-    BuildTime,
+    /// Writes programs with one and with many functions into target/build-time, and prints lines of LLVM IR,
+    /// bytes in a release binary, and the times of `cargo check` and of both builds. Fails if the IR of a
+    /// form of function has grown past its limit.
+    BuildTime {
+        /// Only the limits on IR
+        #[arg(long)]
+        check: bool,
+    },
 }
 
 impl Task {
@@ -227,7 +231,8 @@ impl Task {
             Self::CheckFeatures { quick: true } => features::check_main(),
             Self::CheckFeatures { quick: false } => features::check_all(),
             Self::CheckPlatforms { platforms } => platforms::check(&platforms),
-            Self::BuildTime => build_time::run(),
+            Self::BuildTime { check: true } => build_time::check(),
+            Self::BuildTime { check: false } => build_time::run(),
         }
     }
 }

@@ -3,12 +3,12 @@
 use std::borrow::Cow;
 use std::marker::PhantomData;
 
-use hydracache_runtime::db_support::ValueHook;
+use hydracache_runtime::db_support::{Accepts, ValueHook};
 use hydracache_runtime::{CacheEntity, CacheValue, KeySegment};
 
 use super::options::{QueryOptions, query_options_methods};
 use super::policy::QueryCachePolicy;
-use super::read::CacheRead;
+use super::read::{CacheRead, exists};
 use crate::boxed::BoxError;
 use crate::cache::DbCache;
 use crate::entity_tags::list_tag;
@@ -271,13 +271,13 @@ impl<T: CacheValue> DbQuery<T> {
     /// A row is cached as `Option<T>` whether or not the read requires it. So all reads of one key share its
     /// entry and its load, and each of them benefits when the row is known not to exist.
     pub(crate) fn required_row(self, operation: &'static str) -> Result<CacheRead<Option<T>>> {
-        let value_hook = self.policy.query_options.row_hook(&self.db);
-        self.read(operation, Some(value_hook), Option::is_some)
+        let value_hook = self.policy.query_options.row_hook::<T>(&self.db);
+        self.read(operation, Some(value_hook), exists::<T>)
     }
 
     /// The read of a row that may not exist.
     pub(crate) fn optional_row(self, operation: &'static str) -> Result<CacheRead<Option<T>>> {
-        let value_hook = self.policy.query_options.row_hook(&self.db);
+        let value_hook = self.policy.query_options.row_hook::<T>(&self.db);
         self.read(operation, Some(value_hook), |_| true)
     }
 
@@ -291,8 +291,8 @@ impl<T: CacheValue> DbQuery<T> {
     fn read<V: CacheValue>(
         self,
         operation: &'static str,
-        value_hook: Option<ValueHook<V>>,
-        accepts: fn(&V) -> bool,
+        value_hook: Option<ValueHook>,
+        accepts: Accepts,
     ) -> Result<CacheRead<V>> {
         let Self { db, policy, cached_in_transaction, .. } = self;
         let QueryCachePolicy { query_options, key, subject } = policy;

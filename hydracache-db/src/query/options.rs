@@ -2,7 +2,6 @@
 
 use std::any::Any;
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use hydracache_runtime::db_support::{EntryOverrides, ValueHook};
 use hydracache_runtime::{CacheEntity, CacheOptions, CacheValue, RefreshOptions, Tag, TagSet};
@@ -49,16 +48,16 @@ impl QueryOptions {
     }
 
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
-    pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook<Option<T>> {
+    pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook {
         let (value_tags, db) = (self.value_tags, db.clone());
-        let hook = if self.is_found_by_column { ValueHook::Tagging } else { ValueHook::Closure };
-        hook(Arc::new(move |row: &Option<T>, overrides: &mut EntryOverrides| {
+        ValueHook::of(move |row: &Option<T>, overrides: &mut EntryOverrides| {
             overrides.none(row.is_none());
             let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));
             if let Some(tags) = tags {
                 overrides.tags(tags.into_iter().map(|tag| db.tag(tag.as_str())));
             }
-        }))
+        })
+        .tagging(self.is_found_by_column)
     }
 }
 

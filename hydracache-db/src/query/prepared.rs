@@ -4,12 +4,14 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use hydracache_runtime::db_support::{EntityId, KeyBuf, ReadThrough, Request, ValueHook, begin, hit};
+use hydracache_runtime::db_support::{
+    Accepts, EntityId, KeyBuf, ReadThrough, Request, ValueHook, begin, hit,
+};
 use hydracache_runtime::{CacheKey, CacheOptions, CacheResult, CacheValue, KeySegment, Tag, TypedCache};
 
 use super::db_query::{DbQuery, existing};
 use super::policy::{PreparedQueryPolicy, QueryCachePolicy};
-use super::read::finish;
+use super::read::{exists, finish};
 use crate::boxed::BoxError;
 use crate::cache::DbCache;
 use crate::error::{Context, DbError, DbErrorKind, Result};
@@ -44,7 +46,7 @@ struct Prepared<T> {
     /// The key as the cache stores it, up to the id.
     full_prefix: String,
     options: CacheOptions,
-    value_hook: ValueHook<Option<T>>,
+    value_hook: ValueHook,
 }
 
 impl<T> Clone for PreparedQuery<T> {
@@ -74,7 +76,7 @@ impl DbCache {
         PreparedQuery(Arc::new(Prepared {
             view: self.view(policy.query_options.name.as_deref(), policy.entity.as_deref()),
             options: policy.query_options.options_in(self),
-            value_hook: policy.query_options.row_hook(self),
+            value_hook: policy.query_options.row_hook::<T>(self),
             db: self.clone(),
             policy,
             full_prefix: self.full_key(&key_prefix),
@@ -119,7 +121,7 @@ impl<T: CacheValue> PreparedQuery<T> {
             let loading = load();
             async move { loading.await.map(Some) }
         };
-        let row = self.read("load_id", &id, Option::is_some, load);
+        let row = self.read("load_id", &id, exists::<T>, load);
         async move {
             match row {
                 Ok(row) => Ok(existing(row)),
@@ -162,7 +164,7 @@ impl<T: CacheValue> PreparedQuery<T> {
         &self,
         operation: &'static str,
         id: &I,
-        accepts: fn(&Option<T>) -> bool,
+        accepts: Accepts,
         load: F,
     ) -> std::result::Result<
         Option<T>,
@@ -218,7 +220,7 @@ impl<T: CacheValue> PreparedQuery<T> {
         &self.0.options
     }
 
-    pub(super) fn value_hook(&self) -> &ValueHook<Option<T>> {
+    pub(super) fn value_hook(&self) -> &ValueHook {
         &self.0.value_hook
     }
 
@@ -279,11 +281,7 @@ impl<T: CacheValue> Prepared<T> {
 
     /// Starts a read after a miss. Not inlined, to keep the code of a hit small.
     #[cold]
-    fn begin(
-        &self,
-        id: &impl KeySegment,
-        request: &Request<'_, Option<T>>,
-    ) -> CacheResult<Box<ReadThrough<Option<T>>>> {
+    fn begin(&self, id: &impl KeySegment, request: &Request<'_>) -> CacheResult<Box<ReadThrough<Option<T>>>> {
         begin(&self.view, self.key(id).as_str(), request).map(Box::new)
     }
 

@@ -1,6 +1,8 @@
 //! One read through the cache. All drivers read with it.
 
-use hydracache_runtime::db_support::{ReadStamp, ReadThrough, Request, ValueHook, begin};
+use hydracache_runtime::db_support::{
+    Accepts, AnyValue, ReadStamp, ReadThrough, Request, ValueHook, begin, value_as,
+};
 use hydracache_runtime::{CacheOptions, CacheResult, CacheValue, RefreshOptions, TypedCache};
 
 use crate::boxed::BoxError;
@@ -12,9 +14,9 @@ pub(crate) struct CacheRead<V> {
     pub(super) key: String,
     pub(super) options: CacheOptions,
     pub(super) refresh: Option<Box<RefreshOptions>>,
-    pub(super) value_hook: Option<ValueHook<V>>,
+    pub(super) value_hook: Option<ValueHook>,
     /// Whether a value satisfies the read. A cached value that does not is loaded again.
-    pub(super) accepts: fn(&V) -> bool,
+    pub(super) accepts: Accepts,
     /// Whether to use the cache inside a transaction.
     #[cfg_attr(
         not(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm")),
@@ -41,7 +43,7 @@ impl<V: CacheValue> CacheRead<V> {
         self.finish(loaded)
     }
 
-    pub(super) fn request(&self, in_place: bool) -> Request<'_, V> {
+    pub(super) fn request(&self, in_place: bool) -> Request<'_> {
         Request {
             options: &self.options,
             refresh: self.refresh.as_deref(),
@@ -61,8 +63,13 @@ impl<V: CacheValue> CacheRead<V> {
     }
 }
 
+/// Accepts only a row that exists.
+pub(super) fn exists<T: 'static>(row: &AnyValue) -> bool {
+    value_as::<Option<T>>(row).is_some()
+}
+
 /// Converts the result of a load. A value that the read does not accept is a row that does not exist.
-pub(super) fn finish<V>(loaded: CacheResult<V>, accepts: fn(&V) -> bool, context: Context) -> Result<V> {
+pub(super) fn finish<V: CacheValue>(loaded: CacheResult<V>, accepts: Accepts, context: Context) -> Result<V> {
     match loaded {
         Ok(value) if accepts(&value) => Ok(value),
         // The load was that of another caller, who accepts that the row does not exist.

@@ -200,11 +200,11 @@ impl Wrapping {
                     #runtime::Result::Ok(__value) => __value,
                     #runtime::Result::Err(__error) => {
                         #after_err
-                        return #returned::join(#runtime::Result::Err(__error), || ::core::unreachable!());
+                        return #returned::of_result(#runtime::Result::Err(__error));
                     }
                 };
                 { let #result = &__value; let _ = #result; #after_ok }
-                #returned::join(#runtime::Result::Ok(__value), || ::core::unreachable!())
+                #returned::of_result(#runtime::Result::Ok(__value))
             }
         } else {
             quote_spanned! {at=>

@@ -6,6 +6,8 @@ use erased_serde::Serialize;
 
 use super::noise::{are_alike, looks_like};
 use super::tree::Tree;
+use crate::entry::content::AnyValue;
+use crate::entry::type_info::value_as;
 
 /// The most differences that are listed.
 const MAX_PARTS: usize = 5;
@@ -14,7 +16,7 @@ const MAX_PARTS: usize = 5;
 const SHOWN: usize = 100;
 
 /// Compares the cached value with that of the source.
-pub type Compare<T> = fn(&T, &T) -> Comparison;
+pub type Compare = fn(&AnyValue, &AnyValue) -> Comparison;
 
 /// The result of a comparison.
 #[derive(Debug, PartialEq, Eq)]
@@ -62,12 +64,12 @@ impl fmt::Display for Part {
 }
 
 /// The comparison of `audit_by`.
-pub fn compare_by<'a, V, R: PartialEq + Debug>(
-    cached: &'a V,
-    now: &'a V,
+pub fn compare_by<'a, V: 'static, R: PartialEq + Debug>(
+    cached: &'a AnyValue,
+    now: &'a AnyValue,
     part: impl Fn(&'a V) -> R,
 ) -> Comparison {
-    match [cached, now].map(part) {
+    match [part(value_as(cached)), part(value_as(now))] {
         [cached, now] if cached == now => Comparison::Same,
         [cached, now] => {
             Comparison::Differs(vec![Part::new("audit_by", &format!("{cached:?}"), &format!("{now:?}"))])

@@ -1,4 +1,4 @@
-//! Bulk reads of the manual API. `load/bulk.rs` loads the keys that miss.
+//! Bulk reads of the manual API. `load/bulk` loads the keys that miss.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
@@ -8,15 +8,14 @@ use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
 use crate::cache::key_ops::view::{self, CacheView};
-use crate::cache::key_ops::{KeyOps, LoadRequest, Started};
+use crate::cache::key_ops::{Found, KeyOps, LoadRequest};
+use crate::entry::Unfinished;
 use crate::entry::options::CacheOptions;
 use crate::error::{CacheResult, Error};
-use crate::key::StoreKey;
-use crate::load::Failure;
-use crate::load::background::Adoptable;
-use crate::load::bulk::{BulkLoad, BulkOptions, load_many};
+use crate::load::bulk::driver::{BulkBody, BulkDriver, Keys};
+use crate::load::bulk::{BulkOptions, BulkRun};
+use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::ValueHook;
-use crate::sync::Arc;
 use crate::tag::Tag;
 
 /// A key of a bulk call. It owns its string, because it is sent along with the load.
@@ -51,14 +50,14 @@ where
 
 /// Settings of single entries in a bulk load, in addition to the options for all of them.
 #[derive(Debug, Clone)]
-pub struct PerEntryOptions<TagsOf, T> {
+pub struct PerEntryOptions<TagsOf> {
     /// Returns additional tags for the entry of a key.
     pub tags: TagsOf,
     /// Settings derived from the loaded value.
-    pub value_hook: Option<ValueHook<T>>,
+    pub value_hook: Option<ValueHook>,
 }
 
-impl<K, T> PerEntryOptions<fn(&K) -> Vec<Tag>, T> {
+impl<K> PerEntryOptions<fn(&K) -> Vec<Tag>> {
     pub(crate) const NONE: Self = Self { tags: |_| Vec::new(), value_hook: None };
 }
 
@@ -67,7 +66,7 @@ pub(crate) async fn get_many_or_load<K, T, V, E, M, F, Fut>(
     view: &V,
     keys: impl IntoIterator<Item = K>,
     options: CacheOptions,
-    per_entry: PerEntryOptions<impl Fn(&K) -> Vec<Tag> + Clone + Send + Sync + 'static, T>,
+    per_entry: PerEntryOptions<impl Fn(&K) -> Vec<Tag> + Clone + Send + Sync + 'static>,
     mut loader: F,
 ) -> CacheResult<Vec<(K, T)>>
 where
@@ -80,39 +79,40 @@ where
     Fut: Future<Output = Result<M, E>> + Send + 'static,
 {
     let keys = distinct(keys);
-    let (mut found, mut pending) = (Vec::new(), Vec::with_capacity(keys.len()));
-    for key in keys {
-        let (tags, value_hook) = (|| (per_entry.tags)(&key), per_entry.value_hook.as_ref());
+    let mut run = BulkRun::new(keys.len(), BulkOptions { is_adoptable: true, ..BulkOptions::default() });
+    for key in &keys {
+        let (tags, value_hook) = (|| (per_entry.tags)(key), per_entry.value_hook.as_ref());
         let request = LoadRequest { value_hook, tags: Some(&tags), ..LoadRequest::new(&options) };
-        match view::start(view, key.as_ref(), &request)?.0 {
-            Started::Hit(value, _) => found.push((key, value)),
-            Started::Miss(call) => pending.push((key, call)),
+        match view::start(view, key.as_ref(), &request)?.started.found {
+            Found::Hit(found, _) => run.add_hit(found.entry),
+            Found::Miss(call) => run.add_miss(call),
         }
     }
-    let load = |first: &StoreKey, keys: Vec<K>| {
-        let (first, count, loading) = (first.clone(), keys.len(), loader(keys));
-        async move {
-            let load_error = |error: E| Error::load_many(first.as_str(), count, error.into());
-            loading.await.map(|values| values.into_iter().collect()).map_err(load_error)
-        }
+    let load = |first: &str, keys: Vec<K>, _| {
+        let (first, count, loading) = (first.to_owned(), keys.len(), loader(keys));
+        async move { loading.await.map_err(|error: E| Error::load_many(&first, count, error.into())) }
     };
-    let keep = |load: BulkLoad<K, T, Error>, loading| {
-        let (view, options, per_entry) = (view.clone(), options.clone(), per_entry.clone());
-        let store_extra = move |key: K, value: T, read_stamp| {
-            let options = options.clone().tags((per_entry.tags)(&key));
-            let (options, format) =
-                (ValueHook::apply(per_entry.value_hook.as_ref(), options, &value), view.format());
-            view.with_key(key.as_ref(), |ops: KeyOps<'_>, text: &str| match options {
-                Some(options) => ops.fill_found(text, read_stamp, value, &format, &options),
-                None => ops.refuse_found(text, read_stamp),
-            })
-        };
-        let claims = load.claims();
-        Adoptable::new(&Arc::clone(&claims[0].engine), load.run(loading, store_extra), claims)
+    let (errors, own) = (ErrorCloner { expected: options.expected_error, ..ErrorCloner::OWN }, view.clone());
+    let store = move |key: K, value: Unfinished, read_stamp| {
+        let options = options.clone().tags((per_entry.tags)(&key));
+        let options = ValueHook::apply(per_entry.value_hook.as_ref(), options, value.value());
+        own.with_key(key.as_ref(), |ops: KeyOps<'_>, text: &str| match options {
+            Some(options) => ops.fill_found(text, read_stamp, value, &options),
+            None => ops.refuse_found(text, read_stamp),
+        })
     };
-    let loaded = load_many(pending, BulkOptions::default(), load, keep).await;
-    found.extend(loaded.map_err(|(Failure::Loader(error) | Failure::Cache(error))| error)?);
-    Ok(found)
+    let body = BulkBody::new(view.format(), load, store);
+    let found = BulkDriver::adoptable(Keys { run, all: keys, errors }, body).await?;
+    Ok(cloned(found))
+}
+
+/// The values of entries.
+pub(crate) fn cloned<K, T: Clone + 'static>(found: crate::load::bulk::driver::Found<K>) -> Vec<(K, T)> {
+    let mut pairs = Vec::with_capacity(found.len());
+    for (key, entry) in found {
+        pairs.push((key, entry.cloned()));
+    }
+    pairs
 }
 
 /// Removes duplicate keys and keeps the order.

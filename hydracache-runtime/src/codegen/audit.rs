@@ -3,6 +3,7 @@
 use std::marker::PhantomData;
 
 use crate::audit::{Compare, Comparison};
+use crate::entry::type_info::value_as;
 
 /// Whether the closure `L` with the arguments of a call can be copied.
 pub trait Runs<L> {
@@ -27,23 +28,29 @@ impl<L: Clone> Runs<L> for Again {
 }
 
 /// Selected if values that cannot be encoded are `PartialEq`.
-pub trait CanCompare<V> {
+pub trait CanCompare {
     /// Their comparison.
-    fn comparison(&self) -> Option<Compare<V>>;
+    fn comparison(&self) -> Option<Compare>;
 }
 
-impl<V: PartialEq> CanCompare<V> for PhantomData<V> {
-    fn comparison(&self) -> Option<Compare<V>> {
-        Some(|one, other| if one == other { Comparison::Same } else { Comparison::Differs(Vec::new()) })
+impl<V: PartialEq + 'static> CanCompare for PhantomData<V> {
+    fn comparison(&self) -> Option<Compare> {
+        Some(|one, other| {
+            if value_as::<V>(one) == value_as::<V>(other) {
+                Comparison::Same
+            } else {
+                Comparison::Differs(Vec::new())
+            }
+        })
     }
 }
 
 /// Selected for all other values.
-pub trait CannotCompare<V> {
+pub trait CannotCompare {
     /// None.
-    fn comparison(&self) -> Option<Compare<V>> {
+    fn comparison(&self) -> Option<Compare> {
         None
     }
 }
 
-impl<V> CannotCompare<V> for &PhantomData<V> {}
+impl<V> CannotCompare for &PhantomData<V> {}

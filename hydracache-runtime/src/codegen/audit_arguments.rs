@@ -34,27 +34,35 @@ impl AuditedCall {
     }
 
     /// Keeps the arguments of a blocking function, if all can be copied.
-    pub fn keep_blocking(
-        &mut self,
-        copy: &dyn Fn() -> Option<KeptArguments>,
-        call: fn(&KeptArguments) -> Option<()>,
-    ) {
+    pub fn keep_blocking(&mut self, copy: &dyn Fn(&mut Copies), call: fn(&KeptArguments) -> Option<()>) {
         self.keep_with(copy, Rerun::Blocking(call));
     }
 
     /// The same for an async function.
-    pub fn keep(
-        &mut self,
-        copy: &dyn Fn() -> Option<KeptArguments>,
-        call: fn(&KeptArguments) -> Repeating<'_>,
-    ) {
+    pub fn keep(&mut self, copy: &dyn Fn(&mut Copies), call: fn(&KeptArguments) -> Repeating<'_>) {
         self.keep_with(copy, Rerun::Awaited(call));
     }
 
-    fn keep_with(&mut self, copy: &dyn Fn() -> Option<KeptArguments>, rerun: Rerun) {
+    fn keep_with(&mut self, copy: &dyn Fn(&mut Copies), rerun: Rerun) {
         if self.keeps {
-            self.arguments.kept = copy().map(|copies| (copies, rerun));
+            let mut copies = Copies(Some(Vec::new()));
+            copy(&mut copies);
+            self.arguments.kept = copies.0.map(|copies| (copies, rerun));
         }
+    }
+}
+
+/// The copies of the arguments of a call. `None` if one of them has no copy.
+#[derive(Debug)]
+pub struct Copies(Option<KeptArguments>);
+
+impl Copies {
+    /// Adds the next argument.
+    pub fn add(&mut self, copy: Option<Copied>) {
+        self.0 = self.0.take().zip(copy).map(|(mut all, copy)| {
+            all.push(copy);
+            all
+        });
     }
 }
 

@@ -78,7 +78,7 @@ impl CacheOptions {
         mut self,
         hook: impl Fn(&V, &mut EntryOverrides) + Send + Sync + 'static,
     ) -> Self {
-        self.value_hook = Some(Arc::new(AssertUnwindSafe(Box::new(ValueHook::Closure(Arc::new(hook))))));
+        self.value_hook = Some(Arc::new(AssertUnwindSafe(Box::new(ValueHook::of(hook)))));
         self
     }
 }

@@ -4,7 +4,7 @@
 use super::all_entries::pending_of;
 use super::locate::{no_cache, with};
 use super::write::{Guard, Writing};
-use super::{CachedFn, Entries, ValueOf};
+use super::{CachedFn, Description, Entries, ValueOf};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -61,18 +61,18 @@ impl<F: CachedFn> EntryRef<F> {
 
     /// The cached value. Does not load, and does not count as a use. A value that cannot be read is `None`.
     pub fn peek(self) -> Option<ValueOf<F>> {
-        let values = self.function.describe().values;
-        let peek = |ops: &KeyOps<'_>| ops.peek(self.key.as_str(), &values.format).ok().flatten();
+        let Description { values, format, .. } = self.function.describe();
+        let peek = |ops: &KeyOps<'_>| ops.peek(self.key.as_str(), &format).ok().flatten();
         with(values.site, self.cache.as_ref(), |function| peek(&function?.ops()))
     }
 
     /// Stores a value as the result of the call.
     pub fn put(self, options: CacheOptions, value: ValueOf<F>) -> WriteReceipt {
-        let values = self.function.describe().values;
+        let Description { values, format, .. } = self.function.describe();
         let options = values.with_value(options.tags(self.case_variants.as_deref()), &value);
         let options = options.filter(|_| !self.declined && !self.means_all);
         self.write(|ops, key| match options {
-            Some(options) => ops.put(key, value, &values.format, &options),
+            Some(options) => ops.put(key, value, &format, &options),
             // The new value must not be stored, but it makes the stored one outdated.
             None => ops.remove(key, Initiator::Caller).map(|_| ()),
         })
@@ -131,14 +131,14 @@ impl<F: CachedFn> EntryRef<F> {
 
     /// Opens a write intent. Call it before the source is written.
     pub fn writing(self, options: CacheOptions) -> Writing<ValueOf<F>> {
-        let values = self.function.describe().values;
+        let Description { values, format, .. } = self.function.describe();
         let of = with(values.site, self.cache.as_ref(), |located| {
             let located = located.ok_or_else(|| no_cache(values.site))?;
             let key = located.ops().owned_key(self.key.as_str())?;
             Ok((Arc::clone(located.engine), Some(located.engine.open_intent(key))))
         });
         let instead = (self.others().is_some() || self.declined).then(|| Guard::new([self.pending()]));
-        Writing::new(of, values, options, instead)
+        Writing::new(of, (values, format), options, instead)
     }
 
     fn site(&self) -> &'static CallSite {

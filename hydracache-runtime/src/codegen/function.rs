@@ -5,27 +5,28 @@ use std::marker::PhantomData;
 use super::Returned;
 use crate::audit::Compare;
 use crate::cache::HydraCache;
+use crate::entry::content::AnyValue;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
-use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
+use crate::entry::value::{CacheValue, Format, MemoryValue, ValueFormat};
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 
 /// How the values of a function are stored.
-#[derive(Debug)]
-pub(super) struct Values<V> {
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Values {
     pub(super) site: &'static CallSite,
-    pub(super) format: ValueFormat<V>,
+    pub(super) format: &'static Format,
     /// Entry settings derived from the loaded value.
-    value_hook: Option<fn(&V, &mut EntryOverrides)>,
-    pub(super) compare: Option<Compare<V>>,
+    value_hook: Option<fn(&AnyValue, &mut EntryOverrides)>,
+    pub(super) compare: Option<Compare>,
 }
 
-impl<V: 'static> Values<V> {
+impl Values {
     /// The hook of the call, or else that of the function.
-    pub(super) fn value_hook(&self, options: &CacheOptions) -> Option<ValueHook<V>> {
+    pub(super) fn value_hook(&self, options: &CacheOptions) -> Option<ValueHook> {
         match &options.value_hook {
             Some(hook) => hook.0.downcast_ref().cloned(),
             None => self.value_hook.map(ValueHook::Function),
@@ -44,24 +45,17 @@ impl<V: 'static> Values<V> {
     }
 
     /// The options of an entry with a known value; `None` if the value must not be stored.
-    pub(super) fn with_value(&self, mut options: CacheOptions, value: &V) -> Option<CacheOptions> {
+    pub(super) fn with_value(&self, mut options: CacheOptions, value: &AnyValue) -> Option<CacheOptions> {
         self.configure(&mut options);
         ValueHook::apply(self.value_hook(&options).as_ref(), options, value)
     }
 }
 
-impl<V> Clone for Values<V> {
-    fn clone(&self) -> Self {
-        *self
-    }
-}
-
-impl<V> Copy for Values<V> {}
-
 /// The parts of an attribute that do not depend on the arguments of a call.
 #[derive(Debug)]
 pub struct Description<R: Returned> {
-    pub(super) values: Values<R::Value>,
+    pub(super) values: Values,
+    pub(super) format: ValueFormat<R::Value>,
     pub(super) error_cloner: ErrorCloner<R::Error>,
 }
 
@@ -81,13 +75,17 @@ impl<R: Returned> Description<R> {
         format: ValueFormat<R::Value>,
         error_cloner: ErrorCloner<R::Error>,
     ) -> Self {
-        Self { values: Values { site, format, value_hook: None, compare: None }, error_cloner }
+        Self {
+            values: Values { site, format: format.erased, value_hook: None, compare: None },
+            format,
+            error_cloner,
+        }
     }
 
     /// Sets how the audit compares values, instead of by their encoded bytes.
     #[inline]
     #[must_use]
-    pub fn compared(mut self, compare: Option<Compare<R::Value>>) -> Self {
+    pub fn compared(mut self, compare: Option<Compare>) -> Self {
         self.values.compare = compare;
         self
     }
@@ -95,7 +93,7 @@ impl<R: Returned> Description<R> {
     /// Adds entry settings that depend on the loaded value.
     #[inline]
     #[must_use]
-    pub fn with_value(mut self, hook: fn(&R::Value, &mut EntryOverrides)) -> Self {
+    pub fn with_value(mut self, hook: fn(&AnyValue, &mut EntryOverrides)) -> Self {
         self.values.value_hook = Some(hook);
         self
     }

@@ -1,19 +1,25 @@
 //! Annotated functions and the thread-local cache (`engine/hot_hit.rs`): a hit without a string key.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
+#![allow(clippy::question_mark, reason = "`?` would compile more code for each function")]
+
+use std::time::Duration;
 
 use super::function::Values;
 use super::locate::Located;
 use super::request::Request;
 use super::{CachedFn, Entries, OutputOf, Returned};
+use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::event::Count;
+use crate::functions::call_site::CallSite;
+use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::CurrentFunction;
 use crate::key::{CompactKey, KeyBuf, KeyHead, KeyRef};
-use crate::memory::{HotSlot, KeySpace};
+use crate::memory::{HotEntry, HotSlot, KeySpace};
 use crate::sync::Arc;
 
 impl<F: CachedFn> Entries<'_, F> {
@@ -45,26 +51,65 @@ impl<F: CachedFn> Entries<'_, F> {
         let mut key = KeyBuf::only_compact();
         write_key(&mut key);
         let function = CurrentFunction::of(site);
+        let Some(mut slot) = Slot::find(&function, self.cache, &key) else { return None };
+        let Some(mut hit) = slot.hit(site, WINDOWS) else { return None };
+        // Only types with the same name could fail here, because `offer` has checked it.
+        let Some(value) = hit.found.entry.stored.value_in_entry::<F::Value>(format) else { return None };
+        let origin = hit.count(self.cache.is_some(), F::Returned::SHOWS_ORIGIN);
+        Some(F::Returned::join(Ok(value.clone()), origin))
+    }
+}
+
+/// The locked slot of a call.
+struct Slot<'a> {
+    locked: HotSlot<'a>,
+    state: &'a FunctionState,
+    engine: &'a Arc<Engine>,
+}
+
+/// An entry that a call may return.
+struct Hit<'a> {
+    found: HotEntry<'a>,
+    state: &'a FunctionState,
+    engine: &'a Arc<Engine>,
+}
+
+// A debug build would compile an inlined method again for each function.
+impl<'a> Slot<'a> {
+    #[cfg_attr(debug_assertions, inline)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn find(function: &'a CurrentFunction, cache: Option<&'a HydraCache>, key: &KeyBuf) -> Option<Self> {
         let state = function.state().filter(|state| !state.is_bypassed())?;
-        let engine = &self.cache.or(state.cache.as_ref())?.engine;
-        let mut slot = match key.compact().short() {
+        let engine = &cache.or(state.cache.as_ref())?.engine;
+        let locked = match key.compact().short() {
             Some(key) => engine.memory.hot_caches.find(state.space, KeyHead::parts_of(key)),
             None => find_long(engine, state.space, key.compact()),
         }?;
-        let mut found = slot.entry()?;
-        if !engine.is_hot_hit(&found, WINDOWS.then(|| state.load_policy(site)), || site.prefix()) {
-            return None;
-        }
-        // Only types with the same name could fail here, because `offer` has checked it.
-        let value = found.entry.stored.value_in_entry(&format)?;
-        found.record_hit();
-        match self.cache {
+        Some(Self { locked, state, engine })
+    }
+
+    #[cfg_attr(debug_assertions, inline)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn hit(&mut self, site: &'static CallSite, in_windows: bool) -> Option<Hit<'_>> {
+        let (found, state, engine) = (self.locked.entry()?, self.state, self.engine);
+        let is_hit = engine.is_hot_hit(&found, in_windows.then(|| state.load_policy(site)), || site.prefix());
+        is_hit.then_some(Hit { found, state, engine })
+    }
+}
+
+impl Hit<'_> {
+    #[cfg_attr(debug_assertions, inline)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn count(&mut self, is_in_other_cache: bool, needs_age: bool) -> Origin {
+        self.found.record_hit();
+        if is_in_other_cache {
+            self.engine.count(Some(self.state.counters()), Count::Hit);
+        } else {
             // The cache of a function includes its counters.
-            None => state.counters().increment(Count::Hit),
-            Some(_) => engine.count(Some(state.counters()), Count::Hit),
+            self.state.counters().increment(Count::Hit);
         }
-        let origin = || Origin { source: Source::Hit, age: KeyOps::raw(engine).age(found.entry) };
-        Some(F::Returned::join(Ok(value.clone()), origin))
+        let age = if needs_age { KeyOps::raw(self.engine).age(self.found.entry) } else { Duration::ZERO };
+        Origin { source: Source::Hit, age }
     }
 }
 
@@ -77,14 +122,14 @@ fn find_long<'e>(engine: &'e Engine, space: KeySpace, key: &CompactKey) -> Optio
 /// Offers the entry of a hit to the thread-local cache. Hits there do not ask whether an entry without a
 /// namespace was cleared.
 #[inline]
-pub(super) fn offer<V: 'static>(
+pub(super) fn offer(
     located: &Located<'_>,
     key: KeyRef<'_>,
     written: &KeyBuf,
     entry: &Arc<Entry>,
-    values: &Values<V>,
+    values: &Values,
 ) {
-    if entry.tag_versions.have_namespace() && entry.stored.value_in_entry(&values.format).is_some() {
+    if entry.tag_versions.have_namespace() && entry.stored.has_in_entry(values.format) {
         located.engine.memory.hot_caches.offer(located.state.space, written.compact(), key, entry);
     }
 }

@@ -1,15 +1,24 @@
 //! The look-up of an annotated function in the store: the first two steps of `load/mod.rs`.
 
+use std::time::Duration;
+
 use tokio::runtime::Handle;
 
+use super::function::Values;
 use super::hot_cache::offer;
-use super::locate::{Missed, bypass, missed, reach, with};
+use super::load::Pending;
+use super::locate::{Located, Missed, bypass, missed, reach, with};
+use super::refresh::Due;
 use super::request::Request;
-use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh};
+use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
+use crate::cache::HydraCache;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
-use crate::key::KeyBuf;
-use crate::load::{Bypass, ReadAction, decide, look_up};
+use crate::functions::call_site::CallSite;
+use crate::key::{KeyBuf, KeyRef};
+use crate::load::driver::result_of;
+use crate::load::error_sharing::{ErrorSlot, Slot};
+use crate::load::{self, Bypass, Failure, Loaded, ReadAction, decide, look_up};
 use crate::sync::Arc;
 
 /// The result of a look-up.
@@ -37,7 +46,7 @@ trait Answer<F: CachedFn> {
     /// Whether the load policy of the function decides what a hit is.
     const WINDOWS: bool;
 
-    fn hit(found: OutputOf<F>, refresh: Option<Refresh<F>>) -> Self;
+    fn hit(found: OutputOf<F>, function: F, due: Option<Box<Due>>) -> Self;
 
     fn miss(load: Load<F>) -> Self;
 }
@@ -45,7 +54,7 @@ trait Answer<F: CachedFn> {
 impl<F: CachedFn> Answer<F> for Lookup<F> {
     const WINDOWS: bool = false;
 
-    fn hit(found: OutputOf<F>, _: Option<Refresh<F>>) -> Self {
+    fn hit(found: OutputOf<F>, _: F, _: Option<Box<Due>>) -> Self {
         Self::Hit(found)
     }
 
@@ -57,10 +66,10 @@ impl<F: CachedFn> Answer<F> for Lookup<F> {
 impl<F: CachedFn> Answer<F> for LookupInWindows<F> {
     const WINDOWS: bool = true;
 
-    fn hit(found: OutputOf<F>, refresh: Option<Refresh<F>>) -> Self {
-        match refresh {
+    fn hit(found: OutputOf<F>, function: F, due: Option<Box<Due>>) -> Self {
+        match due {
             None => Self::Hit(found),
-            Some(refresh) => Self::HitAndRefresh(found, refresh),
+            Some(due) => Self::HitAndRefresh(found, Refresh { function, due }),
         }
     }
 
@@ -111,76 +120,120 @@ impl<F: CachedFn> Entries<'_, F> {
     /// Not inlined, so that a thread-local hit stays short.
     #[inline(never)]
     fn find<K, A: Answer<F>>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> A {
-        let site = self.function.describe().values.site;
-        let request = Request::take(site);
-        if self.declined || request == Some(Request::Refresh) {
-            let miss =
-                if self.declined { self.decline(write_key, of_key) } else { self.skip(write_key, of_key) };
-            return A::miss(Load::new(self.function, miss, request));
+        let Self { function, cache, declined } = self;
+        let Description { values, error_cloner, .. } = function.describe();
+        let search = Search::new(values, cache, declined, A::WINDOWS, F::Returned::SHOWS_ORIGIN);
+        let (mut key, mut error) = (KeyBuf::with_compact(), Slot::new(&error_cloner));
+        if search.has_key {
+            write_key(of_key, &mut key);
         }
-        let mut written = KeyBuf::with_compact();
-        write_key(of_key, &mut written);
-        let function = self.function;
-        with(site, self.cache, |located| {
-            // Calls `describe` again in the closure, so that the compiler sees constants.
-            let Description { values, error_cloner } = function.describe();
-            let (located, key) = match reach(values.site, located, &written) {
-                Ok(reached) => reached,
-                Err(bypass) => return A::miss(Load::new(function, Err(bypass), request)),
-            };
-            let (ops, policy) = (located.ops(), A::WINDOWS.then(|| located.state.load_policy(values.site)));
-            let output = |result, entry: &Entry, source| {
-                Request::finish::<F::Returned>(request, result, Some(key.as_str()), || Origin {
-                    source,
-                    age: ops.age(entry),
-                })
-            };
-            let lookup = look_up(&ops, key, policy);
-            let missed = || missed(&located, key, &written, lookup.absent_since());
-            let background = || !values.site.is_async() || Handle::try_current().is_ok();
-            match decide(&ops, key, &lookup, &values.format, policy, |_| true, background) {
-                ReadAction::Value { value, entry, source, refreshes } => {
-                    offer(&located, key, &written, entry, &values);
-                    let refresh = (A::WINDOWS && refreshes).then(|| Refresh {
-                        function,
-                        miss: missed(),
-                        entry: Arc::clone(entry),
-                    });
-                    return A::hit(output(Ok(value.clone()), entry, source), refresh);
-                }
-                ReadAction::Error(shared, entry) => {
-                    if let Some(error) = (error_cloner.clone_out)(&shared) {
-                        ops.hit(key, entry);
-                        return A::hit(output(Err(error), entry, Source::Hit), None);
-                    }
-                }
-                ReadAction::Check(entry) => {
-                    return A::miss(Load::new(function, Ok(missed().checking(entry)), request));
-                }
-                ReadAction::Rejected(_) | ReadAction::Load => {}
+        match search.run(&key, &mut error) {
+            Found::Miss(pending) => A::miss(Load::new(function, pending)),
+            Found::Hit(answer, origin, due) => {
+                A::hit(F::Returned::join(result_of(&answer, &mut None, &mut error), origin), function, due)
             }
-            A::miss(Load::new(function, Ok(missed()), request))
-        })
-    }
-
-    /// The key of a call as a miss, without looking for its value.
-    pub(super) fn skip<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
-        let site = self.function.describe().values.site;
-        let mut written = KeyBuf::new();
-        write_key(of_key, &mut written);
-        with(site, self.cache, |function| {
-            reach(site, function, &written).map(|(function, key)| missed(&function, key, &written, None))
-        })
-    }
-
-    /// A call that bypasses the cache, because `when` or `enabled` is false.
-    #[cold]
-    pub(super) fn decline<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Missed {
-        let (site, mut written) = (self.function.describe().values.site, KeyBuf::new());
-        let has_key = Bypass::is_needed() && !site.has_guarded_key();
-        if has_key {
-            write_key(of_key, &mut written);
         }
-        Err(with(site, self.cache, |function| bypass(&function?, has_key.then_some(&written))))
     }
+}
+
+/// A look-up in the store, without the types of the function.
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a call")]
+struct Search<'c> {
+    values: Values,
+    cache: Option<&'c HydraCache>,
+    request: Option<Request>,
+    /// Whether `when` or `enabled` is false for the call.
+    declined: bool,
+    /// Whether the load policy of the function decides what a hit is.
+    in_windows: bool,
+    needs_age: bool,
+    /// Whether the caller must write the key.
+    has_key: bool,
+}
+
+enum Found {
+    /// A value or a cached error.
+    Hit(load::Answer, Origin, Option<Box<Due>>),
+    Miss(Pending),
+}
+
+impl<'c> Search<'c> {
+    #[inline]
+    fn new(
+        values: Values,
+        cache: Option<&'c HydraCache>,
+        declined: bool,
+        in_windows: bool,
+        shows_age: bool,
+    ) -> Self {
+        let request = Request::take(values.site);
+        let (needs_age, has_key) =
+            (shows_age || request.is_some(), !declined || declined_has_key(values.site));
+        Self { values, cache, request, declined, in_windows, needs_age, has_key }
+    }
+
+    fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
+        let site = self.values.site;
+        if self.declined {
+            return self.miss(decline(site, self.cache, self.has_key.then_some(written)));
+        }
+        with(site, self.cache, |located| match reach(site, located, written) {
+            Err(bypass) => self.miss(Err(bypass)),
+            Ok((located, key)) if self.request == Some(Request::Refresh) => {
+                self.miss(Ok(missed(&located, key, written, None)))
+            }
+            Ok((located, key)) => self.ask_store(&located, key, written, error),
+        })
+    }
+
+    #[inline]
+    fn ask_store(
+        &self,
+        located: &Located<'_>,
+        key: KeyRef<'_>,
+        written: &KeyBuf,
+        error: &mut dyn ErrorSlot,
+    ) -> Found {
+        let values = &self.values;
+        let (ops, policy) = (located.ops(), self.in_windows.then(|| located.state.load_policy(values.site)));
+        let origin = |entry: &Entry, source| {
+            let origin = Origin { source, age: if self.needs_age { ops.age(entry) } else { Duration::ZERO } };
+            Request::report_hit(self.request, key.as_str(), origin);
+            origin
+        };
+        let lookup = look_up(&ops, key, policy);
+        let missed = || missed(located, key, written, lookup.absent_since());
+        let background = || !values.site.is_async() || Handle::try_current().is_ok();
+        match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
+            ReadAction::Value { entry, source, refreshes } => {
+                offer(located, key, written, entry, values);
+                let due = refreshes
+                    .then(|| Box::new(Due { values: *values, miss: missed(), entry: Arc::clone(entry) }));
+                let origin = origin(entry, source);
+                Found::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due)
+            }
+            ReadAction::Error(shared, entry) if error.receive(&shared) => {
+                ops.hit(key, entry);
+                Found::Hit(Err(Failure::Loader), origin(entry, Source::Hit), None)
+            }
+            ReadAction::Check(entry) => self.miss(Ok(missed().checking(entry))),
+            ReadAction::Error(..) | ReadAction::Rejected(_) | ReadAction::Load => self.miss(Ok(missed())),
+        }
+    }
+
+    #[inline]
+    fn miss(&self, miss: Missed) -> Found {
+        Found::Miss(Pending { values: self.values, miss, request: self.request })
+    }
+}
+
+/// Whether a call for which `when` or `enabled` is false must still write its key, for the loader around it.
+pub(super) fn declined_has_key(site: &CallSite) -> bool {
+    Bypass::is_needed() && !site.has_guarded_key()
+}
+
+/// A call that bypasses the cache, because `when` or `enabled` is false.
+#[cold]
+pub(super) fn decline(site: &'static CallSite, cache: Option<&HydraCache>, key: Option<&KeyBuf>) -> Missed {
+    Err(with(site, cache, |function| bypass(&function?, key)))
 }

@@ -127,6 +127,7 @@ pub use crate::codegen::bounds::{
 pub use crate::entry::cached::Cached;
 pub use crate::entry::options::TtlValue;
 pub use crate::entry::options::{CacheOptions, RefreshOptions};
+pub use crate::entry::type_info::value_as;
 pub use crate::entry::value::ValueFormat;
 pub use crate::error::Error;
 pub use crate::event::CacheStats;

@@ -1,25 +1,45 @@
 //! The background refresh of an annotated function: refresh-ahead and stale-while-revalidate.
 
-use super::load::split;
+use super::function::Values;
+use super::load::returns;
 use super::named_loader::ArgumentsToSend;
-use super::{CachedFn, Description, OutputOf, Returned};
+use super::{CachedFn, OutputOf, Returned};
 use crate::engine::LoadMode;
 use crate::entry::Entry;
 use crate::entry::options::CacheOptions;
 use crate::key::KeyBuf;
-use crate::load::Miss;
+use crate::load::driver::{Awaited, refresh_blocking};
+use crate::load::{Miss, background};
 use crate::sync::Arc;
 
 /// A background refresh that has not begun.
 pub struct Refresh<F> {
     pub(super) function: F,
+    pub(super) due: Box<Due>,
+}
+
+/// An entry that is due for its refresh.
+pub(super) struct Due {
+    pub(super) values: Values,
     pub(super) miss: Miss,
     pub(super) entry: Arc<Entry>,
 }
 
+impl Due {
+    /// `None` if the options are invalid.
+    #[allow(
+        clippy::boxed_local,
+        reason = "the caller is compiled for each function, and moves only a pointer"
+    )]
+    fn prepare(self: Box<Self>, options: CacheOptions) -> Option<Box<background::Refresh>> {
+        let call = self.values.call(Ok(self.miss), options, LoadMode::Shared).ok()?;
+        Some(Box::new(background::Refresh { call, entry: self.entry }))
+    }
+}
+
 impl<F> std::fmt::Debug for Refresh<F> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Refresh").field("entry", &self.entry).finish_non_exhaustive()
+        f.debug_struct("Refresh").field("entry", &self.due.entry).finish_non_exhaustive()
     }
 }
 
@@ -27,14 +47,14 @@ impl<F: CachedFn> Refresh<F> {
     /// See [`Load::at_owner`](super::Load::at_owner).
     #[must_use]
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
-        self.miss.find_owner(self.function.describe().values.site, write);
+        self.due.miss.find_owner(self.due.values.site, write);
         self
     }
 
     /// See [`Load::keyed_by`](super::Load::keyed_by).
     #[must_use]
     pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {
-        self.miss.keyed_by(write_key);
+        self.due.miss.keyed_by(write_key);
         self
     }
 
@@ -44,9 +64,8 @@ impl<F: CachedFn> Refresh<F> {
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
         Fut: Future<Output = OutputOf<F>> + Send + 'static,
     {
-        let Description { values, error_cloner } = self.function.describe();
-        if let Ok(call) = values.call(Ok(self.miss), options, error_cloner, LoadMode::Shared) {
-            call.refresh(self.entry, loader, split::<F::Returned>);
+        if let Some(refresh) = self.due.prepare(options) {
+            Awaited::new(loader).refresh(refresh, &returns(self.function.describe(), None));
         }
     }
 
@@ -55,9 +74,8 @@ impl<F: CachedFn> Refresh<F> {
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
     {
-        let Description { values, error_cloner } = self.function.describe();
-        if let Ok(call) = values.call(Ok(self.miss), options, error_cloner, LoadMode::Shared) {
-            call.refresh_blocking(self.entry, || F::Returned::split(loader()));
+        if let Some(refresh) = self.due.prepare(options) {
+            refresh_blocking(refresh, loader, returns(self.function.describe(), None));
         }
     }
 }

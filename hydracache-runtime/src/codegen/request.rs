@@ -80,18 +80,18 @@ impl Request {
         }
     }
 
-    /// Creates the return value of a call, and reports its origin to `fetch`.
+    /// Reports a hit to `fetch`.
     #[inline]
-    pub(super) fn finish<R: Returned>(
-        request: Option<Self>,
-        result: Result<R::Value, R::Error>,
-        key_of_hit: Option<&str>,
-        origin: impl Fn() -> Origin,
-    ) -> R::Output {
+    pub(super) fn report_hit(request: Option<Self>, key: &str, origin: Origin) {
         if request == Some(Self::Fetch) {
-            Report::add(Some(origin()), key_of_hit);
+            Report::add(Some(origin), Some(key));
         }
-        R::join(result, origin)
+    }
+
+    /// What reports the end of a load to `fetch`.
+    #[inline]
+    pub(super) fn reporter(request: Option<Self>) -> Option<fn(Origin)> {
+        (request == Some(Self::Fetch)).then_some(|origin| Report::add(Some(origin), None))
     }
 }
 

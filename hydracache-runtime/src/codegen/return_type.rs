@@ -41,8 +41,8 @@ pub trait ReturnType<const SHAPE: u8> {
     /// The value, if there is one.
     fn value(&self) -> Option<&Self::Value>;
 
-    /// Creates a return value. `origin` is called only if the return type shows the source and age.
-    fn join(result: Result<Self::Value, Self::Error>, origin: impl FnOnce() -> Origin) -> Self;
+    /// Creates a return value.
+    fn join(result: Result<Self::Value, Self::Error>, origin: Origin) -> Self;
 
     /// Adds the source and age, for `fetch`.
     fn fetched(self, origin: Origin) -> Self::Fetched;
@@ -66,7 +66,7 @@ impl<V> ReturnType<PLAIN> for V {
         Some(self)
     }
 
-    fn join(result: Result<V, Infallible>, _: impl FnOnce() -> Origin) -> V {
+    fn join(result: Result<V, Infallible>, _: Origin) -> V {
         match result {
             Ok(value) => value,
             Err(never) => match never {},
@@ -96,7 +96,7 @@ impl<V, E> ReturnType<RESULT> for Result<V, E> {
         self.as_ref().ok()
     }
 
-    fn join(result: Self, _: impl FnOnce() -> Origin) -> Self {
+    fn join(result: Self, _: Origin) -> Self {
         result
     }
 
@@ -123,9 +123,9 @@ impl<V> ReturnType<CACHED> for Cached<V> {
         Some(&self.value)
     }
 
-    fn join(result: Result<V, Infallible>, origin: impl FnOnce() -> Origin) -> Self {
+    fn join(result: Result<V, Infallible>, origin: Origin) -> Self {
         match result {
-            Ok(value) => origin().of(value),
+            Ok(value) => origin.of(value),
             Err(never) => match never {},
         }
     }
@@ -153,8 +153,8 @@ impl<V, E> ReturnType<RESULT_OF_CACHED> for Result<Cached<V>, E> {
         self.as_ref().ok().map(|cached| &cached.value)
     }
 
-    fn join(result: Result<V, E>, origin: impl FnOnce() -> Origin) -> Self {
-        result.map(|value| origin().of(value))
+    fn join(result: Result<V, E>, origin: Origin) -> Self {
+        result.map(|value| origin.of(value))
     }
 
     fn fetched(self, _: Origin) -> Self {
@@ -195,6 +195,9 @@ pub type FallibleWithSource<R> = Returns<R, RESULT_OF_CACHED>;
 
 /// A return type that is divided into value and error.
 pub trait Returned {
+    /// Whether the return type shows the source and age of its value.
+    const SHOWS_ORIGIN: bool;
+
     /// The return type itself.
     type Output;
     /// The type of the cached value.
@@ -215,14 +218,21 @@ pub trait Returned {
     /// The value, if there is one.
     fn value(output: &Self::Output) -> Option<&Self::Value>;
 
-    /// Creates a return value. `origin` is called only if the return type shows the source and age.
-    fn join(result: Result<Self::Value, Self::Error>, origin: impl FnOnce() -> Origin) -> Self::Output;
+    /// Creates a return value.
+    fn join(result: Result<Self::Value, Self::Error>, origin: Origin) -> Self::Output;
+
+    /// Creates the return value of a call that has run the body.
+    fn of_result(result: Result<Self::Value, Self::Error>) -> Self::Output {
+        Self::join(result, Origin::LOADED)
+    }
 
     /// Adds the source and age, for `fetch`.
     fn fetched(output: Self::Output, origin: Origin) -> Self::Fetched;
 }
 
 impl<const SHAPE: u8, R: ReturnType<SHAPE>> Returned for Returns<R, SHAPE> {
+    const SHOWS_ORIGIN: bool = SHAPE == CACHED || SHAPE == RESULT_OF_CACHED;
+
     type Output = R;
     type Value = R::Value;
     type Error = R::Error;
@@ -243,7 +253,7 @@ impl<const SHAPE: u8, R: ReturnType<SHAPE>> Returned for Returns<R, SHAPE> {
     }
 
     #[inline]
-    fn join(result: Result<R::Value, R::Error>, origin: impl FnOnce() -> Origin) -> R {
+    fn join(result: Result<R::Value, R::Error>, origin: Origin) -> R {
         R::join(result, origin)
     }
 

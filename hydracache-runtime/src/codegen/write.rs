@@ -12,6 +12,7 @@ use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{Engine, Intent, OpenWrite, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
+use crate::entry::value::ValueFormat;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
@@ -178,7 +179,8 @@ fn log_failure(published: CacheResult<()>) {
 #[must_use = "an entry whose write has no outcome is taken out"]
 pub struct Writing<V> {
     of: CacheResult<(Arc<Engine>, Option<Intent>)>,
-    values: Values<V>,
+    values: Values,
+    format: ValueFormat<V>,
     options: CacheOptions,
     /// Invalidates instead of storing. Case variants of the key may or may not be the same row, and a value
     /// that was written in a transaction may never be committed.
@@ -190,11 +192,11 @@ pub struct Writing<V> {
 impl<V: Clone + Send + Sync + 'static> Writing<V> {
     pub(super) fn new(
         of: CacheResult<(Arc<Engine>, Option<Intent>)>,
-        values: Values<V>,
+        (values, format): (Values, ValueFormat<V>),
         options: CacheOptions,
         instead: Option<Guard>,
     ) -> Self {
-        Self { of, values, options, instead, watched: Vec::new() }
+        Self { of, values, format, options, instead, watched: Vec::new() }
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -249,7 +251,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
         let (namespace, version) = (Namespace::Of(site), site.version());
         let ops = KeyOps { namespace, version, ..KeyOps::raw(&engine) };
         let stored = intent.as_ref().zip(options);
-        let entry = stored.map(|(intent, options)| ops.outcome(intent, value, &self.values.format, &options));
+        let entry = stored.map(|(intent, options)| ops.outcome(intent, value, &self.format, &options));
         let Some(intent) = intent.take() else { return Published(Vec::new()) };
         Published(vec![match entry {
             Some(entry) => ops.close_intent(&intent, entry).map(drop),

@@ -115,10 +115,12 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// A claim for values of type `T`. It takes the read stamp. The last argument is what is around the call.
+    /// A claim for values of the type `type_id`. It takes the read stamp. The last argument is what is around
+    /// the call.
     #[inline]
-    pub(crate) fn new<T: 'static>(
+    pub(crate) fn new(
         missing: Missing,
+        type_id: TypeId,
         tag_versions: TagVersions,
         settings: EntrySettings,
         policy: &LoadPolicy,
@@ -135,7 +137,7 @@ impl Claim {
             tag_versions,
             settings,
             policy: *policy,
-            type_id: TypeId::of::<T>(),
+            type_id,
             asks_owner,
             timeout_delay: AtomicU64::new(0),
             epoch: 0,
@@ -180,7 +182,7 @@ impl Claim {
         self.timeout_delay.store(u64::MAX, Ordering::Relaxed);
     }
 
-    /// Starts the whole load timeout now. Only the loader may call it, see `within_limits`.
+    /// Starts the whole load timeout now. Only the loader may call it, see `Limits::poll`.
     pub(crate) fn restart_timeout(&self) {
         if self.policy.load_timeout != 0 {
             self.timeout_delay.store(self.engine.now().nanos_since(self.read_stamp.at), Ordering::Relaxed);

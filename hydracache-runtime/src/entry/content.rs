@@ -1,6 +1,6 @@
 //! What an entry contains: a value, the bytes of one, or an error.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::marker::PhantomData;
 use std::mem::needs_drop;
 use std::sync::OnceLock;
@@ -13,7 +13,8 @@ use crate::entry::type_info::{Mode, TypeInfo};
 use crate::error::SharedError;
 use crate::sync::Arc;
 
-pub(crate) type AnyValue = dyn Any + Send + Sync;
+/// A value whose type is not known here.
+pub type AnyValue = dyn Any + Send + Sync;
 
 /// The content of an entry. An entry and its content are in one allocation, so a hit reads fewer cache lines.
 pub trait Content: Any + Send + Sync {
@@ -35,22 +36,16 @@ struct InEntry<T, M>(T, PhantomData<M>);
 struct ContainedInEntry<T, M>(Contained<T>, PhantomData<M>);
 
 /// A value in an `Arc` of its own, which callers can share.
-pub(super) struct InArc<T, M>(Contained<Arc<AnyValue>>, PhantomData<fn() -> (T, M)>);
+struct InArc<T, M>(Contained<Arc<AnyValue>>, PhantomData<fn() -> (T, M)>);
 
 /// The bytes of a value, and the value after it was first read.
 pub(super) struct Encoded {
     pub(super) bytes: Bytes,
-    pub(super) decoded: OnceLock<(Contained<Arc<AnyValue>>, &'static TypeInfo)>,
+    pub(super) decoded: OnceLock<Unfinished>,
 }
 
 /// A cached load error. It has its own type, so that no read mistakes it for a value.
 pub(super) struct CachedError(pub(super) Contained<SharedError>);
-
-impl<T: Send + Sync + 'static, M> InArc<T, M> {
-    pub(super) fn new(value: T) -> Self {
-        Self(Contained::new(Arc::new(value)), PhantomData)
-    }
-}
 
 impl<T: Send + Sync + 'static, M: Mode<T>> Content for InEntry<T, M> {
     fn value(&self) -> Option<(&AnyValue, &'static TypeInfo)> {
@@ -76,23 +71,33 @@ impl<T: Send + Sync + 'static, M: Mode<T>> Content for InArc<T, M> {
 
 impl Content for Encoded {
     fn value(&self) -> Option<(&AnyValue, &'static TypeInfo)> {
-        self.decoded.get().map(|(value, info)| (&***value, *info))
+        self.decoded.get()?.content().value()
     }
 
     fn in_arc(&self) -> Option<&Arc<AnyValue>> {
-        self.decoded.get().map(|(value, _)| &**value)
+        self.decoded.get()?.content().in_arc()
     }
 }
 
 impl Content for CachedError {}
 
 /// An entry that has its value in the same allocation.
-pub(super) fn in_entry<T: Send + Sync + 'static, M: Mode<T>>(value: T) -> Unfinished {
-    if const { needs_drop::<T>() } {
-        Unfinished::new(ContainedInEntry::<T, M>(Contained::new(value), PhantomData))
-    } else {
+///
+/// With `SHARED` the value is in an `Arc` of its own, unless it needs no `drop`: then copying it into a new
+/// `Arc` is cheap.
+pub(super) fn enter<T: Send + Sync + 'static, M: Mode<T>, const SHARED: bool>(value: T) -> Unfinished {
+    if const { !needs_drop::<T>() } {
         Unfinished::new(InEntry::<T, M>(value, PhantomData))
+    } else if SHARED {
+        Unfinished::new(InArc::<T, M>(Contained::new(Arc::new(value)), PhantomData))
+    } else {
+        Unfinished::new(ContainedInEntry::<T, M>(Contained::new(value), PhantomData))
     }
+}
+
+/// The type of the content that `value_of` finds.
+pub(super) const fn content_type<T: 'static, M: 'static>() -> TypeId {
+    if needs_drop::<T>() { TypeId::of::<ContainedInEntry<T, M>>() } else { TypeId::of::<InEntry<T, M>>() }
 }
 
 /// An entry that caches a load error, in the form that waiting callers share.
@@ -112,13 +117,16 @@ impl dyn Content {
         (self as &dyn Any).downcast_ref()
     }
 
-    /// The value, if [`in_entry`] has stored it with these types.
+    /// The value, if [`enter`] has stored it with these types.
     #[inline]
+    #[allow(clippy::question_mark, reason = "`?` would compile more code for each type")]
     pub(super) fn value_of<T: 'static, M: 'static>(&self) -> Option<&T> {
         if const { needs_drop::<T>() } {
-            self.as_a::<ContainedInEntry<T, M>>().map(|content| &*content.0)
+            let Some(ContainedInEntry::<T, M>(value, _)) = self.as_a() else { return None };
+            Some(value)
         } else {
-            self.as_a::<InEntry<T, M>>().map(|content| &content.0)
+            let Some(InEntry::<T, M>(value, _)) = self.as_a() else { return None };
+            Some(value)
         }
     }
 

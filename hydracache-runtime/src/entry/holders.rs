@@ -25,6 +25,10 @@ impl Holders {
     /// The most sets of a table.
     pub(crate) const SETS: u64 = 1 << 15;
 
+    pub(crate) const fn new() -> Self {
+        Self(AtomicU64::new(0))
+    }
+
     /// Call it before any reader can see that the store has changed.
     #[inline]
     pub(crate) fn mark_removed(&self) {

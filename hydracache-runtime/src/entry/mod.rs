@@ -8,7 +8,8 @@ pub(crate) mod holders;
 pub(crate) mod load_policy;
 pub(crate) mod options;
 pub(crate) mod read;
-mod type_info;
+pub(crate) mod type_info;
+mod unfinished;
 pub(crate) mod validity;
 pub(crate) mod value;
 mod weight;
@@ -30,6 +31,8 @@ use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering};
 use crate::tag::{TagVersion, TagVersions};
 use crate::tier::{LeaseEnd, Near, SeenMarkers};
 use crate::time::clock::Tick;
+
+pub(crate) use unfinished::EntryParts;
 
 /// A cache entry, as a [`Store`](crate::Store) keeps it. Only its [weight](Self::weight) is public.
 ///
@@ -126,72 +129,8 @@ pub(crate) struct EntryFacts {
     pub(crate) tag_versions: TagVersions,
 }
 
-/// The fields of an [`Entry`] besides its value.
-#[derive(Debug)]
-pub(crate) struct EntryParts {
-    pub(crate) stamp: u64,
-    pub(crate) reading: u64,
-    pub(crate) tag_versions: TagVersions,
-    pub(crate) created: Tick,
-    pub(crate) fresh_until: Tick,
-    pub(crate) idle: u64,
-    pub(crate) version: u32,
-    pub(crate) weight: u32,
-    pub(crate) near: Option<Arc<Near>>,
-    pub(crate) dependencies: Option<Arc<Dependencies>>,
-}
-
 /// An entry with its content. The rest is not known yet.
 pub(crate) struct Unfinished(Arc<Entry>);
-
-impl Unfinished {
-    pub(crate) fn new(content: impl Content) -> Self {
-        Self(Arc::new(Entry {
-            stamp: 0,
-            reading: 0,
-            created: Tick::NEVER,
-            version: 0,
-            weight: 0,
-            hits: AtomicU32::new(0),
-            stored_by: AtomicU8::new(StoredBy::Put as u8),
-            uses: AtomicU8::new(0),
-            holders: Holders::default(),
-            is_manually_expired: false.into(),
-            tag_versions: TagVersions::default(),
-            extras: OnceBox::new(),
-            fresh_until: AtomicU64::new(0),
-            verified: AtomicU64::new(0),
-            stored: content,
-        }))
-    }
-
-    pub(crate) fn content(&self) -> &dyn Content {
-        &self.0.stored
-    }
-
-    #[inline]
-    pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
-        let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
-        let has_copies = parts
-            .dependencies
-            .as_ref()
-            .is_some_and(|all| all.has_other_leases() || all.copies().next().is_some());
-        if parts.dependencies.is_some() {
-            let _ =
-                entry.extras.set(Box::new(Extras { dependencies: parts.dependencies, ..Extras::default() }));
-        }
-        if parts.idle != 0 || parts.near.is_some() || has_copies {
-            let last_used = AtomicU64::new(now.max(parts.created).raw());
-            let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
-            let _ = entry.extras().rare.set(Box::new(rare));
-        }
-        (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
-        (entry.version, entry.weight) = (parts.version, parts.weight);
-        entry.tag_versions = parts.tag_versions;
-        entry.fresh_until = AtomicU64::new(parts.fresh_until.raw());
-        self.0
-    }
-}
 
 impl fmt::Debug for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -210,7 +149,7 @@ impl Entry {
         struct Nothing;
         impl Content for Nothing {}
 
-        let Unfinished(mut entry) = Unfinished::new(Nothing);
+        let mut entry = Unfinished::new(Nothing).without_expiry();
         Arc::get_mut(&mut entry).expect("a new entry is not shared").weight = weight;
         entry
     }

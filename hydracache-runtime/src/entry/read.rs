@@ -1,12 +1,14 @@
 //! Reads the content of an entry: as a value of the requested type, or as bytes.
 
+use std::any::Any;
+
 use bytes::Bytes;
 
-use crate::entry::contained::Contained;
-use crate::entry::content::{CachedError, Content, Encoded};
+use crate::entry::Entry;
+use crate::entry::content::{AnyValue, CachedError, Content, Encoded};
 use crate::entry::encoding::{CacheCodec, encode};
-use crate::entry::type_info::{Encodable, InMemory};
-use crate::entry::value::ValueFormat;
+use crate::entry::type_info::{Encodable, InMemory, value_as};
+use crate::entry::value::Format;
 use crate::error::{Error, SharedError};
 use crate::event::Count;
 use crate::sync::Arc;
@@ -33,46 +35,75 @@ impl ReadError {
     }
 }
 
+impl Entry {
+    /// The value. It must have been read before, unless a load has made the entry.
+    #[inline]
+    pub(crate) fn value(&self) -> &AnyValue {
+        self.stored.value().expect("the entry has a value").0
+    }
+
+    /// A clone of the [value](Self::value).
+    #[inline]
+    pub(crate) fn cloned<T: Clone + 'static>(&self) -> T {
+        value_as::<T>(self.value()).clone()
+    }
+}
+
 impl dyn Content {
     /// The value, if it is a part of the entry: the fastest case.
     #[inline]
-    pub(crate) fn value_in_entry<T: 'static>(&self, format: &ValueFormat<T>) -> Option<&T> {
+    pub(crate) fn value_in_entry<T: 'static>(&self, format: &Format) -> Option<&T> {
         if format.may_be_encoded() { self.value_of::<T, Encodable>() } else { self.value_of::<T, InMemory>() }
+    }
+
+    /// Whether [`value_in_entry`](Self::value_in_entry) finds the value.
+    #[inline]
+    pub(crate) fn has_in_entry(&self, format: &Format) -> bool {
+        (self as &dyn Any).type_id() == format.in_entry
+    }
+
+    /// The value, if it is a `T` and needs no decoding.
+    #[inline]
+    pub(crate) fn value_with_type<T: 'static>(&self, format: &Format) -> Option<&T> {
+        match self.value_in_entry(format) {
+            Some(value) => Some(value),
+            None => self.value()?.0.downcast_ref(),
+        }
     }
 
     /// The value, if it has this type and needs no decoding.
     #[inline]
-    pub(crate) fn decoded<T: 'static>(&self, format: &ValueFormat<T>) -> Option<&T> {
-        self.value_in_entry(format).or_else(|| self.value()?.0.downcast_ref())
+    pub(crate) fn decoded(&self, format: &Format) -> Option<&AnyValue> {
+        let (value, info) = self.value()?;
+        (info.id == format.value_type()).then_some(value)
     }
 
     /// The value. Decodes it first if only its bytes are present.
     ///
     /// Bytes of another type are a miss and stay in the store. Only a load or a write replaces them.
     #[inline]
-    pub(crate) fn read<T: Send + Sync + 'static>(
+    pub(crate) fn read(
         &self,
-        format: &ValueFormat<T>,
+        format: &Format,
         codec: &dyn CacheCodec,
         version: u32,
-    ) -> Result<&T, ReadError> {
-        match self.value_in_entry(format) {
-            Some(value) => Ok(value),
-            None => self.read_elsewhere(format, codec, version),
-        }
+    ) -> Result<&AnyValue, ReadError> {
+        self.decoded(format).map_or_else(|| self.read_elsewhere(format, codec, version), Ok)
     }
 
-    fn read_elsewhere<T: Send + Sync + 'static>(
+    #[cold]
+    fn read_elsewhere(
         &self,
-        format: &ValueFormat<T>,
+        format: &Format,
         codec: &dyn CacheCodec,
         version: u32,
-    ) -> Result<&T, ReadError> {
+    ) -> Result<&AnyValue, ReadError> {
         if let Some(encoded) = self.as_a::<Encoded>().filter(|encoded| encoded.decoded.get().is_none()) {
-            encoded.decode(format, codec, version).map_err(ReadError::Undecodable)?;
+            let value = format.decode(&encoded.bytes, codec, version).map_err(ReadError::Undecodable)?;
+            let _ = encoded.decoded.set(value);
         }
         match self.value() {
-            Some((value, info)) => value.downcast_ref().ok_or_else(|| ReadError::OtherType(info.name())),
+            Some((_, info)) => self.decoded(format).ok_or_else(|| ReadError::OtherType(info.name())),
             None => {
                 let CachedError(error) =
                     self.as_a().expect("an entry without a value has its bytes or is an error");
@@ -93,10 +124,7 @@ impl dyn Content {
     }
 
     /// A value of the same type as something that can be serialized. `None` if the type cannot be encoded.
-    pub(crate) fn serializable<'a>(
-        &self,
-        value: &'a (dyn std::any::Any + Send + Sync),
-    ) -> Option<&'a dyn erased_serde::Serialize> {
+    pub(crate) fn serializable<'a>(&self, value: &'a AnyValue) -> Option<&'a dyn erased_serde::Serialize> {
         self.value()?.1.serializable(value, "compared").ok()
     }
 
@@ -116,19 +144,5 @@ impl dyn Content {
         }
         let (value, info) = self.value().expect("a cached error has a weight");
         info.weigh(value)
-    }
-}
-
-impl Encoded {
-    #[cold]
-    fn decode<T: Send + Sync + 'static>(
-        &self,
-        format: &ValueFormat<T>,
-        codec: &dyn CacheCodec,
-        version: u32,
-    ) -> Result<(), Error> {
-        let value = format.decode(&self.bytes, codec, version)?;
-        self.decoded.get_or_init(|| (Contained::new(Arc::new(value)), format.info()));
-        Ok(())
     }
 }

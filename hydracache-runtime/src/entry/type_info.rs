@@ -1,6 +1,6 @@
 //! Type information of stored values: the name of the type, and how to serialize a value.
 
-use std::any::{Any, type_name};
+use std::any::{Any, TypeId, type_name};
 use std::fmt;
 
 use serde::Serialize;
@@ -10,9 +10,10 @@ use crate::error::{Error, ErrorKind};
 
 /// Type information of a stored value: its name and how to serialize it.
 pub struct TypeInfo {
+    pub(super) id: TypeId,
     name: fn() -> &'static str,
     serialize: Option<for<'a> fn(&'a (dyn Any + Send + Sync)) -> &'a dyn erased_serde::Serialize>,
-    weigh: fn(&(dyn Any + Send + Sync)) -> Option<usize>,
+    weigh: Option<fn(&(dyn Any + Send + Sync)) -> usize>,
 }
 
 impl TypeInfo {
@@ -38,7 +39,7 @@ impl TypeInfo {
 
     /// The estimated memory of the value, in bytes.
     pub(super) fn weigh(&self, value: &(dyn Any + Send + Sync)) -> Result<usize, Error> {
-        (self.weigh)(value).ok_or_else(|| {
+        self.weigh.map(|weigh| weigh(value)).ok_or_else(|| {
             let message = format!(
                 "`{}` is a memory-only value, so its size in bytes is unknown, but this cache is limited by \
                  bytes: set a `weight`",
@@ -78,14 +79,40 @@ pub(super) struct InMemory;
 
 impl<T: Serialize + Send + Sync + 'static> Mode<T> for Encodable {
     const INFO: &'static TypeInfo = &TypeInfo {
+        id: TypeId::of::<T>(),
         name: type_name::<T>,
-        serialize: Some(|value| {
-            value.downcast_ref::<T>().expect("the type information belongs to the value that it describes")
-        }),
-        weigh: |value| value.downcast_ref::<T>().map(weight::of),
+        serialize: Some(serializable::<T>),
+        weigh: Some(weigh::<T>),
     };
 }
 
 impl<T: Send + Sync + 'static> Mode<T> for InMemory {
-    const INFO: &'static TypeInfo = &TypeInfo { name: type_name::<T>, serialize: None, weigh: |_| None };
+    const INFO: &'static TypeInfo =
+        &TypeInfo { id: TypeId::of::<T>(), name: type_name::<T>, serialize: None, weigh: None };
+}
+
+fn serializable<T: Serialize + 'static>(value: &(dyn Any + Send + Sync)) -> &dyn erased_serde::Serialize {
+    value_as::<T>(value)
+}
+
+fn weigh<T: Serialize + 'static>(value: &(dyn Any + Send + Sync)) -> usize {
+    weight::of(value_as::<T>(value))
+}
+
+/// A value with its type, for code that was chosen for that type.
+///
+/// # Panics
+///
+/// If the value has another type.
+#[inline]
+pub fn value_as<T: 'static>(value: &dyn Any) -> &T {
+    match value.downcast_ref() {
+        Some(value) => value,
+        None => other_type(),
+    }
+}
+
+#[cold]
+fn other_type() -> ! {
+    panic!("a value is passed only to the functions of its type")
 }

@@ -1,15 +1,17 @@
 //! The types that can be cached, and how their values are stored.
 
+use std::any::TypeId;
 use std::fmt;
+use std::marker::PhantomData;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::entry::Unfinished;
-use crate::entry::content::{InArc, in_entry};
+use crate::entry::content::{AnyValue, content_type, enter};
 use crate::entry::encoding::read_back::ReadBack;
-use crate::entry::encoding::{CacheCodec, decode, fingerprint};
-use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable};
+use crate::entry::encoding::{CacheCodec, Narrow, Read, decode, fingerprint};
+use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable, value_as};
 use crate::error::Error;
 
 /// A value that can be cached: cloned on a hit, and serialized only when its bytes are needed.
@@ -39,55 +41,155 @@ pub trait MemoryValue: Clone + Send + Sync + 'static {}
 #[diagnostic::do_not_recommend]
 impl<T: Clone + Send + Sync + 'static> MemoryValue for T {}
 
-/// Takes an envelope, the codec of the cache and the version of the function.
-type Decode<T> = fn(&[u8], &dyn CacheCodec, u32) -> Result<T, Error>;
+/// All that the cache does with the values of one type. It is a constant without a type parameter, so the
+/// code that uses it is compiled once.
+pub(crate) struct Format {
+    pub(super) info: &'static TypeInfo,
+    /// The type of the content of an entry that has the value in its own allocation.
+    pub(super) in_entry: TypeId,
+    copy: fn(&AnyValue) -> Unfinished,
+    pub(super) read: Option<Read>,
+    pub(super) equals: Option<fn(&AnyValue, &AnyValue) -> bool>,
+    pub(super) debug: Option<fn(&AnyValue) -> &dyn fmt::Debug>,
+}
 
-/// Puts a value into a new entry.
-type Enter<T> = fn(T) -> Unfinished;
+impl Format {
+    pub(crate) fn type_name(&self) -> &'static str {
+        self.info.name()
+    }
 
-/// How values of `T` are stored: encodable or in memory only, and in the entry or in an `Arc` of their
-/// own.
-pub struct ValueFormat<T> {
-    info: &'static TypeInfo,
-    decode: Option<Decode<T>>,
-    enter: Enter<T>,
+    #[inline]
+    pub(crate) fn value_type(&self) -> TypeId {
+        self.info.id
+    }
+
+    /// A new entry with a clone of the value.
+    pub(crate) fn copy(&self, value: &AnyValue) -> Unfinished {
+        (self.copy)(value)
+    }
+
+    /// Records what the program can do with the values.
+    #[inline]
+    fn learn(&self) {
+        if let Some(read) = self.read {
+            ReadBack::learn(self.value_type(), read, self.equals, self.debug);
+        }
+    }
+
+    /// The same for the type of a new entry.
+    #[inline]
+    fn learned(&self, new: Unfinished) -> Unfinished {
+        self.learn();
+        new
+    }
+
+    /// Decodes a value from its envelope. `version` is that of its function.
+    pub(crate) fn decode(
+        &self,
+        bytes: &[u8],
+        codec: &dyn CacheCodec,
+        version: u32,
+    ) -> Result<Unfinished, Error> {
+        let read = self.read.ok_or_else(|| not_encodable(self.type_name(), "read from bytes"))?;
+        // A later `put` of the type can then read its bytes back, and needs only one codec.
+        self.learn();
+        decode((read, self.type_name()), bytes, codec, version)
+    }
+
+    /// Identifies the type of the values, and the version of their function, in a second tier. `None` for
+    /// memory-only values.
+    pub(crate) fn fingerprint(&self, version: u32) -> Option<u64> {
+        self.may_be_encoded().then(|| fingerprint(self.type_name(), version))
+    }
+
+    #[inline]
+    pub(crate) fn may_be_encoded(&self) -> bool {
+        self.info.is_encodable()
+    }
+}
+
+impl fmt::Debug for Format {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("ValueFormat").field(&self.info).finish()
+    }
+}
+
+/// The formats of `T`. With `SHARED`, a value is in an `Arc` of its own, see [`enter`].
+struct Formats<T, M, const SHARED: bool>(PhantomData<(T, M)>);
+
+impl<T: MemoryValue, M: Mode<T>, const SHARED: bool> Formats<T, M, SHARED> {
+    const WITHOUT_READ: Format = Format {
+        info: M::INFO,
+        in_entry: content_type::<T, M>(),
+        copy: Self::copy,
+        read: None,
+        equals: None,
+        debug: None,
+    };
+
+    fn copy(value: &AnyValue) -> Unfinished {
+        enter::<T, M, SHARED>(value_as::<T>(value).clone())
+    }
+}
+
+impl<T: CacheValue, const SHARED: bool> Formats<T, Encodable, SHARED> {
+    const WITH_READ: Format = Format { read: Some(Self::read), ..Self::WITHOUT_READ };
+
+    fn read(bytes: Narrow<'_, '_>) -> Result<Unfinished, erased_serde::Error> {
+        match T::deserialize(bytes) {
+            Ok(value) => Ok(enter::<T, Encodable, SHARED>(value)),
+            Err(error) => Err(error),
+        }
+    }
 }
 
 /// How a value is compared with what its bytes give, besides its shape. Generated code finds that out.
 #[derive(Debug)]
-pub struct Equality<T>(Option<Enter<T>>);
+pub struct Equality<T>(Option<&'static Format>, PhantomData<fn() -> T>);
 
 impl<T> Equality<T> {
-    pub(crate) const UNKNOWN: Self = Self(None);
+    pub(crate) const UNKNOWN: Self = Self(None, PhantomData);
 }
 
 impl<T: CacheValue + PartialEq> Equality<T> {
-    pub(crate) const PARTIAL_EQ: Self = Self(Some(|value| {
-        ReadBack::learn_equality::<T>();
-        in_entry::<T, Encodable>(value)
-    }));
+    pub(crate) const PARTIAL_EQ: Self = Self(
+        Some(&Format { equals: Some(equals::<T>), ..Formats::<T, Encodable, false>::WITH_READ }),
+        PhantomData,
+    );
 }
 
 impl<T: CacheValue + fmt::Debug> Equality<T> {
-    pub(crate) const DEBUG: Self = Self(Some(|value| {
-        ReadBack::learn_debug::<T>();
-        in_entry::<T, Encodable>(value)
-    }));
+    pub(crate) const DEBUG: Self = Self(
+        Some(&Format { debug: Some(debug::<T>), ..Formats::<T, Encodable, false>::WITH_READ }),
+        PhantomData,
+    );
 }
 
 impl<T: CacheValue + PartialEq + fmt::Debug> Equality<T> {
     /// `Debug` names the field that differs.
-    pub(crate) const BOTH: Self = Self(Some(|value| {
-        ReadBack::learn_equality::<T>();
-        ReadBack::learn_debug::<T>();
-        in_entry::<T, Encodable>(value)
-    }));
+    pub(crate) const BOTH: Self = Self(
+        Some(&Format {
+            equals: Some(equals::<T>),
+            debug: Some(debug::<T>),
+            ..Formats::<T, Encodable, false>::WITH_READ
+        }),
+        PhantomData,
+    );
 }
 
-/// A later `put` of the type can then read its bytes back, and needs only one codec.
-fn learn_and_decode<T: CacheValue>(bytes: &[u8], codec: &dyn CacheCodec, version: u32) -> Result<T, Error> {
-    ReadBack::learn::<T>();
-    decode(bytes, codec, version)
+fn equals<T: PartialEq + 'static>(one: &AnyValue, other: &AnyValue) -> bool {
+    *value_as::<T>(one) == *value_as::<T>(other)
+}
+
+fn debug<T: fmt::Debug + 'static>(value: &AnyValue) -> &dyn fmt::Debug {
+    value_as::<T>(value)
+}
+
+/// How values of `T` are stored: encodable or in memory only, and in the entry or in an `Arc` of their
+/// own.
+pub struct ValueFormat<T> {
+    pub(crate) erased: &'static Format,
+    enter: fn(T) -> Unfinished,
 }
 
 impl<T> Clone for ValueFormat<T> {
@@ -100,7 +202,7 @@ impl<T> Copy for ValueFormat<T> {}
 
 impl<T> fmt::Debug for ValueFormat<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("ValueFormat").field(&self.info).finish()
+        self.erased.fmt(f)
     }
 }
 
@@ -111,18 +213,14 @@ impl<T> ValueFormat<T> {
     where
         T: CacheValue,
     {
-        let enter = |value| {
-            ReadBack::learn::<T>();
-            in_entry::<T, Encodable>(value)
-        };
-        Self { decode: Some(learn_and_decode::<T>), enter, ..Self::of::<Encodable>() }
+        Self { erased: &Formats::<T, Encodable, false>::WITH_READ, enter: enter::<T, Encodable, false> }
     }
 
     /// Sets how [`encodable`](Self::encodable) values are compared before they leave the process.
     #[inline]
     #[must_use]
     pub fn checked(self, equality: Equality<T>) -> Self {
-        Self { enter: equality.0.unwrap_or(self.enter), ..self }
+        Self { erased: equality.0.unwrap_or(self.erased), ..self }
     }
 
     /// Values that are kept in memory only.
@@ -130,85 +228,37 @@ impl<T> ValueFormat<T> {
     where
         T: MemoryValue,
     {
-        Self::of::<InMemory>()
+        Self { erased: &Formats::<T, InMemory, false>::WITHOUT_READ, enter: enter::<T, InMemory, false> }
     }
 
-    const fn of<M: Mode<T>>() -> Self
-    where
-        T: Send + Sync + 'static,
-    {
-        Self { info: M::INFO, decode: None, enter: in_entry::<T, M> }
-    }
-}
-
-/// Formats for caches with `get_arc`, which returns the value without a clone.
-///
-/// Such a value is in an `Arc`, unless it needs no `drop`: then copying it into a new `Arc` is cheap.
-impl<T> ValueFormat<T> {
-    /// Like [`encodable`](Self::encodable).
+    /// Like [`encodable`](Self::encodable), for caches with `get_arc`, which returns the value without a
+    /// clone.
     pub(crate) const fn shared() -> Self
     where
         T: CacheValue,
     {
-        let enter = |value| {
-            ReadBack::learn::<T>();
-            Self::write_only().enter(value)
-        };
-        Self { decode: Some(learn_and_decode::<T>), enter, ..Self::write_only() }
+        Self { erased: &Formats::<T, Encodable, true>::WITH_READ, enter: enter::<T, Encodable, true> }
     }
 
-    /// Like [`memory_only`](Self::memory_only).
+    /// The same for values that are kept in memory only.
     pub(crate) const fn shared_in_memory() -> Self
     where
         T: MemoryValue,
     {
-        Self::shareable::<InMemory>()
+        Self { erased: &Formats::<T, InMemory, true>::WITHOUT_READ, enter: enter::<T, InMemory, true> }
     }
 
-    /// Encodable values that are stored but not read.
+    /// The same for encodable values that are stored but not read.
     pub(crate) const fn write_only() -> Self
     where
         T: Serialize + Clone + Send + Sync + 'static,
     {
-        Self::shareable::<Encodable>()
-    }
-
-    const fn shareable<M: Mode<T>>() -> Self
-    where
-        T: Send + Sync + 'static,
-    {
-        if !std::mem::needs_drop::<T>() {
-            return Self::of::<M>();
-        }
-        Self { enter: |value| Unfinished::new(InArc::<T, M>::new(value)), ..Self::of::<M>() }
-    }
-}
-
-impl<T> ValueFormat<T> {
-    pub(crate) fn info(&self) -> &'static TypeInfo {
-        self.info
-    }
-
-    /// Decodes a value from its envelope.
-    pub(crate) fn decode(&self, bytes: &[u8], codec: &dyn CacheCodec, version: u32) -> Result<T, Error> {
-        let decode = self.decode.ok_or_else(|| not_encodable(self.info.name(), "read from bytes"))?;
-        decode(bytes, codec, version)
+        Self { erased: &Formats::<T, Encodable, true>::WITHOUT_READ, enter: enter::<T, Encodable, true> }
     }
 
     /// Puts a value into a new entry.
-    pub(crate) fn enter(&self, value: T) -> Unfinished {
-        (self.enter)(value)
-    }
-
-    /// Identifies the type of the values, and the version of their function, in a second tier. `None` for
-    /// memory-only values.
-    pub(crate) fn fingerprint(&self, version: u32) -> Option<u64> {
-        self.may_be_encoded().then(|| fingerprint(self.info.name(), version))
-    }
-
-    /// Whether values can be encoded.
     #[inline]
-    pub(crate) fn may_be_encoded(&self) -> bool {
-        self.info.is_encodable()
+    pub(crate) fn enter(&self, value: T) -> Unfinished {
+        self.erased.learned((self.enter)(value))
     }
 }

@@ -69,15 +69,23 @@ struct Parts {
 
 impl Scale {
     fn part<T: Serialize + ?Sized>(self, part: &T) -> Size {
-        let (name, exact) = (type_name::<T>(), size_of_val(part));
-        let referenced = name.strip_prefix('&');
-        let known = if referenced.is_some() { self.known } else { (name, exact) };
-        let inner = Self { depth: self.depth + 1, known };
-        let shown =
-            if self.depth < MAX_DEPTH { part.serialize(inner).unwrap_or_default() } else { Size::default() };
-        let size = match referenced {
+        let kind = (type_name::<T>(), size_of_val(part));
+        let shown = if self.depth < MAX_DEPTH { part.serialize(self.inside(&kind)) } else { Err(fmt::Error) };
+        self.corrected(&kind, needs_drop::<T>(), &shown)
+    }
+
+    /// The scale for the content of a part with this type name and size.
+    #[inline]
+    fn inside(self, &(name, exact): &(&'static str, usize)) -> Self {
+        Self { depth: self.depth + 1, known: if name.starts_with('&') { self.known } else { (name, exact) } }
+    }
+
+    #[inline]
+    fn corrected(self, &(name, exact): &(&'static str, usize), owns_memory: bool, shown: &Weighed) -> Size {
+        let shown = shown.unwrap_or_default();
+        let size = match name.strip_prefix('&') {
             Some(name) => self.behind_reference(name, shown),
-            None => shown.within(exact, needs_drop::<T>()),
+            None => shown.within(exact, owns_memory),
         };
         Size { is_bare: false, ..size }
     }

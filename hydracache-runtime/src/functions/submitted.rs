@@ -115,6 +115,15 @@ impl Function for CallSite {
         !self.settings().contains(&("audit", "false"))
     }
 
+    fn report_lost_load(&self) {
+        if !self.settings().contains(&("adopt", "false")) && self.loses_first_load() {
+            tracing::warn!(
+                "a load of {self} has ended because its caller gave up; add `adopt = \"clone\"` to let such loads continue, or \
+                 `adopt = false` to accept it"
+            );
+        }
+    }
+
     fn is_named_by_a_write(&self) -> bool {
         invalidators().iter().any(|writer| writer.targets().iter().any(|target| means(writer, target, self)))
     }

@@ -193,7 +193,7 @@ impl CompactKey {
     #[inline]
     pub(crate) fn of_text(text: &str) -> Self {
         let mut key = Self::default();
-        key.push_text(text);
+        key.push_text_inline(text);
         key
     }
 
@@ -211,6 +211,12 @@ impl CompactKey {
     /// Adds a string.
     #[inline]
     pub(crate) fn push_text(&mut self, text: &str) {
+        self.push_text_inline(text);
+    }
+
+    /// An empty key makes most of it constant.
+    #[inline(always)]
+    fn push_text_inline(&mut self, text: &str) {
         let bytes = text.as_bytes();
         let length = u8::try_from(bytes.len()).ok().filter(|&length| usize::from(length) <= MAX_TEXT);
         let Some(length) = length else {

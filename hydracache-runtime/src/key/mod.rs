@@ -2,6 +2,7 @@
 
 mod buffer;
 mod builder;
+pub(crate) mod bytes;
 pub(crate) mod case_variant;
 mod collections;
 mod compact;

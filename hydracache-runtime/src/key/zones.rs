@@ -14,6 +14,7 @@ use std::sync::OnceLock;
 
 use foldhash::HashSet;
 
+use super::bytes::has_byte;
 use super::digest::head_of;
 use super::function::function_of;
 
@@ -65,7 +66,7 @@ fn may_have_time(key: &str) -> bool {
 #[inline]
 pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     // Most keys have a `%`, but few have a parenthesis.
-    if text.as_bytes().contains(&b'(') {
+    if has_byte(text, b'(') {
         remove_marks(text).map_or(Cow::Borrowed(text), Cow::Owned)
     } else {
         Cow::Borrowed(text)

@@ -1,10 +1,15 @@
-//! A call inside a loader that runs without the cache. The loader still gets its record.
+//! A call that runs without the cache. A loader around it still gets its record.
+
+use std::task::{Context, Poll, ready};
 
 use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;
 use super::leader::{depend_on_every_tag, entry_without_value};
+use super::loaded::{Answer, Failure, Loaded};
+use super::loader::{Cancel, Loader, LoaderFrame};
 use super::value_hook::ValueHook;
 use crate::engine::{Engine, EntrySpec, frame};
+use crate::entry::content::AnyValue;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::sync::Arc;
@@ -59,7 +64,7 @@ impl Bypass {
     }
 
     /// The read has returned a value.
-    pub fn finish<V>(mut self: Box<Self>, hook: Option<&ValueHook<V>>, value: &V) {
+    pub fn finish(mut self: Box<Self>, hook: Option<&ValueHook>, value: &AnyValue) {
         let overrides = hook.map(|hook| hook.call(value)).unwrap_or_default();
         (self.has_value, self.lacks_tags) = (true, self.lacks_tags && overrides.is_untagged_none());
         let _ = overrides.apply(&self.engine, &mut self.spec);
@@ -87,5 +92,39 @@ impl Drop for Bypass {
         {
             frame::keep_private();
         }
+    }
+}
+
+/// The record of a call without the cache, and its hook. Empty if no loader is interested in the call.
+#[derive(Default)]
+pub(crate) struct Bypassed(pub(crate) Option<(Box<Bypass>, Option<ValueHook>)>);
+
+impl Bypassed {
+    pub(super) fn finish(self, value: Option<&AnyValue>) {
+        if let (Some((bypass, hook)), Some(value)) = (self.0, value) {
+            bypass.finish(hook.as_ref(), value);
+        }
+    }
+}
+
+/// A call of one key that only runs its loader.
+pub(crate) struct BypassRun {
+    frame: LoaderFrame,
+    record: Bypassed,
+}
+
+impl BypassRun {
+    pub(super) fn new(record: Bypassed) -> Self {
+        Self { frame: LoaderFrame::bypassing(), record }
+    }
+
+    pub(super) fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {
+        ready!(self.frame.call(|| loader.poll("", context)));
+        std::mem::take(&mut self.record).finish(loader.value());
+        Poll::Ready(if loader.value().is_some() { Ok(Loaded::UNCACHED) } else { Err(Failure::Loader) })
+    }
+
+    pub(super) fn cancel(&mut self, body: &mut dyn Cancel) {
+        self.frame.cancel(body);
     }
 }

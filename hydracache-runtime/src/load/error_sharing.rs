@@ -16,15 +16,15 @@ use std::fmt::Display;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use crate::error::SharedError;
-use crate::error::{Error, LoadError};
+use super::loaded::Failure;
+use crate::error::{Error, LoadError, SharedError};
 
 /// How errors of type `E` are copied for waiters, whether `E` can hold an error of the cache, and how it is
 /// printed.
 pub struct ErrorCloner<E> {
     pub(crate) share: fn(&E) -> Option<SharedError>,
     pub(crate) clone_out: fn(&SharedError) -> Option<E>,
-    pub(crate) convert: Option<fn(LoadError) -> E>,
+    pub(crate) convert: Option<fn(Error) -> E>,
     /// The error message, for operators. `None` if `E` cannot be printed.
     pub(crate) print: Option<fn(&E) -> String>,
     /// Which errors allow a stale value. `None`: all.
@@ -71,14 +71,6 @@ impl<E> ErrorCloner<E> {
         Self { expected: Some(is_expected), ..self }
     }
 
-    pub(crate) fn is_expected(&self, error: &E) -> bool {
-        self.expected.is_some_and(|is_expected| is_expected(error))
-    }
-
-    pub(crate) fn allows_stale(&self, error: &E) -> bool {
-        self.stale_if.is_none_or(|allows| allows(error))
-    }
-
     /// The same with the functions that the attribute names (`share_error`).
     #[must_use]
     pub fn by_copy(
@@ -87,6 +79,92 @@ impl<E> ErrorCloner<E> {
         clone_out: fn(&SharedError) -> Option<E>,
     ) -> Self {
         Self { share, clone_out, ..self }
+    }
+}
+
+/// Where a call has its error during one poll. The methods that read it need an error in the slot.
+pub(crate) trait ErrorSlot {
+    /// Puts a copy of the error of another call into the slot. Returns `false` if that is not possible.
+    fn receive(&mut self, shared: &SharedError) -> bool;
+
+    /// A copy for other calls.
+    fn share(&self) -> Option<SharedError>;
+
+    fn is_expected(&self) -> bool;
+
+    fn allows_stale(&self) -> bool;
+
+    /// The message, if the error has one.
+    fn print(&self) -> Option<String>;
+
+    /// Whether the call tells answers, such as "not found", from outages.
+    fn tells_answers(&self) -> bool;
+}
+
+/// The [`ErrorSlot`] for errors of type `E`.
+pub(crate) struct Slot<'a, E> {
+    pub(in crate::load) error: Option<E>,
+    cloner: &'a ErrorCloner<E>,
+}
+
+impl<'a, E> Slot<'a, E> {
+    #[inline]
+    pub(crate) fn new(cloner: &'a ErrorCloner<E>) -> Self {
+        Self { error: None, cloner }
+    }
+
+    /// The error that the caller gets.
+    ///
+    /// # Panics
+    ///
+    /// If `E` cannot hold an error of the cache. This happens only for a load that needs its own key without
+    /// end, which would overflow the stack without the cache.
+    #[cold]
+    pub(crate) fn take(&mut self, failure: &Failure) -> E {
+        match (failure, self.cloner.convert) {
+            (Failure::Loader, _) => self.error.take().expect(FILLED),
+            (Failure::Cache(error), Some(convert)) => convert(error.clone()),
+            (Failure::Cache(error), None) => cannot_return(error),
+        }
+    }
+
+    fn error(&self) -> &E {
+        self.error.as_ref().expect(FILLED)
+    }
+}
+
+const FILLED: &str = "an error is used in the poll that has found it";
+
+fn cannot_return(error: &Error) -> ! {
+    panic!(
+        "{error} (an error type with `From<hydracache::LoadError>` would be returned instead of this panic)"
+    )
+}
+
+impl<E> ErrorSlot for Slot<'_, E> {
+    fn receive(&mut self, shared: &SharedError) -> bool {
+        self.error = (self.cloner.clone_out)(shared);
+        self.error.is_some()
+    }
+
+    fn share(&self) -> Option<SharedError> {
+        (self.cloner.share)(self.error())
+    }
+
+    fn is_expected(&self) -> bool {
+        matches!(self.cloner.expected, Some(is_expected) if is_expected(self.error()))
+    }
+
+    fn allows_stale(&self) -> bool {
+        !matches!(self.cloner.stale_if, Some(allows) if !allows(self.error()))
+    }
+
+    fn print(&self) -> Option<String> {
+        Some(self.cloner.print?(self.error()))
+    }
+
+    fn tells_answers(&self) -> bool {
+        self.cloner.expected.is_some() || self.cloner.stale_if.is_some()
     }
 }
 
@@ -102,13 +180,18 @@ pub fn unshared<E: Send + Sync + 'static>(shared: &SharedError) -> Option<&E> {
 }
 
 impl ErrorCloner<Error> {
-    /// For [`Error`] itself: cloned. It already holds errors of the cache, so `convert` is not needed.
+    /// For [`Error`] itself: cloned, and it holds errors of the cache as they are.
     pub(crate) const OWN: Self = Self {
         share: share_clone::<Error>,
         clone_out: downcast_clone::<Error>,
+        convert: Some(|error| error),
         print: Some(print::<Error>),
         ..Self::NOTHING
     };
+}
+
+fn convert<E: From<LoadError>>(error: Error) -> E {
+    E::from(LoadError::from(error))
 }
 
 fn print<E: Display>(error: &E) -> String {
@@ -171,7 +254,7 @@ impl<E: Clone + From<LoadError> + Send + Sync + 'static> ShareCloneAndConvert<E>
         ErrorCloner {
             share: share_clone,
             clone_out: downcast_clone,
-            convert: Some(E::from),
+            convert: Some(convert::<E>),
             ..ErrorCloner::NOTHING
         }
     }
@@ -197,7 +280,7 @@ pub trait ConvertLoadError<E> {
 
 impl<E: From<LoadError>> ConvertLoadError<E> for &&ErrorProbe<E> {
     fn error_cloner(&self) -> ErrorCloner<E> {
-        ErrorCloner { convert: Some(E::from), ..ErrorCloner::NOTHING }
+        ErrorCloner { convert: Some(convert::<E>), ..ErrorCloner::NOTHING }
     }
 }
 

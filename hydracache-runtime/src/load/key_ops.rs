@@ -51,6 +51,10 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     /// The attribute that invalidates one of its entries.
     fn invalidating_attribute(&self) -> String;
 
+    /// A load has ended because its caller gave up. If all callers time out before the source answers, the
+    /// cache is never filled. So the first such load is logged.
+    fn report_lost_load(&self);
+
     /// The name of the annotated write at a place.
     fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str>;
 }

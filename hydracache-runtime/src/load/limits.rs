@@ -1,12 +1,10 @@
 //! When the cache stops a load: at its timeout, or when it has no caller and is not worth continuing.
 
-use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
-use super::loader::Loading;
 use crate::engine::Claim;
 use crate::engine::flights::Cancellation;
 use crate::error::{Error, ErrorKind, preview};
@@ -27,41 +25,48 @@ pub(super) enum Stopped {
     WithoutCaller(Error),
 }
 
-/// Polls a loader until its load timeout, if that `applies`. Once it has no caller, it is also stopped: after
-/// the time limit of the cache, when it is cancelled, or when its last waiter leaves while it still queues
-/// for a connection.
-pub(super) fn within_limits<F: Future>(
-    loading: &mut Loading<F>,
-    claims: &[Arc<Claim>],
-    applies: bool,
-) -> impl Future<Output = Result<F::Output, Stopped>> {
-    let engine = &claims[0].engine;
-    let has_timeout = applies && claims[0].policy.load_timeout != 0;
-    let (mut timer, mut detached) = (has_timeout.then(|| engine.sleep_until(Tick::NEVER)), None);
-    poll_fn(move |context| {
-        if let Poll::Ready(output) = Pin::new(&mut *loading).poll(context) {
-            return Poll::Ready(Ok(output));
+/// The timers of a load whose loader waits.
+#[derive(Default)]
+pub(super) struct Limits {
+    timeout: Option<Box<Sleep>>,
+    detached: Option<Box<Detached>>,
+}
+
+impl Limits {
+    /// Call it after each pending poll of the loader. Ready at the load timeout, if that `applies`. A load
+    /// without a caller is also stopped: after the time limit of the cache, when it is cancelled, or when its
+    /// last waiter leaves while it still queues for a connection.
+    pub(super) fn poll(
+        &mut self,
+        claims: &[Arc<Claim>],
+        applies: bool,
+        context: &mut Context<'_>,
+    ) -> Poll<Stopped> {
+        let (first, engine) = (&claims[0], &claims[0].engine);
+        let has_timeout = applies && first.policy.load_timeout != 0;
+        if has_timeout {
+            let timer = self.timeout.get_or_insert_with(|| Box::new(engine.sleep_until(Tick::NEVER)));
+            // The loader may have moved the deadline in its poll.
+            if timer.poll_until(first.deadline(), context).is_ready() {
+                return Poll::Ready(Stopped::AtLoadTimeout);
+            }
         }
-        // The loader may have moved the deadline in this poll.
-        if timer.as_mut().is_some_and(|timer| timer.poll_until(claims[0].deadline(), context).is_ready()) {
-            return Poll::Ready(Err(Stopped::AtLoadTimeout));
-        }
-        let Some(cancellation) = claims[0].cancellation() else { return Poll::Pending };
-        let detached = detached.get_or_insert_with(|| {
+        let Some(cancellation) = first.cancellation() else { return Poll::Pending };
+        let detached = self.detached.get_or_insert_with(|| {
             // A load with a timeout of its own needs no other one.
             let until = engine.now().plus(engine.config().detached_load_timeout);
             Box::new(Detached {
                 woken: cancellation.listen(),
-                timer: timer.is_none().then(|| engine.sleep_until(until)),
+                timer: (!has_timeout).then(|| engine.sleep_until(until)),
             })
         });
         detached.poll(cancellation, claims, context).map(|()| {
-            claims[0].count(Count::AdoptedEnded);
-            let key = preview(claims[0].key.as_str());
+            first.count(Count::AdoptedEnded);
+            let key = preview(first.key.as_str());
             let message = format!("loading `{key}` was cancelled, because nobody waited for it");
-            Err(Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message)))
+            Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message))
         })
-    })
+    }
 }
 
 struct Detached {

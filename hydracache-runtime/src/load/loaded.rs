@@ -1,61 +1,47 @@
-//! The result of a load.
+//! What a call returns, without the types of its value and its error.
 
-use std::marker::PhantomData;
 use std::time::Duration;
 
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
+use crate::entry::content::AnyValue;
+use crate::error::Error;
 use crate::sync::Arc;
 
-/// A value of type `T` with its source and age.
+pub(crate) type Answer = Result<Loaded, Failure>;
+
+/// The values of some keys of a bulk call, by their positions in it. `None` for a key without one.
+pub(super) type ByPosition = Vec<(usize, Option<Arc<Entry>>)>;
+
+/// A value with its source and age.
 #[derive(Debug)]
-pub(crate) struct Loaded<T> {
-    value: Held<T>,
-    source: Source,
-    age: Duration,
+pub(crate) struct Loaded {
+    /// `None` for a value that was loaded without the cache, and is still in its loader.
+    pub(crate) entry: Option<Arc<Entry>>,
+    pub(crate) origin: Origin,
 }
 
-#[derive(Debug)]
-enum Held<T> {
-    /// A value that was loaded without the cache.
-    Own(T),
-    /// A value that is shared with the cache and with other callers.
-    Shared(Arc<Entry>, PhantomData<fn() -> T>),
-}
+impl Loaded {
+    pub(super) const UNCACHED: Self = Self { entry: None, origin: Origin::UNCACHED };
 
-impl<T: Clone + Send + Sync + 'static> Loaded<T> {
-    /// The value of an entry, which must have been read as a `T` before.
+    /// The value of an entry. It must have been read with the format of the call.
+    #[inline]
     pub(crate) fn new(entry: Arc<Entry>, source: Source, age: Duration) -> Self {
-        Self { value: Held::Shared(entry, PhantomData), source, age }
-    }
-
-    /// A value that was loaded without the cache.
-    pub(crate) fn uncached(value: T) -> Self {
-        Self { value: Held::Own(value), source: Source::Uncached, age: Duration::ZERO }
-    }
-
-    pub(crate) fn origin(&self) -> Origin {
-        Origin { source: self.source, age: self.age }
-    }
-
-    pub(super) fn entry(&self) -> Option<&Arc<Entry>> {
-        if let Held::Shared(entry, _) = &self.value { Some(entry) } else { None }
+        Self { entry: Some(entry), origin: Origin { source, age } }
     }
 
     #[inline]
-    pub(super) fn value(&self) -> &T {
-        match &self.value {
-            Held::Own(value) => value,
-            Held::Shared(entry, _) => {
-                let value = entry.stored.value().and_then(|(value, _)| value.downcast_ref::<T>());
-                value.expect("`Loaded<T>` is only built from a `T`")
-            }
-        }
+    pub(super) fn value(&self) -> Option<&AnyValue> {
+        self.entry.as_deref().map(Entry::value)
     }
+}
 
-    /// Returns the value. Clones it if it is shared.
-    #[inline]
-    pub(crate) fn into_value(self) -> T {
-        if let Held::Own(value) = self.value { value } else { self.value().clone() }
-    }
+/// Why a call returns no value.
+#[derive(Debug)]
+pub(crate) enum Failure {
+    /// The loader failed, in this call or in the load that it waited for. The error is in the
+    /// [`ErrorSlot`](super::error_sharing::ErrorSlot) of this poll.
+    Loader,
+    /// The cache stopped the load, for example with a timeout.
+    Cache(Error),
 }

@@ -1,21 +1,80 @@
-//! The one place that calls a loader: in its frame, in its span, and with enough stack.
+//! A loader as the cache sees it, and the one place that calls it: in its frame, in its span, and with enough
+//! stack.
 //!
-//! That holds for single and bulk loads, refreshes, audit checks and bypassed calls, and for each part of a
-//! loader: the closure, each poll of its future, and the drop of that future.
+//! The cache never owns a loader. The future of the caller does, and lends it for each poll. So the cache is
+//! compiled once, and that future is `Send` exactly if the loader is.
+//!
+//! The frame is used for single and bulk loads, refreshes, audit checks and bypassed calls, and for each part
+//! of a loader: the closure, each poll of its future, and the drop of that future.
 
-use std::cell::Cell;
-use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use tracing::Span;
 
-use crate::engine::flights::Progress;
+use super::error_sharing::ErrorSlot;
 use crate::engine::{Claim, Frame};
+use crate::entry::Unfinished;
+use crate::entry::content::AnyValue;
+use crate::entry::validity::ReadStamp;
+use crate::error::Error;
 use crate::sync::Arc;
 use crate::sync::stack::grow_stack;
 
+/// The holder of the future of a loader.
+pub(crate) trait Cancel {
+    /// Drops the future, if there is one.
+    fn cancel(&mut self);
+}
+
+/// The closure of a loader, and the future that it returns.
+pub(crate) trait Body: Cancel {
+    /// Creates the future, unless it exists. Does nothing for a blocking loader.
+    fn start(&mut self);
+
+    /// From now on each run uses a copy of the closure. Returns `false` if it cannot be copied.
+    fn keep_copy(&mut self) -> bool;
+}
+
+/// A loader of one key, for the time of one poll. Its value and its error are lost after that poll, because
+/// an error need not be `Send`.
+pub(crate) trait Loader {
+    fn body(&mut self) -> &mut dyn Body;
+
+    /// Starts the loader if necessary, and polls it. When it is ready, it has a value or an error. `key` is
+    /// for the message of that error.
+    fn poll(&mut self, key: &str, context: &mut Context<'_>) -> Poll<()>;
+
+    fn value(&self) -> Option<&AnyValue>;
+
+    /// Moves the value into a new entry.
+    fn take_value(&mut self) -> Option<Unfinished>;
+
+    fn error(&mut self) -> &mut dyn ErrorSlot;
+}
+
+/// The same for a loader of many keys. A key is named by its position in the call.
+pub(crate) trait BulkLoader {
+    fn body(&mut self) -> &mut dyn Cancel;
+
+    /// Creates the future that loads these keys. `first_key` is for the message of an error.
+    fn start(&mut self, positions: &[usize], first_key: &str, bypasses: bool);
+
+    /// When it is ready, the loader has rows (`true`) or an error.
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<bool>;
+
+    fn take_row(&mut self, position: usize) -> Option<Unfinished>;
+
+    /// How many rows were not taken.
+    fn count_rows(&self) -> usize;
+
+    /// Stores the rows that were not taken. The source was read after `read_stamp`.
+    fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error));
+
+    fn error(&mut self) -> &mut dyn ErrorSlot;
+}
+
 /// Everything around one run of a loader.
-pub(crate) struct LoaderFrame {
+pub(super) struct LoaderFrame {
     frame: Frame,
     span: Span,
 }
@@ -23,12 +82,12 @@ pub(crate) struct LoaderFrame {
 impl LoaderFrame {
     /// For a loader without a claim, and so without a span.
     #[inline]
-    pub(crate) fn new(frame: Frame) -> Self {
+    pub(super) fn new(frame: Frame) -> Self {
         Self { frame, span: Span::none() }
     }
 
     /// For a call that bypasses the cache. The lag of the loader around it says nothing about its key.
-    pub(crate) fn bypassing() -> Self {
+    pub(super) fn bypassing() -> Self {
         Self::new(Frame::current().choosing(None))
     }
 
@@ -58,132 +117,14 @@ impl LoaderFrame {
     }
 
     #[inline]
-    pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
-        // Without closures: each would be compiled several times for each cached function.
+    pub(super) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
         let _in_span = if self.span.is_none() { None } else { Some(self.span.enter()) };
         let _in_frame = self.frame.entered();
         grow_stack(loader)
     }
 
-    /// Calls the closure that creates the future of a loader.
-    #[inline]
-    pub(crate) fn begin<F>(mut self, loader: impl FnOnce() -> F) -> Loading<F> {
-        Loading { future: Some(self.call(|| Box::pin(loader()))), frame: self, was_just_polled: false }
-    }
-
-    /// Creates the future and polls it, in one step. If it has to wait, pass it to [`go_on`](Self::go_on).
-    #[inline]
-    pub(super) fn poll_first<F: Future>(
-        &mut self,
-        loader: impl FnOnce() -> F,
-        context: &mut Context<'_>,
-    ) -> Result<F::Output, Pin<Box<F>>> {
-        self.call(|| {
-            let mut future = Box::pin(loader());
-            if let Poll::Ready(output) = future.as_mut().poll(context) { Ok(output) } else { Err(future) }
-        })
-    }
-
-    /// Poll the result at once. That poll does not reach the loader: one that yields would never let other
-    /// tasks run.
-    pub(super) fn go_on<F>(self, future: Pin<Box<F>>) -> Loading<F> {
-        Loading { future: Some(future), frame: self, was_just_polled: true }
-    }
-}
-
-/// The future of a loader. It is on the heap, because it cannot move after a poll, but its load may move to
-/// another task.
-pub(crate) struct Loading<F> {
-    future: Option<Pin<Box<F>>>,
-    pub(super) frame: LoaderFrame,
-    was_just_polled: bool,
-}
-
-impl<F> Loading<F> {
-    pub(super) fn span(&self) -> &Span {
-        self.frame.span()
-    }
-
-    /// The bare future, for another frame.
-    pub(super) fn into_future(mut self) -> Pin<Box<F>> {
-        self.future.take().expect("it has not been polled")
-    }
-}
-
-impl<F: Future> Future for Loading<F> {
-    type Output = F::Output;
-
-    #[inline]
-    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
-        let Self { future, frame, was_just_polled } = self.get_mut();
-        if std::mem::take(was_just_polled) {
-            return Poll::Pending;
-        }
-        frame.call(|| {
-            let running = future.as_mut().expect("a future must not be polled after it returned `Ready`");
-            running.as_mut().poll(context).map(|output| (output, *future = None).0)
-        })
-    }
-}
-
-impl<F> Drop for Loading<F> {
     /// Dropping a recursion needs as many levels of stack as polling it.
-    #[inline]
-    fn drop(&mut self) {
-        if let Some(future) = self.future.take() {
-            self.frame.call(|| drop(future));
-        }
-    }
-}
-
-/// An async call whose waiters can see whether it is still polled. See `flights/progress.rs`.
-pub(crate) struct Watched(Option<Arc<Progress>>);
-
-thread_local! {
-    /// That of an earlier call which nobody else has seen. It spares the next call an allocation.
-    static SPARE: Cell<Option<Arc<Progress>>> = const { Cell::new(None) };
-}
-
-impl Watched {
-    #[inline]
-    pub(super) fn new() -> Self {
-        Self(Some(SPARE.try_with(Cell::take).ok().flatten().unwrap_or_default()))
-    }
-
-    #[inline]
-    fn progress(&self) -> &Arc<Progress> {
-        self.0.as_ref().expect("it is taken only by `drop`")
-    }
-
-    pub(super) fn share(&self) -> Self {
-        Self(self.0.clone())
-    }
-
-    #[inline]
-    pub(super) fn show_in(&self, claim: &Claim) {
-        claim.show_progress(self.progress());
-    }
-
-    #[inline]
-    pub(super) fn poll<R>(
-        &self,
-        context: &mut Context<'_>,
-        call: impl FnOnce(&mut Context<'_>) -> Poll<R>,
-    ) -> Poll<R> {
-        self.progress().poll(context, call)
-    }
-}
-
-impl Drop for Watched {
-    #[inline]
-    fn drop(&mut self) {
-        let Some(mut progress) = self.0.take() else { return };
-        match Arc::get_mut(&mut progress) {
-            Some(alone) => {
-                *alone = Progress::default();
-                let _ = SPARE.try_with(|spare| spare.set(Some(progress)));
-            }
-            None => progress.release(),
-        }
+    pub(super) fn cancel(&mut self, body: &mut dyn Cancel) {
+        self.call(|| body.cancel());
     }
 }

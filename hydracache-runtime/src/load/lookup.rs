@@ -24,13 +24,17 @@ impl Lookup {
     pub(crate) fn absent_since(&self) -> Option<InsertionCount> {
         self.found.is_none().then_some(self.insertions)
     }
+
+    #[inline]
+    pub(crate) fn into_entry(self) -> Option<Arc<Entry>> {
+        self.found.map(|(entry, _)| entry)
+    }
 }
 
 /// What a call does with the result of its look-up.
-pub(crate) enum ReadAction<'e, T> {
+pub(crate) enum ReadAction<'e> {
     /// Return the value. It is counted. With `refreshes`, the caller must start a refresh in the background.
     Value {
-        value: &'e T,
         entry: &'e Arc<Entry>,
         source: Source,
         refreshes: bool,

@@ -2,15 +2,19 @@
 //!
 //! A call first asks the thread-local cache (`engine/hot_hit.rs`), which serves most hits. Annotated
 //! functions then come here from `codegen/lookup.rs`, the manual API and `hydracache-db` from
-//! `cache/key_ops`. After a miss they all build the same [`Call`], and [`run`], [`run_blocking`] or
-//! [`bulk::load_many`] continues it.
+//! `cache/key_ops`. After a miss they all build the same [`Call`]. [`MissRun`] continues it, or
+//! [`BulkRun`](bulk::BulkRun) many of them.
+//!
+//! Nothing here has a type parameter, so it is compiled once. A value is handled through the constant
+//! [`Format`] of its type, and the loader is lent for each poll.
 //!
 //! | question | read |
 //! |---|---|
+//! | what is compiled for each function? | `driver.rs` |
 //! | may this call take this entry? | `admit.rs` |
 //! | another caller loads the key | `call/joined.rs` |
 //! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs` |
-//! | where is a loader called? | `loader.rs` |
+//! | where is a loader called? | `leader/loading.rs`, `loader.rs` |
 //! | what does an outcome depend on, and where is it kept? | `leader/record.rs`, `value_hook.rs`, `bypass.rs` |
 //! | the loader waits, fails or panics | `leader/`, `limits.rs`, `error_sharing.rs`, `stale_fallback.rs` |
 //! | a refresh, or a caller that gives up | `background.rs` |
@@ -25,6 +29,7 @@ pub(crate) mod batching;
 pub(crate) mod bulk;
 mod bypass;
 mod call;
+pub(crate) mod driver;
 pub(crate) mod error_sharing;
 mod key_ops;
 mod leader;
@@ -33,42 +38,47 @@ mod loaded;
 mod loader;
 mod lookup;
 mod request;
+mod run;
 pub(crate) mod spawn;
 mod stale_fallback;
 pub(crate) mod value_hook;
+mod watched;
 
-use std::future::poll_fn;
-use std::pin::pin;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
+use self::audit::Checking;
 use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
-use self::leader::{Place, Record};
-use self::loader::Watched;
+use self::leader::{Loading, Place, Record};
+use self::loader::Loader;
+use self::run::Waiting;
+use self::watched::Watched;
 use crate::engine::flights::{FlightResult, Outcome};
 use crate::engine::{Completion, Initiator, LoadMode, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
+use crate::entry::content::AnyValue;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
-use crate::entry::value::{MemoryValue, ValueFormat};
+use crate::entry::value::Format;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::nested::Written;
 use crate::observe::journal::Scope;
-use crate::sync::{Arc, block_on};
+use crate::sync::Arc;
 
 pub(crate) use audit::{
     before_body, is_extra_run, may_be_due, replay_after_write, replay_after_write_blocking,
 };
 pub use bypass::Bypass;
+pub(crate) use bypass::Bypassed;
 pub(crate) use call::Call;
 pub(crate) use key_ops::{Function, KeyOps, Namespace};
 pub(crate) use leader::{Absence, Leader};
-pub(crate) use loaded::Loaded;
-pub(crate) use loader::{LoaderFrame, Loading};
+pub(crate) use loaded::{Answer, Failure, Loaded};
 pub(crate) use lookup::{Lookup, ReadAction};
-pub(crate) use request::{Answer, Body, Failure, Miss, Request, Split};
+pub(crate) use request::{Miss, Request};
+pub(crate) use run::{Execution, Run};
 
 /// Step 1. Asks the store for a valid entry. It must be fresh, unless the call has a `policy` that allows
 /// others.
@@ -91,15 +101,15 @@ pub(crate) fn look_up(ops: &KeyOps<'_>, key: KeyRef<'_>, policy: Option<&LoadPol
 /// Step 2. Returns the value, returns it and refreshes it, or loads. `background` says whether a refresh is
 /// possible.
 #[inline]
-pub(crate) fn decide<'e, T: MemoryValue>(
+pub(crate) fn decide<'e>(
     ops: &KeyOps<'_>,
     key: KeyRef<'_>,
     lookup: &'e Lookup,
-    format: &ValueFormat<T>,
+    format: &Format,
     policy: Option<&LoadPolicy>,
-    accepts: impl FnOnce(&T) -> bool,
+    accepts: impl FnOnce(&AnyValue) -> bool,
     background: impl FnOnce() -> bool,
-) -> ReadAction<'e, T> {
+) -> ReadAction<'e> {
     let Some((entry, decision)) = &lookup.found else { return ReadAction::Load };
     if !admit::may_take(ops.engine, key.as_str(), entry, *decision == Decision::Hit) {
         return ReadAction::Load;
@@ -120,138 +130,139 @@ pub(crate) fn decide<'e, T: MemoryValue>(
         if audit::is_due(ops.engine, ops.function(), key, entry) {
             return ReadAction::Check(entry);
         }
-        return ReadAction::Value { value, entry, source: Source::Hit, refreshes: false };
+        return ReadAction::Value { entry, source: Source::Hit, refreshes: false };
     };
     match ops.serve_expiring(key, entry, *decision, policy, audit::allows_refresh(key, entry) && background())
     {
-        HitAction::Serve(source) => ReadAction::Value { value, entry, source, refreshes: false },
-        HitAction::ServeAndRefresh(source) => ReadAction::Value { value, entry, source, refreshes: true },
+        HitAction::Serve(source) => ReadAction::Value { entry, source, refreshes: false },
+        HitAction::ServeAndRefresh(source) => ReadAction::Value { entry, source, refreshes: true },
         HitAction::Load => ReadAction::Load,
     }
 }
 
-/// Where an async call is after its first poll.
-#[allow(clippy::large_enum_variant, reason = "it is moved into a box at once")]
-enum Begun<T, E, L, F> {
-    Unclaimed(Body<L>),
-    Leads(Leader<T, E>, Loading<F>),
+/// Steps 3 to 5 of a call that has missed: async or blocking, annotated or by hand.
+pub(crate) struct MissRun {
+    call: Call,
+    stage: Stage,
+    execution: Execution,
+    unanswered: Unanswered,
 }
 
-/// Steps 3 to 5 in an async task. `keep` wraps [`Leader::run`] for a load that has to wait, and so decides
-/// what happens to it if the caller gives up.
-///
-/// This is the fast path: nobody else wants the key, and the loader returns in its first poll. All other
-/// calls go on in [`wait_and_load`], which is boxed so that the future of the caller stays small.
-#[inline]
-pub(crate) fn run<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Output = Answer<T, E>>>(
-    call: Call<T, E>,
-    body: Body<L>,
-    split: Split<F::Output, T, E>,
-    keep: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
-) -> impl Future<Output = Answer<T, E>> {
-    let (mut unpolled, mut start, mut rest, watched) = (Some(call), Some((body, keep)), None, Watched::new());
-    poll_fn(move |context| {
-        watched.poll(context, |context| {
-            if let (Some(call), Some((body, keep))) = (&mut unpolled, start.take()) {
-                let begun = if call.claim_free_key() {
-                    let mut leader = call.leader();
-                    let loading = if leader.may_look_remotely() {
-                        leader.begin(body.0)
-                    } else {
-                        let mut frame = LoaderFrame::of(&leader.claim, true);
-                        match frame.poll_first(body.0, context) {
-                            Ok(output) => {
-                                let answer = leader.finish(frame.span(), split(&call.own.key, output));
-                                return Poll::Ready(call.or_stale(answer));
-                            }
-                            Err(future) => frame.go_on(future),
-                        }
-                    };
-                    Begun::Leads(leader, loading)
-                } else {
-                    Begun::Unclaimed(body)
-                };
-                rest = unpolled
-                    .take()
-                    .map(|call| Box::pin(wait_and_load(call, begun, watched.share(), split, keep)));
+enum Stage {
+    New,
+    /// The call leads a load, which it has not polled yet.
+    Claimed,
+    /// It waits for the load of another caller.
+    Claiming,
+    /// Its own load waits. Boxed, so that the future of the caller stays small.
+    Waiting(Box<Waiting>),
+    /// It is a hit that the audit checks.
+    Checking(Box<Checking>),
+    Done,
+}
+
+impl MissRun {
+    /// Step 3, the usual case: nobody else has or wants the value, so the call leads the load.
+    #[inline]
+    fn begin(&mut self) {
+        self.stage = if self.call.claim_free_key() {
+            Stage::Claimed
+        } else {
+            self.unanswered.begin(&self.call.own);
+            self.call
+                .take_check()
+                .map_or(Stage::Claiming, |check| Stage::Checking(Box::new(Checking::new(check))))
+        };
+    }
+
+    /// `watched` is `None` for a call that blocks.
+    fn poll(
+        &mut self,
+        loader: &mut dyn Loader,
+        watched: Option<&Watched>,
+        context: &mut Context<'_>,
+    ) -> Poll<Answer> {
+        if let Stage::New = self.stage {
+            self.begin();
+        }
+        // The stage is in a local, so that a panic of the loader drops the leader, which tells the waiters.
+        let polled = match std::mem::replace(&mut self.stage, Stage::Done) {
+            Stage::Claimed => self.load(loader, watched, context),
+            Stage::Claiming => match self.claim(loader, context) {
+                Poll::Ready(None) => {
+                    // A call that needs itself stays unanswered, because no load has left a record.
+                    self.call.check_cycle().map_err(Failure::Cache)?;
+                    watched.inspect(|watched| watched.show_in(&self.call.own));
+                    self.load(loader, watched, context)
+                }
+                Poll::Ready(Some(answer)) => Poll::Ready(answer),
+                Poll::Pending => self.stay_in(Stage::Claiming),
+            },
+            Stage::Waiting(mut waiting) => match waiting.load.poll(loader, context) {
+                Poll::Ready(answer) => Poll::Ready(self.call.or_stale(answer, loader.error())),
+                Poll::Pending => self.wait(waiting, context),
+            },
+            Stage::Checking(mut check) => match check.poll(loader, context) {
+                Poll::Pending => self.stay_in(Stage::Checking(check)),
+                Poll::Ready(answer) => Poll::Ready(answer),
+            },
+            Stage::New | Stage::Done => panic!("a future must not be polled after it returned `Ready`"),
+        };
+        if polled.is_ready() {
+            self.unanswered.end();
+        }
+        polled
+    }
+
+    /// Step 3, single-flight. Returns the answer of another caller's load, or `None` if this call has claimed
+    /// the key.
+    fn claim(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Option<Answer>> {
+        loop {
+            match std::task::ready!(self.call.poll_claim(loader.error(), context)) {
+                Step::Done(answer) => return Poll::Ready(Some(answer)),
+                Step::Leads => return Poll::Ready(None),
+                // A bulk load has found nothing, but a single call needs an answer of its own loader.
+                Step::Absent => {}
             }
-            let rest = rest.as_mut().expect("a future must not be polled after it returned `Ready`");
-            rest.as_mut().poll(context)
-        })
-    })
-}
+        }
+    }
 
-/// No error of the loader is held across an `await` here, because it need not be `Send`.
-async fn wait_and_load<T: MemoryValue, E, L: FnOnce() -> F, F: Future, R: Future<Output = Answer<T, E>>>(
-    mut call: Call<T, E>,
-    begun: Begun<T, E, L, F>,
-    watched: Watched,
-    split: Split<F::Output, T, E>,
-    keep: impl FnOnce(Leader<T, E>, Loading<F>) -> R,
-) -> Answer<T, E> {
-    let unanswered = Unanswered::new(&call.own);
-    let load = match begun {
-        Begun::Leads(leader, loading) => keep(leader, loading),
-        Begun::Unclaimed((loader, copy)) => {
-            if let Some(check) = call.take_check() {
-                let key = &call.own.key;
-                let run = move |loader: L| async move { split(key, Box::pin(loader()).await) };
-                let again =
-                    copy.map(|copy| (copy(&loader), copy)).map(|(spare, copy)| move || run(copy(&spare)));
-                return unanswered.answer(Box::pin(check.run(run(loader), again)).await);
-            }
-            // Step 3: wait for the load of another caller (single-flight), or become the leader.
-            if let Some(answer) = poll_fn(|context| claim(&mut call, context)).await {
-                return unanswered.answer(answer);
-            }
-            let leader = call.checked_leader().map_err(Failure::Cache)?;
-            let loading = leader.begin(loader);
-            keep(leader, loading)
+    /// Step 4. Looks in other processes, runs the loader, and lets [`commit`] store its outcome.
+    fn load(
+        &mut self,
+        loader: &mut dyn Loader,
+        watched: Option<&Watched>,
+        context: &mut Context<'_>,
+    ) -> Poll<Answer> {
+        let mut load = Loading::new(self.call.leader(), self.execution == Execution::Blocking);
+        if load.begin() {
+            load.start(loader.body());
         }
-    };
-    watched.show_in(&call.own);
-    // Steps 4 and 5: `Leader::run` looks in other processes, polls the loader, and commits its outcome.
-    unanswered.answer(call.run_with_fallback(pin!(load)).await)
-}
+        if let Poll::Ready(answer) = load.poll(loader, context) {
+            return Poll::Ready(self.call.or_stale(answer, loader.error()));
+        }
+        self.unanswered.begin(&self.call.own);
+        watched.inspect(|watched| watched.show_in(&self.call.own));
+        self.wait(Waiting::new(load, &self.call, self.execution), context)
+    }
 
-/// Steps 3 to 5 on a thread that may block.
-pub(crate) fn run_blocking<T: MemoryValue, E, O, L: FnOnce() -> O>(
-    call: &mut Call<T, E>,
-    (loader, copy): Body<L>,
-    split: fn(O) -> Result<T, E>,
-) -> Answer<T, E> {
-    let mut leader = if call.claim_free_key() {
-        call.leader()
-    } else {
-        if let Some(check) = call.take_check() {
-            let run = move |loader: L| async move { split(loader()) };
-            let again = copy.map(|copy| (copy(&loader), copy)).map(|(spare, copy)| move || run(copy(&spare)));
-            return block_on(Box::pin(check.run(run(loader), again)));
-        }
-        if let Some(answer) = block_on(poll_fn(|context| claim(call, context))) {
-            return answer;
-        }
-        call.checked_leader().map_err(Failure::Cache)?
-    };
-    call.or_stale(leader.run_blocking(|| split(loader())))
-}
+    /// The own load goes on. After the soft timeout it does so without the caller, who gets a stale value.
+    fn wait(&mut self, mut waiting: Box<Waiting>, context: &mut Context<'_>) -> Poll<Answer> {
+        let stale = waiting.poll_soft_timeout(&mut self.call, context);
+        self.stage = Stage::Waiting(waiting);
+        stale.map(Ok)
+    }
 
-/// Step 3. Returns the answer of another caller's load, or `None` if this call has claimed the key.
-fn claim<T: MemoryValue, E>(call: &mut Call<T, E>, context: &mut Context<'_>) -> Poll<Option<Answer<T, E>>> {
-    loop {
-        match ready!(call.poll_claim(context)) {
-            Step::Done(answer) => return Poll::Ready(Some(answer)),
-            Step::Leads => return Poll::Ready(None),
-            // A bulk load has found nothing, but a single call needs an answer of its own loader.
-            Step::Absent => {}
-        }
+    fn stay_in(&mut self, stage: Stage) -> Poll<Answer> {
+        self.stage = stage;
+        Poll::Pending
     }
 }
 
 /// Step 5, for every outcome. Stores its record, unless the key was written or something in the record was
 /// invalidated since the claim. Then passes it on: to the waiters, and to the loader around the call.
 #[inline]
-fn commit<T: MemoryValue, E>(leader: &mut Leader<T, E>, record: Record) -> Arc<Entry> {
+fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     let Record { outcome, entry, place, is_answer } = record;
     let by = leader.claim.close();
     let (claim, has_value) = (&leader.claim, matches!(outcome, Outcome::Value));

@@ -3,18 +3,15 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::error_sharing::ErrorCloner;
 use super::key_ops::{Function, KeyOps};
-use super::loaded::Loaded;
 use super::value_hook::ValueHook;
 use crate::audit::{Arguments, Compare};
 use crate::cluster::PeerCall;
 use crate::engine::{Arrival, Claim, LoadMode, Missing};
 use crate::entry::Entry;
-use crate::entry::value::ValueFormat;
-use crate::error::Error;
+use crate::entry::value::Format;
 use crate::event::Obstacle;
-use crate::key::{KeyRef, StoreKey};
+use crate::key::KeyRef;
 use crate::memory::InsertionCount;
 use crate::sync::Arc;
 use crate::tag::TagVersion;
@@ -61,6 +58,12 @@ pub(crate) struct Extras {
     pub(crate) reads_context_of: Option<Option<tokio::task::Id>>,
 }
 
+/// Whether the value may exist in the second tier, or at the owner of the key.
+#[inline]
+pub(super) fn may_look_remotely(claim: &Claim, extras: Option<&Extras>) -> bool {
+    claim.engine.second_tier().is_some() || extras.is_some_and(|all| all.at_owner.is_some())
+}
+
 impl Miss {
     /// `absent_since`: see [`Missing`].
     #[inline]
@@ -96,18 +99,17 @@ impl std::fmt::Debug for Miss {
     }
 }
 
-/// How a call handles its values and errors, and how it loads.
-pub(crate) struct Request<T, E> {
+/// How a call handles its values, and how it loads.
+pub(crate) struct Request {
     pub(crate) function: Option<&'static dyn Function>,
     pub(crate) version: u32,
-    pub(crate) format: ValueFormat<T>,
-    pub(crate) value_hook: Option<ValueHook<T>>,
-    pub(crate) compare: Option<Compare<T>>,
-    pub(crate) error_cloner: ErrorCloner<E>,
+    pub(crate) format: &'static Format,
+    pub(crate) value_hook: Option<ValueHook>,
+    pub(crate) compare: Option<Compare>,
     pub(crate) mode: LoadMode,
 }
 
-impl<T, E> Request<T, E> {
+impl Request {
     /// Moves out what only the leader needs.
     #[inline]
     pub(super) fn take(&mut self) -> Self {
@@ -120,21 +122,3 @@ impl<T, E> Request<T, E> {
             || self.value_hook.as_ref().is_some_and(ValueHook::adds_tags)
     }
 }
-
-/// What a call returns.
-pub(crate) type Answer<T, E> = Result<Loaded<T>, Failure<E>>;
-
-/// Why a call returns no value.
-#[derive(Debug)]
-pub(crate) enum Failure<E> {
-    /// The loader failed, in this call or in the claim that it waited for.
-    Loader(E),
-    /// The cache stopped the load, for example with a timeout.
-    Cache(Error),
-}
-
-/// A loader, and how to copy it if that is possible.
-pub(crate) type Body<L> = (L, Option<fn(&L) -> L>);
-
-/// Separates what a loader returns into value and error.
-pub(crate) type Split<O, T, E> = fn(&StoreKey, O) -> Result<T, E>;

@@ -6,30 +6,47 @@ use std::time::Duration;
 use smallvec::SmallVec;
 
 use crate::engine::{Engine, EntrySpec, Inherits};
+use crate::entry::content::AnyValue;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl, TtlValue};
+use crate::entry::type_info::value_as;
 use crate::error::Error;
 use crate::sync::Arc;
 use crate::tag::{Tag, TagList};
 
-type HookClosure<T> = dyn Fn(&T, &mut EntryOverrides) + Send + Sync;
+type HookClosure = dyn Fn(&AnyValue, &mut EntryOverrides) + Send + Sync;
 
 /// Derives entry settings from a loaded value, such as a tag with its id or its own time to live.
-pub enum ValueHook<T> {
+#[derive(Clone)]
+pub enum ValueHook {
     /// A plain function, as generated code uses it.
-    Function(fn(&T, &mut EntryOverrides)),
+    Function(fn(&AnyValue, &mut EntryOverrides)),
     /// A closure, for settings that are only known at run time.
-    Closure(Arc<HookClosure<T>>),
+    Closure(Arc<HookClosure>),
     /// The same for a row whose tags are known only from its value. An error or a `None` then depends on
     /// every tag.
-    Tagging(Arc<HookClosure<T>>),
+    Tagging(Arc<HookClosure>),
 }
 
-impl<T> ValueHook<T> {
+impl ValueHook {
+    /// A closure for values of the type `T`.
+    pub fn of<T: 'static>(hook: impl Fn(&T, &mut EntryOverrides) + Send + Sync + 'static) -> Self {
+        Self::Closure(Arc::new(move |value, overrides| hook(value_as(value), overrides)))
+    }
+
+    /// The same closure as [`Tagging`](Self::Tagging), if the tags are known only from the value.
+    #[must_use]
+    pub fn tagging(self, is_tagging: bool) -> Self {
+        match self {
+            Self::Closure(hook) if is_tagging => Self::Tagging(hook),
+            hook => hook,
+        }
+    }
+
     pub(crate) fn adds_tags(&self) -> bool {
         matches!(self, Self::Tagging(_))
     }
 
-    pub(crate) fn call(&self, value: &T) -> EntryOverrides {
+    pub(crate) fn call(&self, value: &AnyValue) -> EntryOverrides {
         let mut overrides = EntryOverrides::default();
         match self {
             Self::Function(hook) => hook(value, &mut overrides),
@@ -39,7 +56,11 @@ impl<T> ValueHook<T> {
     }
 
     /// The options of an entry whose value is already known. `None` if the value must not be stored.
-    pub(crate) fn apply(hook: Option<&Self>, mut options: CacheOptions, value: &T) -> Option<CacheOptions> {
+    pub(crate) fn apply(
+        hook: Option<&Self>,
+        mut options: CacheOptions,
+        value: &AnyValue,
+    ) -> Option<CacheOptions> {
         let overrides = hook.map_or_else(EntryOverrides::default, |hook| hook.call(value));
         // An entry that no loader has made cannot depend on every tag.
         let lacks_tags = overrides.is_untagged_none() && hook.is_some_and(Self::adds_tags);
@@ -47,17 +68,7 @@ impl<T> ValueHook<T> {
     }
 }
 
-impl<T> Clone for ValueHook<T> {
-    fn clone(&self) -> Self {
-        match self {
-            Self::Function(hook) => Self::Function(*hook),
-            Self::Closure(hook) => Self::Closure(Arc::clone(hook)),
-            Self::Tagging(hook) => Self::Tagging(Arc::clone(hook)),
-        }
-    }
-}
-
-impl<T> fmt::Debug for ValueHook<T> {
+impl fmt::Debug for ValueHook {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("ValueHook")
     }

@@ -6,8 +6,10 @@ use std::hash::Hash;
 
 pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
-pub use crate::cache::key_ops::{LoadRequest as Request, ReadThrough};
+pub use crate::cache::key_ops::{Accepts, LoadRequest as Request, ReadThrough};
 pub use crate::engine::{Checkpoint, TierPause, Turn, list_tag};
+pub use crate::entry::content::AnyValue;
+pub use crate::entry::type_info::value_as;
 pub use crate::entry::validity::ReadStamp;
 pub use crate::functions::entity::tags_of_id;
 pub use crate::key::EntityId;
@@ -40,7 +42,7 @@ use crate::tag::Tag;
 pub fn hit<V: MemoryValue>(
     view: &TypedCache<V>,
     write: impl FnOnce(&mut KeyBuf),
-    request: &Request<'_, V>,
+    request: &Request<'_>,
 ) -> Option<V> {
     let mut key = KeyBuf::new();
     write(&mut key);
@@ -48,12 +50,12 @@ pub fn hit<V: MemoryValue>(
 }
 
 /// The value for a read that may not wait for others or store: in memory, or in the second tier.
-pub async fn cached<V: MemoryValue>(view: &TypedCache<V>, key: &str, accepts: fn(&V) -> bool) -> Option<V> {
+pub async fn cached<V: MemoryValue>(view: &TypedCache<V>, key: &str, accepts: Accepts) -> Option<V> {
     if !admit::may_take_unchecked(&view.cache().engine) {
         return view.with_key(key, |_, _| view.found(key, &CacheOptions::new(), None, accepts));
     }
     // An error means that the entry has another type, such as a list instead of a row.
-    view.get(key).await.unwrap_or_default().filter(accepts)
+    view.get(key).await.unwrap_or_default().filter(|value| accepts(value))
 }
 
 /// Looks up a key for a caller that will load it on a miss.
@@ -65,7 +67,7 @@ pub async fn cached<V: MemoryValue>(view: &TypedCache<V>, key: &str, accepts: fn
 pub fn begin<V: MemoryValue>(
     view: &TypedCache<V>,
     key: &str,
-    request: &Request<'_, V>,
+    request: &Request<'_>,
 ) -> CacheResult<ReadThrough<V>> {
     view::start(view, key, request)
 }
@@ -128,7 +130,7 @@ pub async fn get_many_or_load<K, V, E, M, F, Fut>(
     view: &TypedCache<V>,
     keys: impl IntoIterator<Item = K>,
     options: CacheOptions,
-    singly: PerEntryOptions<impl Fn(&K) -> Vec<Tag> + Clone + Send + Sync + 'static, V>,
+    singly: PerEntryOptions<impl Fn(&K) -> Vec<Tag> + Clone + Send + Sync + 'static>,
     loader: F,
 ) -> CacheResult<Vec<(K, V)>>
 where
@@ -163,12 +165,12 @@ pub fn fill_since<V: MemoryValue>(
     key: &str,
     read_stamp: ReadStamp,
     value: V,
-    request: &Request<'_, V>,
+    request: &Request<'_>,
 ) -> CacheResult<bool> {
     let options = request.options.clone().tags(request.tags.map(|tags| tags()).unwrap_or_default());
     let Some(options) = ValueHook::apply(request.value_hook, options, &value) else { return Ok(false) };
-    let format = view.format();
-    view.with_key(key, |ops, text| ops.fill_found(text, read_stamp, value, &format, &options))
+    let value = view.format().enter(value);
+    view.with_key(key, |ops, text| ops.fill_found(text, read_stamp, value, &options))
 }
 
 /// Applies an invalidation of another process. Does not publish it on the bus.
@@ -224,7 +226,7 @@ pub fn adoptable<F>(cache: &HydraCache, work: F) -> impl Future<Output = F::Outp
 where
     F: Future<Output: Send> + Send + 'static,
 {
-    Adoptable::new(&cache.engine, work, Vec::new())
+    Adoptable::new(&cache.engine, work)
 }
 
 /// Runs a part of a loader in which it queues for a connection. A queued load is cancelled when its last
@@ -262,7 +264,7 @@ pub fn bypass<V: MemoryValue>(
     view: &TypedCache<V>,
     key: &str,
     since: Option<ReadStamp>,
-    request: &Request<'_, V>,
+    request: &Request<'_>,
 ) -> Option<Box<Bypass>> {
     let mut bypass = view.with_key(key, |ops, text| {
         let mut room = KeyRoom::new();

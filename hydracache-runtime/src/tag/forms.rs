@@ -9,6 +9,7 @@
 use std::borrow::Cow;
 use std::iter;
 
+use crate::key::bytes::has_byte;
 use crate::key::digest::{SUFFIX_BYTES, head_of, shorten};
 use crate::key::zones::without_zones;
 
@@ -18,7 +19,7 @@ pub(crate) const STORED_TAG_BYTES: usize = 256;
 /// Whether a tag has no other form.
 #[inline]
 pub(crate) fn is_simple(tag: &str) -> bool {
-    tag.len() <= STORED_TAG_BYTES && !tag.as_bytes().contains(&b'%')
+    tag.len() <= STORED_TAG_BYTES && !has_byte(tag, b'%')
 }
 
 /// The form that other processes get. That of a stored form is the same again.

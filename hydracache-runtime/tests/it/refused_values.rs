@@ -35,8 +35,8 @@ const KEY: &str = "it.users@0:7";
 /// An annotated function with `unless = |text| text.starts_with("secret")`.
 async fn call(runtime: &Runtime, load: impl Future<Output = String> + Send + 'static) -> String {
     let error_cloner = ErrorProbe::<Infallible>::new().error_cloner();
-    let skip_secrets = |text: &String, overrides: &mut EntryOverrides| {
-        if text.starts_with("secret") {
+    let skip_secrets = |text: &(dyn std::any::Any + Send + Sync), overrides: &mut EntryOverrides| {
+        if codegen::value_as::<String>(text).starts_with("secret") {
             overrides.skip();
         }
     };

@@ -153,7 +153,10 @@ impl Function {
 fn entries<R: Returned<Value = Row>>(
     error_cloner: ErrorCloner<R::Error>,
 ) -> Entries<'static, Description<R>> {
-    codegen::entries(Description::<R>::new(&SITE, ValueFormat::encodable(), error_cloner).with_value(finish))
+    codegen::entries(
+        Description::<R>::new(&SITE, ValueFormat::encodable(), error_cloner)
+            .with_value(|row, overrides| finish(codegen::value_as(row), overrides)),
+    )
 }
 
 fn entry(key: u64) -> EntryRef<Description<Plain<Row>>> {

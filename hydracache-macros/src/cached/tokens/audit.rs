@@ -63,15 +63,15 @@ impl Expansion<'_> {
     /// A statement that keeps the arguments. Only tests use it, so an optimised build does not have it.
     fn keep(&self) -> Option<TokenStream> {
         let span = generated(self.signature.span());
-        let (runtime, repeat) = (runtime_at(span), self.part("repeat"));
+        let repeat = self.part("repeat");
         let copies = self.kept_arguments()?.into_iter().map(|kept| {
             let (probe, value) = (kept.probe(span), kept.value);
-            quote_spanned!(span=> #probe.__keep(#value)?)
+            quote_spanned!(span=> __copies.add(#probe.__keep(#value));)
         });
         let keep = if self.signature.is_async() { quote!(keep) } else { quote!(keep_blocking) };
         Some(quote_spanned! {span=>
             #[cfg(debug_assertions)]
-            __call.#keep(&|| #runtime::Some(#runtime::Vec::from([#(#copies),*])), #repeat);
+            __call.#keep(&|__copies| { #(#copies)* }, #repeat);
         })
     }
 

@@ -28,9 +28,10 @@ impl Expansion<'_> {
         let (hook, checks) = (&self.settings.value_hook, self.checks());
         let compared = self.comparison().map(|compare| quote_spanned!(span=> .compared(#compare)));
         let types = described.map(|described| quote_spanned!(span=> ::<#described>));
-        let hook =
-            (!hook.is_empty()).then(|| quote_spanned!(span=> .with_value(|__value, __overrides| { #hook })));
         let value = self.value_type();
+        let hook = (!hook.is_empty()).then(|| {
+            quote_spanned!(span=> .with_value(|__value, __overrides| { let __value = #runtime::value_as::<#value>(__value); #hook }))
+        });
         let checked = (!self.args.memory_only)
             .then(|| quote_spanned!(span=> .checked((&&&&#runtime::PhantomData::<#value>).equality())));
         quote_spanned! {span=> {
@@ -44,9 +45,9 @@ impl Expansion<'_> {
     fn comparison(&self) -> Option<TokenStream> {
         if let Some(closure) = &self.args.audit_by {
             let span = crate::diagnostics::generated(syn::spanned::Spanned::span(closure));
-            let runtime = runtime_at(span);
+            let (runtime, value) = (runtime_at(span), self.value_type());
             return Some(
-                quote_spanned!(span=> #runtime::Some(|__cached, __now| #runtime::compare_by(__cached, __now, #closure))),
+                quote_spanned!(span=> #runtime::Some(|__cached, __now| #runtime::compare_by::<#value, _>(__cached, __now, #closure))),
             );
         }
         let (span, value) = (self.output_span(), self.value_type());

@@ -42,7 +42,7 @@ impl KeyOps<'_> {
         if !knows_view || !self.engine.is_hot_hit(&found, policy, || text) {
             return None;
         }
-        let taken = take(found.entry, found.entry.stored.decoded(format)?)?;
+        let taken = take(found.entry, found.entry.stored.value_with_type(format.erased)?)?;
         self.count(Count::Hit);
         found.record_hit();
         Some(taken)

@@ -17,5 +17,5 @@ pub(crate) mod view;
 mod write;
 
 pub(crate) use crate::load::{Function, KeyOps, Namespace};
-pub(crate) use load::Started;
-pub use load::{LoadRequest, ReadThrough};
+pub(crate) use load::Found;
+pub use load::{Accepts, LoadRequest, ReadThrough};

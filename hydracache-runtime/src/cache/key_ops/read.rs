@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::KeyOps;
+use super::{Accepts, KeyOps};
 use crate::entry::Entry;
 use crate::entry::cached::{Cached, Source};
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
-use crate::entry::value::ValueFormat;
+use crate::entry::type_info::value_as;
+use crate::entry::value::{Format, ValueFormat};
 use crate::error::preview;
 use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::{Count, Obstacle};
@@ -26,8 +27,8 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
         take: impl FnOnce(&Entry, &T) -> R,
     ) -> CacheResult<Option<R>> {
-        match entry.stored.read(format, self.engine.codec(), self.version) {
-            Ok(value) => Ok(Some(take(entry, value))),
+        match entry.stored.read(format.erased, self.engine.codec(), self.version) {
+            Ok(value) => Ok(Some(take(entry, value_as(value)))),
             Err(ReadError::Failure(_)) => Ok(None),
             Err(ReadError::Undecodable(error)) => {
                 // The entry stays, because it may be valid for readers of another type.
@@ -43,7 +44,7 @@ impl KeyOps<'_> {
                          stored type, or use different keys for the two types",
                         preview(key.as_str()),
                         self.engine.config().name,
-                        format.info().name()
+                        format.erased.type_name()
                     ),
                 ))
             }
@@ -97,7 +98,8 @@ impl KeyOps<'_> {
         text: &str,
         format: &ValueFormat<T>,
     ) -> CacheResult<Option<T>> {
-        let (Some(tier), Some(fingerprint)) = (self.engine.second_tier(), format.fingerprint(self.version))
+        let (Some(tier), Some(fingerprint)) =
+            (self.engine.second_tier(), format.erased.fingerprint(self.version))
         else {
             return Ok(None);
         };
@@ -105,7 +107,7 @@ impl KeyOps<'_> {
         let Some(found) = Box::pin(tier.find(self.engine, token.key(), fingerprint)).await else {
             return Ok(None);
         };
-        let value = match format.decode(&found.payload, self.engine.codec(), self.version) {
+        let value = match format.erased.decode(&found.payload, self.engine.codec(), self.version) {
             Ok(value) => value,
             Err(error) => {
                 tier.record_unreadable();
@@ -113,9 +115,10 @@ impl KeyOps<'_> {
                 return Ok(None);
             }
         };
-        self.keep_copy(&token, format.enter(value.clone()), found)?;
+        let own = value_as::<T>(value.value()).clone();
+        self.keep_copy(&token, value, found)?;
         self.count(Count::TierHit);
-        Ok(Some(value))
+        Ok(Some(own))
     }
 
     /// Finds the entry and calls `read` with it. Counts a hit if that returns a value, and a miss otherwise.
@@ -145,22 +148,30 @@ impl KeyOps<'_> {
         text: &str,
         format: &ValueFormat<T>,
         policy: &LoadPolicy,
-        accepts: fn(&T) -> bool,
+        accepts: Accepts,
     ) -> Option<T> {
         let take = |_: &Entry, value: &T| accepts(value).then(|| value.clone());
         if let Some(value) = self.read_hot_entry(text, format, Some(policy), take) {
             return Some(value);
         }
+        Some(self.found_in_store(text, format.erased, policy, accepts)?.cloned())
+    }
+
+    fn found_in_store(
+        &self,
+        text: &str,
+        format: &Format,
+        policy: &LoadPolicy,
+        accepts: Accepts,
+    ) -> Option<Arc<Entry>> {
         let mut room = KeyRoom::new();
         let key = self.key(text, &mut room).ok().filter(|_| !may_be_due(self.engine))?;
-        let lookup = look_up(self, key, Some(policy));
-        let Some((entry, Decision::Hit)) = &lookup.found else { return None };
+        let Some((entry, Decision::Hit)) = look_up(self, key, Some(policy)).found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
-        let value = (accepts(value) && admit::may_take(self.engine, key.as_str(), entry, true))
-            .then(|| value.clone())?;
-        self.hit(key, entry);
-        self.offer(key, entry);
-        Some(value)
+        (accepts(value) && admit::may_take(self.engine, key.as_str(), &entry, true)).then_some(())?;
+        self.hit(key, &entry);
+        self.offer(key, &entry);
+        Some(entry)
     }
 
     /// Reads a value without counting a hit or a miss. Errors are counted.

@@ -44,9 +44,13 @@ pub(crate) fn in_hot_cache<T: Clone + 'static, V: CacheView<T>>(view: &V, key: &
 pub(crate) fn start<T: Clone + Send + Sync + 'static, V: CacheView<T>>(
     view: &V,
     key: &str,
-    request: &LoadRequest<'_, T>,
+    request: &LoadRequest<'_>,
 ) -> CacheResult<ReadThrough<T>> {
-    view.with_key(key, |ops, text| ops.start(text, view.format(), request))
+    let format = view.format();
+    match view.with_key(key, |ops, text| ops.start(text, format.erased, request)) {
+        Ok(started) => Ok(ReadThrough { started, format }),
+        Err(error) => Err(error),
+    }
 }
 
 /// Turns an infallible loader into one that returns a `Result`.

@@ -214,16 +214,15 @@ impl KeyOps<'_> {
     }
 
     /// Stores a value that was read from the source after `read_stamp`.
-    pub(crate) fn fill_found<T: Send + Sync + 'static>(
+    pub(crate) fn fill_found(
         &self,
         text: &str,
         read_stamp: ReadStamp,
-        value: T,
-        format: &ValueFormat<T>,
+        value: Unfinished,
         options: &CacheOptions,
     ) -> CacheResult<bool> {
         let key = self.owned_key(text)?;
-        self.fill_read(&key, read_stamp, options, format.enter(value))
+        self.fill_read(&key, read_stamp, options, value)
     }
 
     /// Removes the entry of a key whose new value, read after `read_stamp`, must not be stored.

@@ -169,7 +169,7 @@ impl<T: MemoryValue> TypedCache<Option<T>> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<Option<T>, E>> + Send + 'static,
     {
-        let started = view::start(self, key.as_ref(), &LoadRequest::optional(&options))?;
+        let started = view::start(self, key.as_ref(), &LoadRequest::optional::<T>(&options))?;
         started.or_load(loader).await
     }
 }

@@ -87,7 +87,7 @@ impl<T: MemoryValue> TypedCache<T> {
         text: &str,
         options: &CacheOptions,
         refresh: Option<&RefreshOptions>,
-        accepts: fn(&T) -> bool,
+        accepts: super::key_ops::Accepts,
     ) -> Option<T> {
         let policy = match refresh {
             None => LoadPolicy::NONE,

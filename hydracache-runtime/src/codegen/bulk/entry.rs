@@ -4,16 +4,22 @@ use std::marker::PhantomData;
 
 use tokio::runtime::Handle;
 
-use crate::codegen::function::{CachedFn, Entries, ValueOf, Values};
-use crate::codegen::locate::{Missed, bypass_key, ops_of, warn_of, with};
+use crate::cache::HydraCache;
+use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
+use crate::codegen::locate::{Missed, bypass_key, missed, ops_of, reach, warn_of, with};
+use crate::codegen::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
+use crate::entry::value::ValueFormat;
+use crate::entry::{Entry, Unfinished};
 use crate::error::CacheResult;
 use crate::event::Obstacle;
+use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
+use crate::sync::Arc;
 
 /// What a bulk call wants to know of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,11 +44,11 @@ impl Look {
 
 /// What a look has found.
 #[derive(Debug)]
-pub(super) enum Found<V> {
+pub(super) enum Found {
     Nothing,
-    Value(V),
+    Value(Arc<Entry>),
     /// A value that must be refreshed in the background.
-    Due(V),
+    Due(Arc<Entry>),
     /// The function has left the key out.
     Absence,
     Address(Address),
@@ -53,8 +59,15 @@ pub(super) enum Found<V> {
 #[derive(Debug)]
 pub struct BulkEntry<V, Mode> {
     mode: PhantomData<fn() -> Mode>,
-    pub(super) values: Values<V>,
-    pub(super) found: Found<V>,
+    pub(super) format: ValueFormat<V>,
+    pub(super) key: KeyEntry,
+}
+
+/// A [`BulkEntry`] without its types.
+#[derive(Debug)]
+pub(super) struct KeyEntry {
+    pub(super) values: Values,
+    pub(super) found: Found,
     pub(super) at: Missed,
     pub(super) options: CacheOptions,
 }
@@ -96,64 +109,59 @@ impl<F: CachedFn> Entries<'_, F> {
         of_key: K,
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
-        let values = self.function.describe().values;
-        let (found, at) = if self.declined {
-            (Found::Nothing, if look == Look::Address { Err(None) } else { self.decline(write_key, of_key) })
-        } else if look == Look::Address {
-            (self.address(write_key, of_key).map_or(Found::Nothing, Found::Address), Err(None))
-        } else {
-            let mut at = self.skip(write_key, of_key);
-            let looked = at.as_mut().ok().filter(|_| look != Look::Skip);
-            (looked.map_or(Found::Nothing, |at| at.look(&values, look == Look::InWindows)), at)
-        };
-        let loads = look != Look::Address && matches!(found, Found::Nothing);
-        let options = if loads { options() } else { CacheOptions::new() };
-        BulkEntry { mode: PhantomData, values, found, at, options }
-    }
-
-    /// Also for a function that is switched off.
-    fn address<K>(&self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Option<Address> {
+        let Description { values, format, .. } = self.function.describe();
         let mut written = KeyBuf::new();
-        write_key(of_key, &mut written);
-        if let Through::Transaction(_) = written.through {
-            return None;
+        let has_key = !self.declined || (look != Look::Address && declined_has_key(values.site));
+        if has_key {
+            write_key(of_key, &mut written);
         }
-        with(self.function.describe().values.site, self.cache, |function| {
-            let engine = function?.engine;
-            Some(Address { key: engine.key(written.stored().ok()?).to_owned(), engine: engine.clone() })
-        })
+        let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&written));
+        if look != Look::Address && matches!(key.found, Found::Nothing) {
+            key.options = options();
+        }
+        BulkEntry { mode: PhantomData, format, key }
     }
 }
 
-impl Miss {
-    fn look<V: Clone + Send + Sync + 'static>(&mut self, values: &Values<V>, in_windows: bool) -> Found<V> {
-        let (site, key) = (values.site, self.missing.key.as_ref());
-        let policy =
-            in_windows.then(|| with_function(site, |state| Some(*state?.load_policy(site)))).flatten();
-        let ops = ops_of(&self.missing, site);
-        let lookup = look_up(&ops, key, policy.as_ref());
-        let background = || !site.is_async() || Handle::try_current().is_ok();
-        match decide(&ops, key, &lookup, &values.format, policy.as_ref(), |_| true, background) {
-            ReadAction::Value { value, refreshes: true, .. } => return Found::Due(value.clone()),
-            ReadAction::Value { value, .. } => return Found::Value(value.clone()),
-            ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
-                ops.hit(key, entry);
-                return Found::Absence;
-            }
-            ReadAction::Check(entry) => self.extras().checked = Some(entry.clone()),
-            _ => self.missing.absent_since = lookup.absent_since(),
-        }
-        Found::Nothing
-    }
-}
-
-impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
+impl<V, Mode> BulkEntry<V, Mode> {
     /// The entry for a call that uses the cache only if `holds` is true. See [`Look::when`].
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
-        if holds {
-            return self;
-        }
+        if holds { self } else { Self { key: self.key.bypassed(), ..self } }
+    }
+}
+
+impl KeyEntry {
+    /// `written` is `None` only for a call that is `declined`.
+    fn find(
+        values: Values,
+        cache: Option<&HydraCache>,
+        look: Look,
+        declined: bool,
+        written: Option<&KeyBuf>,
+    ) -> Self {
+        let site = values.site;
+        let (found, at) = match written.filter(|_| !declined) {
+            None => (
+                Found::Nothing,
+                if look == Look::Address { Err(None) } else { decline(site, cache, written) },
+            ),
+            Some(written) if look == Look::Address => {
+                (address(site, cache, written).map_or(Found::Nothing, Found::Address), Err(None))
+            }
+            Some(written) => {
+                let mut at = with(site, cache, |function| {
+                    reach(site, function, written)
+                        .map(|(function, key)| missed(&function, key, written, None))
+                });
+                let looked = at.as_mut().ok().filter(|_| look != Look::Skip);
+                (looked.map_or(Found::Nothing, |at| at.look(&values, look == Look::InWindows)), at)
+            }
+        };
+        Self { values, found, at, options: CacheOptions::new() }
+    }
+
+    fn bypassed(self) -> Self {
         let site = self.values.site;
         let bypass = |at: Miss| {
             bypass_key(&ops_of(&at.missing, site), Some(at.missing.key.as_str()), at.case_variants())
@@ -166,18 +174,48 @@ impl<V: Clone + Send + Sync + 'static, Mode> BulkEntry<V, Mode> {
     }
 
     /// Stores a value that the function returned for a key that was not requested.
-    pub(super) fn fill(self, value: V, read_stamp: ReadStamp) -> CacheResult<bool> {
-        let site = self.values.site;
+    pub(super) fn fill(self, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
         let Ok(at) = &self.at else { return Ok(false) };
-        let Some(options) = self.values.with_value(self.options.tags(at.case_variants()), &value) else {
-            return ops_of(&at.missing, site).refuse_found(at.missing.key.as_str(), read_stamp);
-        };
-        ops_of(&at.missing, site).fill_found(
-            at.missing.key.as_str(),
-            read_stamp,
-            value,
-            &self.values.format,
-            &options,
-        )
+        let (ops, key) = (ops_of(&at.missing, self.values.site), at.missing.key.as_str());
+        match self.values.with_value(self.options.tags(at.case_variants()), value.value()) {
+            Some(options) => ops.fill_found(key, read_stamp, value, &options),
+            None => ops.refuse_found(key, read_stamp),
+        }
+    }
+}
+
+/// Also for a function that is switched off.
+fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &KeyBuf) -> Option<Address> {
+    if let Through::Transaction(_) = written.through {
+        return None;
+    }
+    with(site, cache, |function| {
+        let engine = function?.engine;
+        Some(Address { key: engine.key(written.stored().ok()?).to_owned(), engine: engine.clone() })
+    })
+}
+
+impl Miss {
+    fn look(&mut self, values: &Values, in_windows: bool) -> Found {
+        let (site, key) = (values.site, self.missing.key.as_ref());
+        let policy =
+            in_windows.then(|| with_function(site, |state| Some(*state?.load_policy(site)))).flatten();
+        let ops = ops_of(&self.missing, site);
+        let lookup = look_up(&ops, key, policy.as_ref());
+        let background = || !site.is_async() || Handle::try_current().is_ok();
+        match decide(&ops, key, &lookup, values.format, policy.as_ref(), |_| true, background) {
+            ReadAction::Value { refreshes, .. } => {
+                return lookup
+                    .into_entry()
+                    .map_or(Found::Nothing, if refreshes { Found::Due } else { Found::Value });
+            }
+            ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
+                ops.hit(key, entry);
+                return Found::Absence;
+            }
+            ReadAction::Check(entry) => self.extras().checked = Some(entry.clone()),
+            _ => self.missing.absent_since = lookup.absent_since(),
+        }
+        Found::Nothing
     }
 }

@@ -2,29 +2,26 @@
 
 mod entry;
 mod forms;
+mod plan;
 mod renewal;
 
 use std::future::{Future, ready};
 
-use foldhash::fast::RandomState;
 use futures_util::future::Either;
 
-use self::entry::Found;
-use super::load::into_user_error;
-use super::request::Request;
+use self::plan::{Plan, Reasons};
 use super::return_type::Returned;
-use crate::cache::bulk::distinct;
-use crate::engine::{LoadMode, frame};
-use crate::entry::cached::Origin;
+use crate::cache::bulk::cloned;
+use crate::engine::frame;
 use crate::entry::load_policy::LoadPolicy;
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
-use crate::key::StoreKey;
 use crate::load::batching::{Caller, Reason};
-use crate::load::bulk::{self, BulkLoad, BulkOptions, Values};
+use crate::load::bulk::Values;
+use crate::load::bulk::driver::{BulkBody, BulkDriver, Found, Keys};
 use crate::load::error_sharing::ErrorCloner;
-use crate::load::{LoaderFrame, is_extra_run};
+use crate::load::is_extra_run;
 use crate::sync::block_on;
 
 pub use entry::{Awaited, Blocking, BulkEntry, CanBlock, Look};
@@ -65,7 +62,7 @@ where
     Fut: Future<Output = R::Output>,
 {
     let (keys, site) = (std::mem::take(&mut bulk.keys), bulk.site);
-    let source = |keys, reason| values_of::<R, K, V>(&form, loader(counted(site, keys, reason)));
+    let source = |keys, reason| pairs_of::<R, K, V>(&form, loader(counted(site, keys, reason)));
     output::<R, K, V>(&form, bulk.call(keys, source).await)
 }
 
@@ -87,7 +84,7 @@ where
     let source = move |keys, reason| {
         let source = move |keys| values_of::<R, K, V>(form, loader(counted(site, keys, reason)));
         let caller = with_function(site, |state| {
-            let address = move |key: &K| (bulk.entry)(key, Look::Address).into_address();
+            let address = move |key: &K| (bulk.entry)(key, Look::Address).key.into_address();
             let (batcher, policy) = state.map(|state| (state.batchers.get(), state.load_policy(site)))?;
             let LoadPolicy { wait_timeout, load_timeout, .. } = *policy;
             Some(Caller { batcher, max_keys, wait_timeout, load_timeout, address })
@@ -122,94 +119,31 @@ where
     Entry: Fn(&K, Look) -> BulkEntry<V, Mode>,
     Renew: Fn(Vec<K>) -> Option<Renewal>,
 {
-    /// The keys that have a value, with their values.
-    async fn call<F: Future<Output = Result<Values<K, V>, E>>>(
+    /// The keys that have a value, with their entries.
+    async fn call<M: IntoIterator<Item = (K, V)>, F: Future<Output = Result<M, E>>>(
         &self,
         keys: Vec<K>,
         mut source: impl FnMut(Vec<K>, Reason) -> F,
-    ) -> Result<Vec<(K, V)>, E> {
-        let (look, mode, reason) = match Request::take(self.site) {
-            Some(Request::Renew) => {
-                Box::pin(self.renew(keys, source)).await;
-                return Ok(Vec::new());
-            }
-            Some(Request::Refresh) => (Look::Skip, LoadMode::ForceReload, Reason::Refresh),
-            _ if self.caches_absence || self.site.refresh_options().has_windows() => {
-                (Look::InWindows, LoadMode::Shared, Reason::Miss)
-            }
-            _ => (Look::Fresh, LoadMode::Shared, Reason::Miss),
+    ) -> Result<Found<K>, E> {
+        let driver = {
+            let mut format = None;
+            let mut entry = |key: &K, look| {
+                let entry = (self.entry)(key, look);
+                format = Some(entry.format);
+                entry.key
+            };
+            let Plan { keys, run, reasons } =
+                Plan::new(self.site, self.caches_absence, keys, &mut entry, &self.renew);
+            let Some(format) = format else { return Ok(Vec::new()) };
+            let load = move |_: &str, keys, bypasses| source(keys, Reasons::of(reasons, bypasses));
+            let store =
+                |key: K, value, read_stamp| (self.entry)(&key, Look::Skip).key.fill(value, read_stamp);
+            BulkDriver::in_place(
+                Keys { run, all: keys, errors: self.error_cloner },
+                BulkBody::new(format, load, store),
+            )
         };
-        let keys = if keys.len() > 1 { distinct(keys) } else { keys };
-        let mut found = Values::with_capacity_and_hasher(keys.len(), RandomState::default());
-        let mut due = Vec::new();
-        let (mut pending, mut uncached, mut cache) = (Vec::new(), Vec::new(), None);
-        for key in &keys {
-            let entry = (self.entry)(key, look);
-            match entry.found {
-                Found::Value(value) => _ = found.insert(key.clone(), value),
-                Found::Due(value) => {
-                    found.insert(key.clone(), value);
-                    due.push(key.clone());
-                    cache = entry.at.ok().map(|at| at.missing.engine);
-                }
-                Found::Absence => {}
-                _ => match entry.values.call(entry.at, entry.options, self.error_cloner, mode) {
-                    Ok(call) => {
-                        // A call is large, and `push` would make room for four.
-                        pending.reserve_exact(usize::from(pending.is_empty()));
-                        pending.push((key.clone(), call));
-                    }
-                    Err(bypass) => uncached.push((key.clone(), bypass)),
-                },
-            }
-        }
-        if let Some((cache, renewal)) = cache.and_then(|cache| Some((cache, (self.renew)(due)?))) {
-            renewal.begin(&cache);
-        }
-        if !pending.is_empty() {
-            let store_extra =
-                |key: K, value, read_stamp| (self.entry)(&key, Look::Skip).fill(value, read_stamp);
-            let keep = |load: BulkLoad<K, V, E>, loading| load.run(loading, store_extra);
-            // Boxed, so that a hit has a small future. glibc is also much slower for blocks above 1 KiB.
-            let loading = Box::pin(bulk::load_many(
-                pending,
-                self.options(),
-                |_: &StoreKey, keys| source(keys, reason),
-                keep,
-            ));
-            found.extend(loading.await.map_err(|failure| into_user_error(failure, self.error_cloner))?);
-        }
-        if !uncached.is_empty() {
-            let keys = uncached.iter().map(|(key, _)| key.clone()).collect();
-            let reason = if reason == Reason::Refresh { reason } else { Reason::Bypass };
-            found.extend(LoaderFrame::bypassing().begin(|| source(keys, reason)).await?);
-            for (key, bypassed) in uncached {
-                bypassed.finish(found.get(&key));
-            }
-        }
-        Ok(keys.into_iter().filter_map(|key| found.remove(&key).map(|value| (key, value))).collect())
-    }
-
-    /// Loads the keys again that still have an entry.
-    async fn renew<F: Future<Output = Result<Values<K, V>, E>>>(
-        &self,
-        keys: Vec<K>,
-        source: impl FnOnce(Vec<K>, Reason) -> F,
-    ) {
-        let due = |key: K| {
-            let BulkEntry { values, at, options, .. } = (self.entry)(&key, Look::Skip);
-            let entry =
-                at.as_ref().ok().and_then(|at| at.missing.engine.peek_valid(at.missing.key.as_ref()))?;
-            Some((key, values.call(at, options, self.error_cloner, LoadMode::Shared).ok()?, entry))
-        };
-        let calls: Vec<_> = keys.into_iter().filter_map(due).collect();
-        let wait = calls.iter().map(|(_, call, entry)| renewal::longest_wait(call.claim(), entry)).min();
-        let reason = Reason::Renewal(wait.unwrap_or_default());
-        bulk::refresh_many(calls, self.options(), |_: &StoreKey, keys| source(keys, reason)).await;
-    }
-
-    fn options(&self) -> BulkOptions {
-        BulkOptions { uses_policy: !self.site.shares_entries(), caches_absence: self.caches_absence }
+        driver.await
     }
 }
 
@@ -231,16 +165,30 @@ fn counted<K>(site: &'static CallSite, keys: Vec<K>, reason: Reason) -> Vec<K> {
 }
 
 /// No closure names the error here: the compiler could not prove such a future `Send` for `Box<dyn Error>`.
+async fn pairs_of<R: Returned, K, V>(
+    form: &impl Form<K, V, All = R::Value>,
+    loading: impl Future<Output = R::Output>,
+) -> Result<Vec<(K, V)>, R::Error> {
+    match R::split(loading.await) {
+        Ok(all) => Ok(form.split(all)),
+        Err(error) => Err(error),
+    }
+}
+
 async fn values_of<R: Returned, K: BulkArgument, V>(
     form: &impl Form<K, V, All = R::Value>,
     loading: impl Future<Output = R::Output>,
 ) -> Result<Values<K, V>, R::Error> {
-    Ok(form.split(R::split(loading.await)?).into_iter().collect())
+    Ok(pairs_of::<R, K, V>(form, loading).await?.into_iter().collect())
 }
 
-fn output<R: Returned, K, V>(
+fn output<R: Returned, K, V: Clone + 'static>(
     form: &impl Form<K, V, All = R::Value>,
-    pairs: Result<Vec<(K, V)>, R::Error>,
+    found: Result<Found<K>, R::Error>,
 ) -> R::Output {
-    R::join(pairs.map(|pairs| form.gather(pairs)), || Origin::LOADED)
+    let result = match found {
+        Ok(found) => Ok(form.gather(cloned(found))),
+        Err(error) => Err(error),
+    };
+    R::of_result(result)
 }

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `codec.rs`, `limited.rs` | the formats, and their limits for bytes from elsewhere |
 //! | `envelope.rs`, `payload.rs` | the layout of the bytes |
+//! | `narrow/` | the deserializer that the types of the user see |
 //! | `shape.rs` | the shape of a value |
 //! | `read_back.rs`, `debug_text.rs` | how a value is compared with what its bytes give |
 
@@ -15,6 +16,7 @@ mod codec;
 mod debug_text;
 mod envelope;
 mod limited;
+mod narrow;
 mod payload;
 pub(super) mod read_back;
 mod shape;
@@ -22,15 +24,18 @@ mod shape;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use bytes::Bytes;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 pub use self::codec::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};
 pub(crate) use self::envelope::{Envelope, fingerprint};
+pub(super) use self::narrow::Narrow;
 use self::payload::{Encoding, Payload};
 use self::read_back::{Loss, ReadBack};
+use super::Unfinished;
 use super::content::AnyValue;
 use crate::error::{Error, ErrorKind};
+
+/// Reads a value into a new entry.
+pub(super) type Read = fn(Narrow<'_, '_>) -> Result<Unfinished, erased_serde::Error>;
 
 /// Encodes a value with the first codec that reads it back equal: `codec`, or its fallback.
 pub(crate) fn encode(
@@ -68,31 +73,14 @@ pub(crate) fn encode(
         .map_err(|error| refuse(Loss::Unwritable(error)))
 }
 
-/// Decodes a value from its envelope.
-pub(super) fn decode<T: Serialize + DeserializeOwned>(
+/// Decodes a value from its envelope: with each encoding that this cache has a codec for, until one works.
+/// `name` is that of the type.
+pub(super) fn decode(
+    (read_value, name): (Read, &str),
     bytes: &[u8],
     codec: &dyn CacheCodec,
     version: u32,
-) -> Result<T, Error> {
-    let name = std::any::type_name::<T>();
-    let mut value = None;
-    read_payload(bytes, name, codec, version, &mut |bytes, codec, shape| {
-        value = Some(read::<T>(bytes, codec)?);
-        shape.map_or(Ok(()), |shape| shape::check(value.as_ref().map_or(&(), |value| value), shape))
-    })?;
-    Ok(value.expect("an encoding was read"))
-}
-
-type ReadEncoding<'a> = &'a mut dyn FnMut(&[u8], &dyn CacheCodec, Option<u64>) -> Result<(), CodecError>;
-
-/// Calls `read` with each encoding that this cache has a codec for, until it succeeds.
-fn read_payload(
-    bytes: &[u8],
-    name: &str,
-    codec: &dyn CacheCodec,
-    version: u32,
-    read: ReadEncoding<'_>,
-) -> Result<(), Error> {
+) -> Result<Unfinished, Error> {
     let refuse = |why: String| Error::new(ErrorKind::Decode, format!("the cached bytes {why}"));
     let envelope = Envelope::open(bytes)?;
     if envelope.fingerprint != fingerprint(name, version) {
@@ -103,8 +91,11 @@ fn read_payload(
     let mut failure = None;
     for encoding in &encodings {
         if let Some(codec) = with_fallback(codec).find(|codec| codec.id() == encoding.codec) {
-            match read(encoding.bytes, codec, shape) {
-                Ok(()) => return Ok(()),
+            let has_its_shape = |new: Unfinished| {
+                shape.map_or(Ok(()), |shape| shape::check(serializable(&new), shape)).map(|()| new)
+            };
+            match read(read_value, encoding.bytes, codec).and_then(has_its_shape) {
+                Ok(new) => return Ok(new),
                 Err(error) => failure = Some(error),
             }
         }
@@ -123,15 +114,19 @@ fn with_fallback(codec: &dyn CacheCodec) -> impl Iterator<Item = &dyn CacheCodec
 }
 
 /// Reads the bytes of one codec. They may be those of another type, so a panic is an error like others.
-fn read<T: DeserializeOwned>(bytes: &[u8], codec: &dyn CacheCodec) -> Result<T, CodecError> {
+fn read(read_value: Read, bytes: &[u8], codec: &dyn CacheCodec) -> Result<Unfinished, CodecError> {
     let mut value = None;
     without_panic(&mut || {
         codec.decode(bytes, &mut |deserializer| {
-            value = Some(erased_serde::deserialize::<T>(deserializer)?);
+            value = Some(narrow::read(deserializer, read_value)?);
             Ok(())
         })
     })?;
     value.ok_or_else(|| CodecError::new("the codec returned without reading the value"))
+}
+
+fn serializable(decoded: &Unfinished) -> &dyn erased_serde::Serialize {
+    decoded.content().serializable(decoded.value()).expect("a type that is decoded can be encoded")
 }
 
 fn without_panic(read: &mut dyn FnMut() -> Result<(), CodecError>) -> Result<(), CodecError> {

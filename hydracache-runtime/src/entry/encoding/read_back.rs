@@ -10,25 +10,20 @@ use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
 use once_cell::race::OnceBox;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use super::codec::{CacheCodec, CodecError};
-use super::{debug_text, shape};
+use super::{Read, debug_text, shape};
 use crate::entry::content::AnyValue;
 
 /// Lists that only grow, so that a miss takes no lock.
 static TYPES: [OnceBox<ReadBack>; 64] = [const { OnceBox::new() }; 64];
-
-/// Decodes bytes, and returns the value with its shape.
-type Read = fn(&[u8], &dyn CacheCodec) -> Result<(Box<AnyValue>, u64), CodecError>;
 
 /// What the program can do with the values of one type.
 pub(crate) struct ReadBack {
     of: TypeId,
     read: Read,
     equals: OnceLock<fn(&AnyValue, &AnyValue) -> bool>,
-    print: OnceLock<fn(&AnyValue) -> String>,
+    debug: OnceLock<fn(&AnyValue) -> &dyn Debug>,
     next: OnceBox<ReadBack>,
 }
 
@@ -41,31 +36,25 @@ pub(super) enum Loss {
 }
 
 impl ReadBack {
-    /// Records that `T` can be decoded.
-    pub(crate) fn learn<T: Serialize + DeserializeOwned + Send + Sync + 'static>() -> &'static Self {
-        Self::find_or_add(TypeId::of::<T>(), |bytes, codec| {
-            let value = super::read::<T>(bytes, codec)?;
-            let shape = shape::of(&value)?;
-            Ok((Box::new(value), shape))
-        })
-    }
-
-    pub(crate) fn learn_equality<T: Serialize + DeserializeOwned + Send + Sync + 'static + PartialEq>() {
-        Self::learn::<T>()
-            .equals
-            .get_or_init(|| |one, other| one.downcast_ref::<T>() == other.downcast_ref());
-    }
-
-    pub(crate) fn learn_debug<T: Serialize + DeserializeOwned + Send + Sync + 'static + Debug>() {
-        let print = |value: &AnyValue| {
-            value.downcast_ref::<T>().map(|value| format!("{value:?}")).unwrap_or_default()
-        };
-        Self::learn::<T>().print.get_or_init(|| print);
+    /// Records what the program can do with the values of a type.
+    pub(crate) fn learn(
+        of: TypeId,
+        read: Read,
+        equals: Option<fn(&AnyValue, &AnyValue) -> bool>,
+        debug: Option<fn(&AnyValue) -> &dyn Debug>,
+    ) {
+        let known = Self::find_or_add(of, read);
+        if let Some(equals) = equals {
+            known.equals.get_or_init(|| equals);
+        }
+        if let Some(debug) = debug {
+            known.debug.get_or_init(|| debug);
+        }
     }
 
     fn find_or_add(of: TypeId, read: Read) -> &'static Self {
         let new = || {
-            Box::new(Self { of, read, equals: OnceLock::new(), print: OnceLock::new(), next: OnceBox::new() })
+            Box::new(Self { of, read, equals: OnceLock::new(), debug: OnceLock::new(), next: OnceBox::new() })
         };
         let mut known = list_of(of).get_or_init(new);
         while known.of != of {
@@ -87,11 +76,13 @@ impl ReadBack {
         bytes: &[u8],
         codec: &dyn CacheCodec,
     ) -> Result<(), Loss> {
-        let (read, shape_of_read) = (self.read)(bytes, codec).map_err(Loss::Unreadable)?;
-        let difference =
-            || self.print.get().and_then(|print| debug_text::difference(&print(value), &print(&*read)));
+        let decoded = super::read(self.read, bytes, codec).map_err(Loss::Unreadable)?;
+        let shape_of_read = shape::of(super::serializable(&decoded)).map_err(Loss::Unreadable)?;
+        let read = decoded.value();
+        let print = |value| Some(format!("{:?}", self.debug.get()?(value)));
+        let difference = || debug_text::difference(&print(value)?, &print(read)?);
         let is_equal = match self.equals.get() {
-            Some(equals) if equals(value, &*read) => true,
+            Some(equals) if equals(value, read) => true,
             // A value with a `NaN` does not even equal itself.
             Some(equals) if equals(value, value) => false,
             _ => difference().is_none(),

@@ -3,13 +3,15 @@
 //! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under
 //! suspicion.
 //!
-//! This file decides which hits are checked. `check.rs` runs the loader, `verdict.rs` judges its result, and
-//! `finding.rs` explains it.
+//! This file decides which hits are checked. `check.rs` runs the loader, for `one_key.rs` and
+//! `many_keys.rs`. `verdict.rs` judges its result, and `finding.rs` explains it.
 
 mod answer;
 mod check;
 mod effects;
 mod finding;
+mod many_keys;
+mod one_key;
 mod replay;
 mod verdict;
 
@@ -25,6 +27,8 @@ use crate::sync::Arc;
 
 pub(super) use check::Check;
 pub(crate) use effects::before_body;
+pub(super) use many_keys::CheckingMany;
+pub(super) use one_key::Checking;
 pub(crate) use replay::{replay_after_write, replay_after_write_blocking};
 
 /// Whether the next hit of a cache may be checked, for paths that cannot load.

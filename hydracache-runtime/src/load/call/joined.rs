@@ -12,8 +12,8 @@ use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::leaves_at;
-use crate::entry::value::MemoryValue;
 use crate::event::{Count, Obstacle};
+use crate::load::error_sharing::ErrorSlot;
 use crate::load::{Failure, admit};
 use crate::sync::{Arc, Ordering};
 use crate::time::clock::Tick;
@@ -46,7 +46,7 @@ impl Joined {
     }
 }
 
-impl<T: MemoryValue, E> Call<T, E> {
+impl Call {
     pub(super) fn join(&mut self, claim: Arc<Claim>) {
         let edge = match Edge::join(&claim) {
             Ok(edge) => edge,
@@ -63,14 +63,18 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// Waits for the joined flight, if there is one. `None`: the call must join or lead again.
-    pub(super) fn poll_flight(&mut self, context: &mut Context<'_>) -> Poll<Option<Step<T, E>>> {
+    pub(super) fn poll_flight(
+        &mut self,
+        error: &mut dyn ErrorSlot,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Step>> {
         while let Some(joined) = &mut self.joined {
             std::task::ready!(joined.poll(context));
             let claim = Arc::clone(&joined.claim);
             let step = match claim.flight().result_or_wait() {
-                Ok(result) => self.on_result(&claim, result),
+                Ok(result) => self.on_result(&claim, result, error),
                 Err(news) => {
-                    self.stored_by_concurrent_load(&claim).or_else(|| self.keep_waiting(&claim, news))
+                    self.stored_by_concurrent_load(&claim, error).or_else(|| self.keep_waiting(&claim, news))
                 }
             };
             if step.is_some() {
@@ -81,14 +85,14 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// The value of a concurrent load of the key that has returned before `claim`.
-    fn stored_by_concurrent_load(&mut self, claim: &Claim) -> Option<Step<T, E>> {
+    fn stored_by_concurrent_load(&mut self, claim: &Claim, error: &mut dyn ErrorSlot) -> Option<Step> {
         let request = (claim.concurrent_loads > 0).then(|| self.flight_request(self.hedge_delay()))?;
-        self.on_found(self.own.engine.stored_by_concurrent_load(&self.own, &request)?)
+        self.on_found(self.own.engine.stored_by_concurrent_load(&self.own, &request)?, error)
     }
 
     /// Sets the next timeout, or leaves a flight that takes too long. Returns a stale value after the soft
     /// timeout.
-    fn keep_waiting(&mut self, claim: &Arc<Claim>, news: EventListener) -> Option<Step<T, E>> {
+    fn keep_waiting(&mut self, claim: &Arc<Claim>, news: EventListener) -> Option<Step> {
         let now = self.own.engine.now();
         if let Some(stale) = self.stale_after_soft_timeout(self.soft_deadline.is_some_and(|soft| now >= soft))
         {
@@ -118,12 +122,12 @@ impl<T: MemoryValue, E> Call<T, E> {
         None
     }
 
-    fn on_result(&mut self, claim: &Claim, result: &FlightResult) -> Option<Step<T, E>> {
+    fn on_result(&mut self, claim: &Claim, result: &FlightResult, error: &mut dyn ErrorSlot) -> Option<Step> {
         self.end_wait();
         let is_spared = claim.has_failed_beside_another() && self.stale_entry().is_none();
         let step = match result {
             FlightResult::Done(outcome, record) if !is_spared && self.admits(claim, record) => {
-                self.on_outcome(outcome, record)
+                self.on_outcome(outcome, record, error)
             }
             _ => None,
         };
@@ -152,7 +156,12 @@ impl<T: MemoryValue, E> Call<T, E> {
         self.survives_own_write(record)
     }
 
-    fn on_outcome(&mut self, outcome: &Outcome, record: &Arc<Entry>) -> Option<Step<T, E>> {
+    fn on_outcome(
+        &mut self,
+        outcome: &Outcome,
+        record: &Arc<Entry>,
+        error: &mut dyn ErrorSlot,
+    ) -> Option<Step> {
         let answer = match outcome {
             Outcome::Value => {
                 let read =
@@ -160,13 +169,13 @@ impl<T: MemoryValue, E> Call<T, E> {
                 return read.unwrap_or_else(|error| self.count_read_error(&error));
             }
             Outcome::Absent => Step::Absent,
-            Outcome::TimedOut(error) => Step::Done(self.or_stale(Err(Failure::Cache(error.clone())))),
-            Outcome::Failed(shared) => {
-                Step::Done(match shared.as_ref().and_then(self.request.error_cloner.clone_out) {
-                    Some(error) => self.or_stale(Err(Failure::Loader(error))),
-                    None => Ok(self.stale_fallback()?),
-                })
+            Outcome::TimedOut(timeout) => {
+                Step::Done(self.or_stale(Err(Failure::Cache(timeout.clone())), error))
             }
+            Outcome::Failed(Some(shared)) if error.receive(shared) => {
+                Step::Done(self.or_stale(Err(Failure::Loader), error))
+            }
+            Outcome::Failed(_) => Step::Done(Ok(self.stale_fallback()?)),
         };
         self.own.engine.track_entry(self.own.key.as_str(), record);
         Some(answer)

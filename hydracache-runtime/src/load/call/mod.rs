@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use self::joined::Joined;
 use super::audit::Check;
-use super::request::Extras;
+use super::error_sharing::ErrorSlot;
+use super::request::{Extras, may_look_remotely};
 use super::{Absence, Answer, Failure, Leader, Loaded, Miss, Request, admit};
 use crate::engine::{
     Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, Missing, TaskScope, Writes, cycle, frame,
@@ -17,7 +18,6 @@ use crate::entry::cached::Source;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
 use crate::entry::read::ReadError;
-use crate::entry::value::MemoryValue;
 use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
 use crate::sync::Arc;
@@ -28,10 +28,10 @@ use crate::time::clock::{Tick, nanos};
 /// that always fails would wait for each other, one after the other.
 const MAX_WAITS: u8 = 2;
 
-pub(crate) struct Call<T, E> {
+pub(crate) struct Call {
     /// Begins if the call becomes a leader.
     pub(in crate::load) own: Arc<Claim>,
-    pub(in crate::load) request: Request<T, E>,
+    pub(in crate::load) request: Request,
     pub(in crate::load) extras: Option<Box<Extras>>,
     /// The sequence number at the start of the call. Whatever was invalidated before it must not be returned.
     arrival: u64,
@@ -53,22 +53,22 @@ pub(crate) struct Call<T, E> {
 }
 
 /// The result of waiting for a key.
-pub(in crate::load) enum Step<T, E> {
-    Done(Answer<T, E>),
+pub(in crate::load) enum Step {
+    Done(Answer),
     /// The bulk load of another caller has found no value for the key.
     Absent,
     /// Take the [`leader`](Call::leader) at once, and run the loader.
     Leads,
 }
 
-impl<T: MemoryValue, E> Call<T, E> {
+impl Call {
     /// Validates the options of a call, and prepares its claim. `tags` are additional ones.
     #[inline]
     pub(crate) fn new(
         miss: Miss,
         (options, tags): (&CacheOptions, &[Tag]),
         policy: &LoadPolicy,
-        mut request: Request<T, E>,
+        mut request: Request,
     ) -> Result<Self, Box<(Missing, Error)>> {
         let Miss { missing, namespace, arrival, mut extras } = miss;
         let (engine, mut tag_versions) = (&missing.engine, TagVersions::new(namespace));
@@ -90,7 +90,15 @@ impl<T: MemoryValue, E> Call<T, E> {
             at_owner.map(|call| call.timeout = Duration::from_nanos(policy.wait_timeout)).is_some();
         let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
         let around = (parent.as_ref(), frame::spawner(), write);
-        let own = Claim::new::<T>(missing, tag_versions, settings, policy, asks_owner, around);
+        let own = Claim::new(
+            missing,
+            request.format.value_type(),
+            tag_versions,
+            settings,
+            policy,
+            asks_owner,
+            around,
+        );
         own.track_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {
@@ -114,6 +122,10 @@ impl<T: MemoryValue, E> Call<T, E> {
         &self.own
     }
 
+    pub(in crate::load) fn may_look_remotely(&self) -> bool {
+        may_look_remotely(&self.own, self.extras.as_deref())
+    }
+
     /// Makes the call ignore `entry`, which the store holds but the caller does not accept.
     pub(crate) fn rejecting(mut self, entry: &Arc<Entry>) -> Self {
         self.rejected = Some(Arc::clone(entry));
@@ -121,7 +133,7 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// The check, if the call is a hit that the audit checks. Then the call has no other step.
-    pub(in crate::load) fn take_check(&mut self) -> Option<Check<T, E>> {
+    pub(in crate::load) fn take_check(&mut self) -> Option<Check> {
         let extras = self.extras.as_mut()?;
         let check = Check::new(&self.own, &self.request, extras.checked.take()?, Source::Hit);
         Some(check.with_arguments(extras.arguments.take()))
@@ -140,30 +152,38 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// Waits until the call has an answer, or leads a load.
-    pub(in crate::load) fn poll_claim(&mut self, context: &mut Context<'_>) -> Poll<Step<T, E>> {
+    pub(in crate::load) fn poll_claim(
+        &mut self,
+        error: &mut dyn ErrorSlot,
+        context: &mut Context<'_>,
+    ) -> Poll<Step> {
         loop {
-            let step = ready!(self.poll_flight(context));
-            if let Some(step) = step.or_else(|| self.kept_by_recursion()).or_else(|| self.join_or_lead()) {
+            let step = ready!(self.poll_flight(error, context));
+            if let Some(step) =
+                step.or_else(|| self.kept_by_recursion(error)).or_else(|| self.join_or_lead(error))
+            {
                 return Poll::Ready(step);
             }
         }
     }
 
     #[inline]
-    pub(in crate::load) fn leader(&mut self) -> Leader<T, E> {
+    pub(in crate::load) fn leader(&mut self) -> Leader {
         let reloads = self.rejected.is_some() || self.request.mode.reloads();
         Leader::new(Arc::clone(&self.own), (self.request.take(), self.extras.take()), None, reloads)
     }
 
-    /// The leader of a key that has other loads too, unless these show that it needs itself.
-    pub(in crate::load) fn checked_leader(&mut self) -> Result<Leader<T, E>, Error> {
-        let leader = self.leader();
-        let cycle = cycle(std::slice::from_ref(&self.own)).inspect(|_| self.count(Count::Cycle));
-        cycle.map_or(Ok(leader), Err)
+    /// Call it before the [`leader`](Self::leader) of a key that has other loads too. If these show that the
+    /// key needs itself, the claim is given up.
+    pub(in crate::load) fn check_cycle(&mut self) -> Result<(), Error> {
+        let Some(cycle) = cycle(std::slice::from_ref(&self.own)) else { return Ok(()) };
+        drop(self.leader());
+        self.count(Count::Cycle);
+        Err(cycle)
     }
 
     /// Starts a background refresh of `entry`. Returns `None` if the key is already being loaded.
-    pub(in crate::load) fn refresh_leader(mut self, entry: Arc<Entry>) -> Option<Leader<T, E>> {
+    pub(in crate::load) fn refresh_leader(mut self, entry: Arc<Entry>) -> Option<Leader> {
         Arc::get_mut(&mut self.own)?.leave_caller();
         self.rejected = Some(Arc::clone(&entry));
         let FlightStart::Leads = self.request_flight(HedgeDelay::of_refresh(self.own.policy.wait_timeout))
@@ -176,17 +196,17 @@ impl<T: MemoryValue, E> Call<T, E> {
     }
 
     /// See [`Recursions`](crate::nested::Recursions).
-    fn kept_by_recursion(&mut self) -> Option<Step<T, E>> {
+    fn kept_by_recursion(&mut self, error: &mut dyn ErrorSlot) -> Option<Step> {
         let mode = self.request.mode;
         let entry =
             (mode == LoadMode::InWrite || !mode.reloads()).then(|| self.own.kept_by_recursion())??;
-        self.answer_with(entry)
+        self.answer_with(entry, error)
     }
 
     /// Takes a value that was stored meanwhile, joins a flight, or leads a new one. `None` means: go on.
-    fn join_or_lead(&mut self) -> Option<Step<T, E>> {
+    fn join_or_lead(&mut self, error: &mut dyn ErrorSlot) -> Option<Step> {
         match self.request_flight(self.hedge_delay()) {
-            FlightStart::Found(entry) => self.on_found(entry),
+            FlightStart::Found(entry) => self.on_found(entry, error),
             FlightStart::Joined(claim) => {
                 self.join(claim);
                 None
@@ -229,8 +249,8 @@ impl<T: MemoryValue, E> Call<T, E> {
 
     /// Returns a value, or a cached error, that another call has just stored. `None` if this call cannot use
     /// it.
-    fn on_found(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
-        self.survives_own_write(&entry).then(|| self.answer_with(entry))?
+    fn on_found(&mut self, entry: Arc<Entry>, error: &mut dyn ErrorSlot) -> Option<Step> {
+        self.survives_own_write(&entry).then(|| self.answer_with(entry, error))?
     }
 
     /// If not, the call reads the result of that write back from the source.
@@ -242,15 +262,15 @@ impl<T: MemoryValue, E> Call<T, E> {
         !is_outdated
     }
 
-    fn answer_with(&mut self, entry: Arc<Entry>) -> Option<Step<T, E>> {
+    fn answer_with(&mut self, entry: Arc<Entry>, error: &mut dyn ErrorSlot) -> Option<Step> {
         let answer = match self.read(&entry) {
             Err(ReadError::Failure(shared)) if shared.is::<Absence>() => {
                 return Some(self.take_absence(entry));
             }
             Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
-            Err(ReadError::Failure(shared)) => (self.request.error_cloner.clone_out)(&shared).map(|error| {
+            Err(ReadError::Failure(shared)) => error.receive(&shared).then(|| {
                 self.own.engine.track_entry(self.own.key.as_str(), &entry);
-                Err(Failure::Loader(error))
+                Err(Failure::Loader)
             }),
             Err(error) => self.count_read_error(&error),
         };
@@ -261,7 +281,7 @@ impl<T: MemoryValue, E> Call<T, E> {
         answer.map(Step::Done)
     }
 
-    fn take_absence(&mut self, entry: Arc<Entry>) -> Step<T, E> {
+    fn take_absence(&mut self, entry: Arc<Entry>) -> Step {
         self.own.engine.track_entry(self.own.key.as_str(), &entry);
         self.count_call(Count::Hit, Some(&entry));
         // A single call goes on, and must not find it again.
@@ -269,13 +289,13 @@ impl<T: MemoryValue, E> Call<T, E> {
         Step::Absent
     }
 
-    /// Reads the value of an entry as a `T`.
+    /// Reads the value of an entry with the format of the call.
     pub(in crate::load) fn read(&self, entry: &Entry) -> Result<(), ReadError> {
-        entry.stored.read(&self.request.format, self.own.engine.codec(), self.request.version).map(drop)
+        entry.stored.read(self.request.format, self.own.engine.codec(), self.request.version).map(drop)
     }
 
     /// The value of an entry. It must have been [read](Self::read) before.
-    pub(in crate::load) fn loaded(&self, entry: &Arc<Entry>, source: Source) -> Loaded<T> {
+    pub(in crate::load) fn loaded(&self, entry: &Arc<Entry>, source: Source) -> Loaded {
         self.own.engine.track_entry(self.own.key.as_str(), entry);
         Loaded::new(Arc::clone(entry), source, self.own.engine.now().since(entry.created))
     }
@@ -314,17 +334,22 @@ impl<T: MemoryValue, E> Call<T, E> {
 
 /// A call inside a loader that waits. If it is cancelled, what the loader returns instead expires as after an
 /// error.
+#[derive(Default)]
 pub(in crate::load) struct Unanswered(Option<(Arc<Engine>, Tick)>);
 
 impl Unanswered {
-    pub(in crate::load) fn new(own: &Claim) -> Self {
-        let ttl = own.settings.after_failure().ttl.filter(|_| frame::is_tracked());
-        Self(ttl.map(|ttl| (Arc::clone(&own.engine), own.read_stamp.at.plus(nanos(ttl)))))
+    /// Call it before the call may wait.
+    #[inline]
+    pub(in crate::load) fn begin(&mut self, own: &Claim) {
+        if frame::is_tracked() && self.0.is_none() {
+            let ttl = own.settings.after_failure().ttl;
+            self.0 = ttl.map(|ttl| (Arc::clone(&own.engine), own.read_stamp.at.plus(nanos(ttl))));
+        }
     }
 
-    pub(in crate::load) fn answer<A>(mut self, answer: A) -> A {
+    #[inline]
+    pub(in crate::load) fn end(&mut self) {
         self.0 = None;
-        answer
     }
 }
 

@@ -1,5 +1,6 @@
 //! The leader of a load: runs its loader, and commits each kind of outcome.
 
+mod loading;
 mod open_claim;
 mod record;
 mod remote;
@@ -9,27 +10,28 @@ use std::time::Duration;
 use tokio::task;
 use tracing::Span;
 
+pub(super) use self::loading::Loading;
 use self::open_claim::OpenClaim;
 pub(crate) use self::record::Absence;
 pub(super) use self::record::{Found, Place, Record, depend_on_every_tag, entry_without_value};
-use super::limits::{Stopped, within_limits};
+use super::error_sharing::ErrorSlot;
+use super::loader::Loader;
 use super::request::{Extras, has_its_key};
-use super::{Answer, Failure, Loaded, LoaderFrame, Loading, Request, Split, commit};
-use crate::engine::flights::{Cancellation, Outcome};
+use super::{Answer, Failure, Loaded, Request, commit};
+use crate::engine::flights::Outcome;
 use crate::engine::{Claim, Frame, LoadMode, TierWrite, Writes, frame};
-use crate::entry::Entry;
-use crate::entry::value::MemoryValue;
+use crate::entry::{Entry, Unfinished};
 use crate::error::{Error, ErrorKind, SharedError, preview};
 use crate::event::{CacheEventKind, Count};
-use crate::sync::{Arc, block_on};
+use crate::sync::Arc;
 
 /// The caller that must run the loader of a claim.
 ///
 /// If it is dropped before the claim is finished, the claim counts as abandoned or panicked, and one of the
 /// waiters becomes the leader of a new one.
-pub(crate) struct Leader<T, E> {
+pub(crate) struct Leader {
     pub(super) claim: OpenClaim,
-    pub(super) request: Request<T, E>,
+    pub(super) request: Request,
     pub(super) extras: Option<Box<Extras>>,
     /// The writes that had not invalidated all their targets when the load began.
     pub(super) writes: Writes,
@@ -48,13 +50,13 @@ pub(super) struct Failed {
     is_expected: bool,
 }
 
-impl<T: MemoryValue, E> Leader<T, E> {
+impl Leader {
     /// The leader of a claim that has just begun. `refreshes` is the entry that callers get during a
     /// background refresh.
     #[inline]
     pub(super) fn new(
         claim: Arc<Claim>,
-        (request, extras): (Request<T, E>, Option<Box<Extras>>),
+        (request, extras): (Request, Option<Box<Extras>>),
         refreshes: Option<Arc<Entry>>,
         reloads: bool,
     ) -> Self {
@@ -73,57 +75,6 @@ impl<T: MemoryValue, E> Leader<T, E> {
         leader
     }
 
-    /// Creates the future of the loader.
-    #[inline]
-    pub(super) fn begin<F>(&self, loader: impl FnOnce() -> F) -> Loading<F> {
-        LoaderFrame::of(&self.claim, !self.may_look_remotely()).begin(loader)
-    }
-
-    /// Finds the value in another process, or polls the loader and commits its outcome.
-    pub(crate) async fn run<F: Future>(
-        mut self,
-        mut loading: Loading<F>,
-        split: Split<F::Output, T, E>,
-    ) -> Answer<T, E> {
-        if self.may_look_remotely() {
-            // Boxed, so that the futures of other caches stay small.
-            if let Some(found) = Box::pin(self.look_remotely()).await {
-                let Some(check) = self.check_of(&found) else { return Ok(found) };
-                let (key, future) = (&self.claim.key, loading.into_future());
-                return Box::pin(check.run_once(async move { split(key, future.await) })).await;
-            }
-            loading.frame.open_span(&self.claim);
-        }
-        if self.claim.refreshes.is_some() {
-            // The callers already have a value, so the cache must stop a refresh that hangs. It cannot stop
-            // blocking ones.
-            self.claim.detach(&Cancellation::new(false));
-        }
-        let claims = std::slice::from_ref(&*self.claim);
-        match within_limits(&mut loading, claims, true).await {
-            Ok(output) => {
-                self.check_context();
-                self.finish(loading.span(), split(&self.claim.key, output))
-            }
-            Err(Stopped::AtLoadTimeout) => Err(Failure::Cache(self.time_out(loading.span()))),
-            Err(Stopped::WithoutCaller(error)) => Err(Failure::Cache(error)),
-        }
-    }
-
-    /// The same on a thread that may block.
-    #[inline]
-    pub(super) fn run_blocking(&mut self, loader: impl FnOnce() -> Result<T, E>) -> Answer<T, E> {
-        if self.may_look_remotely()
-            && let Some(found) = block_on(Box::pin(self.look_remotely()))
-        {
-            let Some(check) = self.check_of(&found) else { return Ok(found) };
-            return block_on(Box::pin(check.run_once(async { loader() })));
-        }
-        let mut frame = LoaderFrame::of(&self.claim, true);
-        let result = frame.call(loader);
-        self.finish(frame.span(), result)
-    }
-
     /// A load may leave the task of its call as a part of another load. If its key reads the context,
     /// its outcome is then private, unless the key is known to be the same here.
     pub(super) fn check_context(&self) {
@@ -137,20 +88,18 @@ impl<T: MemoryValue, E> Leader<T, E> {
 
     /// Commits the result of the loader.
     #[inline]
-    pub(super) fn finish(&mut self, span: &Span, result: Result<T, E>) -> Answer<T, E> {
+    fn finish(&mut self, span: &Span, loader: &mut dyn Loader) -> Answer {
         self.claim.count_query();
-        match result {
-            Ok(value) => Ok(self.commit_value(value, Found::Nowhere)),
-            Err(error) => {
-                let failed = self.examine(span, &error);
-                self.commit_failure(failed);
-                Err(Failure::Loader(error))
-            }
-        }
+        let Some(value) = loader.take_value() else {
+            let failed = self.examine(span, loader.error());
+            self.commit_failure(failed);
+            return Err(Failure::Loader);
+        };
+        Ok(self.commit_value(value, Found::Nowhere))
     }
 
     #[inline]
-    pub(super) fn commit_value(&mut self, value: T, found: Found) -> Loaded<T> {
+    pub(super) fn commit_value(&mut self, value: Unfinished, found: Found) -> Loaded {
         let (record, source) = self.record_of_value(value, found);
         Loaded::new(commit(self, record), source, Duration::ZERO)
     }
@@ -164,19 +113,14 @@ impl<T: MemoryValue, E> Leader<T, E> {
 
     /// Records an error for operators, and copies it for the waiters.
     #[cold]
-    pub(super) fn examine(&self, span: &Span, error: &E) -> Failed {
-        let error_cloner = &self.request.error_cloner;
+    pub(super) fn examine(&self, span: &Span, error: &dyn ErrorSlot) -> Failed {
         self.user_code(|| {
-            let is_expected = error_cloner.is_expected(error);
+            let is_expected = error.is_expected();
             if !is_expected {
                 mark_failed(span);
-                self.claim.record_failure(|| error_cloner.print.map(|print| print(error)));
+                self.claim.record_failure(|| error.print());
             }
-            Failed {
-                shared: (error_cloner.share)(error),
-                allows_stale: error_cloner.allows_stale(error),
-                is_expected,
-            }
+            Failed { shared: error.share(), allows_stale: error.allows_stale(), is_expected }
         })
     }
 

@@ -9,10 +9,10 @@ use super::Leader;
 use crate::cluster::PeerValue;
 use crate::engine::flights::Outcome;
 use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, FoundInTier, LoadMode};
-use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::content::of_error;
 use crate::entry::validity::ReadStamp;
+use crate::entry::{Entry, Unfinished};
 use crate::error::{Error, SharedError};
 use crate::event::{CacheEventKind, Count, Obstacle};
 use crate::load::value_hook::EntryOverrides;
@@ -83,9 +83,9 @@ pub(in crate::load) fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec
     }
 }
 
-impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
+impl Leader {
     #[inline]
-    pub(in crate::load) fn record_of_value(&self, value: T, found: Found) -> (Record, Source) {
+    pub(in crate::load) fn record_of_value(&self, value: Unfinished, found: Found) -> (Record, Source) {
         let claim: &Arc<Claim> = &self.claim;
         let (engine, now) = (&claim.engine, claim.engine.now());
         let mut spec = EntrySpec {
@@ -93,7 +93,8 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             settings: claim.settings,
             ..EntrySpec::default()
         };
-        let overrides = self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(&value)));
+        let overrides =
+            self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(value.value())));
         let lacks_tags = overrides.as_ref().is_some_and(EntryOverrides::is_untagged_none)
             && self.request.has_tags_of_value();
         let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(engine, &mut spec));
@@ -108,8 +109,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
         let tier_only = spec.settings.tier_only;
         // The weight does not see spare capacity, and a clone has none.
         let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();
-        let new =
-            self.request.format.enter(if is_weighed { self.user_code(|| value.clone()) } else { value });
+        let new = if is_weighed { self.user_code(|| self.request.format.copy(value.value())) } else { value };
         let finish = || engine.entry(claim.key.as_str(), new, claim.read_stamp, spec);
         let (entry, wanted) = match if is_weighed { self.user_code(finish) } else { finish() } {
             Ok(entry) => (entry, wanted),

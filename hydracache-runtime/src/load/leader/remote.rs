@@ -7,28 +7,27 @@ use super::record::Found;
 use crate::cluster::{PeerCall, PeerValue, Session};
 use crate::engine::flights::FlightResult;
 use crate::engine::{Claim, LoadMode, Refreshed, SecondTier, TierAnswer, TierLookup};
-use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::encoding::PostcardCodec;
+use crate::entry::{Entry, Unfinished};
 use crate::event::{Count, Obstacle};
 use crate::key::is_private;
 use crate::load::audit::{Check, is_due};
+use crate::load::request::may_look_remotely;
 use crate::load::{Function, Loaded, admit};
 use crate::sync::Arc;
 
 /// How long a load waits for another process that may be waiting for it.
 const SHORT_WAIT: Duration = Duration::from_secs(1);
 
-impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
-    /// Whether the value may exist in the second tier, or at the owner of the key.
+impl Leader {
     #[inline]
     pub(in crate::load) fn may_look_remotely(&self) -> bool {
-        self.claim.engine.second_tier().is_some()
-            || self.extras.as_ref().is_some_and(|all| all.at_owner.is_some())
+        may_look_remotely(&self.claim, self.extras.as_deref())
     }
 
     /// `None`: the loader must run.
-    pub(in crate::load) async fn look_remotely(&mut self) -> Option<Loaded<T>> {
+    pub(in crate::load) async fn look_remotely(&mut self) -> Option<Loaded> {
         match self.extras.as_mut().and_then(|extras| extras.at_owner.take()) {
             Some(call) => self.ask_owner(call).await,
             None => self.look_in_tier(true).await,
@@ -36,11 +35,11 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     /// The audit checks a value of another process like a hit.
-    pub(in crate::load) fn check_of(&self, found: &Loaded<T>) -> Option<Check<T, E>> {
-        let entry = found.entry().filter(|entry| {
+    pub(in crate::load) fn check_of(&self, found: &Loaded) -> Option<Check> {
+        let entry = found.entry.as_ref().filter(|entry| {
             is_due(&self.claim.engine, self.request.function, self.claim.key.as_ref(), entry)
         })?;
-        Some(Check::new(&self.claim, &self.request, Arc::clone(entry), found.origin().source))
+        Some(Check::new(&self.claim, &self.request, Arc::clone(entry), found.origin.source))
     }
 
     /// Whether a value that another process has loaded is not good enough. `may_depend`: it may be made of
@@ -54,7 +53,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     ///
     /// `alone`: the load serves no other key. Loads of several keys do not wait for other processes, which
     /// may wait for them.
-    pub(in crate::load) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded<T>> {
+    pub(in crate::load) async fn look_in_tier(&mut self, alone: bool) -> Option<Loaded> {
         let engine = Arc::clone(&self.claim.engine);
         let tier = engine.second_tier()?;
         if let Some(entry) = self.own_copy(tier).await {
@@ -104,7 +103,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
                 let value = value.expect("the tier finds only values that were decoded");
                 let (record, loaded) =
                     (found.record, self.commit_value(value, Found::InTier(Box::new(found))));
-                loaded.entry().inspect(|entry| entry.set_record(record));
+                loaded.entry.as_ref().inspect(|entry| entry.set_record(record));
                 return Some(loaded);
             }
         }
@@ -131,7 +130,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
             _ => tier.confirm(engine, key.as_str(), &present, self.claim.read_stamp).await,
         }
         let entry = engine.peek_valid(key).filter(|entry| engine.serves(&self.claim, entry, engine.now()))?;
-        (entry.stored.decoded(&self.request.format).is_some() && !self.needs_source(true)).then_some(entry)
+        (entry.stored.decoded(self.request.format).is_some() && !self.needs_source(true)).then_some(entry)
     }
 
     /// Whether the tier gets a value that the memory has refused. The memory counts invalidations from before
@@ -154,7 +153,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     ///
     /// The claim has begun before, so an invalidation that arrives meanwhile keeps the value out of the
     /// cache.
-    async fn ask_owner(&mut self, call: PeerCall) -> Option<Loaded<T>> {
+    async fn ask_owner(&mut self, call: PeerCall) -> Option<Loaded> {
         let engine = Arc::clone(&self.claim.engine);
         let loads = engine.session().and_then(Session::loads);
         let loads = loads.filter(|_| self.claim.refreshes.is_none() && !self.needs_source(true));
@@ -179,7 +178,7 @@ impl<T: Clone + Send + Sync + 'static, E> Leader<T, E> {
     }
 
     /// The value that the owner has sent, if it is that of this key and of this type.
-    fn read_answer(&self, sent: &PeerValue) -> Option<T> {
+    fn read_answer(&self, sent: &PeerValue) -> Option<Unfinished> {
         let claim = &self.claim;
         if sent.fingerprint() != PeerValue::fingerprint_of(claim.key.as_str()) {
             let why = "it has computed another key from the arguments, does not cache the call, or runs a release before 0.1.4";

@@ -1,0 +1,89 @@
+//! The look-up of all keys of a bulk call. It knows only the type of the keys, so many functions share it.
+
+use super::entry::{Found, KeyEntry};
+use super::renewal::longest_wait;
+use super::{BulkArgument, Look, Renewal};
+use crate::cache::bulk::distinct;
+use crate::codegen::request::Request;
+use crate::engine::LoadMode;
+use crate::functions::call_site::CallSite;
+use crate::load::batching::Reason;
+use crate::load::bulk::{BulkOptions, BulkRun};
+
+/// A call whose keys were looked up.
+pub(super) struct Plan<K> {
+    pub(super) keys: Vec<K>,
+    pub(super) run: BulkRun,
+    pub(super) reasons: Reasons,
+}
+
+/// Why a call runs the body for keys that use the cache.
+#[derive(Clone, Copy)]
+pub(super) struct Reasons(Reason);
+
+impl Reasons {
+    pub(super) fn of(self, bypasses: bool) -> Reason {
+        if bypasses && self.0 != Reason::Refresh { Reason::Bypass } else { self.0 }
+    }
+}
+
+impl<K: BulkArgument> Plan<K> {
+    /// Starts the refresh of the keys that are due.
+    pub(super) fn new(
+        site: &'static CallSite,
+        caches_absence: bool,
+        keys: Vec<K>,
+        entry: &mut dyn FnMut(&K, Look) -> KeyEntry,
+        renew: &dyn Fn(Vec<K>) -> Option<Renewal>,
+    ) -> Self {
+        let keys = if keys.len() > 1 { distinct(keys) } else { keys };
+        let options =
+            BulkOptions { uses_policy: !site.shares_entries(), caches_absence, is_adoptable: false };
+        let mut run = BulkRun::new(keys.len(), options);
+        let (look, mode, reason) = match Request::take(site) {
+            Some(Request::Renew) => return Self::of_renewal(keys, run, entry),
+            Some(Request::Refresh) => (Look::Skip, LoadMode::ForceReload, Reason::Refresh),
+            _ if caches_absence || site.refresh_options().has_windows() => {
+                (Look::InWindows, LoadMode::Shared, Reason::Miss)
+            }
+            _ => (Look::Fresh, LoadMode::Shared, Reason::Miss),
+        };
+        let (mut due, mut cache) = (Vec::new(), None);
+        for key in &keys {
+            let KeyEntry { values, found, at, options } = entry(key, look);
+            match found {
+                Found::Value(value) => run.add_hit(Some(value)),
+                Found::Due(value) => {
+                    run.add_hit(Some(value));
+                    due.push(key.clone());
+                    cache = at.ok().map(|at| at.missing.engine);
+                }
+                Found::Absence => run.add_hit(None),
+                _ => match values.call(at, options, mode) {
+                    Ok(call) => run.add_miss(call),
+                    Err(bypassed) => run.add_bypass(bypassed),
+                },
+            }
+        }
+        if let Some((cache, renewal)) = cache.and_then(|cache| Some((cache, renew(due)?))) {
+            renewal.begin(&cache);
+        }
+        Self { keys, run, reasons: Reasons(reason) }
+    }
+
+    /// Loads the keys again that still have an entry.
+    fn of_renewal(keys: Vec<K>, mut run: BulkRun, entry: &mut dyn FnMut(&K, Look) -> KeyEntry) -> Self {
+        let due = |key: K| {
+            let KeyEntry { values, at, options, .. } = entry(&key, Look::Skip);
+            let entry =
+                at.as_ref().ok().and_then(|at| at.missing.engine.peek_valid(at.missing.key.as_ref()))?;
+            Some((key, (values.call(at, options, LoadMode::Shared).ok()?, entry)))
+        };
+        let (keys, calls): (Vec<_>, Vec<_>) = keys.into_iter().filter_map(due).unzip();
+        let wait = calls.iter().map(|(call, entry)| longest_wait(call.claim(), entry)).min();
+        for (call, entry) in calls {
+            run.add_refresh(call, entry);
+        }
+        Self { keys, run, reasons: Reasons(Reason::Renewal(wait.unwrap_or_default())) }
+    }
+}

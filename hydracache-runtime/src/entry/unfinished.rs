@@ -1,0 +1,90 @@
+//! A new entry. It gets its value first, in code that knows the type, and all else later.
+
+use std::sync::atomic::{AtomicU8, AtomicU32};
+
+use once_cell::race::OnceBox;
+
+use super::content::{AnyValue, Content};
+use super::holders::Holders;
+use super::{Entry, Extras, Rare, StoredBy, Unfinished};
+use crate::nested::Dependencies;
+use crate::sync::{Arc, AtomicU64};
+use crate::tag::TagVersions;
+use crate::tier::Near;
+use crate::time::clock::Tick;
+
+/// The fields of an [`Entry`] besides its value.
+#[derive(Debug)]
+pub(crate) struct EntryParts {
+    pub(crate) stamp: u64,
+    pub(crate) reading: u64,
+    pub(crate) tag_versions: TagVersions,
+    pub(crate) created: Tick,
+    pub(crate) fresh_until: Tick,
+    pub(crate) idle: u64,
+    pub(crate) version: u32,
+    pub(crate) weight: u32,
+    pub(crate) near: Option<Arc<Near>>,
+    pub(crate) dependencies: Option<Arc<Dependencies>>,
+}
+
+impl Unfinished {
+    /// It is compiled for each type. Constants need no code for a panic.
+    pub(crate) fn new(content: impl Content) -> Self {
+        Self(Arc::new(Entry {
+            stamp: 0,
+            reading: 0,
+            created: Tick::NEVER,
+            version: 0,
+            weight: 0,
+            hits: const { AtomicU32::new(0) },
+            stored_by: const { AtomicU8::new(StoredBy::Put as u8) },
+            uses: const { AtomicU8::new(0) },
+            holders: const { Holders::new() },
+            is_manually_expired: const { std::sync::atomic::AtomicBool::new(false) },
+            tag_versions: TagVersions::default(),
+            extras: const { OnceBox::new() },
+            fresh_until: const { AtomicU64::new(0) },
+            verified: const { AtomicU64::new(0) },
+            stored: content,
+        }))
+    }
+
+    pub(crate) fn content(&self) -> &dyn Content {
+        &self.0.stored
+    }
+
+    /// The value. The entry must have one.
+    #[inline]
+    pub(crate) fn value(&self) -> &AnyValue {
+        self.0.value()
+    }
+
+    /// The entry of a value that goes to its caller only.
+    pub(crate) fn without_expiry(self) -> Arc<Entry> {
+        self.0
+    }
+
+    #[inline]
+    pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
+        let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
+        let has_copies = parts
+            .dependencies
+            .as_ref()
+            .is_some_and(|all| all.has_other_leases() || all.copies().next().is_some());
+        if parts.dependencies.is_some() {
+            let _ =
+                entry.extras.set(Box::new(Extras { dependencies: parts.dependencies, ..Extras::default() }));
+        }
+        if parts.idle != 0 || parts.near.is_some() || has_copies {
+            let last_used = AtomicU64::new(now.max(parts.created).raw());
+            let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
+            let _ = entry.extras().rare.set(Box::new(rare));
+        }
+        (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
+        (entry.version, entry.weight) = (parts.version, parts.weight);
+        entry.tag_versions = parts.tag_versions;
+        entry.fresh_until = AtomicU64::new(parts.fresh_until.raw());
+        self.0
+    }
+}

@@ -1,0 +1,219 @@
+//! All of a bulk call that knows its types: it owns the keys and the loader, and lends them to a [`BulkRun`].
+//!
+//! See `load/driver.rs`. What knows only the keys and the error is shared by many functions.
+
+use std::hash::Hash;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use futures_util::future::{BoxFuture, FutureExt as _};
+
+use super::{BulkRun, Values};
+use crate::entry::validity::ReadStamp;
+use crate::entry::value::{MemoryValue, ValueFormat};
+use crate::entry::{Entry, Unfinished};
+use crate::error::{CacheResult, Error};
+use crate::load::error_sharing::{ErrorCloner, ErrorSlot, Slot};
+use crate::load::loader::{BulkLoader, Cancel};
+use crate::sync::Arc;
+
+/// The keys that have a value, in their order.
+pub(crate) type Found<K> = Vec<(K, Arc<Entry>)>;
+
+/// A loader of many keys.
+pub(crate) struct BulkBody<L, F, S, V> {
+    /// Gets the stored form of the first key, the keys, and whether they bypass the cache.
+    load: L,
+    future: Option<Pin<Box<F>>>,
+    /// Stores the value of a key that was not requested.
+    store: S,
+    format: ValueFormat<V>,
+}
+
+impl<L, F, S, V> BulkBody<L, F, S, V> {
+    pub(crate) fn new<K>(format: ValueFormat<V>, load: L, store: S) -> Self
+    where
+        L: FnMut(&str, Vec<K>, bool) -> F,
+        S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool>,
+    {
+        Self { load, future: None, store, format }
+    }
+}
+
+/// The future of a bulk call.
+pub(crate) struct BulkDriver<K, E, L, F, S, V> {
+    keys: Keys<K, E>,
+    body: BulkBody<L, F, S, V>,
+    /// For an [adoptable](super::BulkOptions::is_adoptable) run.
+    detach: Option<fn(&mut Self, BulkRun) -> BoxFuture<'static, ()>>,
+}
+
+/// The part of a call that does not know its loader.
+pub(crate) struct Keys<K, E> {
+    pub(crate) run: BulkRun,
+    /// They must be distinct, and in the order in which the run has got them.
+    pub(crate) all: Vec<K>,
+    pub(crate) errors: ErrorCloner<E>,
+}
+
+impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
+    pub(crate) fn in_place(keys: Keys<K, E>, body: BulkBody<L, F, S, V>) -> Self {
+        Self { keys, body, detach: None }
+    }
+}
+
+impl<K, L, F, S, V, M> BulkDriver<K, Error, L, F, S, V>
+where
+    K: Eq + Hash + Clone + Send + 'static,
+    F: Future<Output = Result<M, Error>> + Send + 'static,
+    M: IntoIterator<Item = (K, V)>,
+    S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool> + Clone + Send + 'static,
+    V: MemoryValue,
+{
+    pub(crate) fn adoptable(keys: Keys<K, Error>, body: BulkBody<L, F, S, V>) -> Self {
+        Self { keys, body, detach: Some(Self::detach) }
+    }
+
+    /// Takes the future of the loader for the background. The closure stays, because it may borrow.
+    fn detach(&mut self, run: BulkRun) -> BoxFuture<'static, ()> {
+        let load: fn(&str, Vec<K>, bool) -> F = |_, _, _| unreachable!("an adopted load has begun");
+        let BulkBody { future, store, format, .. } = &mut self.body;
+        let body = BulkBody { load, future: future.take(), store: store.clone(), format: *format };
+        let keys = Keys { run, all: std::mem::take(&mut self.keys.all), errors: self.keys.errors };
+        Box::pin(BulkDriver::in_place(keys, body).map(drop))
+    }
+}
+
+impl<K, E, L, F, S, V> Unpin for BulkDriver<K, E, L, F, S, V> {}
+
+impl<K: Eq + Hash + Clone, E, L, F, S, V> Future for BulkDriver<K, E, L, F, S, V>
+where
+    BulkBody<L, F, S, V>: BulkSource<K, E>,
+{
+    type Output = Result<Found<K>, E>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let this = &mut *self;
+        this.keys.poll(&mut this.body, context)
+    }
+}
+
+impl<K, E, L, F, S, V> Drop for BulkDriver<K, E, L, F, S, V> {
+    fn drop(&mut self) {
+        if let (Some(_), detach) = (&self.body.future, self.detach)
+            && let Some(orphan) = self.keys.run.leave(&mut self.body)
+            && let Some(detach) = detach
+        {
+            orphan.1.spawn(detach(self, orphan.0));
+        }
+    }
+}
+
+impl<K: Eq + Hash + Clone, E> Keys<K, E> {
+    fn poll(
+        &mut self,
+        body: &mut dyn BulkSource<K, E>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Found<K>, E>> {
+        let error = Slot::new(&self.errors);
+        let mut loader = Lent { keys: &self.all, body, rows: Values::default(), error };
+        let Poll::Ready(result) = self.run.poll(&mut loader, context) else { return Poll::Pending };
+        let entries = result.map_err(|failure| loader.error.take(&failure))?;
+        drop(loader);
+        let pairs = std::mem::take(&mut self.all).into_iter().zip(entries);
+        Poll::Ready(Ok(pairs.filter_map(|(key, entry)| Some((key, entry?))).collect()))
+    }
+}
+
+/// A [`BulkBody`] without the types of its loader and its values.
+pub(crate) trait BulkSource<K, E>: Cancel {
+    fn start(&mut self, first_key: &str, keys: Vec<K>, bypasses: bool);
+
+    /// Adds the rows when the loader returns. Its future is dropped when it returns or panics.
+    fn poll(&mut self, rows: &mut Values<K, Unfinished>, context: &mut Context<'_>) -> Poll<Result<(), E>>;
+
+    fn store(&mut self, key: K, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool>;
+}
+
+impl<L, F, S, V> Cancel for BulkBody<L, F, S, V> {
+    fn cancel(&mut self) {
+        self.future = None;
+    }
+}
+
+impl<K: Eq + Hash, E, L, F, S, V, M> BulkSource<K, E> for BulkBody<L, F, S, V>
+where
+    L: FnMut(&str, Vec<K>, bool) -> F,
+    F: Future<Output = Result<M, E>>,
+    M: IntoIterator<Item = (K, V)>,
+    S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool>,
+{
+    fn start(&mut self, first_key: &str, keys: Vec<K>, bypasses: bool) {
+        self.future = Some(Box::pin((self.load)(first_key, keys, bypasses)));
+    }
+
+    fn poll(&mut self, rows: &mut Values<K, Unfinished>, context: &mut Context<'_>) -> Poll<Result<(), E>> {
+        let Some(mut future) = self.future.take() else { unreachable!("the loader was started") };
+        match future.as_mut().poll(context) {
+            Poll::Ready(Ok(all)) => {
+                let all = all.into_iter();
+                rows.reserve(all.size_hint().0);
+                for (key, value) in all {
+                    rows.insert(key, self.format.enter(value));
+                }
+                Poll::Ready(Ok(()))
+            }
+            Poll::Ready(Err(error)) => Poll::Ready(Err(error)),
+            Poll::Pending => {
+                self.future = Some(future);
+                Poll::Pending
+            }
+        }
+    }
+
+    fn store(&mut self, key: K, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
+        (self.store)(key, value, read_stamp)
+    }
+}
+
+/// A loader during one poll.
+struct Lent<'a, K, E> {
+    keys: &'a [K],
+    body: &'a mut dyn BulkSource<K, E>,
+    rows: Values<K, Unfinished>,
+    error: Slot<'a, E>,
+}
+
+impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
+    fn body(&mut self) -> &mut dyn Cancel {
+        self.body
+    }
+
+    fn start(&mut self, positions: &[usize], first_key: &str, bypasses: bool) {
+        self.rows.clear();
+        self.body.start(first_key, positions.iter().map(|&at| self.keys[at].clone()).collect(), bypasses);
+    }
+
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<bool> {
+        let polled = self.body.poll(&mut self.rows, context);
+        polled.map(|result| result.map_err(|error| self.error.error = Some(error)).is_ok())
+    }
+
+    fn take_row(&mut self, position: usize) -> Option<Unfinished> {
+        self.rows.remove(&self.keys[position])
+    }
+
+    fn count_rows(&self) -> usize {
+        self.rows.len()
+    }
+
+    fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error)) {
+        for (key, value) in self.rows.drain() {
+            self.body.store(key, value, read_stamp).err().map(report);
+        }
+    }
+
+    fn error(&mut self) -> &mut dyn ErrorSlot {
+        &mut self.error
+    }
+}

@@ -1,0 +1,363 @@
+//! Bulk loads: one call and one claim for each key, but one run of the loader for all missing keys.
+//!
+//! The order prevents deadlocks between two bulk callers with overlapping keys:
+//!
+//! 1. Join or start the claims of all missing keys.
+//! 2. Run the loader for the keys that this call leads, and commit their outcomes.
+//! 3. Only then wait for the claims of others, each in turn. If one returns nothing, start again with its
+//!    key. So the loader may be called more than once and is an `FnMut`.
+
+pub(crate) mod driver;
+mod query;
+
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::mem;
+use std::task::{Context, Poll, ready};
+
+use foldhash::fast::RandomState;
+use futures_util::future::BoxFuture;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+
+use self::query::{Leaders, Query};
+use super::audit::{Check, CheckingMany};
+use super::background::{Background, NewTask};
+use super::call::{Step, Unanswered};
+use super::error_sharing::ErrorSlot;
+use super::loaded::ByPosition;
+use super::loader::{BulkLoader, Cancel, LoaderFrame};
+use super::watched::Watched;
+use super::{Bypassed, Call, Failure, Leader, Loaded};
+use crate::entry::{Entry, Unfinished};
+use crate::error::SharedError;
+use crate::sync::Arc;
+
+/// What a loader returned, by key.
+pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
+
+/// The options of a bulk call that are about the whole load.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct BulkOptions {
+    /// Whether the load timeout and the stale values of the keys apply. They do not if the entries belong to
+    /// a function of one key.
+    pub(crate) uses_policy: bool,
+    /// Whether a key that the loader leaves out is stored as absent.
+    pub(crate) caches_absence: bool,
+    /// Whether a load continues in the background if the caller gives up.
+    pub(crate) is_adoptable: bool,
+}
+
+/// Steps 3 to 5 for the keys of one bulk call. A key is named by its position in the call. Call
+/// [`leave`](Self::leave) before dropping one whose loader has a future.
+#[derive(Default)]
+pub(crate) struct BulkRun {
+    /// The value of each key, as far as it is known.
+    entries: Vec<Option<Arc<Entry>>>,
+    waiting: VecDeque<(usize, Call)>,
+    /// Whether each of them has claimed its key or joined a flight.
+    have_claimed: bool,
+    /// Values that the audit checks.
+    checks: Vec<(usize, Check)>,
+    /// The calls that lead a load, if they may return stale values.
+    leading: Vec<(usize, Call)>,
+    /// The keys of a background refresh that have not begun to load.
+    renewed: Leaders,
+    bypassed: Vec<(usize, Bypassed)>,
+    /// The first failure of another caller's load, with a copy of its error. That error may not be `Send`.
+    failure: Option<(Failure, Option<SharedError>)>,
+    stage: Stage,
+    options: BulkOptions,
+    /// `None` if no key has missed.
+    watched: Option<Watched>,
+    unanswered: Unanswered,
+}
+
+/// A value with its check, or the leader of a key that the second tier does not have.
+type InTier = Result<(Option<Check>, Loaded), Leader>;
+
+#[derive(Default)]
+enum Stage {
+    /// Between two rounds, or waiting for the loads of others.
+    #[default]
+    Claiming,
+    Checking(Box<CheckingMany>),
+    InTier(BoxFuture<'static, Vec<(usize, InTier)>>),
+    /// With what an adoptable load takes along.
+    Loading(Box<Query>, Option<Box<Background>>),
+    Bypassing(Box<LoaderFrame>),
+}
+
+/// Each `add` method adds the next key.
+impl BulkRun {
+    pub(crate) fn new(keys: usize, options: BulkOptions) -> Self {
+        Self { entries: Vec::with_capacity(keys), options, ..Self::default() }
+    }
+
+    /// `None` for a key without a value.
+    pub(crate) fn add_hit(&mut self, entry: Option<Arc<Entry>>) {
+        self.entries.push(entry);
+    }
+
+    pub(crate) fn add_miss(&mut self, mut call: Call) {
+        let at = self.add_position();
+        self.unanswered.begin(&call.own);
+        self.watched.get_or_insert_with(Watched::new);
+        if let Some(check) = call.take_check() {
+            return self.checks.push((at, check));
+        }
+        // A call is large, and `push_back` would make room for four.
+        self.waiting.reserve_exact(usize::from(self.waiting.is_empty()));
+        self.waiting.push_back((at, call));
+    }
+
+    pub(crate) fn add_bypass(&mut self, record: Bypassed) {
+        let at = self.add_position();
+        self.bypassed.push((at, record));
+    }
+
+    /// A key whose `entry` is loaded again for nobody, unless it is being loaded.
+    pub(crate) fn add_refresh(&mut self, call: Call, entry: Arc<Entry>) {
+        let at = self.add_position();
+        self.renewed.extend(call.refresh_leader(entry).map(|leader| (at, leader)));
+    }
+
+    fn add_position(&mut self) -> usize {
+        self.entries.push(None);
+        self.entries.len() - 1
+    }
+}
+
+impl BulkRun {
+    /// Returns the value of each key that has one.
+    fn poll(
+        &mut self,
+        loader: &mut dyn BulkLoader,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Vec<Option<Arc<Entry>>>, Failure>> {
+        let watched = self.watched.take();
+        let polled = match &watched {
+            Some(watched) => {
+                watched.poll(context, |context| self.poll_stages(loader, Some(watched), context))
+            }
+            None => self.poll_stages(loader, None, context),
+        };
+        self.watched = watched;
+        let result = ready!(polled);
+        self.unanswered.end();
+        Poll::Ready(result.map(|()| mem::take(&mut self.entries)))
+    }
+
+    fn poll_stages(
+        &mut self,
+        loader: &mut dyn BulkLoader,
+        watched: Option<&Watched>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<(), Failure>> {
+        loop {
+            // The stage is in a local, so that a panic of the loader drops the leaders.
+            let mut stage = mem::take(&mut self.stage);
+            let next = match &mut stage {
+                Stage::Claiming => self.poll_next_round(loader, watched, context),
+                Stage::Checking(check) => check.poll(loader, context).map_ok(|found| self.next_round(found)),
+                Stage::InTier(looks) => {
+                    looks.as_mut().poll(context).map(|results| self.after_tier(results, loader).map(Some))
+                }
+                Stage::Loading(query, _) => query
+                    .poll(loader, context)
+                    .map(|loaded| self.or_stale(loaded, loader.error()).map(|found| self.next_round(found))),
+                Stage::Bypassing(frame) => {
+                    frame.call(|| loader.poll(context)).map(|has_rows| self.after_bypass(has_rows, loader))
+                }
+            };
+            let Poll::Ready(next) = next? else {
+                self.stage = stage;
+                return Poll::Pending;
+            };
+            let Some(next) = next else { return Poll::Ready(Ok(())) };
+            self.stage = next;
+        }
+    }
+
+    /// The next stage, or `None` if all keys have their answer.
+    fn poll_next_round(
+        &mut self,
+        loader: &mut dyn BulkLoader,
+        watched: Option<&Watched>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Option<Stage>, Failure>> {
+        Poll::Ready(Ok(Some(if !self.renewed.is_empty() {
+            let leaders = mem::take(&mut self.renewed);
+            self.lead(leaders, loader)?
+        } else if !self.checks.is_empty() {
+            Stage::Checking(Box::new(CheckingMany::new(mem::take(&mut self.checks))))
+        } else if !self.waiting.is_empty() {
+            let leaders = ready!(self.poll_leaders(loader.error(), context));
+            watched.inspect(|watched| leaders.iter().for_each(|(_, leader)| watched.show_in(&leader.claim)));
+            self.lead(leaders, loader)?
+        } else if let Some((failure, shared)) = self.failure.take() {
+            let has_error = shared.is_some_and(|shared| loader.error().receive(&shared));
+            assert!(has_error || matches!(failure, Failure::Cache(_)), "the error was copied before");
+            return Poll::Ready(Err(failure));
+        } else if !self.bypassed.is_empty() {
+            let mut frame = Box::new(LoaderFrame::bypassing());
+            let positions: Vec<_> = self.bypassed.iter().map(|(at, _)| *at).collect();
+            frame.call(|| loader.start(&positions, "", true));
+            Stage::Bypassing(frame)
+        } else {
+            return Poll::Ready(Ok(None));
+        })))
+    }
+
+    #[allow(clippy::unnecessary_wraps, reason = "`None` would end the call")]
+    fn next_round(&mut self, found: ByPosition) -> Option<Stage> {
+        for (at, entry) in found {
+            self.entries[at] = entry;
+        }
+        Some(Stage::Claiming)
+    }
+
+    /// Waits until this call leads a key or has all answers. Returns all keys that it leads by then.
+    fn poll_leaders(&mut self, error: &mut dyn ErrorSlot, context: &mut Context<'_>) -> Poll<Leaders> {
+        // A leader is large, and most calls with `batch` have one key. `push` would make room for four.
+        let mut leaders = Vec::with_capacity(if self.have_claimed { 0 } else { self.waiting.len() });
+        while self.have_claimed && leaders.is_empty() && !self.waiting.is_empty() {
+            if !self.poll_next_key(&mut leaders, error, context) {
+                return Poll::Pending;
+            }
+        }
+        self.have_claimed = true;
+        for _ in 0..self.waiting.len() {
+            if !self.poll_next_key(&mut leaders, error, context) {
+                self.waiting.rotate_left(1);
+            }
+        }
+        Poll::Ready(leaders)
+    }
+
+    /// Returns `false` if the first key still waits.
+    fn poll_next_key(
+        &mut self,
+        leaders: &mut Leaders,
+        error: &mut dyn ErrorSlot,
+        context: &mut Context<'_>,
+    ) -> bool {
+        let call = &mut self.waiting[0].1;
+        let polled =
+            if call.claim_free_key() { Poll::Ready(Step::Leads) } else { call.poll_claim(error, context) };
+        let Poll::Ready(step) = polled else { return false };
+        let (at, mut call) = self.waiting.pop_front().expect("it was just polled");
+        match step {
+            Step::Absent => {}
+            Step::Leads => {
+                leaders.push((at, call.leader()));
+                if self.options.uses_policy && call.own.policy.keep() > 0 {
+                    self.leading.push((at, call));
+                }
+            }
+            Step::Done(Ok(loaded)) => self.entries[at] = loaded.entry,
+            Step::Done(Err(failure)) => {
+                self.failure.get_or_insert_with(|| {
+                    let shared = matches!(failure, Failure::Loader).then(|| error.share()).flatten();
+                    (failure, shared)
+                });
+            }
+        }
+        true
+    }
+
+    /// Looks for all keys in the second tier at once, if there is one. Otherwise loads them.
+    fn lead(&mut self, leaders: Leaders, loader: &mut dyn BulkLoader) -> Result<Stage, Failure> {
+        if leaders.first().is_none_or(|(_, first)| first.claim.engine.second_tier().is_none()) {
+            return self.load(leaders, loader);
+        }
+        let look = |(order, (at, mut leader)): (usize, (usize, Leader))| async move {
+            let found = leader.look_in_tier(false).await;
+            // Nobody gets the outcome of a refresh.
+            let check = |found: &Loaded| leader.claim.refreshes.is_none().then(|| leader.check_of(found))?;
+            (order, (at, found.map(|found| (check(&found), found)).ok_or(leader)))
+        };
+        let looks: FuturesUnordered<_> = leaders.into_iter().enumerate().map(look).collect();
+        Ok(Stage::InTier(Box::pin(async move {
+            let mut results: Vec<_> = looks.collect().await;
+            results.sort_by_cached_key(|(order, _)| *order);
+            results.into_iter().map(|(_, result)| result).collect()
+        })))
+    }
+
+    /// Loads the keys that the tier does not have.
+    fn after_tier(
+        &mut self,
+        results: Vec<(usize, InTier)>,
+        loader: &mut dyn BulkLoader,
+    ) -> Result<Stage, Failure> {
+        let mut missing = Vec::new();
+        for (at, result) in results {
+            match result {
+                Ok((Some(check), _)) => self.checks.push((at, check)),
+                Ok((None, found)) => self.entries[at] = found.entry,
+                Err(leader) => missing.push((at, leader)),
+            }
+        }
+        self.load(missing, loader)
+    }
+
+    fn load(&mut self, leaders: Leaders, loader: &mut dyn BulkLoader) -> Result<Stage, Failure> {
+        if !self.leading.is_empty() {
+            let loaded: HashSet<usize, RandomState> = leaders.iter().map(|(at, _)| *at).collect();
+            self.leading.retain(|(at, _)| loaded.contains(at));
+        }
+        if leaders.is_empty() {
+            return Ok(Stage::Claiming);
+        }
+        let query = Query::start(leaders, self.options, loader)?;
+        let background =
+            self.options.is_adoptable.then(|| Box::new(Background::new(&query.claims[0].engine)));
+        Ok(Stage::Loading(query, background))
+    }
+
+    /// The loaded values, or stale ones in place of a failure if each key has one.
+    fn or_stale(
+        &mut self,
+        loaded: Result<ByPosition, Failure>,
+        error: &dyn ErrorSlot,
+    ) -> Result<ByPosition, Failure> {
+        let calls = mem::take(&mut self.leading);
+        loaded.or_else(|failure| {
+            let stale = |(at, call): &(usize, Call)| Some((*at, call.stale_after(&failure, error)?.entry));
+            calls.iter().map(stale).collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()).ok_or(failure)
+        })
+    }
+
+    fn after_bypass(
+        &mut self,
+        has_rows: bool,
+        loader: &mut dyn BulkLoader,
+    ) -> Result<Option<Stage>, Failure> {
+        if !has_rows {
+            return Err(Failure::Loader);
+        }
+        for (at, record) in mem::take(&mut self.bypassed) {
+            let row = loader.take_row(at);
+            record.finish(row.as_ref().map(Unfinished::value));
+            self.entries[at] = row.map(Unfinished::without_expiry);
+        }
+        Ok(None)
+    }
+
+    /// The caller is gone. Returns a run with only the load, if that goes on without it. Otherwise cancels
+    /// the loader.
+    fn leave(&mut self, body: &mut dyn Cancel) -> Option<Box<(Self, NewTask)>> {
+        match mem::take(&mut self.stage) {
+            Stage::Loading(mut query, background) => {
+                if let Some(task) = background.and_then(|background| background.adopt(&query.claims)) {
+                    let (entries, stage) = (mem::take(&mut self.entries), Stage::Loading(query, None));
+                    return Some(Box::new((Self { entries, stage, ..Self::default() }, task)));
+                }
+                query.frame.cancel(body);
+            }
+            Stage::Checking(mut check) => check.cancel(body),
+            Stage::Bypassing(mut frame) => frame.cancel(body),
+            Stage::Claiming | Stage::InTier(_) => {}
+        }
+        None
+    }
+}

@@ -1,0 +1,143 @@
+//! A call after its look-up: how it is polled, how it blocks, and what it leaves when it is dropped.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll, Waker, ready};
+
+use super::background::{Background, Orphan};
+use super::bypass::{BypassRun, Bypassed};
+use super::call::Unanswered;
+use super::leader::Loading;
+use super::loader::{Cancel, Loader};
+use super::watched::Watched;
+use super::{Answer, Call, Loaded, MissRun, Stage};
+use crate::engine::flights::Cancellation;
+use crate::sync::{Handle, block_on};
+use crate::time::sleep::Sleep;
+
+/// Where the loader of a call runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Execution {
+    /// On the thread of the caller, to its end.
+    Blocking,
+    /// In the task of the caller. It is cancelled with the caller.
+    InPlace,
+    /// The same, but it continues in the background if the caller gives up.
+    Adoptable,
+}
+
+/// The rest of a call. Call [`leave`](Self::leave) or [`cancel`](Self::cancel) before dropping an async one.
+pub(crate) struct Run(State);
+
+enum State {
+    Hit(Option<Loaded>),
+    /// Boxed, so that the future of a hit is small.
+    Miss(Box<MissRun>, Option<Watched>),
+    Bypass(Box<BypassRun>),
+}
+
+impl Run {
+    pub(crate) fn hit(found: Loaded) -> Self {
+        Self(State::Hit(Some(found)))
+    }
+
+    #[inline]
+    pub(crate) fn miss(call: Call, execution: Execution) -> Self {
+        let run = Box::new(MissRun { call, stage: Stage::New, execution, unanswered: Unanswered::default() });
+        Self(State::Miss(run, (execution != Execution::Blocking).then(Watched::new)))
+    }
+
+    pub(crate) fn bypass(record: Bypassed) -> Self {
+        Self(State::Bypass(Box::new(BypassRun::new(record))))
+    }
+
+    pub(super) fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {
+        match &mut self.0 {
+            State::Hit(found) => {
+                Poll::Ready(Ok(found.take().expect("a future must not be polled after it returned `Ready`")))
+            }
+            State::Miss(run, None) => run.poll(loader, None, context),
+            State::Miss(run, Some(watched)) => {
+                watched.poll(context, |context| run.poll(loader, Some(watched), context))
+            }
+            State::Bypass(run) => {
+                let answer = ready!(run.poll(loader, context));
+                self.0 = State::Hit(None);
+                Poll::Ready(answer)
+            }
+        }
+    }
+
+    /// Runs a blocking loader, or waits on this thread for another caller that loads the same key.
+    pub(super) fn block(&mut self, loader: &mut dyn Loader) -> Answer {
+        if let State::Miss(run, _) = &mut self.0 {
+            run.begin();
+            if !matches!(run.stage, Stage::Claimed) || run.call.may_look_remotely() {
+                return block_on(poll_fn(|context| run.poll(loader, None, context)));
+            }
+        }
+        match self.poll(loader, &mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(answer) => answer,
+            Poll::Pending => unreachable!("a blocking loader does not wait"),
+        }
+    }
+
+    /// The caller of a load that is not adoptable is gone.
+    pub(super) fn cancel(&mut self, body: &mut dyn Cancel) {
+        drop(self.leave(body));
+    }
+
+    /// The caller is gone. Returns a load that goes on without it. Otherwise cancels the loader.
+    pub(super) fn leave(&mut self, body: &mut dyn Cancel) -> Option<Box<Orphan>> {
+        match &mut self.0 {
+            State::Miss(run, _) => match std::mem::replace(&mut run.stage, Stage::Done) {
+                Stage::Waiting(waiting) => return waiting.leave(&run.call, body),
+                Stage::Checking(mut check) => check.cancel(body),
+                _ => {}
+            },
+            State::Bypass(run) => run.cancel(body),
+            State::Hit(_) => {}
+        }
+        None
+    }
+}
+
+/// A load that its caller waits for.
+pub(super) struct Waiting {
+    pub(super) load: Loading,
+    soft_timeout: Option<Sleep>,
+    /// `None` if the load cannot leave its caller.
+    background: Option<Background>,
+}
+
+impl Waiting {
+    pub(super) fn new(mut load: Loading, call: &Call, execution: Execution) -> Box<Self> {
+        // Without a tokio runtime the load could not continue, so the soft timeout does not apply.
+        let applies = || execution != Execution::Blocking && Handle::try_current().is_ok();
+        let soft_timeout = call.soft_deadline.filter(|_| applies()).map(|at| call.own.engine.sleep_until(at));
+        let background = (execution == Execution::Adoptable).then(|| Background::of(&mut load, &call.own));
+        Box::new(Self { load, soft_timeout, background })
+    }
+
+    /// Ready with a stale value when the soft timeout expires, if the store has one.
+    pub(super) fn poll_soft_timeout(&mut self, call: &mut Call, context: &mut Context<'_>) -> Poll<Loaded> {
+        let expired = self.soft_timeout.take_if(|timer| Pin::new(timer).poll(context).is_ready()).is_some();
+        let Some(stale) = call.stale_after_soft_timeout(expired) else { return Poll::Pending };
+        // The caller has a value and does not give up, so others wait for the load as long as usual.
+        call.own.detach(&Cancellation::new(false));
+        Poll::Ready(stale)
+    }
+
+    fn leave(self: Box<Self>, call: &Call, body: &mut dyn Cancel) -> Option<Box<Orphan>> {
+        let Self { mut load, background, .. } = *self;
+        if let Some(background) = background {
+            if let Some(task) = background.adopt(std::slice::from_ref(&call.own)) {
+                return Some(Box::new(Orphan { load, task }));
+            }
+        } else if let Some(function) = call.request.function.filter(|_| !std::thread::panicking()) {
+            function.report_lost_load();
+        }
+        load.cancel(body);
+        None
+    }
+}
