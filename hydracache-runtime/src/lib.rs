@@ -49,38 +49,36 @@
 #![cfg_attr(hydracache_shuttle, allow(clippy::modulo_one, reason = "the tables of a model have one shard"))]
 
 mod audit;
+mod base;
 mod cache;
-mod cluster;
 #[doc(hidden)]
 pub mod codegen;
 mod engine;
 mod entry;
-mod error;
 mod event;
-#[cfg_attr(
-    not(feature = "planted-bugs"),
-    allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
-)]
-mod fault_injection;
 mod functions;
 #[cfg(feature = "insight")]
 #[doc(hidden)]
 pub mod insight;
 mod invalidation;
 mod key;
+mod lease;
 mod load;
 mod memory;
 mod nested;
 mod observe;
+mod sharing;
 mod support;
-mod sync;
-mod tag;
 #[cfg(feature = "test-util")]
 pub mod testing;
-mod tier;
-mod time;
 
 pub use audit::{Audit, AuditFinding, AuditReport, AuditedFunction};
+pub use base::error::{CacheError, CacheResult, Error, ErrorKind, LoadError};
+#[cfg(feature = "planted-bugs")]
+#[doc(hidden)]
+pub use base::fault_injection::{Planted, PlantedBug, plant};
+pub use base::time::clock::{Clock, SystemClock};
+pub use base::time::timer::Alarm;
 pub use cache::HydraCache;
 pub use cache::builder::LocalBuilder;
 pub use cache::bulk::BulkKey;
@@ -90,31 +88,16 @@ pub use cache::drain::{drain, drain_blocking};
 pub use cache::fan_out::{Warmed, load_each, load_each_infallible, warm};
 pub use cache::typed::TypedCache;
 pub use cache::write_intent::WriteIntent;
-#[doc(hidden)]
-pub use cluster::ownership;
-pub use cluster::{
-    ChitchatStyleDiscovery, ClusterCandidate, ClusterChange, ClusterControlPlane, ClusterDiagnostics,
-    ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease, ClusterLifecycle,
-    ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent, ClusterMembershipEvents,
-    ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics, ClusterPeerFetch,
-    ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, InMemoryCluster,
-    InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
-    RaftStyleMetadataControlPlane,
-};
 pub use engine::{FillToken, choose_source, tracked, tracked_sync, untracked, untracked_sync};
 pub use entry::Entry;
 pub use entry::cached::{Cached, Source};
 pub use entry::encoding::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};
 pub use entry::options::{CacheOptions, RefreshOptions};
 pub use entry::value::{CacheValue, MemoryValue};
-pub use error::{CacheError, CacheResult, Error, ErrorKind, LoadError};
 pub use event::{
     CacheDiagnostics, CacheEvent, CacheEventKind, CacheEventOrigin, CacheEventRecvError, CacheEvents,
     CacheStats, EventListener, ListenerHandle,
 };
-#[cfg(feature = "planted-bugs")]
-#[doc(hidden)]
-pub use fault_injection::{Planted, PlantedBug, plant};
 pub use functions::cache_registry::{CacheSnapshot, HydraCacheRegistry};
 pub use functions::call_site::{CacheChoice, CallSite};
 pub use functions::config::HydraCacheConfig;
@@ -130,24 +113,34 @@ pub use functions::runtime::{Runtime, RuntimeBuilder};
 #[cfg(feature = "tower")]
 pub use functions::tower::{ScopeFuture, ScopeLayer, ScopeService};
 pub use invalidation::receipt::WriteReceipt;
-pub use invalidation::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
-    CacheInvalidationReceive, CacheInvalidationReceiver, CachePosition, InMemoryFramedInvalidationBus,
-    InMemoryInvalidationBus, ReadProgress,
-};
+pub use invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
+pub use key::tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
 pub use key::{
     CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, Serialized,
     StoreKey,
 };
+pub use lease::ClusterLease;
+pub use lease::{Marker, NearCopies, NearLease, Renewal};
 pub use load::spawn::{spawn, spawn_blocking};
 pub use memory::store::{Displaced, Eviction, Store};
+pub use sharing::bus::{
+    CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationReceive, CacheInvalidationReceiver,
+    InMemoryFramedInvalidationBus, InMemoryInvalidationBus, ReadProgress,
+};
+#[doc(hidden)]
+pub use sharing::cluster::ownership;
+pub use sharing::cluster::{
+    ChitchatStyleDiscovery, ClusterCandidate, ClusterChange, ClusterControlPlane, ClusterDiagnostics,
+    ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLifecycle, ClusterLoads,
+    ClusterLogStatus, ClusterMembership, ClusterMembershipEvent, ClusterMembershipEvents, ClusterNode,
+    ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics, ClusterPeerFetch, ClusterPeerFetchRequest,
+    ClusterPeerFetchResponse, ClusterRole, InMemoryCluster, InMemoryClusterDiscovery, InMemoryPeerFetch,
+    PeerCall, PeerFunctions, PeerValue, RaftStyleMetadataControlPlane,
+};
+#[cfg(feature = "disk")]
+pub use sharing::tier::DiskTier;
+#[cfg(feature = "tower")]
+pub use sharing::tier::{ServiceTier, TierRequest, TierResponse, TierService};
+pub use sharing::tier::{Tier, TierRead, TierSize, TierStatus};
 #[doc(hidden)]
 pub use support::{bus as bus_support, db as db_support};
-pub use tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
-#[cfg(feature = "disk")]
-pub use tier::DiskTier;
-pub use tier::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierSize, TierStatus};
-#[cfg(feature = "tower")]
-pub use tier::{ServiceTier, TierRequest, TierResponse, TierService};
-pub use time::clock::{Clock, SystemClock};
-pub use time::timer::Alarm;

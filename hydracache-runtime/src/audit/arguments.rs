@@ -9,9 +9,11 @@ use std::thread::{self, ThreadId};
 
 use xxhash_rust::xxh3::Xxh3;
 
+use super::difference::Compare;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine;
 use crate::entry::load_policy::LoadPolicy;
 use crate::key::StoreKey;
-use crate::sync::Arc;
 
 /// The most bytes of an argument that its fingerprint covers.
 const MAX_BYTES: usize = 16 * 1024;
@@ -90,6 +92,27 @@ pub(crate) struct Arguments {
     /// Those that are not in the key as a whole. Without a fingerprint, the key has a part of the argument.
     pub(crate) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
     pub(crate) kept: Option<(KeptArguments, Rerun)>,
+}
+
+/// What a call tells the audit. The core passes it on without looking at it.
+pub(crate) struct Told {
+    /// `None`: values are compared by their encoded bytes.
+    pub(super) compare: Option<Compare>,
+    arguments: PlainMutex<Arguments>,
+}
+
+impl Told {
+    pub(crate) fn for_call(compare: Option<Compare>, arguments: Arguments) -> engine::Told {
+        Arc::new(Self { compare, arguments: PlainMutex::new(arguments) })
+    }
+
+    pub(super) fn of(told: Option<&engine::Told>) -> Option<&Self> {
+        told?.downcast_ref()
+    }
+
+    pub(super) fn take_arguments(&self) -> Arguments {
+        std::mem::take(&mut self.arguments.lock())
+    }
 }
 
 /// What the audit knows about the load of an entry.

@@ -9,10 +9,10 @@ use super::report::{AuditReport, AuditedFunction};
 use super::settings::{Audit, Mode};
 use super::suspects::{MAX_WATCHED, Suspect, Suspects, Verdict};
 use super::{pace, process};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::{Tick, nanos};
 use crate::entry::Entry;
 use crate::key::StoreKey;
-use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::{Tick, nanos};
 
 /// The most checks of one function in a second of a sample.
 const PER_SECOND: u8 = 5;

@@ -3,7 +3,10 @@
 //! | file | contains |
 //! |---|---|
 //! | `settings.rs` | [`Audit`]: tests, a dry run, or a sample |
-//! | `pace.rs`, `scope.rs` | which hits are checked |
+//! | `caches.rs` | connects a cache to its audit |
+//! | `pace.rs` | which hits are checked |
+//! | `check/` | runs the loader, and explains an outdated value |
+//! | `open_writes.rs` | the running writes |
 //! | `tree.rs`, `difference.rs` | where two values differ |
 //! | `noise.rs` | differences that come from an order, from rounding or from the clock |
 //! | `arguments.rs` | what is kept of the call that has loaded an entry |
@@ -11,29 +14,31 @@
 //! | `auditor.rs`, `report.rs` | what one cache has found |
 //! | `process.rs` | what all caches have checked, and the alarms that fail a test at its end |
 //!
-//! `load/audit` runs the loader, and explains an outdated value. `engine/open_writes.rs` knows the running
-//! writes.
+//! The core sees it through [`Checker`](crate::engine::Checker).
 
 mod arguments;
 mod auditor;
+pub(crate) mod caches;
+mod check;
 mod difference;
 mod failures;
 mod noise;
+mod open_writes;
 mod pace;
 pub(crate) mod process;
 mod report;
-mod scope;
 mod settings;
 mod suspects;
 mod tree;
 
-pub(crate) use arguments::{Arguments, KeyGap, LoadFacts, Origin, Replay, Rerun};
+pub(crate) use arguments::{Arguments, KeyGap, LoadFacts, Origin, Replay, Rerun, Told};
 pub use arguments::{Fingerprint, KeptArguments, Repeating};
 pub(crate) use auditor::Auditor;
+pub(crate) use check::{before_body, replay_after_write, replay_after_write_blocking};
 pub(crate) use difference::Part;
 pub use difference::{Compare, Comparison, compare_by};
+pub(crate) use open_writes::{OpenWrite, open_intent};
 pub use report::{AuditFinding, AuditReport, AuditedFunction};
-pub(crate) use scope::{AuditScope, Purpose};
 pub use settings::Audit;
 pub(crate) use settings::Mode;
 pub(crate) use suspects::Suspect;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, ThreadId};
 
-use crate::sync::PlainMutex;
+use crate::base::sync::PlainMutex;
 
 static IS_USED: AtomicBool = AtomicBool::new(false);
 

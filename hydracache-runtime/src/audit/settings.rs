@@ -4,7 +4,7 @@ use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use crate::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, preview};
 
 /// How a cache checks its own answers: a hit runs the loader anyway, and compares.
 ///

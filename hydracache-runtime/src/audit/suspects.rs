@@ -9,11 +9,11 @@ use std::mem::take;
 
 use super::process::Alarm;
 use super::report::AuditFinding;
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::entry::Entry;
 use crate::entry::validity::next_id;
 use crate::key::StoreKey;
-use crate::sync::Arc;
-use crate::time::clock::Tick;
 
 /// The most entries that are watched at a time.
 pub(super) const MAX_WATCHED: usize = 10_000;

@@ -7,16 +7,16 @@ use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
+use crate::base::error::{CacheResult, Error};
 use crate::cache::key_ops::view::{self, CacheView};
 use crate::cache::key_ops::{Found, KeyOps, LoadRequest};
 use crate::entry::Unfinished;
 use crate::entry::options::CacheOptions;
-use crate::error::{CacheResult, Error};
+use crate::key::tag::Tag;
 use crate::load::bulk::driver::{BulkBody, BulkDriver, Keys};
 use crate::load::bulk::{BulkOptions, BulkRun};
 use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::ValueHook;
-use crate::tag::Tag;
 
 /// A key of a bulk call. It owns its string, because it is sent along with the load.
 ///

@@ -1,8 +1,9 @@
 //! Reading your own write in another process.
 
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::block_on;
 use crate::cache::HydraCache;
-use crate::error::{CacheResult, Error, ErrorKind};
-use crate::sync::block_on;
+use crate::sharing::second_tier::{catch_up, has_second_tier};
 
 impl HydraCache {
     /// Makes the invalidations of other processes final here: a call that begins afterwards returns no value
@@ -29,14 +30,14 @@ impl HydraCache {
     /// ```
     pub async fn catch_up(&self) -> CacheResult<()> {
         let engine = &self.engine;
-        if engine.has_bus() && !engine.has_second_tier() && engine.config().lease.is_none() {
+        if engine.has_bus() && !has_second_tier(engine) && engine.config().lease.is_none() {
             let message = format!(
                 "the cache `{}` cannot catch up with its invalidation bus; use a second tier or a cluster instead",
                 self.name()
             );
             return Err(Error::new(ErrorKind::Configuration, message));
         }
-        engine.catch_up().await;
+        catch_up(engine).await;
         Ok(())
     }
 

@@ -2,11 +2,12 @@
 
 use super::HydraCache;
 use super::cluster_builder::ClusterBuilder;
-use crate::cluster::{
+use crate::base::error::CacheResult;
+use crate::sharing::cluster::{
     ClusterDiagnostics, ClusterDiscoveryDiagnostics, ClusterMembershipEvents, ClusterNode,
     ClusterOwnershipDiagnostics, ClusterRole,
 };
-use crate::error::CacheResult;
+use crate::sharing::session;
 
 impl HydraCache {
     /// A builder for the cache of a cluster member. Members own keys.
@@ -21,18 +22,18 @@ impl HydraCache {
 
     /// The state of this cache as a node of its cluster. `None` if it was not built for a cluster.
     pub fn cluster_diagnostics(&self) -> Option<ClusterDiagnostics> {
-        self.engine.session()?.diagnostics()
+        session(&self.engine)?.diagnostics()
     }
 
     /// The nodes that the discovery of this cache has found. `None` without a discovery.
     pub fn cluster_discovery_diagnostics(&self) -> Option<ClusterDiscoveryDiagnostics> {
-        self.engine.session()?.discovery_diagnostics()
+        session(&self.engine)?.discovery_diagnostics()
     }
 
     /// How often owners of keys were looked up in the cluster. `None` if the cache was not built for a
     /// cluster.
     pub fn cluster_ownership_diagnostics(&self) -> Option<ClusterOwnershipDiagnostics> {
-        Some(self.engine.session()?.membership().ownership_diagnostics())
+        Some(session(&self.engine)?.membership().ownership_diagnostics())
     }
 
     /// Subscribes to the nodes that join and leave from now on. `None` if the cache was not built for a
@@ -53,7 +54,7 @@ impl HydraCache {
     /// # }
     /// ```
     pub fn subscribe_cluster_membership(&self) -> Option<ClusterMembershipEvents> {
-        Some(self.engine.session()?.membership().subscribe())
+        Some(session(&self.engine)?.membership().subscribe())
     }
 
     /// Leaves the cluster. Returns the node, or `None` if the cache belongs to no cluster, has left before,
@@ -66,7 +67,7 @@ impl HydraCache {
     ///
     /// Errors of the cluster and of the discovery. Call it again then.
     pub async fn leave_cluster(&self) -> CacheResult<Option<ClusterNode>> {
-        match self.engine.session() {
+        match session(&self.engine) {
             None => Ok(None),
             Some(session) => session.leave().await,
         }

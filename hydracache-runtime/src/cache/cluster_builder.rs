@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
-use crate::cluster::{
+use crate::sharing::cluster::{
     ClusterCandidate, ClusterControlPlane, ClusterDiscovery, ClusterGeneration, ClusterRole, FencedBus,
     InMemoryCluster, InMemoryClusterDiscovery, Session,
 };
-use crate::error::{CacheResult, Error, ErrorKind};
-use crate::sync::Arc;
+use crate::sharing::enter_cluster;
 
 /// Builds a [`HydraCache`] that belongs to a cluster, as a [member](HydraCache::member) or a
 /// [client](HydraCache::client).
@@ -176,7 +177,7 @@ impl ClusterBuilder {
             .near_ttl(self.near_ttl)
             .try_build()?;
         session.join(self.candidate).await?;
-        cache.engine.enter_cluster(session);
+        enter_cluster(&cache.engine, session);
         Ok(cache)
     }
 

@@ -5,13 +5,14 @@ use std::fmt;
 use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
+use crate::audit::OpenWrite;
 use crate::audit::process;
+use crate::base::sync::{Arc, Mutex};
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{AsOne, Engine, Initiator, OpenWrite, UnconfirmedWrite};
+use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::sync::{Arc, Mutex};
 
 /// Invalidations that take effect when a transaction commits.
 ///

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use crate::base::error::CacheResult;
+use crate::base::sync::block_on;
 use crate::cache::HydraCache;
-use crate::engine::drain_process;
-use crate::error::CacheResult;
-use crate::sync::block_on;
+use crate::sharing::unsent::drain_cache;
+use crate::sharing::unsent::drain_process;
 
 /// Waits until all caches of the process have sent what they have queued: invalidations for a bus, a second
 /// tier, a cluster or an outbox, and loaded values for a second tier. Call it last in a graceful shutdown.
@@ -54,7 +55,7 @@ impl HydraCache {
     /// # }
     /// ```
     pub async fn drain(&self, timeout: Duration) -> CacheResult<()> {
-        self.engine.drain(timeout).await
+        drain_cache(&self.engine, timeout).await
     }
 
     /// As [`drain_blocking`], for this cache alone.

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 use std::future::Future;
 
 use super::HydraCache;
+use crate::base::error::CacheResult;
 use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::CacheValue;
-use crate::error::CacheResult;
 
 impl HydraCache {
     /// Returns the cached value, or runs `loader`, stores its value and returns it (read-through).

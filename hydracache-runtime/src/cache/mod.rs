@@ -21,6 +21,9 @@ use bytes::Bytes;
 use serde::Serialize;
 
 use crate::audit::AuditReport;
+use crate::audit::caches::audit_report;
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::typed::TypedCache;
@@ -29,13 +32,12 @@ use crate::engine::{Engine, FillToken, Initiator};
 use crate::entry::cached::Cached;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
-use crate::error::CacheResult;
 use crate::event::{CacheDiagnostics, CacheStats};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyBuf, whole_segments};
-use crate::sync::Arc;
-use crate::tier::TierStatus;
+use crate::sharing::second_tier::tier_status;
+use crate::sharing::tier::TierStatus;
 
 /// A cache with string keys and values of any type.
 ///
@@ -403,13 +405,13 @@ impl HydraCache {
 
     /// The state of the second tier; `None` without one. See [`LocalBuilder::tier`].
     pub fn tier_status(&self) -> Option<TierStatus> {
-        self.engine.tier_status()
+        tier_status(&self.engine)
     }
 
     /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after
     /// its grace period.
     pub fn audit_report(&self) -> Option<AuditReport> {
-        self.engine.audit_report()
+        audit_report(&self.engine)
     }
 
     /// The counters of this cache, including those of annotated functions that use it.

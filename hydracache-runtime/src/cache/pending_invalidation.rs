@@ -2,13 +2,14 @@
 
 use std::panic::Location;
 
+use crate::audit::OpenWrite;
 use crate::audit::process;
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::engine::{AsOne, Engine, Initiator, OpenWrite, UnconfirmedWrite};
-use crate::error::CacheResult;
+use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::sync::Arc;
 
 /// A prepared invalidation. It owns its key, so the arguments of the function may be moved in the meantime.
 ///

@@ -2,12 +2,13 @@
 
 use serde::Serialize;
 
+use crate::audit::open_intent;
+use crate::base::error::CacheResult;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::engine::{Intent, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
-use crate::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 
 /// A write to the source that is about to happen. Its result will be cached.
@@ -44,7 +45,7 @@ pub struct WriteIntent {
 
 impl WriteIntent {
     pub(crate) fn open(cache: &HydraCache, key: &str) -> CacheResult<Self> {
-        let intent = cache.engine.open_intent(cache.ops().owned_key(key)?);
+        let intent = open_intent(&cache.engine, cache.ops().owned_key(key)?);
         Ok(Self { cache: cache.clone(), intent: Some(intent) })
     }
 

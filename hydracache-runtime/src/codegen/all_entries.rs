@@ -2,6 +2,7 @@
 
 use super::CachedFn;
 use super::locate::{no_cache, with};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::Initiator;
@@ -10,7 +11,6 @@ use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::sync::Arc;
 
 /// Invalidates all entries of a function in constant time, those of all its generic types included.
 #[track_caller]

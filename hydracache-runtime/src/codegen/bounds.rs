@@ -7,10 +7,10 @@ use std::sync::{Arc, LazyLock};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::base::error::LoadError;
 use crate::cache::HydraCache;
 use crate::codegen::Writing;
-use crate::error::LoadError;
-use crate::tag::{Tag, TagList};
+use crate::key::tag::{Tag, TagList};
 
 /// An expression that is used as a tag.
 #[diagnostic::on_unimplemented(

@@ -3,9 +3,9 @@
 use std::borrow::Borrow;
 use std::panic::AssertUnwindSafe;
 
+use crate::base::sync::Arc;
 use crate::entry::options::CacheOptions;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
-use crate::sync::Arc;
 
 /// An argument that a closure of the value can use.
 #[diagnostic::on_unimplemented(

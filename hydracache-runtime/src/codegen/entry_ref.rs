@@ -5,6 +5,8 @@ use super::all_entries::pending_of;
 use super::locate::{no_cache, with};
 use super::write::{Guard, Writing};
 use super::{CachedFn, Description, Entries, ValueOf};
+use crate::audit::open_intent;
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -14,7 +16,6 @@ use crate::functions::call_site::CallSite;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{CacheKey, KeyBuf, Through};
-use crate::sync::Arc;
 
 /// The entry of one call of an annotated function.
 #[derive(Debug)]
@@ -135,7 +136,7 @@ impl<F: CachedFn> EntryRef<F> {
         let of = with(values.site, self.cache.as_ref(), |located| {
             let located = located.ok_or_else(|| no_cache(values.site))?;
             let key = located.ops().owned_key(self.key.as_str())?;
-            Ok((Arc::clone(located.engine), Some(located.engine.open_intent(key))))
+            Ok((Arc::clone(located.engine), Some(open_intent(located.engine, key))))
         });
         let instead = (self.others().is_some() || self.declined).then(|| Guard::new([self.pending()]));
         Writing::new(of, (values, format), options, instead)

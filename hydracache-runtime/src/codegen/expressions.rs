@@ -8,7 +8,7 @@ use crate::functions::auditing;
 use crate::functions::call_site::Facts;
 use crate::functions::runtime::Runtime;
 use crate::key::KeyBuf;
-use crate::tag::Tag;
+use crate::key::tag::Tag;
 
 /// The facts that every function has. `Here` is an item in the function, `V` the type of its values.
 #[track_caller]

@@ -9,6 +9,7 @@ use super::function::Values;
 use super::locate::Located;
 use super::request::Request;
 use super::{CachedFn, Entries, OutputOf, Returned};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::engine::Engine;
@@ -20,7 +21,6 @@ use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::CurrentFunction;
 use crate::key::{CompactKey, KeyBuf, KeyHead, KeyRef};
 use crate::memory::{HotEntry, HotSlot, KeySpace};
-use crate::sync::Arc;
 
 impl<F: CachedFn> Entries<'_, F> {
     /// The return value of a call, from the thread-local cache. If it is not there, the call must ask the

@@ -10,15 +10,16 @@ use super::locate::{Missed, ops_of};
 use super::named_loader::ArgumentsToSend;
 use super::request::Request;
 use super::{CachedFn, Description, OutputOf, Returned};
+use crate::audit::{Arguments, Told, before_body};
+use crate::base::error::Error;
 use crate::engine::{Initiator, LoadMode, Missing};
 use crate::entry::options::CacheOptions;
-use crate::error::Error;
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::key::KeyBuf;
+use crate::key::tag::Tag;
 use crate::load::driver::{Closure, Driver, Returns};
 use crate::load::{self, Bypass, Bypassed, Call, Execution, KeyOps, Run};
-use crate::tag::Tag;
 
 /// A call that must load.
 pub struct Load<F, R = Once> {
@@ -179,7 +180,8 @@ impl Pending {
 
     fn keep_arguments(&mut self, call: &mut AuditedCall) {
         if let Ok(miss) = &mut self.miss {
-            miss.extras().arguments = Some(Box::new(std::mem::take(&mut call.arguments)));
+            miss.extras().told =
+                Some(Told::for_call(self.values.compare, std::mem::take(&mut call.arguments)));
         }
     }
 
@@ -202,8 +204,8 @@ impl Values {
         mut options: CacheOptions,
         mode: LoadMode,
     ) -> Result<Call, Bypassed> {
-        load::before_body(self.site);
-        let miss = match miss {
+        before_body(self.site);
+        let mut miss = match miss {
             Ok(miss) => miss,
             Err(None) => return Err(Bypassed(None)),
             Err(bypass) => {
@@ -215,8 +217,11 @@ impl Values {
             options.tags.push(Tag::from(tag));
         }
         let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);
+        if compare.is_some() && miss.missing.engine.checker().is_some() {
+            miss.extras().told.get_or_insert_with(|| Told::for_call(compare, Arguments::default()));
+        }
         let (version, value_hook) = (site.version(), self.value_hook(&options));
-        let request = load::Request { function: Some(site), version, format, value_hook, compare, mode };
+        let request = load::Request { function: Some(site), version, format, value_hook, mode };
         Call::new(miss, (&options, &[]), &policy, request)
             .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), &options))
     }

@@ -3,20 +3,23 @@
 use super::audit_arguments::AuditedCall;
 use super::named_loader::ArgumentsToSend;
 use crate::audit::Arguments;
+use crate::audit::caches::auditor;
+use crate::base::error::{Error, ErrorKind};
+use crate::base::sync::{Arc, PlainMutex};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
-use crate::cluster::{PeerCall, Session};
+use crate::engine::Function as _;
 use crate::engine::TaskScope;
 use crate::engine::{Engine, Missing};
-use crate::error::{Error, ErrorKind};
 use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, KeyRef, Through};
-use crate::load::{Bypass, Function as _, Miss};
+use crate::load::{Bypass, Miss};
 use crate::memory::InsertionCount;
-use crate::sync::{Arc, PlainMutex};
+use crate::sharing::cluster::{PeerCall, Session};
+use crate::sharing::session;
 
 /// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
 pub(super) type Missed = Result<Miss, Option<Box<Bypass>>>;
@@ -26,8 +29,8 @@ impl Miss {
     /// loads.
     pub(super) fn find_owner(&mut self, site: &'static CallSite, write: impl FnOnce(&mut ArgumentsToSend)) {
         let Missing { engine, key, .. } = &self.missing;
-        let Some(loads) = engine.session().and_then(Session::loads) else { return };
-        if engine.second_tier().is_some() || TaskScope::answers_peer() || site.has_name_collision() {
+        let Some(loads) = session(engine).and_then(Session::loads) else { return };
+        if engine.holds_copies() || TaskScope::answers_peer() || site.has_name_collision() {
             return;
         }
         let Some(owner) = loads.owner(key.as_str(), site.name()) else { return };
@@ -36,7 +39,7 @@ impl Miss {
         match arguments.finish() {
             Ok(arguments) => {
                 let call = PeerCall::new(owner, key.as_str(), (site.name(), site.version()), arguments);
-                self.extras().at_owner = Some(call);
+                self.extras().at_owner = Some(Box::new(call));
             }
             Err(error) => ops_of(&self.missing, site).report_obstacle(Obstacle::Arguments, &error),
         }
@@ -44,7 +47,7 @@ impl Miss {
 
     #[inline]
     pub(super) fn audited_call(&self, site: &CallSite) -> Option<AuditedCall> {
-        let auditor = self.missing.engine.auditor().filter(|_| site.is_audited())?;
+        let auditor = auditor(&self.missing.engine).filter(|_| site.is_audited())?;
         Some(AuditedCall {
             arguments: Arguments::default(),
             keeps: auditor.is_test() && !auditor.settings.only_hits,

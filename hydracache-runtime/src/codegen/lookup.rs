@@ -11,15 +11,16 @@ use super::locate::{Located, Missed, bypass, missed, reach, with};
 use super::refresh::Due;
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
+use crate::engine::loader::ErrorSlot;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::functions::call_site::CallSite;
 use crate::key::{KeyBuf, KeyRef};
 use crate::load::driver::result_of;
-use crate::load::error_sharing::{ErrorSlot, Slot};
+use crate::load::error_sharing::Slot;
 use crate::load::{self, Bypass, Failure, Loaded, ReadAction, decide, look_up};
-use crate::sync::Arc;
 
 /// The result of a look-up.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]

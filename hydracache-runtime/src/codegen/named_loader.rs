@@ -11,13 +11,13 @@ use tokio::runtime::Handle;
 
 use super::Returned;
 use super::request::{Report, with_origin, with_origin_blocking};
-use crate::cluster::PeerValue;
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
 use crate::codegen::bounds::GivenSent;
 use crate::engine::TaskScope;
 use crate::engine::frame::with_reads;
 use crate::engine::{Engine, Frame, tracked_in};
 use crate::entry::encoding::{self, PostcardCodec};
-use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::functions::for_peers::report_obstacle;
@@ -26,7 +26,8 @@ use crate::functions::runtime::Runtime;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorProbe;
 use crate::nested::Reads;
-use crate::sync::Arc;
+use crate::sharing::cluster::PeerValue;
+use crate::sharing::dependencies::dependencies_for_peer;
 
 /// The arguments of a call, read one after the other.
 #[derive(Debug)]
@@ -167,7 +168,7 @@ impl Asked {
             encode(site.name(), "the value", value)?
         };
         let sent =
-            self.by_peer_of.zip(self.reads).map(|(engine, reads)| engine.dependencies_for_peer(&reads));
+            self.by_peer_of.zip(self.reads).map(|(engine, reads)| dependencies_for_peer(&engine, &reads));
         let value = PeerValue::new(bytes, report.key.unwrap_or_default(), report.origin().age);
         Ok(value.with_dependencies(sent.unwrap_or_default()))
     }

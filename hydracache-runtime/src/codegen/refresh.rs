@@ -4,13 +4,13 @@ use super::function::Values;
 use super::load::returns;
 use super::named_loader::ArgumentsToSend;
 use super::{CachedFn, OutputOf, Returned};
+use crate::base::sync::Arc;
 use crate::engine::LoadMode;
 use crate::entry::Entry;
 use crate::entry::options::CacheOptions;
 use crate::key::KeyBuf;
 use crate::load::driver::{Awaited, refresh_blocking};
 use crate::load::{Miss, background};
-use crate::sync::Arc;
 
 /// A background refresh that has not begun.
 pub struct Refresh<F> {

@@ -9,10 +9,10 @@ use std::future::{Future, poll_fn};
 use std::pin::pin;
 
 use super::{CachedFn, Entries, OutputOf, Returned};
-use crate::cluster::PeerValue;
+use crate::base::sync::thread_local;
 use crate::entry::cached::Origin;
 use crate::functions::call_site::CallSite;
-use crate::sync::thread_local;
+use crate::sharing::cluster::PeerValue;
 
 /// What a look-up is asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::connection_types::ConnectionType;
+use crate::base::sync::PlainMutex;
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{UnconfirmedWrite, frame};
 use crate::functions::test_failure;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::sync::PlainMutex;
 
 /// The state of an argument that may be a connection.
 #[derive(Debug)]

@@ -6,21 +6,22 @@ use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use super::function::Values;
 use super::transaction::{Connections, TransactionState, TransactionWatch};
 use super::write_body::WriteTargets;
+use crate::audit::OpenWrite;
 use crate::audit::process;
+use crate::audit::{replay_after_write, replay_after_write_blocking};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Engine, Intent, OpenWrite, UnconfirmedWrite};
+use crate::engine::{Engine, Intent, UnconfirmedWrite};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
-use crate::error::{CacheResult, Error, ErrorKind};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::load::{replay_after_write, replay_after_write_blocking};
-use crate::sync::Arc;
-use crate::tag::Tag;
+use crate::key::tag::Tag;
 
 /// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
 /// time for each, and no cache with functions that have such a tag is missed.

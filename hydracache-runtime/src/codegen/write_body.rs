@@ -4,10 +4,10 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::CallSite;
+use crate::base::sync::Arc;
 use crate::engine::{Frame, Target, Write};
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
-use crate::sync::Arc;
 
 /// What a write is going to invalidate.
 #[derive(Debug)]

@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 
 use super::{Engine, Initiator, Intent, UnconfirmedWrite};
-use crate::error::CacheResult;
-use crate::event::Count;
+use crate::base::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
 use crate::key::{Writer, check_key, stored};
@@ -25,12 +24,7 @@ impl Engine {
     }
 
     fn announce(&self, what: impl FnOnce() -> CacheInvalidation) -> Option<Ticket> {
-        let (link, what) = (self.link.get()?, what().outgoing());
-        if self.second_tier.get().is_some_and(|tier| tier.change_now(&what)) {
-            self.count_by(Count::BusPublished, what.count());
-            return Some(link.barrier());
-        }
-        Some(link.announce(what))
+        self.remote()?.publish(self, what())
     }
 
     /// Invalidates a namespace here and in the other caches. `namespace` is escaped, as in keys.
@@ -74,7 +68,7 @@ impl Engine {
     pub(crate) fn apply_from(&self, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
         let _unqueued = self.begin_invalidation();
         self.apply_to_memory(what, publisher)?;
-        if self.second_tier().is_some() {
+        if self.holds_copies() {
             // The queue keeps it, whether or not somebody waits.
             drop(self.announce(|| what.clone()));
         }
@@ -86,7 +80,7 @@ impl Engine {
         self.carry_out(what, Initiator::Node(publisher))
     }
 
-    pub(super) fn carry_out(&self, what: &CacheInvalidation, by: Initiator<'_>) -> CacheResult<()> {
+    pub(crate) fn carry_out(&self, what: &CacheInvalidation, by: Initiator<'_>) -> CacheResult<()> {
         match what {
             CacheInvalidation::Key(key) => _ = self.remove(self.key(&checked(key)?), by),
             CacheInvalidation::Expire(key) => _ = self.expire(self.key(&checked(key)?), by),

@@ -10,17 +10,17 @@ use std::sync::{OnceLock, Weak};
 use once_cell::race::OnceBox;
 
 use super::{Engine, EntrySettings, SourceChoice};
+use crate::base::sync::{Arc, AtomicBool, Ordering, PlainMutex};
+use crate::base::time::clock::Tick;
 use crate::engine::flights::{Cancellation, Flight, Progress};
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
 use crate::key::StoreKey;
+use crate::key::tag::TagVersions;
 use crate::memory::InsertionCount;
 use crate::nested::{Reads, Recursions};
-use crate::sync::{Arc, AtomicBool, Ordering, PlainMutex};
-use crate::tag::TagVersions;
-use crate::time::clock::Tick;
 
 /// A key that a call must load.
 #[derive(Debug)]
@@ -217,7 +217,7 @@ impl Claim {
 
     /// Where the calls of the loader are tracked.
     #[inline]
-    pub(super) fn reads(&self) -> &Arc<Reads> {
+    pub(crate) fn reads(&self) -> &Arc<Reads> {
         let home = self.engine.version_table();
         self.reads.get_or_init(|| Reads::new(home))
     }

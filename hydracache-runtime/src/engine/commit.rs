@@ -1,13 +1,13 @@
 //! Completing a claim: its entry is stored if that is still allowed, and its waiters are woken.
 
-use super::Change;
 use super::claim::Claim;
 use super::key_lock::lock;
+use super::{Change, Fact};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Ordering};
 use crate::engine::flights::{FlightResult, Outcome};
 use crate::entry::{Entry, StoredBy};
-use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::store::Displaced;
-use crate::sync::{Arc, Ordering};
 
 /// Completes a claim. Call [`store`](Self::store), then [`notify`](Self::notify).
 pub(crate) struct Completion<'a> {
@@ -80,8 +80,8 @@ impl<'a> Completion<'a> {
             engine.store_key(owned, Arc::clone(entry), change, displaced);
             true
         });
-        if !stored {
-            engine.record_outcome(key, absence);
+        if let Some(reason) = absence.filter(|_| !stored) {
+            engine.tell(&Fact::NotStored { key, reason });
         }
         stored
     }

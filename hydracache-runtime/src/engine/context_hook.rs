@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::sync::Arc;
+use crate::base::sync::Arc;
 
 /// Runs its argument in a context that was captured before.
 type Enter = Box<dyn Fn(&mut dyn FnMut()) + Send>;

@@ -7,8 +7,8 @@
 use std::collections::HashSet;
 
 use super::claim::{Claim, Depth};
-use crate::error::{Error, ErrorKind, preview};
-use crate::sync::{Arc, Ordering, stack};
+use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::sync::{Arc, Ordering, stack};
 
 /// Each wake-up of an async recursion polls all its levels. So the time grows with the square of the levels
 /// that wait, and an endless recursion would take hours to fill the stack.

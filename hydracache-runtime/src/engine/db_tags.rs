@@ -2,7 +2,7 @@
 
 use super::Engine;
 use crate::invalidation::CacheInvalidation;
-use crate::tag::{Tag, check_text};
+use crate::key::tag::{Tag, check_text};
 
 /// The escaped names of each entity and of its collection.
 pub(crate) type EntityNames = [(String, Option<String>)];

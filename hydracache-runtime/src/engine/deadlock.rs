@@ -14,7 +14,7 @@ use foldhash::fast::RandomState;
 
 use super::claim::Claim;
 use super::frame::{parent, spawner};
-use crate::sync::{Arc, PlainMutex};
+use crate::base::sync::{Arc, PlainMutex};
 
 static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: BTreeMap::new(), added: 0, backward: 0 });
 

@@ -1,7 +1,7 @@
 //! The limit on detached loads of a cache: loads that have no caller any more.
 
 use super::Engine;
-use crate::sync::{Arc, Ordering};
+use crate::base::sync::{Arc, Ordering};
 
 /// A permit for one detached load, as from a semaphore. Dropping it releases the permit.
 pub(crate) struct DetachedPlace(Arc<Engine>);

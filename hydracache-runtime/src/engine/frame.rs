@@ -15,9 +15,9 @@ use tokio::task;
 use super::claim::Claim;
 use super::source_choice::SourceChoice;
 use super::write_targets::{Write, Writes};
-use crate::audit::{AuditScope, Auditor, Purpose};
+use super::{AuditScope, Checker, Purpose};
+use crate::base::sync::{Arc, thread_local};
 use crate::nested::Reads;
-use crate::sync::{Arc, thread_local};
 
 thread_local! {
     /// It has no destructor, because those of other thread-locals may still call cached functions. Outside
@@ -120,7 +120,7 @@ impl Frame {
         (self.load, self.spawner, self.reads) = (Some(Arc::clone(claim)), None, None);
         self.is_tracked = !claim.settings.independent;
         self.choice = claim.choice().cloned();
-        if self.audit.is_some() || claim.engine.auditor().is_some_and(Auditor::is_test) {
+        if self.audit.is_some() || claim.engine.checker().is_some_and(Checker::is_test) {
             self.record_load(claim);
         }
         self

@@ -14,11 +14,11 @@ use std::sync::Weak;
 use super::Engine;
 use super::Slot;
 use super::claim::Claim;
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
 use crate::engine::flights::{Cancellation, Progress};
 use crate::entry::load_policy::leaves_at;
 use crate::event::{Counters, LoadTimes};
-use crate::sync::{Arc, Ordering};
-use crate::time::clock::Tick;
 
 /// No load is started beside another one if the key already has this many.
 const MAX_LOADS: u32 = 4;

@@ -4,11 +4,11 @@
 
 #![allow(clippy::inline_always, reason = "each hit calls them")]
 
-use super::{Engine, frame};
+use super::{Checker, Engine, frame};
+use crate::base::fault_injection::{PlantedBug, planted};
 use crate::entry::Entry;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::CacheEventKind;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::HotEntry;
 
 impl Engine {
@@ -24,7 +24,7 @@ impl Engine {
         let is_plain = frame::is_plain()
             && self.config.lease.is_none()
             && self.events.watched().is_nothing()
-            && self.auditor().is_none();
+            && self.checker().is_none();
         if is_plain {
             self.is_current(found.entry, policy)
         } else {
@@ -48,7 +48,7 @@ impl Engine {
         }
         let in_loader = self.begin_read().filter(|_| !planted(PlantedBug::HotHitIsNotTracked));
         self.under_lease(|| self.is_current(entry, policy).then_some(())).is_some()
-            && !self.auditor().is_some_and(|auditor| auditor.is_due())
+            && !self.checker().is_some_and(Checker::is_due)
             && in_loader.is_none_or(|stamp| self.track_hot_entry(stamp, name, entry))
     }
 

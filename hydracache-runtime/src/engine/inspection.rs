@@ -1,10 +1,10 @@
 //! What observers read: entries, their sizes, and running loads.
 
 use super::Engine;
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::sync::{Arc, Ordering};
-use crate::time::clock::Tick;
 
 /// Whether a stored entry can still be returned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,16 +7,16 @@ use std::iter;
 
 use super::Shard;
 use super::{Change, Engine, Initiator, ReadStamp};
+use super::{Fact, Scope};
+use crate::base::error::Error;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::error::Error;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
-use crate::fault_injection::{PlantedBug, planted};
+use crate::key::tag;
 use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
 use crate::memory::store::Displaced;
 use crate::nested::Written;
-use crate::observe::journal::Scope;
-use crate::sync::Arc;
-use crate::tag;
 
 impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.
@@ -44,7 +44,7 @@ impl Engine {
             self.take_out(key, by, displaced)
         });
         if let Some(removed) = &removed {
-            self.record_removal(key, removed, Some(MissReason::Invalidated));
+            self.tell(&Fact::Removal { key, entry: removed, reason: Some(MissReason::Invalidated) });
         }
         removed
     }
@@ -259,7 +259,7 @@ impl Engine {
             same
         });
         if removed {
-            self.record_removal(key, entry, reason);
+            self.tell(&Fact::Removal { key, entry, reason });
         }
         removed
     }

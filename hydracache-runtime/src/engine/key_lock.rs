@@ -10,13 +10,13 @@
 use std::mem;
 
 use super::Shard;
-use super::{Change, Engine};
+use super::{Change, Engine, Fact};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Mutex};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count, Parts, Wakes};
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CacheKey, KeyRef, StoreKey};
 use crate::memory::store::Displaced;
-use crate::sync::{Arc, Mutex};
 
 impl Engine {
     /// Runs `work` under the lock of `key`. Drops displaced entries after the lock is released.
@@ -51,11 +51,11 @@ impl Engine {
             return;
         }
         self.count_by(Count::Eviction, displaced.evicted());
-        if self.recorder().is_some() || self.events.wants(CacheEventKind::Evicted) {
+        if self.observer().is_some() || self.events.wants(CacheEventKind::Evicted) {
             let mut later = Displaced::default();
             mem::swap(later.wakes(), displaced.wakes());
             displaced.visit_evicted(|key, entry| {
-                self.record_removal(key, entry, None);
+                self.tell(&Fact::Removal { key, entry, reason: None });
                 self.emit_eviction(key, entry, &mut later);
             });
         }
@@ -97,7 +97,7 @@ impl Engine {
         // subscribers.
         let wanted = self.events.wants(change.kind) && !entry.stored.is_failure();
         let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.tag_versions));
-        self.record_storing(&key, &entry);
+        self.tell(&Fact::Storing { key: &key, entry: &entry });
         self.memory.insert(key, entry, displaced);
         if let Some(parts) = parts {
             self.publish(change, displaced.wakes(), || parts);

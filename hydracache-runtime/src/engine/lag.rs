@@ -6,7 +6,7 @@
 //! 1. **Each cache remembers when its names last changed**, see `nested/recent_changes.rs`. With a second
 //!    tier the markers tell that too, because the tier reports only those that this process has read.
 //! 2. **A provisional value ends `lag` after the first such change.** That is a limit of use and no expiry,
-//!    so no stale window follows it. It is in the [`Near`](crate::tier::Near) of the entry, and so passes to
+//!    so no stale window follows it. It is in the [`Near`](crate::lease::Near) of the entry, and so passes to
 //!    outer entries.
 //! 3. **It stays in its process.** The second tier does not get it, and the owner of a key allows no copy.
 //! 4. **A waiter takes it only if it has arrived before that end.**
@@ -15,11 +15,11 @@ use std::collections::BTreeSet;
 use std::panic::Location;
 
 use super::{Claim, Engine, EntrySpec, SourceChoice, frame};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::{Clock, Tick, nanos};
+use crate::key::tag::TagVersions;
+use crate::lease::{Marker, SeenMarkers};
 use crate::nested::{Changed, Kind};
-use crate::sync::{Arc, PlainMutex};
-use crate::tag::TagVersions;
-use crate::tier::{Marker, SeenMarkers};
-use crate::time::clock::{Clock, Tick, nanos};
 
 /// Only two changes of a name are known. If both are recent, an earlier one may be missing too, and its lag
 /// may be almost over. Such a value is used for one of this many parts of the lag. Not using it at all would
@@ -150,7 +150,7 @@ impl Claim {
         let (choice, window) = self.choice().zip(self.lag_window())?;
         let of_own = match seen {
             Some(seen) => window.end_by_markers(seen.markers()),
-            None => self.engine.second_tier().map(|_| window.began.plus(window.lag)),
+            None => self.engine.holds_copies().then(|| window.began.plus(window.lag)),
         };
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());

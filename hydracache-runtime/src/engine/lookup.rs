@@ -5,12 +5,12 @@
 //! that are no longer fresh.
 
 use super::Engine;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
 use crate::entry::Entry;
 use crate::entry::load_policy::{Decision, LoadPolicy, may_serve_stale};
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
-use crate::sync::{Arc, Ordering};
-use crate::time::clock::Tick;
 
 impl Engine {
     /// Whether a new entry is valid, and no abandoned write may change its value.
@@ -26,7 +26,7 @@ impl Engine {
 
     /// Whether the entry is valid, and fresh now. The coarse clock usually proves it, and costs less.
     #[inline]
-    pub(super) fn is_usable_now(&self, entry: &Entry) -> bool {
+    pub(crate) fn is_usable_now(&self, entry: &Entry) -> bool {
         self.is_usable(entry, || self.coarse_now()) || self.is_usable(entry, || self.now())
     }
 

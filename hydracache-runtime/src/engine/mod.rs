@@ -26,48 +26,50 @@
 //! | `db_tags.rs` | the queries of `hydracache-db` that a tag reaches |
 //! | `write_targets.rs` | writes that have not invalidated all their targets yet |
 //! | `unconfirmed.rs` | writes that may still happen after their invalidation |
-//! | `broadcast.rs`, `bus_worker/` | invalidations from and to other caches |
-//! | `unsent.rs` | waits until everything is sent, also when the process exits |
-//! | `second_tier/` | values that several processes share |
+//! | `remote.rs`, `broadcast.rs`, `copies.rs` | all that it knows of other processes; `sharing/` has the rest |
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs`, `cycles.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
 //! | `lag.rs`, `source_choice.rs` | sources that show a write only some time after its invalidation |
-//! | `auditing.rs`, `open_writes.rs`, `observation.rs`, `inspection.rs` | what is recorded for observers, and what they read |
+//! | `observation.rs`, `inspection.rs` | what observers are told, and what they read; `observe/` has the rest |
+//! | `checker.rs`, `audit_scope.rs` | all that it knows of the audit; `audit/` has the rest |
+//! | `function.rs`, `loader.rs`, `answer.rs` | an annotated function, a loader and the result of a call, without their types |
 
-mod auditing;
+pub(crate) mod answer;
+mod audit_scope;
 mod broadcast;
-mod bus_worker;
+mod checker;
 mod claim;
 mod commit;
 mod context_hook;
+mod copies;
 mod cycles;
 mod db_tags;
 mod deadlock;
 mod detached_place;
 pub(crate) mod flights;
 pub(crate) mod frame;
+mod function;
 mod hedging;
 mod hot_hit;
 mod inspection;
 mod invalidate;
 mod key_lock;
 mod lag;
+pub(crate) mod loader;
 mod lookup;
 mod nested;
 mod new_entry;
 mod observation;
-mod open_writes;
 mod put;
 mod queue;
-mod second_tier;
+mod remote;
 mod single_flight;
 mod source_choice;
 mod stats;
 mod sweeper;
 mod task_scope;
 mod unconfirmed;
-mod unsent;
 mod write_intent;
 mod write_targets;
 mod zones;
@@ -79,34 +81,33 @@ use std::panic::Location;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::audit::Auditor;
-use crate::cluster::{ClusterLease, Session};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::{Clock, SystemClock, Tick};
+use crate::base::time::sleep::Sleep;
 use crate::engine::flights::Flights;
 use crate::entry::encoding::CacheCodec;
 use crate::entry::validity::{ReadStamp, Validity, next_id};
-use crate::error::Error;
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
-use crate::fault_injection::{PlantedBug, planted};
-use crate::invalidation::ReadProgress;
 use crate::key::KeyRef;
+use crate::lease::ClusterLease;
 use crate::memory::Memory;
 use crate::memory::store::Eviction;
 use crate::nested::KeyVersionTable;
-use crate::observe::Recorder;
-use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::{Clock, SystemClock, Tick};
-use crate::time::sleep::Sleep;
 
-pub(crate) use auditing::audited_engines;
+pub(crate) use audit_scope::{AuditScope, Purpose};
+pub(crate) use checker::{BulkCheck, Check, Checked, Checker, Told};
 pub(crate) use claim::{Claim, Missing};
 pub(crate) use commit::Completion;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
+pub(crate) use copies::Copies;
 pub(crate) use cycles::cycle;
 pub(crate) use db_tags::EntityNames;
 pub use db_tags::list_tag;
 pub(crate) use deadlock::{Edge, WouldDeadlock};
 pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
+pub(crate) use function::Function;
 pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use lag::LagWindow;
@@ -116,19 +117,15 @@ pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{
     EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_lag, check_ttl,
 };
-pub(crate) use open_writes::OpenWrite;
+pub(crate) use observation::{Fact, Observer, Scope};
 pub use put::FillToken;
 pub(crate) use queue::{Waiter, queue};
-pub use second_tier::{Checkpoint, TierPause, Turn};
-pub(crate) use second_tier::{
-    FoundInTier, Refreshed, SecondTier, TierAnswer, TierConfig, TierLookup, TierWrite,
-};
+pub(crate) use remote::{Backlog, Elsewhere, Remote, RemoteValue, RemoteWrite, Wanted, WriteTarget};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use source_choice::SourceChoice;
 pub(crate) use sweeper::all_engines;
 pub(crate) use task_scope::InScope;
 pub(crate) use unconfirmed::UnconfirmedWrite;
-pub(crate) use unsent::drain_process;
 pub(crate) use write_intent::Intent;
 pub(crate) use write_targets::{AsOne, Invalidating, Target, Write, Writes};
 
@@ -190,25 +187,19 @@ pub(crate) struct Engine {
     pub(crate) db_namespaces: PlainMutex<BTreeSet<String>>,
     /// Set with the first of them.
     db_entities: OnceLock<&'static EntityNames>,
-    /// Set when a follower applies an outbox to this cache.
-    pub(crate) has_follower: OnceLock<()>,
     /// Set when the cache is passed to a runtime.
     pub(crate) in_a_runtime: OnceLock<()>,
-    /// Set by the builder if the cache has an invalidation bus.
-    link: OnceLock<bus_worker::Link>,
-    /// Exists if the cache sends anything to other processes.
-    unsent: OnceLock<Arc<unsent::Unsent>>,
-    /// Set by the builder if the cache belongs to a cluster.
-    session: OnceLock<Arc<Session>>,
-    /// Set by the builder if the cache has a second tier.
-    second_tier: OnceLock<Arc<SecondTier>>,
+    /// Exists if the cache has anything to do with other processes.
+    remote: OnceLock<Arc<dyn Remote>>,
+    /// Set by the builder if the entries are copies of the values of a second tier.
+    copies: OnceLock<Arc<Copies>>,
     /// Exists if the cache has nested calls, or gets values from other processes.
     version_table: OnceLock<Arc<KeyVersionTable>>,
     pub(crate) invalidating: Arc<Invalidating>,
     /// Set by the builder or by the configuration. Contains `None` if the audit is off.
-    auditor: OnceLock<Option<Box<Auditor>>>,
+    checker: OnceLock<Option<Box<dyn Checker>>>,
     /// Exists if the cache is observed.
-    recorder: OnceLock<Recorder>,
+    observer: OnceLock<Box<dyn Observer>>,
 }
 
 impl fmt::Debug for Engine {
@@ -303,37 +294,6 @@ impl Engine {
         Arrival { seq: self.validity.seq(), may_share }
     }
 
-    /// Whether the cache exchanges invalidations with others.
-    pub(crate) fn has_bus(&self) -> bool {
-        self.link.get().is_some()
-    }
-
-    /// Why the invalidation bus does not accept messages. `None` if it does, or without a bus.
-    pub(crate) fn bus_failure(&self) -> Option<Error> {
-        self.link.get()?.failure()
-    }
-
-    /// How far the bus has been read, if its transport says that.
-    pub(crate) fn bus_progress(&self) -> Option<ReadProgress> {
-        self.link.get()?.progress()
-    }
-
-    /// The number of invalidations that wait for the bus.
-    pub(crate) fn unpublished(&self) -> u64 {
-        self.link.get().map_or(0, bus_worker::Link::waiting)
-    }
-
-    /// The connection to the cluster, if the cache belongs to one.
-    pub(crate) fn session(&self) -> Option<&Session> {
-        self.session.get().map(|session| &**session)
-    }
-
-    /// Makes the cache a node of a cluster that it has joined. The builder calls this once.
-    pub(crate) fn enter_cluster(&self, session: Arc<Session>) {
-        self.version_table();
-        let _ = self.session.set(session);
-    }
-
     pub(crate) fn start(config: CacheConfig, memory: Memory) -> Arc<Self> {
         let events = EventHub::new(config.event_capacity, config.access_events);
         let engine = Arc::new(Self {
@@ -350,16 +310,13 @@ impl Engine {
             zones: zones::Zones::default(),
             db_namespaces: PlainMutex::default(),
             db_entities: OnceLock::new(),
-            has_follower: OnceLock::new(),
             in_a_runtime: OnceLock::new(),
-            link: OnceLock::new(),
-            unsent: OnceLock::new(),
-            session: OnceLock::new(),
-            second_tier: OnceLock::new(),
+            remote: OnceLock::new(),
+            copies: OnceLock::new(),
             version_table: OnceLock::new(),
             invalidating: Arc::default(),
-            auditor: OnceLock::new(),
-            recorder: OnceLock::new(),
+            checker: OnceLock::new(),
+            observer: OnceLock::new(),
         });
         sweeper::watch(&engine);
         engine

@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use super::{Engine, ReadStamp};
+use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
-use crate::error::{Error, ErrorKind, preview};
-use crate::fault_injection::{PlantedBug, planted};
+use crate::key::tag::{TagVersion, TagVersions};
+use crate::lease::{CopyUse, Near, SeenMarkers};
 use crate::nested::Dependencies;
-use crate::sync::Arc;
-use crate::tag::{TagVersion, TagVersions};
-use crate::tier::{CopyUse, Near, SeenMarkers};
-use crate::time::clock::Tick;
 
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
 const ENTRY_OVERHEAD: usize = 240;

@@ -1,15 +1,15 @@
 //! Writes that do not come from a load: `put`, and `fill` for values that the caller has read itself.
 
 use super::Initiator;
+use super::Scope;
 use super::{Change, Engine, ReadStamp};
+use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::error::{Error, ErrorKind, preview};
 use crate::event::Count;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::StoreKey;
 use crate::nested::Written;
-use crate::observe::journal::Scope;
-use crate::sync::Arc;
 
 /// Marks the moment before a source is read, so that [`fill`](crate::HydraCache::fill) can store the value
 /// later without overwriting a newer one.
@@ -43,7 +43,7 @@ impl Engine {
                 self.store_key(key.clone(), entry, Change::STORED, displaced);
             }
         });
-        self.excuse_suspects(Scope::Key, key.as_str(), Initiator::Caller);
+        self.tell_checkers(Scope::Key, key.as_str(), Initiator::Caller);
     }
 
     pub(crate) fn fill_token(&self, key: StoreKey) -> FillToken {

@@ -8,7 +8,7 @@ use std::future::{Future, poll_fn};
 
 use super::claim::Claim;
 use super::frame::parent;
-use crate::sync::{Arc, Ordering};
+use crate::base::sync::{Arc, Ordering};
 
 /// A caller that waits for a claim. Dropping it unregisters it.
 pub(crate) struct Waiter(Arc<Claim>);

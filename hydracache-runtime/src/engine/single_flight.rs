@@ -10,12 +10,12 @@ use super::commit::Completion;
 use super::hedging::HedgeDelay;
 use super::key_lock::lock;
 use super::{Engine, ReadStamp, Shard, Slot, next_id};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::engine::flights::FlightResult;
 use crate::entry::{Entry, StoredBy};
-use crate::fault_injection::{PlantedBug, planted};
 use crate::memory::store::Displaced;
-use crate::sync::Arc;
-use crate::time::clock::Tick;
 
 /// How a call joins or begins a load.
 #[derive(Debug)]

@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use crate::sync::Arc;
-use crate::time::clock::{Clock, Tick};
+use crate::base::sync::Arc;
+use crate::base::time::clock::{Clock, Tick};
 
 /// What `choose_source` needs to know about one load, and what it has chosen.
 #[derive(Debug)]

@@ -1,11 +1,10 @@
 //! Counters, diagnostics and event subscriptions of a cache.
 
-use super::bus_worker::Link;
 use super::{Engine, EntryState};
+use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::event::queries::Queries;
 use crate::event::{CacheDiagnostics, CacheStats, Count, Counters};
 use crate::memory::store::Displaced;
-use crate::sync::{Arc, Ordering, PlainMutex};
 
 /// The counters of a cache.
 #[derive(Debug, Default)]
@@ -82,7 +81,7 @@ impl Engine {
         }
         stats.events_published = self.events.events_published();
         stats.event_subscriber_lag = self.events.subscriber_lag();
-        stats.distributed_invalidations_replaced = self.link.get().map_or(0, Link::replaced);
+        stats.distributed_invalidations_replaced = self.backlog().unwrap_or_default().replaced;
         stats
     }
 
@@ -112,7 +111,7 @@ impl Engine {
             capacity: self.config.capacity,
             tags: self.validity.tag_count() as u64,
             detached_loads: self.flights.detached.0.load(Ordering::Relaxed),
-            unpublished_invalidations: self.link.get().map_or(0, Link::waiting),
+            unpublished_invalidations: self.backlog().unwrap_or_default().waiting,
             stats,
         }
     }

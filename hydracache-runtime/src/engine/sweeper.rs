@@ -17,12 +17,12 @@ use std::time::{Duration, Instant};
 use std::{panic, thread};
 
 use super::Engine;
+use crate::base::sync::fork::process_id;
+use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::base::time::suspend;
 use crate::key::StoreKey;
 use crate::memory::store::Displaced;
-use crate::sync::fork::process_id;
-use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
-use crate::time::clock::Tick;
-use crate::time::suspend;
 
 /// How often the thread checks for work.
 const TICK: Duration = Duration::from_millis(200);
@@ -182,8 +182,8 @@ fn run() {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.expire_unconfirmed_writes();
-    engine.fail_stalled_publication();
-    engine.judge_suspects();
+    engine.remote().inspect(|remote| remote.tick(&engine));
+    engine.checker().inspect(|checker| checker.tick(&engine));
     drop(engine.memory.hot_caches.take_removed());
     let (state, began) = (&engine.sweep, Instant::now());
     if state.is_due(|| engine.now()) && *state.paused_until.lock() <= began {

@@ -7,11 +7,11 @@ use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::{AsOne, Engine, Initiator};
+use crate::base::sync::{Ordering, PlainMutex};
+use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
+use crate::key::tag::{TagVersions, forms};
 use crate::key::{covers, stored, whole_segments, without_version};
-use crate::sync::{Ordering, PlainMutex};
-use crate::tag::{TagVersions, forms};
-use crate::time::clock::Tick;
 
 /// Why a write may still happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,7 +98,7 @@ impl Engine {
     }
 
     /// Repeats the invalidations of all unconfirmed writes, and keeps them.
-    pub(super) fn repeat_unconfirmed_writes_early(&self) {
+    pub(crate) fn repeat_unconfirmed_writes_early(&self) {
         let all = self.unconfirmed_writes.state.lock().repeats.keys().cloned().collect();
         self.repeat(all);
     }

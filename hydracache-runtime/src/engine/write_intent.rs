@@ -4,14 +4,17 @@
 //! opens an intent before it writes. If another intent, write, load or invalidation of the key came in
 //! between, the cache cannot know which value is the latest, and removes the key instead.
 
-use super::{Change, Engine, Initiator, OpenWrite, ReadStamp, next_id};
-use crate::audit::process;
+use std::fmt::Debug;
+use std::panic::{RefUnwindSafe, UnwindSafe};
+
+use super::{Change, Engine, Fact, Initiator, ReadStamp, next_id};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::event::{Count, MissReason};
-use crate::invalidation::CacheInvalidation;
 use crate::key::StoreKey;
 use crate::nested::Written;
-use crate::sync::Arc;
+
+type Guard = Box<dyn Debug + Send + Sync + UnwindSafe + RefUnwindSafe>;
 
 /// An open write intent. Finish it with [`Engine::close_intent`], [`Engine::cancel_intent`] or
 /// [`Engine::give_up`].
@@ -20,7 +23,8 @@ pub(crate) struct Intent {
     pub(crate) key: StoreKey,
     read_stamp: ReadStamp,
     epoch: u64,
-    _open: OpenWrite,
+    /// What the caller drops with the intent.
+    _guard: Option<Guard>,
 }
 
 impl Intent {
@@ -35,11 +39,9 @@ impl Intent {
 
 impl Engine {
     /// Opens an intent. Call it before the source is written.
-    pub(crate) fn open_intent(self: &Arc<Self>, key: StoreKey) -> Intent {
+    pub(crate) fn open_intent(&self, key: StoreKey, guard: Option<Guard>) -> Intent {
         let epoch = self.locked(key.as_ref(), |shard, _| shard.open_intent(&key));
-        let target = process::is_used().then(|| CacheInvalidation::Key(key.as_str().to_owned()));
-        let open = OpenWrite::begin(None, target.iter().map(|what| (self, what)));
-        Intent { read_stamp: self.read_stamp(), key, epoch, _open: open }
+        Intent { read_stamp: self.read_stamp(), key, epoch, _guard: guard }
     }
 
     /// Closes an intent after the write. Stores the entry if nothing came in between, and removes the key
@@ -73,7 +75,7 @@ impl Engine {
         });
         self.remove_other_versions(key.as_str(), Initiator::Caller);
         if !stored {
-            self.record_outcome(key, Some(MissReason::Invalidated));
+            self.tell(&Fact::NotStored { key, reason: MissReason::Invalidated });
         }
         stored
     }

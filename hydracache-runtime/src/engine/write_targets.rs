@@ -14,13 +14,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use smallvec::{SmallVec, smallvec};
 
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::invalidation::CacheInvalidation;
+use crate::key::tag::{TagVersions, forms, in_db};
 use crate::key::{begins_with, covers, stored, without_version};
 use crate::nested::{Dependencies, Kind, name_prefix};
-use crate::sync::{Arc, PlainMutex};
-use crate::tag::{TagVersions, forms, in_db};
 
 /// What a write is going to invalidate, in whichever cache.
 #[derive(Debug)]
@@ -90,7 +90,7 @@ pub(crate) struct Writes(Vec<Arc<Write>>);
 impl Writes {
     pub(crate) const NONE: Self = Self(Vec::new());
 
-    pub(super) fn add(&mut self, write: &Arc<Write>) {
+    pub(crate) fn add(&mut self, write: &Arc<Write>) {
         self.0.push(Arc::clone(write));
     }
 

@@ -3,11 +3,11 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Engine, Initiator};
+use crate::base::sync::PlainMutex;
 use crate::invalidation::CacheInvalidation;
+use crate::key::tag::TagVersions;
 use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_marks, without_zones};
-use crate::sync::PlainMutex;
-use crate::tag::TagVersions;
 
 /// Bumping a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
 #[derive(Debug, Default)]

@@ -7,11 +7,11 @@ use std::sync::OnceLock;
 
 use bytes::Bytes;
 
+use crate::base::error::SharedError;
+use crate::base::sync::Arc;
 use crate::entry::Unfinished;
 use crate::entry::contained::Contained;
 use crate::entry::type_info::{Mode, TypeInfo};
-use crate::error::SharedError;
-use crate::sync::Arc;
 
 /// A value whose type is not known here.
 pub type AnyValue = dyn Any + Send + Sync;

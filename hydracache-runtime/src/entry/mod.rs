@@ -21,16 +21,16 @@ use std::sync::atomic::{AtomicU8, AtomicU32};
 use bytes::Bytes;
 use once_cell::race::OnceBox;
 
+use crate::base::error::Error;
+use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering};
+use crate::base::time::clock::Tick;
 use crate::entry::content::Content;
 use crate::entry::encoding::CacheCodec;
 use crate::entry::holders::Holders;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
-use crate::error::Error;
+use crate::key::tag::{TagVersion, TagVersions};
+use crate::lease::{LeaseEnd, Near, SeenMarkers};
 use crate::nested::Dependencies;
-use crate::sync::{Arc, AtomicBool, AtomicU64, Ordering};
-use crate::tag::{TagVersion, TagVersions};
-use crate::tier::{LeaseEnd, Near, SeenMarkers};
-use crate::time::clock::Tick;
 
 pub(crate) use unfinished::EntryParts;
 

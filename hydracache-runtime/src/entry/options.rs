@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 
-use crate::error::Error;
-use crate::sync::Arc;
-use crate::tag::{Tag, TagSet};
+use crate::base::error::Error;
+use crate::base::sync::Arc;
+use crate::key::tag::{Tag, TagSet};
 
 /// The time to live of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

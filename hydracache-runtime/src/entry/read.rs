@@ -4,14 +4,14 @@ use std::any::Any;
 
 use bytes::Bytes;
 
+use crate::base::error::{Error, SharedError};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::entry::content::{AnyValue, CachedError, Content, Encoded};
 use crate::entry::encoding::{CacheCodec, encode};
 use crate::entry::type_info::{Encodable, InMemory, value_as};
 use crate::entry::value::Format;
-use crate::error::{Error, SharedError};
 use crate::event::Count;
-use crate::sync::Arc;
 
 /// Why a stored value could not be read as the requested type.
 #[derive(Debug)]

@@ -5,8 +5,8 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::base::error::{Error, ErrorKind};
 use crate::entry::weight;
-use crate::error::{Error, ErrorKind};
 
 /// Type information of a stored value: its name and how to serialize it.
 pub struct TypeInfo {

@@ -7,11 +7,11 @@ use once_cell::race::OnceBox;
 use super::content::{AnyValue, Content};
 use super::holders::Holders;
 use super::{Entry, Extras, Rare, StoredBy, Unfinished};
+use crate::base::sync::{Arc, AtomicU64};
+use crate::base::time::clock::Tick;
+use crate::key::tag::TagVersions;
+use crate::lease::Near;
 use crate::nested::Dependencies;
-use crate::sync::{Arc, AtomicU64};
-use crate::tag::TagVersions;
-use crate::tier::Near;
-use crate::time::clock::Tick;
 
 /// The fields of an [`Entry`] besides its value.
 #[derive(Debug)]

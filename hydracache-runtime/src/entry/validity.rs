@@ -7,12 +7,12 @@
 //!
 //! Order matters: take the tag versions first, then the read stamp, then read the source.
 
+use crate::base::error::Error;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
+use crate::base::time::clock::Tick;
 use crate::entry::Entry;
-use crate::error::Error;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
-use crate::tag::{Tag, TagTable, TagVersion, TagVersions, check_count, check_text, forms};
-use crate::time::clock::Tick;
+use crate::key::tag::{Tag, TagTable, TagVersion, TagVersions, check_count, check_text, forms};
 
 /// The number of the flush that has switched a cache off.
 const OFF: u64 = u64::MAX;

@@ -7,12 +7,12 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::base::error::Error;
 use crate::entry::Unfinished;
 use crate::entry::content::{AnyValue, content_type, enter};
 use crate::entry::encoding::read_back::ReadBack;
 use crate::entry::encoding::{CacheCodec, Narrow, Read, decode, fingerprint};
 use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable, value_as};
-use crate::error::Error;
 
 /// A value that can be cached: cloned on a hit, and serialized only when its bytes are needed.
 ///

@@ -6,9 +6,9 @@ use smallvec::SmallVec;
 use smol_str::SmolStr;
 
 use super::kind::{CacheEventKind, CacheEventOrigin};
+use crate::base::sync::Arc;
 use crate::key::CacheKey;
-use crate::sync::Arc;
-use crate::tag::TagVersions;
+use crate::key::tag::TagVersions;
 
 /// An event in a cache: what happened, to which entries, and why.
 ///
@@ -189,7 +189,7 @@ impl Parts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tag::TagTable;
+    use crate::key::tag::TagTable;
 
     fn event(kind: CacheEventKind, parts: Parts) -> CacheEvent {
         CacheEvent::new(kind, CacheEventOrigin::Local, parts).numbered(7)

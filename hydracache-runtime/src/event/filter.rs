@@ -4,8 +4,8 @@ use smol_str::SmolStr;
 
 use super::cache_event::{CacheEvent, Concerns};
 use super::kind::Kinds;
+use crate::key::tag::forms;
 use crate::key::{covers, lies_under, stored};
-use crate::tag::forms;
 
 /// Selects events by kind, by key or tag, and by key prefix. An event must pass all three.
 #[derive(Debug, Clone)]
@@ -117,7 +117,7 @@ mod tests {
     use super::super::kind::{CacheEventKind, CacheEventOrigin};
     use super::*;
     use crate::key::CacheKey;
-    use crate::tag::{TagTable, TagVersions};
+    use crate::key::tag::{TagTable, TagVersions};
 
     fn event(kind: CacheEventKind, parts: Parts) -> CacheEvent {
         CacheEvent::new(kind, CacheEventOrigin::Local, parts)

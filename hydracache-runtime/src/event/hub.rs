@@ -8,7 +8,7 @@ use super::inbox::Inbox;
 use super::kind::{CacheEventKind, CacheEventOrigin, Kinds};
 use super::wakes::Wakes;
 use super::watch::{Watch, Watched};
-use crate::sync::{Arc, Mutex};
+use crate::base::sync::{Arc, Mutex};
 
 /// Default number of unread events per subscriber.
 pub(crate) const DEFAULT_EVENT_CAPACITY: usize = 1_024;

@@ -8,7 +8,7 @@ use super::cache_event::CacheEvent;
 use super::filter::Filter;
 use super::recv_error::CacheEventRecvError;
 use super::wakes::Wakes;
-use crate::sync::Mutex;
+use crate::base::sync::Mutex;
 
 /// The bounded queue of one subscriber. When it is full, the oldest event is overwritten.
 ///

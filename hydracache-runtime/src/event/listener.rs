@@ -10,7 +10,7 @@ use super::filter::Filter;
 use super::hub::{EventHub, Subscription};
 use super::recv_error::CacheEventRecvError;
 use super::subscriber::CacheEvents;
-use crate::sync::block_on;
+use crate::base::sync::block_on;
 
 /// A callback for events.
 ///

@@ -1,6 +1,6 @@
 //! [`Obstacle`]: a lasting reason why values are not stored or not shared.
 
-use crate::sync::PlainMutex;
+use crate::base::sync::PlainMutex;
 
 /// The most obstacles that are remembered for one function, or for the direct calls of one cache.
 const REMEMBERED: usize = 32;

@@ -9,7 +9,7 @@ use smol_str::SmolStr;
 use super::durations::Durations;
 use super::miss_reason::{MissReason, Misses};
 use super::obstacle::Obstacles;
-use crate::sync::{Arc, PlainMutex};
+use crate::base::sync::{Arc, PlainMutex};
 
 /// What the misses and loads of a function are like. Recorded only while the cache is observed, and never by
 /// a hit.

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use foldhash::fast::FixedState;
 
 use super::Counters;
-use crate::sync::Arc;
+use crate::base::sync::Arc;
 
 /// How many queries of a cache have counters of their own. Names are chosen at run time, and each one is a
 /// series in monitoring systems.

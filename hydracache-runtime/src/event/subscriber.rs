@@ -8,7 +8,7 @@ use super::cache_event::CacheEvent;
 use super::filter::Filter;
 use super::hub::{EventHub, Subscription};
 use super::recv_error::CacheEventRecvError;
-use crate::sync::block_on;
+use crate::base::sync::block_on;
 
 /// A subscription to the events of a cache, in the order in which they happened.
 ///

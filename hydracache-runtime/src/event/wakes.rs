@@ -4,7 +4,7 @@ use std::task::Waker;
 
 use smallvec::SmallVec;
 
-use crate::time::timer::wake_all;
+use crate::base::time::timer::wake_all;
 
 /// The wakers of subscribers that wait for a published event. Dropping this wakes them.
 ///

@@ -1,7 +1,7 @@
 //! [`Watch`]: whether anybody watches the reads of a cache. A hit asks with one load.
 
 use super::kind::{CacheEventKind, Kinds};
-use crate::sync::{AtomicU64, Ordering};
+use crate::base::sync::{AtomicU64, Ordering};
 
 /// What is watched, in one number that is 0 if nothing is.
 ///

@@ -6,6 +6,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::config::HydraCacheConfig;
 use super::coverage;
+use crate::audit::caches::{auditor, start_audit};
 use crate::audit::{Audit, Auditor, process};
 use crate::engine::Engine;
 
@@ -31,9 +32,9 @@ pub(super) fn start(engine: &Arc<Engine>, configured: Option<&Audit>) {
     let of_process =
         || OF_PROCESS.get().or(OF_ENVIRONMENT.as_ref()).filter(|_| !engine.config().is_standalone);
     if let Some(audit) = configured.or(of_test.as_ref()).or_else(of_process) {
-        engine.start_audit(audit);
+        start_audit(engine, audit);
     }
-    if engine.auditor().is_some_and(Auditor::is_test) {
+    if auditor(engine).is_some_and(Auditor::is_test) {
         coverage::report_at_exit();
     }
 }

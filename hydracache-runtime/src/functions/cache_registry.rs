@@ -124,7 +124,7 @@ mod tests {
         HydraCache::local().name(name).build()
     }
 
-    fn names(runtime: Result<Runtime, crate::error::Error>) -> Vec<String> {
+    fn names(runtime: Result<Runtime, crate::base::error::Error>) -> Vec<String> {
         let registry = HydraCacheRegistry::from(runtime.expect("it has no problems"));
         registry.caches().map(|(name, _)| name.to_owned()).collect()
     }

@@ -6,12 +6,12 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::base::time::text::read_duration;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::functions::function_state::FunctionState;
 use crate::functions::module_defaults::{self, Defaults};
 use crate::functions::source_location::source_location;
-use crate::time::text::read_duration;
 
 /// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code
 /// is a single literal of the facts that differ from [`Facts::of`].

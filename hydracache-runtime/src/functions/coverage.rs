@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::submitted;
 use crate::audit::process;
-use crate::load::Function;
+use crate::engine::Function;
 
 /// The most names that a line of the text has.
 const MAX_NAMES: usize = 20;

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use crate::functions::source_location::source_location;
+use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
-use crate::tag::{Tag, TagSet};
 
 /// A type whose values are cached by an id, such as the rows of a table.
 ///

@@ -8,11 +8,12 @@ use super::call_site::CallSite;
 use super::loader::loaders;
 use super::registry::Registry;
 use super::runtime::{Runtime, with_function};
-use crate::cluster::{PeerFunctions, PeerValue};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
 use crate::engine::InScope;
-use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::Obstacle;
-use crate::sync::Arc;
+use crate::sharing::cluster::{PeerFunctions, PeerValue};
+use crate::sharing::session;
 
 impl Runtime {
     /// Lets the clusters of all caches call the functions with `loader` in this runtime, for other nodes. The
@@ -21,7 +22,7 @@ impl Runtime {
     /// [`install`](crate::RuntimeBuilder::install) calls it. Call it yourself for a runtime that is not
     /// installed. Functions whose instances were not [provided](crate::RuntimeBuilder::provide) are left out.
     pub fn serve_peers(&self) {
-        for session in self.caches().filter_map(|cache| cache.engine.session()) {
+        for session in self.caches().filter_map(|cache| session(&cache.engine)) {
             session.serve(Arc::new(self.registry()));
         }
     }

@@ -4,13 +4,13 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::entry::load_policy::LoadPolicy;
 use crate::event::Counters;
+use crate::key::tag::TagVersion;
 use crate::load::batching::Batchers;
 use crate::memory::KeySpace;
-use crate::sync::Arc;
-use crate::tag::TagVersion;
 
 /// The state of one annotated function in a runtime.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use std::panic::Location;
 
 use super::loader::loaders;
 use super::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
 
 impl RuntimeBuilder {
     /// Builds the runtime and makes it the runtime of this process. Call it once, at start-up.

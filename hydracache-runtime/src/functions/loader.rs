@@ -13,8 +13,8 @@ use serde::de::DeserializeOwned;
 use super::call_site::CallSite;
 use super::runtime::Runtime;
 use super::submitted::sorted;
-use crate::cluster::PeerValue;
-use crate::error::{CacheResult, Error, ErrorKind};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::sharing::cluster::PeerValue;
 
 /// The future of a load that was started by name.
 #[doc(hidden)]

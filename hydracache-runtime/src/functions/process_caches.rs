@@ -6,10 +6,10 @@ use std::sync::LazyLock;
 use super::auditing;
 use super::config::HydraCacheConfig;
 use super::runtime::{INSTALLED, Runtime};
+use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
 use crate::engine::all_engines;
-use crate::error::Error;
 
 /// Decides as long as no runtime is installed.
 static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {

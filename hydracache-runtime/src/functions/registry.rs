@@ -10,7 +10,7 @@ use super::invalidator::Invalidator;
 use super::loader::{Loader, Loading, decode, encode, loaders};
 use super::runtime::Runtime;
 use super::submitted;
-use crate::error::{CacheResult, Error, ErrorKind};
+use crate::base::error::{CacheResult, Error, ErrorKind};
 
 /// Lists everything that is annotated in this program, including linked library crates. Nothing needs to be
 /// called first.

@@ -6,14 +6,14 @@ use serde::Serialize;
 
 use super::functions::refreshes_in_background;
 use super::{Insight, Watched};
+use crate::base::error::CacheResult;
 use crate::cache::key_ops::KeyOps;
 use crate::engine::{EntryState, Initiator};
 use crate::entry::Entry;
-use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
+use crate::key::tag::forms;
 use crate::key::{KeyBuf, StoreKey, covers, whole_segments};
-use crate::tag::forms;
 
 /// What an operator invalidates.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,12 +7,14 @@ use serde::Serialize;
 
 use super::Insight;
 use super::numbers::{float, rounded};
+use crate::base::sync::Arc;
+use crate::engine::Scope;
 use crate::functions::call_site::CallSite;
 use crate::functions::invalidator::Invalidator;
 use crate::functions::submitted;
 use crate::functions::tag_template::TagTemplate;
-use crate::observe::journal::{self, Author, Happened, JournalEvent, Scope};
-use crate::sync::Arc;
+use crate::observe::journal::{self, Author, Happened, JournalEvent};
+use crate::observe::observe;
 
 /// A file and a line.
 type Place = (&'static str, u32);
@@ -165,7 +167,7 @@ impl Insight {
     ) -> (HashMap<Place, u64>, HashSet<u64>) {
         let (mut ended, mut ending, mut seen) = (HashMap::new(), HashSet::new(), HashSet::new());
         for engine in self.caches.iter().map(|known| &known.cache.engine) {
-            let own = engine.observe().invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
+            let own = observe(engine).invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
             for one in own.iter().filter(|one| seen.insert((one.key.clone(), one.entry.created.raw()))) {
                 let since_load = |event: &&Arc<JournalEvent>| {
                     event.cache == engine.id() && event.tick >= one.entry.created

@@ -4,6 +4,8 @@ use super::measurements::{Family, Kind, Sample, family, number};
 use super::{Insight, Watched};
 use crate::engine::Engine;
 use crate::event::CacheStats;
+use crate::sharing::bus_worker::Link;
+use crate::sharing::link;
 
 impl Insight {
     pub(super) fn of_caches(&self) -> Vec<Family> {
@@ -56,7 +58,7 @@ impl Insight {
                 |stats| stats.distributed_invalidation_publish_failures,
             ),
             gauge("hydracache_bus_unpublished", "Invalidations that wait for the bus.", |engine| {
-                engine.unpublished()
+                link(engine).map_or(0, Link::waiting)
             }),
             counter("hydracache_events_lost_total", "Events that slow subscribers lost.", |stats| {
                 stats.event_subscriber_lag
@@ -99,7 +101,7 @@ impl Insight {
             "The time since the cache last had all invalidations of the bus.",
         );
         for cache in &self.caches {
-            let Some(progress) = cache.cache.engine.bus_progress() else { continue };
+            let Some(progress) = link(&cache.cache.engine).and_then(Link::progress) else { continue };
             let labels = || vec![("cache", cache.name.clone())];
             readable.samples.push(number(labels(), progress.problem().is_none().into()));
             lag.samples.push(Sample { value: progress.lag().as_secs_f64(), ..number(labels(), 0) });

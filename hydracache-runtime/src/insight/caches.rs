@@ -11,11 +11,12 @@ use super::functions::mean_load;
 use super::numbers::{float, millis, rounded, unix_millis};
 use super::what_if::{Capacity, WhatIfReport};
 use super::{Insight, Watched};
+use crate::base::time::clock::Tick;
 use crate::engine::RunningLoad;
 use crate::event::{CacheDiagnostics, CacheStats, MissReason};
 use crate::functions::call_site::CallSite;
 use crate::observe::Missed;
-use crate::time::clock::Tick;
+use crate::observe::observe;
 
 /// Running loads in a report.
 const RUNNING: usize = 100;
@@ -106,7 +107,7 @@ impl Insight {
         let engine = &known.cache.engine;
         let contents = known.contents.of(engine);
         let diagnostics = engine.diagnostics_with(contents.live, contents.stale, contents.dead);
-        let recorder = engine.observe();
+        let recorder = observe(engine);
         let (now, unix_now) = (engine.now(), SystemTime::now());
         let mut loads = engine.running_loads();
         loads.sort_by_key(|load| load.since);

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use smol_str::SmolStr;
 
 use super::numbers::float;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::{Engine, EntryState};
 use crate::entry::EntryFacts;
 use crate::event::Histogram;
 use crate::key::StoreKey;
-use crate::sync::{Arc, PlainMutex};
 
 /// How many large entries are listed.
 const LARGEST: usize = 10;

@@ -6,9 +6,10 @@ use serde::Serialize;
 
 use super::Insight;
 use super::numbers::{float, millis, ratio, unix_millis, whole_millis};
-use crate::cluster::{ClusterLogStatus, ClusterRole, Session};
-use crate::tier::TierStatus;
-use crate::time::clock::nanos;
+use crate::base::time::clock::nanos;
+use crate::sharing::cluster::{ClusterLogStatus, ClusterRole, Session};
+use crate::sharing::session;
+use crate::sharing::tier::TierStatus;
 
 /// The nodes of a cluster, as this one knows them.
 #[derive(Debug, Serialize)]
@@ -140,7 +141,7 @@ impl Insight {
 
     /// The second tier of the first cache that has one.
     pub fn tier(&self) -> Option<TierReport> {
-        let status = self.caches.iter().find_map(|known| known.cache.engine.tier_status())?;
+        let status = self.caches.iter().find_map(|known| known.cache.tier_status())?;
         let TierStatus { hits, misses, failures, last_error, .. } = status;
         let latency = |latency: Duration| millis(float(nanos(latency)));
         Some(TierReport {
@@ -165,6 +166,6 @@ impl Insight {
 
     /// The cluster of the first cache that belongs to one.
     pub(super) fn session(&self) -> Option<&Session> {
-        self.caches.iter().find_map(|known| known.cache.engine.session())
+        self.caches.iter().find_map(|known| session(&known.cache.engine))
     }
 }

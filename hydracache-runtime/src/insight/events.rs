@@ -7,8 +7,9 @@ use serde::Serialize;
 use super::Insight;
 use super::authors::{AuthorReport, scope_name};
 use super::numbers::unix_millis;
+use crate::engine::Scope;
 use crate::functions::call_site::CallSite;
-use crate::observe::journal::{self, Happened, JournalEvent, Scope};
+use crate::observe::journal::{self, Happened, JournalEvent};
 
 /// One event, for a stream.
 #[derive(Debug, Serialize)]

@@ -7,17 +7,19 @@ use serde::Serialize;
 use super::authors::AuthorReport;
 use super::numbers::{unix_millis, whole_millis};
 use super::{Insight, Watched};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::base::time::text::read_duration;
+use crate::engine::Scope;
 use crate::engine::{Engine, EntryState, RunningLoad};
 use crate::entry::{EntryFacts, StoredBy};
 use crate::event::MissReason;
 use crate::functions::call_site::CallSite;
+use crate::key::tag::forms;
 use crate::key::zones::without_zones;
 use crate::key::{KeyRef, covers};
-use crate::observe::journal::{self, Happened, JournalEvent, Scope};
-use crate::sync::Arc;
-use crate::tag::forms;
-use crate::time::clock::Tick;
-use crate::time::text::read_duration;
+use crate::observe::journal::{self, Happened, JournalEvent};
+use crate::observe::{broken_dependency, has_lagged, observe, why_unusable};
 
 /// What is known about a key.
 #[derive(Debug, Serialize)]
@@ -138,8 +140,8 @@ impl Insight {
     }
 
     fn cause(&self, engine: &Engine, key: KeyRef<'_>) -> Option<String> {
-        let lagged = || engine.has_lagged(key).then(|| "the source may have lagged".to_owned());
-        engine.broken_dependency(key).map(|name| self.because(&name)).or_else(lagged)
+        let lagged = || has_lagged(engine, key).then(|| "the source may have lagged".to_owned());
+        broken_dependency(engine, key).map(|name| self.because(&name)).or_else(lagged)
     }
 
     fn explanation(&self, known: &Watched, stored_key: String, found: Found) -> Explanation {
@@ -198,7 +200,7 @@ impl Insight {
             Scope::Everything => true,
             Scope::Tag => false,
         });
-        let miss = engine.observe().misses.latest(|miss| miss.key.as_str() == stored_key).into_iter().next();
+        let miss = observe(engine).misses.latest(|miss| miss.key.as_str() == stored_key).into_iter().next();
         Explanation {
             key: self.keys.shown(&stored_key).to_owned(),
             now: unix_millis(calendar.now),
@@ -244,7 +246,7 @@ fn author(event: &JournalEvent) -> Option<AuthorReport> {
 
 /// Looks for a key in the store, among the running loads, and in the records.
 fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
-    let (now, recorder) = (engine.now(), engine.observe());
+    let (now, recorder) = (engine.now(), observe(engine));
     let stored = engine.memory.store().peek(key);
     let stored = stored.filter(|entry| !entry.stored.is_failure());
     let state = stored.as_ref().map(|entry| engine.state_of(entry, now));
@@ -260,7 +262,7 @@ fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
         }
         _ => {}
     }
-    let dead = stored.as_ref().and_then(|entry| engine.why_unusable(entry, now));
+    let dead = stored.as_ref().and_then(|entry| why_unusable(engine, entry, now));
     let removed = recorder.removed.latest(|removed| removed.key.as_ref() == key).into_iter().next();
     let reason = recorder.absences.get(key.hash()).map(|absence| absence.reason);
     let is_loading = loads.iter().any(|load| load.key.as_ref() == key);

@@ -13,10 +13,10 @@ use super::reloads::ReloadReport;
 use super::subject::Subject;
 use super::totals::Totals;
 use super::{Insight, Mark};
+use crate::base::time::text::read_duration;
 use crate::event::MissReason;
 use crate::functions::call_site::CallSite;
 use crate::functions::loader::loaders;
-use crate::time::text::read_duration;
 
 /// The number of points of the small plot in each row.
 const RATIOS: usize = 30;

@@ -6,12 +6,16 @@ use super::numbers::{float, spell};
 use super::warnings::{self, Facts, Warning};
 use super::{Insight, Watched};
 use crate::audit::AuditReport;
-use crate::cluster::Session;
+use crate::base::time::clock::nanos;
 use crate::engine::Engine;
 use crate::functions::coverage::AuditCoverage;
 use crate::observe::Missed;
-use crate::tier::TierStatus;
-use crate::time::clock::nanos;
+use crate::observe::observe;
+use crate::sharing::bus_worker::Link;
+use crate::sharing::cluster::Session;
+use crate::sharing::link;
+use crate::sharing::second_tier::tier_status;
+use crate::sharing::tier::TierStatus;
 
 /// The state of all caches.
 #[derive(Debug, Serialize)]
@@ -77,7 +81,7 @@ impl Insight {
             miss.broken.is_some() && site.is_some_and(|site| miss.key.as_str().starts_with(site.prefix()))
         };
         let miss =
-            cache.and_then(|known| known.cache.engine.observe().misses.latest(is_own).into_iter().next());
+            cache.and_then(|known| observe(&known.cache.engine).misses.latest(is_own).into_iter().next());
         warnings::of_function(&Facts {
             subject,
             report: &report,
@@ -101,7 +105,7 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
         format!("{name} {:.0}% full", 100.0 * float(engine.memory.store().weight()) / float(config.capacity))
     };
     let mut checks = vec![Check { what: "cache", name: name.clone(), ok: true, text, cure: None }];
-    if let Some(tier) = engine.tier_status() {
+    if let Some(tier) = tier_status(engine) {
         checks.push(check_of_tier(&tier));
     } else if engine.has_bus() {
         checks.push(check_of_bus(name, engine));
@@ -110,8 +114,10 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
 }
 
 fn check_of_bus(name: &str, engine: &Engine) -> Check {
-    let unread = engine.bus_progress().and_then(|progress| Some((progress.problem()?, progress.lag())));
-    let (text, cure) = match (unread, engine.bus_failure()) {
+    let unread = link(engine)
+        .and_then(Link::progress)
+        .and_then(|progress| Some((progress.problem()?, progress.lag())));
+    let (text, cure) = match (unread, link(engine).and_then(Link::failure)) {
         (Some((problem, lag)), _) => (
             format!("bus of {name} was last read {} ago: {problem}", spell(float(nanos(lag)))),
             Some(
@@ -119,7 +125,7 @@ fn check_of_bus(name: &str, engine: &Engine) -> Check {
             ),
         ),
         (None, Some(error)) => (
-            format!("{} invalidations wait for the bus: {error}", engine.unpublished()),
+            format!("{} invalidations wait for the bus: {error}", link(engine).map_or(0, Link::waiting)),
             Some(
                 "Other nodes may return old values until the bus accepts messages again. They are sent again by themselves",
             ),

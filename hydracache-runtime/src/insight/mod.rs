@@ -48,11 +48,12 @@ mod what_if;
 use std::fmt;
 use std::time::{Duration, SystemTime};
 
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::{Clock, SystemClock};
 use crate::cache::HydraCache;
 use crate::event::Histogram;
 use crate::functions::cache_registry::HydraCacheRegistry;
-use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::{Clock, SystemClock};
+use crate::observe::observe;
 use actions::Bypass;
 use contents::KnownContents;
 use history::{History, Window};
@@ -126,7 +127,7 @@ impl Insight {
         let caches: Vec<_> = registry
             .caches()
             .map(|(name, cache)| {
-                cache.engine.observe();
+                observe(&cache.engine);
                 Watched {
                     name: name.to_owned(),
                     cache: cache.clone(),

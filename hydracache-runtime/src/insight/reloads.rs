@@ -10,8 +10,9 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use super::numbers::millis;
+use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
-use crate::sync::PlainMutex;
+use crate::observe::observe;
 
 /// The comparison stops this long after the last request.
 const ATTENTION: Duration = Duration::from_secs(600);
@@ -52,7 +53,7 @@ impl ReloadCheck {
     pub(super) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
         let mut comparison = self.0.lock();
         let comparison = comparison.get_or_insert_with(|| {
-            engine.observe().reloads.want(true);
+            observe(engine).reloads.want(true);
             Comparison { values: HashMap::new(), by_namespace: HashMap::new(), looked_at: Instant::now() }
         });
         comparison.looked_at = Instant::now();
@@ -66,11 +67,11 @@ impl ReloadCheck {
         let mut comparison = self.0.lock();
         let Some(running) = comparison.as_mut() else { return };
         if running.looked_at.elapsed() > ATTENTION {
-            engine.observe().reloads.want(false);
+            observe(engine).reloads.want(false);
             *comparison = None;
             return;
         }
-        for (key, entry) in engine.observe().reloads.take() {
+        for (key, entry) in observe(engine).reloads.take() {
             // A memory-only value cannot be compared.
             let Some(value) = entry.stored.value_hash(engine.codec()) else { continue };
             if running.values.len() == KNOWN {

@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use super::Insight;
-use crate::sync::Arc;
+use crate::base::sync::Arc;
 
 /// How often the thread looks for work.
 const USUAL: Duration = Duration::from_millis(500);

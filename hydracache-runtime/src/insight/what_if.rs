@@ -12,12 +12,13 @@ use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::numbers::{float, rounded};
+use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::key::KeyRef;
 use crate::memory::store::{self, AnyStore, Displaced};
 use crate::observe::Access;
-use crate::sync::PlainMutex;
+use crate::observe::{observe, usual_entries};
 
 /// The simulated sizes, as multiples of the capacity.
 const TIMES: [f64; 4] = [0.5, 1.0, 2.0, 4.0];
@@ -146,7 +147,7 @@ impl WhatIf {
             *simulation = None;
             return;
         }
-        running.lost += engine.observe().accesses().take(|access| running.access(access));
+        running.lost += observe(engine).accesses().take(|access| running.access(access));
         if running.counting_since.is_none() && running.began.elapsed() > WARM_UP {
             running.count_from_now(engine);
         }
@@ -160,7 +161,7 @@ impl WhatIf {
 
 impl Simulation {
     fn start(engine: &Engine) -> Self {
-        let entries = float(engine.usual_entries().max(1));
+        let entries = float(usual_entries(engine).max(1));
         let share = (2.0 * FEWEST_ENTRIES / entries).min(1.0);
         let capacity = float(engine.config().capacity);
         let size = |times: f64| {
@@ -190,7 +191,7 @@ impl Simulation {
                 simulation.access(Access { key: key.hash() >> 16, weight: Some(entry.weight()) });
             }
         });
-        engine.observe().accesses().skip();
+        observe(engine).accesses().skip();
         engine.sample_below(threshold);
         simulation
     }
@@ -298,7 +299,7 @@ mod tests {
 
     async fn simulated_hit_ratios() -> [f64; 4] {
         let cache = HydraCache::local().max_capacity(4_000).build();
-        cache.engine.observe();
+        observe(&cache.engine);
         let mut simulation = Simulation::start(&cache.engine);
         let mut keys = skewed_keys();
         for counts in [false, true] {
@@ -308,7 +309,7 @@ mod tests {
             // The records of a thread are limited, so they are read in between.
             for _ in 0..100 {
                 read_all(&cache, keys.by_ref().take(1_000)).await;
-                simulation.lost += cache.engine.observe().accesses().take(|access| simulation.access(access));
+                simulation.lost += observe(&cache.engine).accesses().take(|access| simulation.access(access));
             }
         }
         assert!(simulation.lost == 0, "{} accesses were lost", simulation.lost);
@@ -338,13 +339,13 @@ mod tests {
         for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
             // So small that every key is sampled.
             let cache = HydraCache::local().max_capacity(200).eviction(eviction).build();
-            cache.engine.observe();
+            observe(&cache.engine);
             let mut simulation = Simulation::start(&cache.engine);
             // Popular keys, and new ones that are read again soon. Those need a window.
             let mut keys = skewed_keys().zip(0..).flat_map(|(key, at)| [key, 1_000_010 + at, 1_000_004 + at]);
             for _ in 0..20 {
                 read_all(&cache, keys.by_ref().take(1_000)).await;
-                assert_eq!(cache.engine.observe().accesses().take(|access| simulation.access(access)), 0);
+                assert_eq!(observe(&cache.engine).accesses().take(|access| simulation.access(access)), 0);
             }
             let real = float(cache.stats().hits) / 20_000.0;
             let simulated = simulation.hit_ratio(&simulation.sizes[1], 20_000);
@@ -360,7 +361,7 @@ mod tests {
     #[test]
     fn nobody_is_sampled_before_the_first_request() {
         let (cache, what_if) = (HydraCache::local().build(), WhatIf::default());
-        cache.engine.observe();
+        observe(&cache.engine);
         what_if.advance(&cache.engine);
         assert!(!what_if.is_running() && cache.engine.events().watched().is_nothing());
         let first = what_if.report(&cache.engine);

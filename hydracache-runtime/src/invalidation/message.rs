@@ -2,7 +2,7 @@
 
 use std::{mem, slice};
 
-use crate::time::position::CachePosition;
+use crate::base::time::position::CachePosition;
 
 /// What a message invalidates in every cache that receives it.
 ///
@@ -149,7 +149,7 @@ impl CacheInvalidationMessage {
     }
 
     /// Adds an invalidation, which makes the message a batch.
-    pub(super) fn add(&mut self, more: CacheInvalidation) {
+    pub(crate) fn add(&mut self, more: CacheInvalidation) {
         match &mut self.invalidation {
             CacheInvalidation::Batch(all) => all.push(more),
             alone => {

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 
 use super::CacheInvalidation;
+use crate::key::tag;
 use crate::key::zones::without_zones;
 use crate::key::{STORED_KEY_BYTES, Writer, check_key, stored, whole_segments};
-use crate::tag;
 
 impl CacheInvalidation {
     /// The same invalidation with stored forms and without time zones, or a wider one. A string over the
@@ -15,7 +15,7 @@ impl CacheInvalidation {
     }
 
     /// As [`outgoing`](Self::outgoing). `None` if nothing changes.
-    pub(super) fn changed_for_others(&self) -> Option<Self> {
+    pub(crate) fn changed_for_others(&self) -> Option<Self> {
         match self {
             Self::Key(key) => with_key(key, Self::Key),
             Self::Expire(key) => with_key(key, Self::Expire),

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 
-use crate::error::{CacheResult, Error, ErrorKind};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::worker::only_thread_of_runtime;
+use crate::base::sync::{Handle, block_on};
+use crate::base::time::position::CachePosition;
+use crate::base::time::sleep::{first_of, system_sleep};
 use crate::invalidation::{Ticket, ticket};
-use crate::sync::worker::only_thread_of_runtime;
-use crate::sync::{Handle, block_on};
-use crate::time::position::CachePosition;
-use crate::time::sleep::{first_of, system_sleep};
 
 /// How long a blocking wait may stop a current-thread runtime. A bus may need that runtime without saying so.
 /// The buses of this project give up earlier.

@@ -8,9 +8,9 @@ use std::thread::{self, ThreadId};
 
 use event_listener::{Event, EventListener};
 
-use crate::error::{CacheResult, Error};
-use crate::sync::{Arc, PlainMutex};
-use crate::time::position::CachePosition;
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::position::CachePosition;
 
 /// A future that completes when a message was published or an attempt to publish it failed.
 ///
@@ -123,7 +123,7 @@ impl Resolver {
     }
 
     /// Whether a ticket still exists.
-    pub(super) fn has_ticket(&self) -> bool {
+    pub(crate) fn has_ticket(&self) -> bool {
         Arc::strong_count(&self.0) > 1
     }
 
@@ -151,7 +151,7 @@ mod tests {
     use futures_util::FutureExt;
 
     use super::*;
-    use crate::error::ErrorKind;
+    use crate::base::error::ErrorKind;
 
     fn pair() -> (Ticket, Resolver) {
         ticket(CachePosition::new("a", 7, 3))

@@ -8,7 +8,7 @@ use arrayvec::ArrayString;
 
 use super::compact::{CompactKey, Kind};
 use super::{CacheKey, STORED_KEY_BYTES, Writer, case_variant, check_key, stored, zones};
-use crate::error::Error;
+use crate::base::error::Error;
 
 /// Bytes kept on the stack: the longest key that is stored as it is. A longer key moves to the heap.
 const INLINE: usize = STORED_KEY_BYTES;

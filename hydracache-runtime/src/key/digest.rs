@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use sha2::{Digest as _, Sha256};
-
 /// No escaped value contains it, because its `%` is no escape.
 const SEPARATOR: &str = ":%sha256=";
 
@@ -16,7 +14,7 @@ pub(crate) const SUFFIX_BYTES: usize = SEPARATOR.len() + DIGITS;
 /// SHA-256 in hexadecimal digits.
 pub(super) fn digest(text: &str) -> String {
     let mut digits = String::with_capacity(DIGITS);
-    for byte in Sha256::digest(text) {
+    for byte in hmac_sha256::Hash::hash(text.as_bytes()) {
         // Writing to a `String` cannot fail.
         let _ = write!(digits, "{byte:02x}");
     }

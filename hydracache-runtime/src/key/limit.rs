@@ -1,7 +1,7 @@
 //! The longest keys that a cache accepts. A limit counts what the caller has passed, not its escaped text.
 
 use super::versions::version_of;
-use crate::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, preview};
 
 /// The maximum length of a key in bytes: 1 MiB.
 ///

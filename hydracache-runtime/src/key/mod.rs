@@ -17,6 +17,7 @@ mod segment;
 mod serialized;
 pub(crate) mod stored;
 mod system;
+pub(crate) mod tag;
 mod variant;
 mod versions;
 pub(crate) mod zones;

@@ -12,7 +12,7 @@ use super::digest::{self, SUFFIX_BYTES, digest, shorten};
 use super::limit::{Writer, check_key};
 use super::versions::version_of;
 use super::zones::{self, without_zones};
-use crate::error::Error;
+use crate::base::error::Error;
 
 /// The longest key in a frame or an outbox row. Earlier releases refuse longer ones.
 pub const STORED_KEY_BYTES: usize = 1024;

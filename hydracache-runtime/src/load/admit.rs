@@ -1,13 +1,12 @@
-//! May this call take this entry? Asked for hits, stale values, joined loads and values of other processes.
+//! May this call take this entry? Asked for hits, stale values and joined loads.
 //!
 //! The store has already checked that the entry is valid and young enough. These are the reasons that lie in
 //! the call: a write around it, a dry run, and the time at which it arrived.
 
-use crate::audit::Auditor;
+use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::frame::{may_be_in_write, with_writes};
-use crate::engine::{Arrival, Claim, Engine, LoadMode, Writes};
+use crate::engine::{Arrival, Checker, Claim, Engine, LoadMode};
 use crate::entry::Entry;
-use crate::fault_injection::{PlantedBug, planted};
 
 /// Whether a call that could load may take a stored entry. `is_hit`: it is fresh, and no fallback.
 #[inline]
@@ -33,7 +32,7 @@ pub(crate) fn may_take_unchecked(engine: &Engine) -> bool {
 
 #[inline]
 pub(crate) fn is_dry_run(engine: &Engine) -> bool {
-    engine.auditor().is_some_and(Auditor::is_dry_run)
+    engine.checker().is_some_and(Checker::is_dry_run)
 }
 
 /// How a call that missed may use the loads of others.
@@ -83,13 +82,4 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     joined.id() > own.id()
         || (tags_hold && dependencies_hold())
         || (planted(PlantedBug::OutdatedAbsence) && record.stored.is_failure())
-}
-
-/// Whether a value of another process may be older than a write that this process knows of. `writes` are
-/// those of the load. `may_add_tags`, `may_depend`: its tags, or what it was made of, are not known here.
-pub(super) fn distrusts_remote(own: &Claim, writes: &Writes, may_add_tags: bool, may_depend: bool) -> bool {
-    let engine = &own.engine;
-    engine.is_unconfirmed(own.key.as_str(), &own.tag_versions)
-        || (may_add_tags && (engine.has_unconfirmed_tags() || writes.reach_any_tag()))
-        || (may_depend && (engine.has_unconfirmed_writes() || !writes.is_empty()))
 }

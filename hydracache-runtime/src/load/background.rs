@@ -16,14 +16,14 @@ use futures_util::future::BoxFuture;
 
 use super::leader::Loading;
 use super::limits::queues_for_nobody;
-use super::loader::{Body, Loader};
 use super::request::{SameKey, has_its_key};
 use super::{Call, Leader};
+use crate::base::sync::{Arc, Handle, block_on};
 use crate::engine::flights::Cancellation;
+use crate::engine::loader::{Body, Loader};
 use crate::engine::{CarriedContext, Claim, DetachedPlace, Engine, Frame, TaskScope};
 use crate::entry::Entry;
 use crate::event::Count;
-use crate::sync::{Arc, Handle, block_on};
 
 /// What a load takes along when it leaves the task of its caller.
 #[derive(Default)]
@@ -41,9 +41,10 @@ impl Background {
         Self { scope: TaskScope::current(), context, key_check: None }
     }
 
-    pub(super) fn of(load: &mut Loading, claim: &Arc<Claim>) -> Self {
-        let key_check = load.same_key.take().map(|same_key| (same_key, Arc::clone(claim)));
-        Self { key_check, ..Self::new(&claim.engine) }
+    pub(super) fn of(leader: &Leader) -> Self {
+        let same_key = leader.extras.as_ref().and_then(|extras| extras.same_key.clone());
+        let key_check = same_key.map(|same_key| (same_key, Arc::clone(&leader.claim)));
+        Self { key_check, ..Self::new(&leader.claim.engine) }
     }
 
     fn enter<R>(&self, work: impl FnOnce() -> R) -> Option<R> {
@@ -157,12 +158,10 @@ impl Refresh {
         let runtime = Handle::try_current().ok()?;
         // The refresh is not part of a loader or a write around the caller.
         Frame::EMPTY.in_scope(TaskScope::current()).enter(|| {
-            let leader: Leader = self.call.refresh_leader(self.entry)?;
-            let (claim, mut load) = (Arc::clone(&leader.claim), Loading::new(leader, false));
-            load.begin();
+            let mut load = Loading::new(self.call.refresh_leader(self.entry)?, false);
             // The caller already has its value, so a panic of the loader fails only the refresh.
             catch_unwind(AssertUnwindSafe(|| load.start(body))).ok()?;
-            let task = NewTask { background: Background::of(&mut load, &claim), runtime, place: None };
+            let task = NewTask { background: Background::of(load.leader()), runtime, place: None };
             Some(Box::new(Orphan { load, task }))
         })
     }
@@ -181,7 +180,6 @@ impl Refresh {
             let has_key = same_key.is_none_or(|same_key| has_its_key(&same_key, &call.own));
             if let Some(leader) = has_key.then(|| call.refresh_leader(entry)).flatten() {
                 let mut load = Loading::new(leader, true);
-                load.begin();
                 lender.lend(&mut |loader| drop(block_on(poll_fn(|context| load.poll(loader, context)))));
             }
         });

@@ -5,15 +5,16 @@ use std::task::{Context, Poll, ready};
 use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;
 use super::leader::{depend_on_every_tag, entry_without_value};
-use super::loaded::{Answer, Failure, Loaded};
-use super::loader::{Cancel, Loader, LoaderFrame};
 use super::value_hook::ValueHook;
+use crate::base::sync::Arc;
+use crate::engine::answer::{Answer, Failure, Loaded};
+use crate::engine::loader::{Cancel, Loader};
 use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::content::AnyValue;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
-use crate::sync::Arc;
-use crate::tag::{Tag, TagVersions};
+use crate::key::tag::{Tag, TagVersions};
+use crate::load::loader_frame::LoaderFrame;
 
 /// A read of the source that a loader depends on. Dropping it passes its record on: that of a failure, unless
 /// it was [finished](Self::finish).

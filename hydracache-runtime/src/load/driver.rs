@@ -14,14 +14,15 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::background::{Lender, Refresh};
-use super::error_sharing::{ErrorCloner, ErrorSlot, Slot};
-use super::loader::{Body, Cancel, Loader};
 use super::{Answer, Run};
+use crate::engine::loader::ErrorSlot;
+use crate::engine::loader::{Body, Cancel, Loader};
 use crate::entry::Unfinished;
 use crate::entry::cached::Origin;
 use crate::entry::content::AnyValue;
 use crate::entry::type_info::value_as;
 use crate::entry::value::{MemoryValue, ValueFormat};
+use crate::load::error_sharing::{ErrorCloner, Slot};
 
 /// The types of a call. Its loader returns `O`, which is a value `T` or an error `E`. Its caller gets `Out`.
 pub(crate) struct Returns<O, T, E, Out> {

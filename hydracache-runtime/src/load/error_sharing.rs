@@ -16,8 +16,9 @@ use std::fmt::Display;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use super::loaded::Failure;
-use crate::error::{Error, LoadError, SharedError};
+use crate::base::error::{Error, LoadError, SharedError};
+use crate::engine::answer::Failure;
+use crate::engine::loader::ErrorSlot;
 
 /// How errors of type `E` are copied for waiters, whether `E` can hold an error of the cache, and how it is
 /// printed.
@@ -80,25 +81,6 @@ impl<E> ErrorCloner<E> {
     ) -> Self {
         Self { share, clone_out, ..self }
     }
-}
-
-/// Where a call has its error during one poll. The methods that read it need an error in the slot.
-pub(crate) trait ErrorSlot {
-    /// Puts a copy of the error of another call into the slot. Returns `false` if that is not possible.
-    fn receive(&mut self, shared: &SharedError) -> bool;
-
-    /// A copy for other calls.
-    fn share(&self) -> Option<SharedError>;
-
-    fn is_expected(&self) -> bool;
-
-    fn allows_stale(&self) -> bool;
-
-    /// The message, if the error has one.
-    fn print(&self) -> Option<String>;
-
-    /// Whether the call tells answers, such as "not found", from outages.
-    fn tells_answers(&self) -> bool;
 }
 
 /// The [`ErrorSlot`] for errors of type `E`.

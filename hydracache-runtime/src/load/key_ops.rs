@@ -1,15 +1,13 @@
 //! [`KeyOps`]: who asks a cache, and how its reads are counted.
 
-use std::fmt;
-
-use crate::engine::{Engine, track_stale};
+use crate::base::sync::Arc;
+use crate::engine::{Engine, Fact, Function, track_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
-use crate::sync::Arc;
-use crate::tag::{TagVersion, TagVersions};
+use crate::key::tag::{TagVersion, TagVersions};
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
 #[derive(Debug, Clone, Copy)]
@@ -26,37 +24,6 @@ pub(crate) enum Namespace<'a> {
     None,
     Version(&'a Arc<TagVersion>),
     Of(&'static dyn Function),
-}
-
-/// An annotated function, as the layers below `functions` see it. It is shown with its place in the source
-/// code.
-pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
-    /// The escaped namespace, as in keys.
-    fn namespace_name(&self) -> &str;
-
-    fn name(&self) -> &str;
-
-    /// Whether it has `tags = |value| ..`.
-    fn has_tags_of_value(&self) -> bool;
-
-    /// Whether no statement of its body runs before its future is polled.
-    fn is_lazy(&self) -> bool;
-
-    /// Whether the audit may run its body.
-    fn is_audited(&self) -> bool;
-
-    /// Whether an `#[invalidates]` or `#[cache_put]` names it.
-    fn is_named_by_a_write(&self) -> bool;
-
-    /// The attribute that invalidates one of its entries.
-    fn invalidating_attribute(&self) -> String;
-
-    /// A load has ended because its caller gave up. If all callers time out before the source answers, the
-    /// cache is never filled. So the first such load is logged.
-    fn report_lost_load(&self);
-
-    /// The name of the annotated write at a place.
-    fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str>;
 }
 
 impl<'a> KeyOps<'a> {
@@ -85,7 +52,7 @@ impl<'a> KeyOps<'a> {
     /// Counts the miss of a read without a loader.
     pub(crate) fn miss(&self, key: KeyRef<'_>) {
         self.count(Count::Miss);
-        self.engine.record_miss(self.counters, key, false);
+        self.engine.tell(&Fact::Miss { function: self.counters, key, is_forced: false });
         self.engine.report_read(CacheEventKind::Miss, key, None);
     }
 

@@ -5,13 +5,13 @@ use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
+use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::Sleep;
 use crate::engine::Claim;
 use crate::engine::flights::Cancellation;
-use crate::error::{Error, ErrorKind, preview};
 use crate::event::Count;
-use crate::sync::Arc;
-use crate::time::clock::Tick;
-use crate::time::sleep::Sleep;
 
 /// Whether a load still queues for a connection, and no other caller waits for any of its claims.
 pub(super) fn queues_for_nobody(claims: &[Arc<Claim>]) -> bool {

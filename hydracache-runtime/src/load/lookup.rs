@@ -1,11 +1,11 @@
 //! The results of the first two steps of a call.
 
+use crate::base::error::SharedError;
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::Decision;
-use crate::error::SharedError;
 use crate::memory::InsertionCount;
-use crate::sync::Arc;
 
 /// What the store holds for a call.
 #[derive(Debug)]

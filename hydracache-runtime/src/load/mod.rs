@@ -13,29 +13,28 @@
 //! | what is compiled for each function? | `driver.rs` |
 //! | may this call take this entry? | `admit.rs` |
 //! | another caller loads the key | `call/joined.rs` |
-//! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs` |
-//! | where is a loader called? | `leader/loading.rs`, `loader.rs` |
+//! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs`, `sharing/find.rs` |
+//! | where is a loader called? | `leader/loading.rs`, `loader_frame.rs` |
 //! | what does an outcome depend on, and where is it kept? | `leader/record.rs`, `value_hook.rs`, `bypass.rs` |
 //! | the loader waits, fails or panics | `leader/`, `limits.rs`, `error_sharing.rs`, `stale_fallback.rs` |
 //! | a refresh, or a caller that gives up | `background.rs` |
 //! | calls of a function with `batch` share a query | `batching/` |
 //! | the loader calls cached functions | `nested/mod.rs` |
-//! | the audit checks a hit | `audit/` |
+//! | the audit checks a hit | `checks.rs`, `audit/check/` |
 
 pub(crate) mod admit;
-mod audit;
 pub(crate) mod background;
 pub(crate) mod batching;
 pub(crate) mod bulk;
 mod bypass;
 mod call;
+pub(crate) mod checks;
 pub(crate) mod driver;
 pub(crate) mod error_sharing;
 mod key_ops;
 mod leader;
 mod limits;
-mod loaded;
-mod loader;
+pub(crate) mod loader_frame;
 mod lookup;
 mod request;
 mod run;
@@ -46,36 +45,31 @@ mod watched;
 
 use std::task::{Context, Poll};
 
-use self::audit::Checking;
 use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
 use self::leader::{Loading, Place, Record};
-use self::loader::Loader;
 use self::run::Waiting;
 use self::watched::Watched;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
 use crate::engine::flights::{FlightResult, Outcome};
-use crate::engine::{Completion, Initiator, LoadMode, frame};
+use crate::engine::loader::Loader;
+use crate::engine::{Check, Completion, Initiator, LoadMode, Scope, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::content::AnyValue;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
 use crate::entry::value::Format;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::KeyRef;
 use crate::nested::Written;
-use crate::observe::journal::Scope;
-use crate::sync::Arc;
 
-pub(crate) use audit::{
-    before_body, is_extra_run, may_be_due, replay_after_write, replay_after_write_blocking,
-};
+pub(crate) use crate::engine::answer::{Answer, Failure, Loaded};
 pub use bypass::Bypass;
 pub(crate) use bypass::Bypassed;
 pub(crate) use call::Call;
-pub(crate) use key_ops::{Function, KeyOps, Namespace};
+pub(crate) use key_ops::{KeyOps, Namespace};
 pub(crate) use leader::{Absence, Leader};
-pub(crate) use loaded::{Answer, Failure, Loaded};
 pub(crate) use lookup::{Lookup, ReadAction};
 pub(crate) use request::{Miss, Request};
 pub(crate) use run::{Execution, Run};
@@ -124,16 +118,21 @@ pub(crate) fn decide<'e>(
         return ReadAction::Rejected(entry);
     }
     let Some(policy) = policy.filter(|_| *decision != Decision::Hit) else {
-        if audit::is_of_a_caller() {
+        if checks::is_of_a_caller() {
             ops.hit(key, entry);
         }
-        if audit::is_due(ops.engine, ops.function(), key, entry) {
+        if checks::is_due(ops.engine, ops.function(), key, entry) {
             return ReadAction::Check(entry);
         }
         return ReadAction::Value { entry, source: Source::Hit, refreshes: false };
     };
-    match ops.serve_expiring(key, entry, *decision, policy, audit::allows_refresh(key, entry) && background())
-    {
+    match ops.serve_expiring(
+        key,
+        entry,
+        *decision,
+        policy,
+        checks::allows_refresh(key, entry) && background(),
+    ) {
         HitAction::Serve(source) => ReadAction::Value { entry, source, refreshes: false },
         HitAction::ServeAndRefresh(source) => ReadAction::Value { entry, source, refreshes: true },
         HitAction::Load => ReadAction::Load,
@@ -157,7 +156,7 @@ enum Stage {
     /// Its own load waits. Boxed, so that the future of the caller stays small.
     Waiting(Box<Waiting>),
     /// It is a hit that the audit checks.
-    Checking(Box<Checking>),
+    Checking(Box<dyn Check>),
     Done,
 }
 
@@ -169,9 +168,7 @@ impl MissRun {
             Stage::Claimed
         } else {
             self.unanswered.begin(&self.call.own);
-            self.call
-                .take_check()
-                .map_or(Stage::Claiming, |check| Stage::Checking(Box::new(Checking::new(check))))
+            self.call.take_check().map_or(Stage::Claiming, |hit| Stage::Checking(hit.check()))
         };
     }
 
@@ -235,7 +232,7 @@ impl MissRun {
         context: &mut Context<'_>,
     ) -> Poll<Answer> {
         let mut load = Loading::new(self.call.leader(), self.execution == Execution::Blocking);
-        if load.begin() {
+        if load.is_remote() {
             load.start(loader.body());
         }
         if let Poll::Ready(answer) = load.poll(loader, context) {
@@ -264,7 +261,7 @@ impl MissRun {
 #[inline]
 fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     let Record { outcome, entry, place, is_answer } = record;
-    let by = leader.claim.close();
+    let (write, by) = (leader.remote_write.take(), leader.claim.close());
     let (claim, has_value) = (&leader.claim, matches!(outcome, Outcome::Value));
     let (engine, key) = (&claim.engine, claim.key.as_str());
     let refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
@@ -286,12 +283,11 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
         claim.keep_for_recursion(&entry);
     }
     completion.notify();
-    if let Some(auditor) = engine.auditor().filter(|_| stored) {
-        let arguments = leader.extras.as_mut().and_then(|extras| extras.arguments.take());
-        audit::record_load(auditor, claim, leader.request.function, &entry, arguments);
+    if let Some(checker) = engine.checker().filter(|_| stored) {
+        checker.loaded(&leader.checked(&entry, Source::Loaded));
     }
     if refresh.is_some() {
-        engine.excuse_suspects(Scope::Key, key, Initiator::Caller);
+        engine.tell_checkers(Scope::Key, key, Initiator::Caller);
     }
     if has_value || !planted(PlantedBug::FailureWithoutRecord) {
         engine.track_entry(key, &entry);
@@ -300,13 +296,13 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     match place {
         Place::Memory if has_value && !stored => {
             claim.record_discard(&entry);
-            if leader.shares_refused(&entry) {
-                leader.tier_write.store(claim, &entry);
+            if leader.shares_refused(write.as_deref(), &entry) {
+                leader.share(write, &entry, true);
             }
         }
         Place::Memory if !stored => claim.keep_for_recursion(&entry),
-        Place::Memory | Place::Tier if has_value => leader.tier_write.store(claim, &entry),
-        _ if is_answer => leader.tier_write.refuse(claim, &entry),
+        Place::Memory | Place::Tier if has_value => leader.share(write, &entry, true),
+        _ if is_answer => leader.share(write, &entry, false),
         _ => {}
     }
     entry

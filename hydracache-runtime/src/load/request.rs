@@ -1,20 +1,20 @@
 //! The one description of a call that missed: of an attribute, the manual API, a bulk call or
 //! `hydracache-db`.
 
+use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::key_ops::{Function, KeyOps};
 use super::value_hook::ValueHook;
-use crate::audit::{Arguments, Compare};
-use crate::cluster::PeerCall;
-use crate::engine::{Arrival, Claim, LoadMode, Missing};
+use crate::base::sync::Arc;
+use crate::engine::Function;
+use crate::engine::{Arrival, Claim, LoadMode, Missing, Told};
 use crate::entry::Entry;
 use crate::entry::value::Format;
 use crate::event::Obstacle;
 use crate::key::KeyRef;
+use crate::key::tag::TagVersion;
+use crate::load::key_ops::KeyOps;
 use crate::memory::InsertionCount;
-use crate::sync::Arc;
-use crate::tag::TagVersion;
 
 /// What the look-up knows: the cache and the key.
 pub(crate) struct Miss {
@@ -46,11 +46,11 @@ pub(crate) struct Extras {
     /// The tag that the key shares with its case variants.
     pub(crate) case_variants: Option<Box<str>>,
     /// The same call at the owner of the key, if that is another node of the cluster.
-    pub(crate) at_owner: Option<PeerCall>,
+    pub(crate) at_owner: Option<Box<dyn Any + Send + Sync>>,
     /// The entry of a hit that the audit checks.
     pub(crate) checked: Option<Arc<Entry>>,
     /// In a cache with an audit.
-    pub(crate) arguments: Option<Box<Arguments>>,
+    pub(crate) told: Option<Told>,
     /// For a key that may depend on a task-local.
     pub(crate) same_key: Option<SameKey>,
     /// For such a key: the task in which it was written, which is `None` outside a task of tokio.
@@ -61,7 +61,7 @@ pub(crate) struct Extras {
 /// Whether the value may exist in the second tier, or at the owner of the key.
 #[inline]
 pub(super) fn may_look_remotely(claim: &Claim, extras: Option<&Extras>) -> bool {
-    claim.engine.second_tier().is_some() || extras.is_some_and(|all| all.at_owner.is_some())
+    claim.engine.holds_copies() || extras.is_some_and(|all| all.at_owner.is_some())
 }
 
 impl Miss {
@@ -105,7 +105,6 @@ pub(crate) struct Request {
     pub(crate) version: u32,
     pub(crate) format: &'static Format,
     pub(crate) value_hook: Option<ValueHook>,
-    pub(crate) compare: Option<Compare>,
     pub(crate) mode: LoadMode,
 }
 

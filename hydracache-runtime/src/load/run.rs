@@ -8,12 +8,12 @@ use super::background::{Background, Orphan};
 use super::bypass::{BypassRun, Bypassed};
 use super::call::Unanswered;
 use super::leader::Loading;
-use super::loader::{Cancel, Loader};
 use super::watched::Watched;
 use super::{Answer, Call, Loaded, MissRun, Stage};
+use crate::base::sync::{Handle, block_on};
+use crate::base::time::sleep::Sleep;
 use crate::engine::flights::Cancellation;
-use crate::sync::{Handle, block_on};
-use crate::time::sleep::Sleep;
+use crate::engine::loader::{Cancel, Loader};
 
 /// Where the loader of a call runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -111,11 +111,11 @@ pub(super) struct Waiting {
 }
 
 impl Waiting {
-    pub(super) fn new(mut load: Loading, call: &Call, execution: Execution) -> Box<Self> {
+    pub(super) fn new(load: Loading, call: &Call, execution: Execution) -> Box<Self> {
         // Without a tokio runtime the load could not continue, so the soft timeout does not apply.
         let applies = || execution != Execution::Blocking && Handle::try_current().is_ok();
         let soft_timeout = call.soft_deadline.filter(|_| applies()).map(|at| call.own.engine.sleep_until(at));
-        let background = (execution == Execution::Adoptable).then(|| Background::of(&mut load, &call.own));
+        let background = (execution == Execution::Adoptable).then(|| Background::of(load.leader()));
         Box::new(Self { load, soft_timeout, background })
     }
 

@@ -1,12 +1,12 @@
 //! Stale values that a call returns when its load fails (stale-on-error) or exceeds the soft timeout.
 
+use crate::base::sync::Arc;
+use crate::engine::loader::ErrorSlot;
 use crate::engine::{Claim, track_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
-use crate::load::error_sharing::ErrorSlot;
 use crate::load::{Answer, Call, Failure, Loaded, admit};
-use crate::sync::Arc;
 
 impl Call {
     /// The answer, or a stale value in place of a failure that allows one.

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use smallvec::SmallVec;
 
+use crate::base::error::Error;
+use crate::base::sync::Arc;
 use crate::engine::{Engine, EntrySpec, Inherits};
 use crate::entry::content::AnyValue;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl, TtlValue};
 use crate::entry::type_info::value_as;
-use crate::error::Error;
-use crate::sync::Arc;
-use crate::tag::{Tag, TagList};
+use crate::key::tag::{Tag, TagList};
 
 type HookClosure = dyn Fn(&AnyValue, &mut EntryOverrides) + Send + Sync;
 

@@ -3,9 +3,9 @@
 use std::cell::Cell;
 use std::task::{Context, Poll};
 
+use crate::base::sync::Arc;
 use crate::engine::Claim;
 use crate::engine::flights::Progress;
-use crate::sync::Arc;
 
 /// An async call whose waiters can see whether it is still polled. See `flights/progress.rs`.
 pub(super) struct Watched(Option<Arc<Progress>>);

@@ -2,8 +2,8 @@
 //!
 //! Many keys share a count. So a load sometimes looks although nothing was stored for its key.
 
+use crate::base::sync::{AtomicU64, Ordering, shards};
 use crate::key::KeyRef;
-use crate::sync::{AtomicU64, Ordering, shards};
 
 /// A multiple of the shards of the flight table, so that keys with the same count have the same lock.
 const COUNTS: usize = shards(1_024);

@@ -6,10 +6,10 @@ pub(crate) mod store;
 
 use self::hot_cache::HotCaches;
 use self::insertions::Insertions;
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::{AnyStore, Displaced, Store};
-use crate::sync::Arc;
 
 pub(crate) use hot_cache::{HotEntry, HotSlot, KeySpace};
 pub(crate) use insertions::InsertionCount;

@@ -6,10 +6,10 @@ use super::names::{Kind, Name};
 use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
 use super::recent_changes::Changed;
 use super::version_table::KeyVersionTable;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::sync::Arc;
-use crate::tier::Near;
-use crate::time::clock::Tick;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::lease::Near;
 
 /// How long a value is fresh that was made of a stale one, in nanoseconds.
 const AFTER_STALE: u64 = 1_000_000_000;

@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 
 use super::names::{Kind, Name, name_prefix};
 use super::version_table::KeyVersionTable;
-use crate::fault_injection::{PlantedBug, planted};
-use crate::sync::{Arc, PlainMutex};
-use crate::tag::{TagVersion, TagVersions};
-use crate::tier::Near;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::key::tag::{TagVersion, TagVersions};
+use crate::lease::Near;
 
 /// The most dependencies in one cache. The first hit after an invalidation checks them all.
 pub(super) const MAX_DEPENDENCIES: usize = 8_192;

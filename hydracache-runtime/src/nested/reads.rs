@@ -6,7 +6,7 @@ use super::dependencies::Dependencies;
 use super::names::Kind;
 use super::of_cache::Dependency;
 use super::version_table::KeyVersionTable;
-use crate::sync::{Arc, Mutex};
+use crate::base::sync::{Arc, Mutex};
 
 /// Behind a lock, because a loader may lend it to other tasks.
 #[derive(Debug)]

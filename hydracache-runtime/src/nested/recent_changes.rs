@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::names::{Kind, Written, name_prefix};
+use crate::base::time::clock::Tick;
 use crate::key::{stored, without_version};
-use crate::time::clock::Tick;
 
 /// With 1,000 changes in one lag, 1.5 % of the other names share a slot with one of them.
 const NAMES: usize = 65_536;

@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use smallvec::SmallVec;
 use smol_str::SmolStr;
 
+use crate::base::sync::{Arc, PlainMutex};
 use crate::key::StoreKey;
-use crate::sync::{Arc, PlainMutex};
 
 /// A load is a part of a recursion if this many loads of its function are around it. Fewer may be a
 /// coincidence: keys of the manual API count as one function if they have the same first segment.

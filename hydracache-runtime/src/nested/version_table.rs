@@ -5,11 +5,11 @@ use std::sync::{OnceLock, Weak};
 
 use super::names::{Kind, Written, name_prefix};
 use super::recent_changes::RecentChanges;
-use crate::cluster::ClusterLease;
+use crate::base::sync::{Arc, Ordering, PlainMutex};
+use crate::base::time::clock::{Clock, Tick};
+use crate::key::tag::{TagTable, TagVersion};
 use crate::key::{covers, stored, without_version};
-use crate::sync::{Arc, Ordering, PlainMutex};
-use crate::tag::{TagTable, TagVersion};
-use crate::time::clock::{Clock, Tick};
+use crate::lease::ClusterLease;
 
 /// A cache whose entries depend on another one.
 pub(crate) trait Dependent: Send + Sync {

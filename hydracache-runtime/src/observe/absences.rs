@@ -2,8 +2,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::base::time::clock::Tick;
 use crate::event::MissReason;
-use crate::time::clock::Tick;
 
 /// The fewest slots: 32 KiB.
 const MIN_SLOTS: usize = 1 << 12;

@@ -6,8 +6,8 @@
 use std::array;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::base::sync::PlainMutex;
 use crate::event::thread_number;
-use crate::sync::PlainMutex;
 
 /// Accesses that a thread can record between two readings.
 const RING: usize = 2048;
@@ -46,7 +46,7 @@ pub(crate) struct AccessLog {
 
 impl Default for AccessLog {
     fn default() -> Self {
-        let threads = crate::sync::cores();
+        let threads = crate::base::sync::cores();
         let rings: Box<[Ring]> = (0..=2 * threads).map(|_| Ring::default()).collect();
         Self { read: PlainMutex::new(vec![0; rings.len()]), rings }
     }

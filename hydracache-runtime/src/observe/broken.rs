@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use crate::sync::PlainMutex;
+use crate::base::sync::PlainMutex;
 
 /// Keys with the same remainder replace each other.
 const PLACES: u16 = 4_096;

@@ -9,10 +9,11 @@ use std::time::SystemTime;
 use event_listener::{Event, EventListener};
 use smol_str::SmolStr;
 
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::engine::Scope;
 use crate::entry::EntryFacts;
 use crate::key::{StoreKey, covers};
-use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::Tick;
 
 /// How many events are kept.
 const LIMIT: usize = 1_000;
@@ -60,16 +61,6 @@ pub(crate) enum Happened {
         /// The text of the error. `None` if its type cannot be printed.
         error: Option<String>,
     },
-}
-
-/// What an invalidation names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Scope {
-    Key,
-    Tag,
-    Namespace,
-    Prefix,
-    Everything,
 }
 
 /// Who invalidated.

@@ -1,11 +1,12 @@
 //! What a cache records for the people who operate it. The layer `insight` turns it into reports.
 //!
-//! A cache records only after [`Engine::observe`](crate::engine::Engine::observe) was called, which the
+//! A cache records only after [`observe`] was called, which the
 //! actuator does. Hits never write to these records, except to the sample of accesses while somebody looks at
 //! it.
 //!
 //! | file | records |
 //! |---|---|
+//! | `recording.rs` | all of them, from what the core tells its [`Observer`](crate::engine::Observer) |
 //! | `absences.rs` | why a key is not in the cache, for the reasons of misses |
 //! | `recent.rs` | the latest removed entries and misses |
 //! | `accesses.rs` | a sample of accesses, to simulate other cache sizes |
@@ -17,19 +18,21 @@ mod accesses;
 mod broken;
 pub(crate) mod journal;
 mod recent;
+mod recording;
 mod reloads;
 
 use std::sync::OnceLock;
 
+use crate::base::time::clock::Tick;
 use crate::entry::EntryFacts;
 use crate::event::MissReason;
 use crate::key::StoreKey;
 use crate::nested::Name;
-use crate::time::clock::Tick;
 
 pub(crate) use absences::{Absence, Absences};
 pub(crate) use accesses::{Access, AccessLog};
 pub(crate) use recent::Recent;
+pub(crate) use recording::{broken_dependency, has_lagged, observe, usual_entries, why_unusable};
 pub(crate) use reloads::Reloads;
 
 /// How many removed entries a cache can explain in detail.

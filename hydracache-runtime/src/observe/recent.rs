@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::sync::PlainMutex;
+use crate::base::sync::PlainMutex;
 
 /// The latest items, at most a fixed number.
 ///

@@ -3,9 +3,9 @@
 use std::mem;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
 use crate::key::StoreKey;
-use crate::sync::{Arc, PlainMutex};
 
 /// How many values can wait for the observer.
 const LIMIT: usize = 256;

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::invalidation::{CacheInvalidationReceive, CacheInvalidationReceiver, ReadProgress};
+use crate::sharing::bus::{CacheInvalidationReceive, CacheInvalidationReceiver, ReadProgress};
 
 /// The receiving end of a subscription whose messages a task sends. Dropping it stops the task.
 #[derive(Debug)]
@@ -61,7 +61,7 @@ pub fn from_hex(text: &str) -> Vec<u8> {
 /// This thread, if it runs a current-thread runtime. For
 /// [`needs_thread`](crate::CacheInvalidationBus::needs_thread).
 pub fn only_thread_of_runtime() -> Option<std::thread::ThreadId> {
-    crate::sync::worker::only_thread_of_runtime()
+    crate::base::sync::worker::only_thread_of_runtime()
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::hash::Hash;
 pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
 pub use crate::cache::key_ops::{Accepts, LoadRequest as Request, ReadThrough};
-pub use crate::engine::{Checkpoint, TierPause, Turn, list_tag};
+pub use crate::engine::list_tag;
 pub use crate::entry::content::AnyValue;
 pub use crate::entry::type_info::value_as;
 pub use crate::entry::validity::ReadStamp;
@@ -16,7 +16,11 @@ pub use crate::key::EntityId;
 pub use crate::key::{KeyBuf, STORED_KEY_BYTES};
 pub use crate::load::Bypass;
 pub use crate::load::value_hook::{EntryOverrides, ValueHook};
+pub use crate::sharing::second_tier::{Checkpoint, TierPause, Turn};
 
+use crate::audit::{replay_after_write, replay_after_write_blocking};
+use crate::base::error::{CacheResult, Error, preview};
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::bulk;
 use crate::cache::key_ops::view::{self, CacheView};
@@ -24,15 +28,14 @@ use crate::cache::typed::TypedCache;
 use crate::engine::{self, Initiator};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue};
-use crate::error::{CacheResult, Error, preview};
 use crate::event::Obstacle;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyRoom;
+use crate::key::tag::Tag;
+use crate::load::admit;
 use crate::load::background::Adoptable;
-use crate::load::{admit, replay_after_write, replay_after_write_blocking};
-use crate::sync::Arc;
-use crate::tag::Tag;
+use crate::sharing;
 
 /// The hit path: returns the value if it is fresh and accepted. `write` writes the whole key, including the
 /// namespace.
@@ -197,12 +200,12 @@ pub fn apply_to_memory(cache: &HydraCache, what: &CacheInvalidation, publisher: 
 
 /// The checkpoint with this name in the second tier of a cache. `None` without a tier.
 pub fn checkpoint(cache: &HydraCache, name: &str) -> Option<Checkpoint> {
-    cache.engine.checkpoint(name)
+    sharing::second_tier::checkpoint(&cache.engine, name)
 }
 
 /// Records that the cache has a follower of its own, which may be ahead of those of other nodes.
 pub fn add_follower(cache: &HydraCache) {
-    let _ = cache.engine.has_follower.set(());
+    sharing::add_follower(&cache.engine);
 }
 
 /// Applies an invalidation and publishes it on the bus, if there is one.
@@ -218,7 +221,7 @@ pub fn publish_too<T>(
     applied: WriteReceipt<T>,
     publish: impl Future<Output = CacheResult<()>> + Send + 'static,
 ) -> WriteReceipt<T> {
-    applied.publish_too(cache.engine.unsent().count(publish))
+    applied.publish_too(sharing::unsent(&cache.engine).count(publish))
 }
 
 /// Makes work continue in the background if its caller is dropped inside a tokio runtime.
@@ -240,7 +243,7 @@ pub fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Future<Ou
 
 /// The id of this process, without a system call.
 pub fn process_id() -> u32 {
-    crate::sync::fork::process_id()
+    crate::base::sync::fork::process_id()
 }
 
 /// A number that no other cache of this process has or had.

@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 use bytes::Bytes;
 
-use crate::error::{CacheResult, Error};
-use crate::tier::{Marker, NearCopies, NearLease, Tier, TierRead};
+use crate::base::error::{CacheResult, Error};
+use crate::lease::{Marker, NearCopies, NearLease};
+use crate::sharing::tier::{Tier, TierRead};
 
 /// A [`Tier`] for tests of several caches in one process.
 ///

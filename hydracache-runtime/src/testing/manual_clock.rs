@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 use std::time::Duration;
 
-use crate::time::clock::Clock;
-use crate::time::timer::Alarm;
-use crate::time::timer::wake_all;
+use crate::base::time::clock::Clock;
+use crate::base::time::timer::Alarm;
+use crate::base::time::timer::wake_all;
 
 /// A [`Clock`] for tests that stands still until [`advance`](Self::advance) is called. Clones share the same
 /// time.

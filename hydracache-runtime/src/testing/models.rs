@@ -19,8 +19,8 @@ use shuttle::scheduler::{PctScheduler, RandomScheduler, ReplayScheduler, Schedul
 use shuttle::{Config, FailurePersistence, Runner};
 
 #[cfg(feature = "planted-bugs")]
-use crate::fault_injection::{PlantedBug, plant};
-use crate::sync::model;
+use crate::base::fault_injection::{PlantedBug, plant};
+use crate::base::sync::model;
 
 /// Default number of schedules of each kind.
 const DEFAULT_SCHEDULES: usize = 5_000;

@@ -53,6 +53,7 @@ mod fill;
 mod former_names;
 mod function_versions;
 mod functions;
+mod hand_written_visitors;
 mod hedging;
 mod history;
 mod history_of_loads;

@@ -97,31 +97,28 @@ pub(super) const CRATES: &[Layers] = &[
             &["functions"],
             // The manual API: `HydraCache`, `TypedCache`, bulk reads, write intents, commit lists.
             &["cache"],
+            // Comparing values with their source.
+            &["audit"],
+            // Other processes: second tier, bus and cluster. Records for the reports.
+            &["sharing", "observe"],
+            // From here down is the core, which knows one cache in one process.
+            //
             // One call, from the look-up to the stored value.
             &["load"],
             // One cache: what needs several of the parts below, such as commits and invalidations.
             &["engine"],
-            // The store with thread-local caches; records for the reports.
-            &["memory", "observe"],
-            // Comparing values with their source.
-            &["audit"],
+            // The store with thread-local caches.
+            &["memory"],
             // One entry: value, encoded bytes, options, load policy, validity.
             &["entry"],
             // What a loader has read.
             &["nested"],
-            // Who belongs to a cluster and who owns a key; the traits that transports implement.
-            &["cluster"],
-            // Stores behind the memory: names, records and leases.
-            &["tier"],
-            // Events and counters; messages between caches.
-            &["event", "invalidation"],
-            &["tag"],
+            // Events and counters; invalidations as values; until when the memory may answer.
+            &["event", "invalidation", "lease"],
+            // Keys and tags.
             &["key"],
-            &["error"],
-            // Clocks, and positions on the bus.
-            &["time"],
-            // Planted bugs; locks and atomics, which a model checker can replace.
-            &["fault_injection", "sync"],
+            // Errors, clocks, locks and planted bugs.
+            &["base"],
         ],
     },
 ];

@@ -5,16 +5,16 @@ mod start;
 use std::time::Duration;
 
 use crate::audit::Audit;
+use crate::base::sync::Arc;
+use crate::base::time::clock::Clock;
 use crate::cache::HydraCache;
-use crate::cluster::ClusterLease;
 use crate::engine::ContextHook;
 use crate::entry::encoding::CacheCodec;
 use crate::event::DEFAULT_EVENT_CAPACITY;
-use crate::invalidation::CacheInvalidationBus;
+use crate::lease::ClusterLease;
 use crate::memory::store::{Eviction, Store};
-use crate::sync::Arc;
-use crate::tier::Tier;
-use crate::time::clock::Clock;
+use crate::sharing::bus::CacheInvalidationBus;
+use crate::sharing::tier::Tier;
 
 /// Default limit for loads without a caller.
 const DEFAULT_DETACHED_LOADS: u64 = 256;
@@ -71,6 +71,8 @@ pub struct LocalBuilder {
     abandoned_write_timeout: Duration,
     context_hooks: Vec<ContextHook>,
     is_standalone: bool,
+    /// Set with a bus or a tier. Only their setters name it, so the linker drops it from other programs.
+    connect: Option<start::Connect>,
     bus: Option<Arc<dyn CacheInvalidationBus>>,
     lease: Option<Arc<dyn ClusterLease>>,
     node_id: Option<String>,
@@ -105,6 +107,7 @@ impl LocalBuilder {
             abandoned_write_timeout: DEFAULT_ABANDONED_WRITE_TIMEOUT,
             context_hooks: Vec::new(),
             is_standalone: false,
+            connect: None,
             bus: None,
             lease: None,
             node_id: None,
@@ -304,6 +307,7 @@ impl LocalBuilder {
     /// As [`invalidation_bus`](Self::invalidation_bus), for a bus that several caches share.
     pub fn shared_invalidation_bus(mut self, bus: Arc<dyn CacheInvalidationBus>) -> Self {
         self.bus = Some(bus);
+        self.connect = Some(start::connect);
         self
     }
 
@@ -334,6 +338,7 @@ impl LocalBuilder {
     /// [`invalidation_bus`](Self::invalidation_bus).
     pub fn tier(mut self, tier: impl Tier) -> Self {
         self.tier = Some(Arc::new(tier));
+        self.connect = Some(start::connect);
         self
     }
 

@@ -3,15 +3,20 @@
 use std::time::Duration;
 
 use super::LocalBuilder;
+use crate::audit::caches::start_audit;
+use crate::base::error::{Error, ErrorKind};
+use crate::base::sync::Arc;
+use crate::base::time::clock::SystemClock;
 use crate::cache::HydraCache;
-use crate::engine::{CacheConfig, Engine, TierConfig, check_idle, check_jitter, check_ttl};
+use crate::engine::{CacheConfig, Engine, check_idle, check_jitter, check_ttl};
 use crate::entry::encoding::PostcardCodec;
 use crate::entry::load_policy::nanos;
-use crate::error::{Error, ErrorKind};
 use crate::memory::Memory;
 use crate::memory::store::{AnyStore, Capacity};
-use crate::sync::Arc;
-use crate::time::clock::SystemClock;
+use crate::sharing::bus::CacheInvalidationBus;
+use crate::sharing::bus_worker::join_bus;
+use crate::sharing::second_tier::TierConfig;
+use crate::sharing::second_tier::join_tier;
 
 /// Maximum length of a node name. Every transport can carry that.
 const MAX_NODE_ID_BYTES: usize = 255;
@@ -30,9 +35,22 @@ const DEFAULT_LOCAL_TIER_TIMEOUT: Duration = Duration::from_mins(1);
 
 const LONGEST_TIER_TTL: Duration = Duration::from_secs(10 * 366 * 24 * 3600);
 
+pub(super) type Connect = fn(&Arc<Engine>, Connections) -> Result<(), Error>;
+
+pub(super) struct Connections {
+    /// With the name of the node.
+    bus: Option<(Arc<dyn CacheInvalidationBus>, Option<String>)>,
+    tier: Option<TierConfig>,
+}
+
+pub(super) fn connect(engine: &Arc<Engine>, Connections { bus, tier }: Connections) -> Result<(), Error> {
+    bus.map_or(Ok(()), |(bus, node)| join_bus(engine, bus, node.as_deref()))?;
+    tier.map_or(Ok(()), |tier| join_tier(engine, tier))
+}
+
 impl LocalBuilder {
     /// Builds the cache with its own settings alone.
-    pub(crate) fn start(self) -> Result<HydraCache, Error> {
+    pub(crate) fn start(mut self) -> Result<HydraCache, Error> {
         let problems = self.problems();
         if !problems.is_empty() {
             return Err(Error::new(
@@ -40,6 +58,7 @@ impl LocalBuilder {
                 format!("the cache `{}` has invalid settings:\n  - {}", self.name, problems.join("\n  - ")),
             ));
         }
+        let connections = self.take_connections();
         let in_bytes = self.max_bytes.is_some();
         let capacity = self.max_bytes.or(self.max_capacity).unwrap_or(DEFAULT_CAPACITY);
         let own_store = self.store.is_some();
@@ -81,22 +100,24 @@ impl LocalBuilder {
         };
         let engine = Engine::start(config, memory);
         if let Some(audit) = &self.audit {
-            engine.start_audit(audit);
+            start_audit(&engine, audit);
         }
         if !self.enabled {
             engine.switch_off();
         }
-        if let Some(bus) = self.bus {
-            engine.join_bus(bus, self.node_id.as_deref())?;
-        }
-        if let Some(tier) = self.tier {
+        self.connect.map_or(Ok(()), |connect| connect(&engine, connections))?;
+        Ok(HydraCache { engine })
+    }
+
+    fn take_connections(&mut self) -> Connections {
+        let tier = self.tier.take().map(|tier| {
             let usual = if tier.is_local() { DEFAULT_LOCAL_TIER_TIMEOUT } else { DEFAULT_TIER_TIMEOUT };
             let (timeout, near_lease, compress_from) =
                 (self.tier_timeout.unwrap_or(usual), self.near_lease, self.compress_from);
             let max_ttl = self.tier_max_ttl.or(tier.max_ttl()).unwrap_or(Duration::MAX).min(LONGEST_TIER_TTL);
-            engine.join_tier(TierConfig { tier, timeout, near_lease, compress_from, max_ttl })?;
-        }
-        Ok(HydraCache { engine })
+            TierConfig { tier, timeout, near_lease, compress_from, max_ttl }
+        });
+        Connections { bus: self.bus.take().map(|bus| (bus, self.node_id.take())), tier }
     }
 
     fn problems(&self) -> Vec<String> {

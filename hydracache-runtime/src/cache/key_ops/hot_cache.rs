@@ -4,14 +4,14 @@
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 
 use super::{KeyOps, Namespace};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::ValueFormat;
 use crate::event::Count;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CompactKey, KeyHead, KeyRef};
 use crate::memory::{HotSlot, KeySpace};
-use crate::sync::Arc;
 
 impl KeyOps<'_> {
     /// The fresh value of a key in the thread-local cache. Counts a hit, but no miss.

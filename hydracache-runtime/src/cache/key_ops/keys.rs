@@ -1,7 +1,7 @@
 //! Converts a caller's string to the stored key.
 
 use super::{KeyOps, Namespace};
-use crate::error::CacheResult;
+use crate::base::error::CacheResult;
 use crate::key::{KeyRef, KeyRoom, StoreKey, Writer, stored};
 
 impl KeyOps<'_> {

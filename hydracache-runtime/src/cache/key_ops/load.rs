@@ -3,6 +3,8 @@
 use std::error::Error as StdError;
 
 use super::KeyOps;
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::{Arc, Handle};
 use crate::engine::LoadMode;
 use crate::entry::cached::Origin;
 use crate::entry::content::AnyValue;
@@ -10,15 +12,13 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::type_info::value_as;
 use crate::entry::value::{Format, MemoryValue, ValueFormat};
-use crate::error::{CacheResult, Error};
 use crate::key::KeyRoom;
+use crate::key::tag::Tag;
 use crate::load::background::Refresh;
 use crate::load::driver::{Closure, Driver, Returns};
 use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::load::{Call, Execution, Loaded, Miss, ReadAction, Request, Run, decide, look_up};
-use crate::sync::{Arc, Handle};
-use crate::tag::Tag;
 
 /// Whether a read accepts a value.
 pub type Accepts = fn(&AnyValue) -> bool;
@@ -140,7 +140,6 @@ impl KeyOps<'_> {
             version: self.version,
             format,
             value_hook: given.value_hook.cloned(),
-            compare: None,
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
         let tags = given.tags.map(|tags| tags()).unwrap_or_default();

@@ -16,6 +16,7 @@ mod read;
 pub(crate) mod view;
 mod write;
 
-pub(crate) use crate::load::{Function, KeyOps, Namespace};
+pub(crate) use crate::engine::Function;
+pub(crate) use crate::load::{KeyOps, Namespace};
 pub(crate) use load::Found;
 pub use load::{Accepts, LoadRequest, ReadThrough};

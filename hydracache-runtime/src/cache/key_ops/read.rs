@@ -5,18 +5,20 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Accepts, KeyOps};
+use crate::base::error::preview;
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::entry::cached::{Cached, Source};
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
 use crate::entry::type_info::value_as;
 use crate::entry::value::{Format, ValueFormat};
-use crate::error::preview;
-use crate::error::{CacheResult, Error, ErrorKind};
 use crate::event::{Count, Obstacle};
 use crate::key::{KeyRef, KeyRoom};
-use crate::load::{admit, look_up, may_be_due};
-use crate::sync::Arc;
+use crate::load::checks::may_be_due;
+use crate::load::{admit, look_up};
+use crate::sharing::second_tier::second_tier;
 
 impl KeyOps<'_> {
     /// Reads the value as a `T`. Bytes that cannot be decoded as a `T` are a miss.
@@ -99,7 +101,7 @@ impl KeyOps<'_> {
         format: &ValueFormat<T>,
     ) -> CacheResult<Option<T>> {
         let (Some(tier), Some(fingerprint)) =
-            (self.engine.second_tier(), format.erased.fingerprint(self.version))
+            (second_tier(self.engine), format.erased.fingerprint(self.version))
         else {
             return Ok(None);
         };

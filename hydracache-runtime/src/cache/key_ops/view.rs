@@ -3,11 +3,11 @@
 use std::future::Future;
 use std::pin::Pin;
 
+use crate::base::error::{CacheResult, LoadError};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, LoadRequest, ReadThrough};
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::{CacheValue, ValueFormat};
-use crate::error::{CacheResult, LoadError};
 
 /// A cache as seen by readers of one value type.
 pub(crate) trait CacheView<T>: Clone + Send + Sync + 'static {

@@ -3,19 +3,22 @@
 use bytes::Bytes;
 
 use super::KeyOps;
-use crate::engine::{EntrySpec, FillToken, FoundInTier, Initiator, Intent, frame};
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
+use crate::engine::{EntrySpec, FillToken, Initiator, Intent, frame};
 use crate::entry::content::of_bytes;
 use crate::entry::encoding::Envelope;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
-use crate::error::CacheResult;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{KeyRef, KeyRoom, StoreKey, stored};
 use crate::load::admit::is_outdated_by_own_write;
-use crate::sync::Arc;
+use crate::sharing::dependencies::dependencies_by_name;
+use crate::sharing::second_tier::FoundInTier;
+use crate::sharing::second_tier::put_in_tier;
 
 impl KeyOps<'_> {
     /// Removes a key. Returns `true` if a read would have returned its value.
@@ -90,14 +93,14 @@ impl KeyOps<'_> {
             Err(error) => return WriteReceipt::new(Err(error)),
         };
         let stored = self.put_in_memory(key, options, new);
-        if self.engine.second_tier().is_none() {
+        if !self.engine.holds_copies() {
             return WriteReceipt::new(stored.map(drop));
         }
         // Also after an error: the value in the tier is outdated too.
         let receipt = self.engine.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned()));
         match (stored, receipt.ticket()) {
             (Ok(entry), Some(invalidated)) => {
-                let ticket = self.engine.put_in_tier(key, entry, invalidated);
+                let ticket = put_in_tier(self.engine, key, entry, invalidated);
                 WriteReceipt::announced(Ok(()), Some(ticket))
             }
             (Ok(_), None) => receipt,
@@ -195,7 +198,8 @@ impl KeyOps<'_> {
         let (key, read_stamp) = self.engine.check_token(token)?;
         let options = CacheOptions::new().tags(found.tags.iter().map(String::as_str));
         let mut spec = self.spec(key.as_str(), &options)?;
-        spec.dependencies = self.engine.dependencies_by_name(
+        spec.dependencies = dependencies_by_name(
+            self.engine,
             &found.inner,
             key.as_str(),
             &spec.tag_versions,
@@ -236,7 +240,7 @@ impl KeyOps<'_> {
     fn refuse_fill(&self, key: &StoreKey, read_stamp: ReadStamp) {
         let _unqueued = self.engine.begin_invalidation();
         self.engine.refuse_fill(key, read_stamp);
-        if self.engine.second_tier().is_some() {
+        if self.engine.holds_copies() {
             self.engine.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned())).fire();
         }
     }

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 use std::future::Future;
 
 use super::TypedCache;
+use crate::base::error::CacheResult;
 use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::MemoryValue;
-use crate::error::CacheResult;
 
 impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).

@@ -7,6 +7,8 @@ use std::fmt;
 
 use bytes::Bytes;
 
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::view::CacheView;
 use crate::cache::key_ops::{KeyOps, Namespace};
@@ -15,11 +17,9 @@ use crate::entry::cached::Cached;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
-use crate::error::CacheResult;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyBuf;
-use crate::sync::Arc;
-use crate::tag::TagVersion;
+use crate::key::tag::TagVersion;
 
 /// A view of a [`HydraCache`] with one value type. Each key is prefixed with a namespace.
 ///
@@ -138,7 +138,7 @@ impl<T: MemoryValue> TypedCache<T> {
     }
 
     async fn get_from_tier(&self, key: &str) -> CacheResult<Option<T>> {
-        if self.cache.engine.second_tier().is_none() {
+        if !self.cache.engine.holds_copies() {
             return Ok(None);
         }
         let key = self.with_key(key, |_, key| key.to_owned());

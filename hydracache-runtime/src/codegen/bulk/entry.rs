@@ -4,6 +4,8 @@ use std::marker::PhantomData;
 
 use tokio::runtime::Handle;
 
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
 use crate::codegen::locate::{Missed, bypass_key, missed, ops_of, reach, warn_of, with};
@@ -12,14 +14,12 @@ use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
-use crate::error::CacheResult;
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::key::{KeyBuf, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
-use crate::sync::Arc;
 
 /// What a bulk call wants to know of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,6 +11,7 @@ use futures_util::future::Either;
 
 use self::plan::{Plan, Reasons};
 use super::return_type::Returned;
+use crate::base::sync::block_on;
 use crate::cache::bulk::cloned;
 use crate::engine::frame;
 use crate::entry::load_policy::LoadPolicy;
@@ -20,9 +21,8 @@ use crate::functions::runtime::with_function;
 use crate::load::batching::{Caller, Reason};
 use crate::load::bulk::Values;
 use crate::load::bulk::driver::{BulkBody, BulkDriver, Found, Keys};
+use crate::load::checks::is_extra_run;
 use crate::load::error_sharing::ErrorCloner;
-use crate::load::is_extra_run;
-use crate::sync::block_on;
 
 pub use entry::{Awaited, Blocking, BulkEntry, CanBlock, Look};
 pub use forms::{

@@ -4,7 +4,7 @@ use std::fmt;
 
 use event_listener::EventListener;
 
-use crate::sync::{Arc, AtomicBool, Event, Ordering};
+use crate::base::sync::{Arc, AtomicBool, Event, Ordering};
 
 /// Cancels a load without a caller. All claims of a bulk load share one.
 pub(crate) struct Cancellation {

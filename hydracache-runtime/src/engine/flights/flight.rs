@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, fence};
 
 use event_listener::EventListener;
 
+use crate::base::error::{Error, SharedError};
+use crate::base::sync::{Arc, Event, Ordering};
 use crate::entry::Entry;
-use crate::error::{Error, SharedError};
 use crate::event::MissReason;
-use crate::sync::{Arc, Event, Ordering};
 
 /// What the waiters of a load share. Most loads have no waiter, and so no flight.
 pub(crate) struct Flight {

@@ -12,10 +12,10 @@ use futures_util::task::{ArcWake, waker_ref};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
-use crate::sync::stack::grow_stack;
-use crate::sync::{Arc, PlainMutex};
-use crate::time::clock::Tick;
-use crate::time::sleep::Sleep;
+use crate::base::sync::stack::grow_stack;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::Sleep;
 
 /// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and
 /// more for each waiter that is ahead of the load in its queue.

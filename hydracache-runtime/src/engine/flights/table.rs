@@ -7,8 +7,8 @@
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
+use crate::base::sync::{Mutex, Padded, shards};
 use crate::key::{KeyRef, StoreKey};
-use crate::sync::{Mutex, Padded, shards};
 
 const SHARDS: usize = shards(128);
 

@@ -1,12 +1,12 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
+use crate::base::sync::Arc;
 use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
 use crate::entry::Entry;
 use crate::event::Obstacle;
 use crate::key::version_of;
 use crate::nested::{Dependencies, Recursions, name_prefix};
-use crate::sync::Arc;
 
 /// The number of values that a recursion may keep in a small cache that is bounded in entries.
 const KEPT_AT_LEAST: u64 = 16_384;
@@ -48,7 +48,7 @@ impl Claim {
     /// Counts a query for the loader around it. Many of one function are the pattern "N+1".
     #[inline]
     pub(crate) fn count_query(&self) {
-        if self.is_in_its_task && self.engine.recorder().is_some() {
+        if self.is_in_its_task && self.engine.observer().is_some() {
             self.count_inner_query();
         }
     }

@@ -2,13 +2,12 @@
 
 mod loading;
 mod reading;
-mod remote;
 mod tracking;
 mod writing;
 
 use super::Engine;
+use crate::base::sync::Arc;
 use crate::nested::{Dependent, KeyVersionTable};
-use crate::sync::Arc;
 
 pub(crate) use reading::track_stale;
 pub(crate) use tracking::tracked_in;
@@ -34,6 +33,13 @@ impl Dependent for Engine {
     fn check_again(&self) {
         self.validity.check_again();
         self.sweep.record_dead();
+    }
+}
+
+impl Engine {
+    /// `None` until the cache needs one.
+    pub(crate) fn known_version_table(&self) -> Option<&Arc<KeyVersionTable>> {
+        self.version_table.get()
     }
 }
 

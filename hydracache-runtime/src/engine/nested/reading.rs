@@ -2,15 +2,15 @@
 
 use std::sync::atomic::{Ordering, fence};
 
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
 use crate::engine::Engine;
 use crate::engine::frame::{is_tracked, parent, reads_so_far, with_reads};
 use crate::entry::Entry;
-use crate::fault_injection::{PlantedBug, planted};
+use crate::key::tag::{TagVersion, TagVersions};
 use crate::key::without_version;
+use crate::lease::{CopyUse, SeenMarkers};
 use crate::nested::{Dependencies, Kind, Reads};
-use crate::sync::Arc;
-use crate::tag::{TagVersion, TagVersions};
-use crate::tier::{CopyUse, SeenMarkers};
 
 #[inline]
 pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
@@ -76,7 +76,7 @@ impl Engine {
 
     #[inline]
     fn record_nested_read(&self, key: &str) {
-        if self.recorder().is_some()
+        if self.observer().is_some()
             && let Some(outer) = parent()
         {
             outer.engine.record_read(outer.counters.as_ref(), key);

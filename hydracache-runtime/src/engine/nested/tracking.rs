@@ -3,9 +3,9 @@
 use std::future::{Future, IntoFuture, poll_fn};
 use std::pin::pin;
 
+use crate::base::sync::Arc;
 use crate::engine::frame::Frame;
 use crate::nested::Reads;
-use crate::sync::Arc;
 
 /// Awaits cached calls that the loader around them does not depend on: their invalidation does not reach its
 /// entry.

@@ -4,8 +4,7 @@ use bytes::Bytes;
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use super::codec::{CacheCodec as _, CodecError, PostcardCodec};
-use crate::cluster::PeerValue;
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
 
 const MAGIC: [u8; 2] = *b"HC";
 const FORMAT: u8 = 1;
@@ -40,19 +39,13 @@ pub(super) fn seal(
     Ok(Bytes::from(out))
 }
 
-impl PeerValue {
-    /// The value with its header, as [`HydraCache::put_encoded`](crate::HydraCache::put_encoded) takes it.
-    pub fn to_encoded(&self) -> Bytes {
-        if Envelope::open(self.value()).is_ok() {
-            return self.value().clone();
-        }
-        // Nodes before 0.1.4 send no header.
-        let write = |out: &mut Vec<u8>| {
-            out.extend_from_slice(self.value());
-            Ok(())
-        };
-        seal(PostcardCodec.id(), self.fingerprint(), write).expect("copying bytes does not fail")
-    }
+/// Adds the header to a value in postcard, as nodes before 0.1.4 send it.
+pub(crate) fn seal_bare(value: &[u8], fingerprint: u64) -> Bytes {
+    let write = |out: &mut Vec<u8>| {
+        out.extend_from_slice(value);
+        Ok(())
+    };
+    seal(PostcardCodec.id(), fingerprint, write).expect("copying bytes does not fail")
 }
 
 /// Encoded bytes whose magic, format, length and checksum are valid.

@@ -26,13 +26,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use bytes::Bytes;
 
 pub use self::codec::{CacheCodec, CodecError, MessagePackCodec, PostcardCodec, ReadValue};
-pub(crate) use self::envelope::{Envelope, fingerprint};
+pub(crate) use self::envelope::{Envelope, fingerprint, seal_bare};
 pub(super) use self::narrow::Narrow;
 use self::payload::{Encoding, Payload};
 use self::read_back::{Loss, ReadBack};
 use super::Unfinished;
 use super::content::AnyValue;
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
 
 /// Reads a value into a new entry.
 pub(super) type Read = fn(Narrow<'_, '_>) -> Result<Unfinished, erased_serde::Error>;

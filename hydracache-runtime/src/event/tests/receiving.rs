@@ -9,7 +9,7 @@ use futures_util::FutureExt;
 
 use super::super::{CacheEventKind, CacheEventRecvError, Filter};
 use super::*;
-use crate::sync::block_on;
+use crate::base::sync::block_on;
 
 #[test]
 fn lagged_is_returned_once_with_the_exact_number_of_lost_events() {

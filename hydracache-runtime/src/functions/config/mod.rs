@@ -16,7 +16,7 @@ use std::fmt;
 
 use super::suggestion::did_you_mean;
 use crate::audit::Audit;
-use crate::error::Error;
+use crate::base::error::Error;
 use value::Value;
 
 /// Settings that replace those in the code, for caches and annotated functions.

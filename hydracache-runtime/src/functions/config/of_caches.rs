@@ -3,10 +3,10 @@
 use super::of_functions::no_setting;
 use super::value::Value;
 use super::{HydraCacheConfig, Setting, of_disk};
+use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::cluster_builder::ClusterBuilder;
-use crate::error::Error;
 use crate::functions::suggestion::did_you_mean;
 
 const SETTINGS: [&str; 8] = [

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::value::Value;
 use super::{HydraCacheConfig, Setting};
+use crate::base::time::text::read_duration;
 use crate::entry::load_policy::LoadPolicy;
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::Configured;
 use crate::functions::suggestion::did_you_mean;
-use crate::time::text::read_duration;
 
 const SETTINGS: [&str; 7] =
     ["enabled", "ttl", "refresh_ahead", "stale_while_revalidate", "stale_on_error", "independent", "lag"];

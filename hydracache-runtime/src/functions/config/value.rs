@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::base::time::text::read_duration;
 use crate::engine::check_lag;
-use crate::time::text::read_duration;
 
 /// A value as it was written.
 #[derive(Debug, Clone, PartialEq)]

@@ -6,9 +6,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{Inner, Runtime};
+use crate::base::error::{Error, ErrorKind};
 use crate::cache::HydraCache;
 use crate::cache::cluster_builder::ClusterBuilder;
-use crate::error::{Error, ErrorKind};
 use crate::functions::auditing;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::config::HydraCacheConfig;

@@ -19,7 +19,7 @@ use crate::entry::options::{CacheOptions, Ttl};
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::submitted::{self, position_of};
-use crate::tag::TagVersion;
+use crate::key::tag::TagVersion;
 
 pub use builder::RuntimeBuilder;
 use builder::listed;

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use self::text::{Failure, text_of};
 use super::{KeySegment, SegmentWriter};
-use crate::sync::PlainMutex;
+use crate::base::sync::PlainMutex;
 
 /// Makes a part of a key from a value that implements `Serialize`, such as a type of another crate.
 ///

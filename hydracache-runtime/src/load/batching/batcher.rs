@@ -12,11 +12,11 @@ use smol_str::SmolStr;
 use tokio::sync::Semaphore;
 
 use super::{Address, Reason};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Event, Mutex, Ordering, PlainMutex};
 use crate::engine::flights::Progress;
 use crate::engine::{Claim, Engine};
-use crate::fault_injection::{PlantedBug, planted};
 use crate::load::bulk::Values;
-use crate::sync::{Arc, Event, Mutex, Ordering, PlainMutex};
 
 /// Those of one function in one runtime. A generic function has one for each of its types.
 #[derive(Debug, Default)]

@@ -31,14 +31,14 @@ use tokio::sync::Semaphore;
 use self::batcher::{Batch, Group, Member, Outcome, Role, Rows};
 use self::runner::Runner;
 use super::bulk::Values;
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::{first_of, system_sleep};
 use crate::engine::flights::{Watcher, poll_delay};
 use crate::engine::{Claim, Edge, Engine, TaskScope, frame};
 use crate::entry::load_policy::leaves_at;
 use crate::event::Count;
 use crate::key::StoreKey;
-use crate::sync::Arc;
-use crate::time::clock::Tick;
-use crate::time::sleep::{first_of, system_sleep};
 
 pub(crate) use batcher::{Batcher, Batchers};
 
@@ -224,7 +224,7 @@ fn alone<K, F>(caller: &Member<K>, query: impl FnOnce() -> F) -> F {
 /// Whether a query in the frame of another call is as good as one in this frame. `claim` is the innermost
 /// load.
 fn may_merge(reason: Reason, claim: Option<&Claim>) -> bool {
-    let is_plain = frame::with_writes(|_| ()).is_none() && !super::audit::is_extra_run();
+    let is_plain = frame::with_writes(|_| ()).is_none() && !super::checks::is_extra_run();
     is_plain
         && match reason {
             // A recursion is merged at its top only, because cycles are found in the chain of its own loads.

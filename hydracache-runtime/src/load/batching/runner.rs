@@ -15,9 +15,9 @@ use tokio::task;
 
 use super::batcher::{Batch, Batcher, Group, Member, Outcome, Rows};
 use super::{Address, Next, Reason};
+use crate::base::sync::Arc;
+use crate::base::time::sleep::{Sleep, first_of, system_sleep};
 use crate::load::bulk::Values;
-use crate::sync::Arc;
-use crate::time::sleep::{Sleep, first_of, system_sleep};
 
 /// How often a runner yields while its batch grows.
 const MAX_YIELDS: usize = 8;

@@ -9,13 +9,14 @@ use std::task::{Context, Poll};
 use futures_util::future::{BoxFuture, FutureExt as _};
 
 use super::{BulkRun, Values};
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::Arc;
+use crate::engine::loader::ErrorSlot;
+use crate::engine::loader::{BulkLoader, Cancel};
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::entry::{Entry, Unfinished};
-use crate::error::{CacheResult, Error};
-use crate::load::error_sharing::{ErrorCloner, ErrorSlot, Slot};
-use crate::load::loader::{BulkLoader, Cancel};
-use crate::sync::Arc;
+use crate::load::error_sharing::{ErrorCloner, Slot};
 
 /// The keys that have a value, in their order.
 pub(crate) type Found<K> = Vec<(K, Arc<Entry>)>;

@@ -19,17 +19,18 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 
 use self::query::{Leaders, Query};
-use super::audit::{Check, CheckingMany};
 use super::background::{Background, NewTask};
 use super::call::{Step, Unanswered};
-use super::error_sharing::ErrorSlot;
-use super::loaded::ByPosition;
-use super::loader::{BulkLoader, Cancel, LoaderFrame};
 use super::watched::Watched;
 use super::{Bypassed, Call, Failure, Leader, Loaded};
+use crate::base::error::SharedError;
+use crate::base::sync::Arc;
+use crate::engine::answer::ByPosition;
+use crate::engine::loader::ErrorSlot;
+use crate::engine::loader::{BulkLoader, Cancel};
+use crate::engine::{BulkCheck, Checked};
 use crate::entry::{Entry, Unfinished};
-use crate::error::SharedError;
-use crate::sync::Arc;
+use crate::load::loader_frame::LoaderFrame;
 
 /// What a loader returned, by key.
 pub(crate) type Values<K, T> = HashMap<K, T, RandomState>;
@@ -56,7 +57,7 @@ pub(crate) struct BulkRun {
     /// Whether each of them has claimed its key or joined a flight.
     have_claimed: bool,
     /// Values that the audit checks.
-    checks: Vec<(usize, Check)>,
+    checks: Vec<(usize, Checked)>,
     /// The calls that lead a load, if they may return stale values.
     leading: Vec<(usize, Call)>,
     /// The keys of a background refresh that have not begun to load.
@@ -72,14 +73,14 @@ pub(crate) struct BulkRun {
 }
 
 /// A value with its check, or the leader of a key that the second tier does not have.
-type InTier = Result<(Option<Check>, Loaded), Leader>;
+type InTier = Result<(Option<Checked>, Loaded), Leader>;
 
 #[derive(Default)]
 enum Stage {
     /// Between two rounds, or waiting for the loads of others.
     #[default]
     Claiming,
-    Checking(Box<CheckingMany>),
+    Checking(Box<dyn BulkCheck>),
     InTier(BoxFuture<'static, Vec<(usize, InTier)>>),
     /// With what an adoptable load takes along.
     Loading(Box<Query>, Option<Box<Background>>),
@@ -188,7 +189,7 @@ impl BulkRun {
             let leaders = mem::take(&mut self.renewed);
             self.lead(leaders, loader)?
         } else if !self.checks.is_empty() {
-            Stage::Checking(Box::new(CheckingMany::new(mem::take(&mut self.checks))))
+            Stage::Checking(Checked::check_many(mem::take(&mut self.checks)))
         } else if !self.waiting.is_empty() {
             let leaders = ready!(self.poll_leaders(loader.error(), context));
             watched.inspect(|watched| leaders.iter().for_each(|(_, leader)| watched.show_in(&leader.claim)));
@@ -266,11 +267,12 @@ impl BulkRun {
 
     /// Looks for all keys in the second tier at once, if there is one. Otherwise loads them.
     fn lead(&mut self, leaders: Leaders, loader: &mut dyn BulkLoader) -> Result<Stage, Failure> {
-        if leaders.first().is_none_or(|(_, first)| first.claim.engine.second_tier().is_none()) {
+        if leaders.first().is_none_or(|(_, first)| !first.may_look_remotely()) {
             return self.load(leaders, loader);
         }
         let look = |(order, (at, mut leader)): (usize, (usize, Leader))| async move {
-            let found = leader.look_in_tier(false).await;
+            let found = leader.look_remotely(false).await;
+            let found = leader.take_found(found);
             // Nobody gets the outcome of a refresh.
             let check = |found: &Loaded| leader.claim.refreshes.is_none().then(|| leader.check_of(found))?;
             (order, (at, found.map(|found| (check(&found), found)).ok_or(leader)))

@@ -3,16 +3,16 @@
 use std::task::{Context, Poll, ready};
 
 use super::BulkOptions;
+use crate::base::sync::Arc;
+use crate::engine::answer::ByPosition;
 use crate::engine::flights::Cancellation;
+use crate::engine::loader::BulkLoader;
 use crate::engine::{Claim, cycle};
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Obstacle};
-use crate::load::leader::Found;
 use crate::load::limits::{Limits, Stopped};
-use crate::load::loaded::ByPosition;
-use crate::load::loader::{BulkLoader, LoaderFrame};
+use crate::load::loader_frame::LoaderFrame;
 use crate::load::{Failure, Leader};
-use crate::sync::Arc;
 
 /// Leaders, with the positions of their keys.
 pub(super) type Leaders = Vec<(usize, Leader)>;
@@ -113,7 +113,7 @@ impl Query {
         let (mut found, mut absent) = (Vec::with_capacity(self.leaders.len()), Vec::new());
         for (at, mut leader) in self.leaders.drain(..) {
             match loader.take_row(at) {
-                Some(value) => found.push((at, leader.commit_value(value, Found::Nowhere).entry)),
+                Some(value) => found.push((at, leader.commit_value(value, None).entry)),
                 None => absent.push(leader),
             }
         }

@@ -7,17 +7,17 @@ use std::time::Duration;
 use event_listener::EventListener;
 
 use super::{Call, MAX_WAITS, Step};
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::Sleep;
 use crate::engine::flights::{FlightResult, Outcome, Watcher, poll_delay};
+use crate::engine::loader::ErrorSlot;
 use crate::engine::{Claim, Edge, LoadMode, Waiter, WouldDeadlock, frame};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::leaves_at;
 use crate::event::{Count, Obstacle};
-use crate::load::error_sharing::ErrorSlot;
 use crate::load::{Failure, admit};
-use crate::sync::{Arc, Ordering};
-use crate::time::clock::Tick;
-use crate::time::sleep::Sleep;
 
 /// A flight that the call waits for.
 pub(super) struct Joined {

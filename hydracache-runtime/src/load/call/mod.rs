@@ -3,13 +3,15 @@
 mod joined;
 
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use self::joined::Joined;
-use super::audit::Check;
-use super::error_sharing::ErrorSlot;
 use super::request::{Extras, may_look_remotely};
 use super::{Absence, Answer, Failure, Leader, Loaded, Miss, Request, admit};
+use crate::base::error::Error;
+use crate::base::sync::Arc;
+use crate::base::time::clock::{Tick, nanos};
+use crate::engine::loader::ErrorSlot;
+use crate::engine::{Checked, Fact};
 use crate::engine::{
     Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, Missing, TaskScope, Writes, cycle, frame,
 };
@@ -18,11 +20,8 @@ use crate::entry::cached::Source;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
 use crate::entry::read::ReadError;
-use crate::error::Error;
 use crate::event::{CacheEventKind, Count};
-use crate::sync::Arc;
-use crate::tag::{Tag, TagVersions};
-use crate::time::clock::{Tick, nanos};
+use crate::key::tag::{Tag, TagVersions};
 
 /// A call waits for at most this many loads that return nothing for it. Otherwise the callers of a source
 /// that always fails would wait for each other, one after the other.
@@ -70,7 +69,7 @@ impl Call {
         policy: &LoadPolicy,
         mut request: Request,
     ) -> Result<Self, Box<(Missing, Error)>> {
-        let Miss { missing, namespace, arrival, mut extras } = miss;
+        let Miss { missing, namespace, arrival, extras } = miss;
         let (engine, mut tag_versions) = (&missing.engine, TagVersions::new(namespace));
         if request.mode == LoadMode::ForceReload {
             engine.end_other_variants(missing.key.as_str());
@@ -85,9 +84,7 @@ impl Call {
                 Ok(settings) => settings,
                 Err(error) => return Err(Box::new((missing, error))),
             };
-        let at_owner = extras.as_mut().and_then(|extras| extras.at_owner.as_mut());
-        let asks_owner =
-            at_owner.map(|call| call.timeout = Duration::from_nanos(policy.wait_timeout)).is_some();
+        let asks_owner = extras.as_ref().is_some_and(|extras| extras.at_owner.is_some());
         let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
         let around = (parent.as_ref(), frame::spawner(), write);
         let own = Claim::new(
@@ -132,11 +129,11 @@ impl Call {
         self
     }
 
-    /// The check, if the call is a hit that the audit checks. Then the call has no other step.
-    pub(in crate::load) fn take_check(&mut self) -> Option<Check> {
+    /// The answer, if the call is a hit that the audit checks. Then the call has no other step.
+    pub(in crate::load) fn take_check(&mut self) -> Option<Checked> {
         let extras = self.extras.as_mut()?;
-        let check = Check::new(&self.own, &self.request, extras.checked.take()?, Source::Hit);
-        Some(check.with_arguments(extras.arguments.take()))
+        let (entry, told, function) = (extras.checked.take()?, extras.told.take(), self.request.function);
+        Some(Checked { claim: Arc::clone(&self.own), entry, source: Source::Hit, function, told })
     }
 
     /// Claims the key if this is the first step, and nobody else has or wants its value. Then take the
@@ -318,7 +315,7 @@ impl Call {
             LoadMode::FromSource => !admit::is_dry_run(engine),
             mode => mode.reloads(),
         };
-        engine.record_miss(self.own.counters.as_ref(), key, is_forced);
+        engine.tell(&Fact::Miss { function: self.own.counters.as_ref(), key, is_forced });
         engine.report_read(CacheEventKind::Miss, key, None);
     }
 

@@ -5,68 +5,49 @@ use std::task::{Context, Poll, ready};
 use futures_util::future::BoxFuture;
 
 use super::Leader;
+use crate::engine::Check;
+use crate::engine::Elsewhere;
 use crate::engine::flights::Cancellation;
-use crate::load::audit::Checking;
+use crate::engine::loader::{Body, Cancel, Loader};
 use crate::load::limits::{Limits, Stopped};
-use crate::load::loader::{Body, Cancel, Loader, LoaderFrame};
-use crate::load::request::SameKey;
-use crate::load::{Answer, Failure, Loaded};
+use crate::load::loader_frame::LoaderFrame;
+use crate::load::{Answer, Failure};
 
 /// Call [`cancel`](Self::cancel) before dropping one that is not ready.
 pub(in crate::load) struct Loading {
-    /// `None` while the load is elsewhere.
-    leader: Option<Leader>,
-    elsewhere: Option<Elsewhere>,
+    /// First, so that other processes learn of a cancelled load before the waiters here.
+    remote: Option<Remote>,
+    leader: Leader,
     frame: LoaderFrame,
     limits: Limits,
     /// The loader stays on its thread, and cannot be stopped.
     blocks: bool,
-    /// See [`Extras::same_key`](crate::load::request::Extras::same_key).
-    pub(in crate::load) same_key: Option<SameKey>,
 }
 
-enum Elsewhere {
+enum Remote {
     /// In the second tier, or at the owner of the key.
-    Looking(BoxFuture<'static, (Leader, Option<Loaded>)>),
+    Looking(BoxFuture<'static, Elsewhere>),
     /// The audit checks the value that was found there.
-    Checking(Box<Checking>),
+    Checking(Box<dyn Check>),
 }
 
 impl Loading {
-    /// Call it in the frame of the caller, and then [`begin`](Self::begin).
+    /// Call it in the frame of the caller.
     #[inline]
-    pub(in crate::load) fn new(leader: Leader, blocks: bool) -> Self {
-        let frame = LoaderFrame::of(&leader.claim, !leader.may_look_remotely());
-        Self {
-            frame,
-            leader: Some(leader),
-            elsewhere: None,
-            limits: Limits::default(),
-            blocks,
-            same_key: None,
-        }
+    pub(in crate::load) fn new(mut leader: Leader, blocks: bool) -> Self {
+        let remote = leader.may_look_remotely().then(|| Remote::Looking(leader.look_remotely(true)));
+        let frame = LoaderFrame::of(&leader.claim, remote.is_none());
+        Self { remote, frame, leader, limits: Limits::default(), blocks }
     }
 
-    /// Returns whether the load asks other processes first.
+    /// Whether the load asks other processes first.
     #[inline]
-    pub(in crate::load) fn begin(&mut self) -> bool {
-        let Some(leader) = &self.leader else { return true };
-        self.same_key = leader.extras.as_ref().and_then(|extras| extras.same_key.clone());
-        let looks = leader.may_look_remotely();
-        if looks {
-            self.look_remotely();
-        }
-        looks
+    pub(in crate::load) fn is_remote(&self) -> bool {
+        self.remote.is_some()
     }
 
-    #[inline(never)]
-    fn look_remotely(&mut self) {
-        self.elsewhere = self.leader.take().map(|mut leader| {
-            Elsewhere::Looking(Box::pin(async move {
-                let found = leader.look_remotely().await;
-                (leader, found)
-            }))
-        });
+    pub(in crate::load) fn leader(&self) -> &Leader {
+        &self.leader
     }
 
     /// Creates the future of the loader. A load that may wait before its loader needs that: only the future
@@ -84,13 +65,13 @@ impl Loading {
         loader: &mut dyn Loader,
         context: &mut Context<'_>,
     ) -> Poll<Answer> {
-        if self.elsewhere.is_some()
-            && let Some(found) = ready!(self.poll_elsewhere(loader, context))
+        if self.is_remote()
+            && let Some(found) = ready!(self.poll_remote(loader, context))
         {
             self.frame.cancel(loader.body());
             return Poll::Ready(found);
         }
-        let leader = self.leader.as_mut().expect("the look-up has returned the leader");
+        let leader = &mut self.leader;
         if leader.claim.refreshes.is_some() && !self.blocks && leader.claim.cancellation().is_none() {
             // The callers already have a value, so the cache must stop a refresh that hangs.
             leader.claim.detach(&Cancellation::new(false));
@@ -110,19 +91,18 @@ impl Loading {
     }
 
     /// `None`: the loader must run.
-    fn poll_elsewhere(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Option<Answer>> {
+    fn poll_remote(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Option<Answer>> {
         loop {
-            let (leader, found) = match &mut self.elsewhere {
+            let found = match &mut self.remote {
                 None => return Poll::Ready(None),
-                Some(Elsewhere::Checking(check)) => return check.poll(loader, context).map(Some),
-                Some(Elsewhere::Looking(looking)) => ready!(looking.as_mut().poll(context)),
+                Some(Remote::Checking(check)) => return check.poll(loader, context).map(Some),
+                Some(Remote::Looking(looking)) => ready!(looking.as_mut().poll(context)),
             };
-            self.elsewhere = if let Some(found) = found {
-                let Some(check) = leader.check_of(&found) else { return Poll::Ready(Some(Ok(found))) };
-                Some(Elsewhere::Checking(Box::new(Checking::once(check))))
+            self.remote = if let Some(found) = self.leader.take_found(found) {
+                let Some(check) = self.leader.check_of(&found) else { return Poll::Ready(Some(Ok(found))) };
+                Some(Remote::Checking(check.check()))
             } else {
-                self.frame.open_span(&leader.claim);
-                self.leader = Some(leader);
+                self.frame.open_span(&self.leader.claim);
                 None
             };
         }
@@ -130,7 +110,7 @@ impl Loading {
 
     /// Drops the future of the loader. Dropping the load afterwards lets the waiters go on.
     pub(in crate::load) fn cancel(&mut self, body: &mut dyn Cancel) {
-        if let Some(Elsewhere::Checking(check)) = &mut self.elsewhere {
+        if let Some(Remote::Checking(check)) = &mut self.remote {
             check.cancel(body);
         }
         self.frame.cancel(body);

@@ -13,17 +13,17 @@ use tracing::Span;
 pub(super) use self::loading::Loading;
 use self::open_claim::OpenClaim;
 pub(crate) use self::record::Absence;
-pub(super) use self::record::{Found, Place, Record, depend_on_every_tag, entry_without_value};
-use super::error_sharing::ErrorSlot;
-use super::loader::Loader;
+pub(super) use self::record::{Place, Record, depend_on_every_tag, entry_without_value};
 use super::request::{Extras, has_its_key};
 use super::{Answer, Failure, Loaded, Request, commit};
+use crate::base::error::{Error, ErrorKind, SharedError, preview};
+use crate::base::sync::Arc;
 use crate::engine::flights::Outcome;
-use crate::engine::{Claim, Frame, LoadMode, TierWrite, Writes, frame};
+use crate::engine::loader::ErrorSlot;
+use crate::engine::loader::Loader;
+use crate::engine::{Claim, Frame, LoadMode, RemoteValue, RemoteWrite, Writes, frame};
 use crate::entry::{Entry, Unfinished};
-use crate::error::{Error, ErrorKind, SharedError, preview};
 use crate::event::{CacheEventKind, Count};
-use crate::sync::Arc;
 
 /// The caller that must run the loader of a claim.
 ///
@@ -38,7 +38,7 @@ pub(crate) struct Leader {
     /// The caller wants a new value, so one from the second tier will not do.
     pub(super) reloads: bool,
     /// What the second tier has allowed after a look-up without a value.
-    pub(super) tier_write: TierWrite,
+    pub(super) remote_write: Option<Box<RemoteWrite>>,
 }
 
 /// An error of a loader, as the cache knows it.
@@ -65,10 +65,10 @@ impl Leader {
         if claim.settings.lag != 0 {
             // A `refresh` says that the source has just changed.
             let changed = (request.mode == LoadMode::ForceReload).then_some(claim.read_stamp.at);
-            claim.prepare_choice(&claim.tag_versions, changed, claim.engine.second_tier().is_some());
+            claim.prepare_choice(&claim.tag_versions, changed, claim.engine.holds_copies());
         }
         let claim = OpenClaim::new(claim, refreshes);
-        let leader = Self { claim, request, extras, writes, reloads, tier_write: TierWrite::default() };
+        let leader = Self { claim, request, extras, writes, reloads, remote_write: None };
         if !leader.may_look_remotely() {
             leader.claim.begin_load();
         }
@@ -95,11 +95,11 @@ impl Leader {
             self.commit_failure(failed);
             return Err(Failure::Loader);
         };
-        Ok(self.commit_value(value, Found::Nowhere))
+        Ok(self.commit_value(value, None))
     }
 
     #[inline]
-    pub(super) fn commit_value(&mut self, value: Unfinished, found: Found) -> Loaded {
+    pub(super) fn commit_value(&mut self, value: Unfinished, found: Option<RemoteValue>) -> Loaded {
         let (record, source) = self.record_of_value(value, found);
         Loaded::new(commit(self, record), source, Duration::ZERO)
     }

@@ -2,11 +2,11 @@
 
 use std::ops::Deref;
 
+use crate::base::sync::Arc;
 use crate::engine::flights::FlightResult;
-use crate::engine::{Claim, Completion};
+use crate::engine::{Claim, Completion, Fact};
 use crate::entry::{Entry, StoredBy};
 use crate::event::{CacheEventKind, CacheEventOrigin, Count};
-use crate::sync::Arc;
 
 /// A claim that is not finished yet. Dropping it finishes the claim as abandoned, or as panicked.
 pub(in crate::load) struct OpenClaim {
@@ -52,7 +52,7 @@ impl OpenClaim {
         if !self.engine.validity.is_off() {
             self.count(Count::StaleDiscard);
             self.keep_for_recursion(entry);
-            self.engine.record_discard(self.key.as_ref(), entry);
+            self.engine.tell(&Fact::Discard { key: self.key.as_ref(), entry });
         }
     }
 
@@ -78,7 +78,10 @@ impl OpenClaim {
     }
 
     pub(in crate::load) fn record_failure(&self, error: impl FnOnce() -> Option<String>) {
-        self.engine.record_failure(self.counters.as_ref(), &self.key, error);
+        if self.engine.observer().is_some() {
+            let (function, error) = (self.counters.as_ref(), error());
+            self.engine.tell(&Fact::LoadFailure { function, key: &self.key, error: error.as_deref() });
+        }
     }
 
     /// Starts the back-off after a failed load, if its callers may get a stale value instead. Until it

@@ -3,32 +3,19 @@
 //! A value, an error, an absence and a bypassed call all have an [`Entry`] as their record. So the store, the
 //! waiters and the loader around the call need one test for all of them.
 
-use std::time::Duration;
-
 use super::Leader;
-use crate::cluster::PeerValue;
+use crate::base::error::{Error, SharedError};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::engine::flights::Outcome;
-use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, FoundInTier, LoadMode};
+use crate::engine::{Claim, Engine, EntrySettings, EntrySpec, LoadMode, RemoteValue};
 use crate::entry::cached::Source;
 use crate::entry::content::of_error;
 use crate::entry::validity::ReadStamp;
 use crate::entry::{Entry, Unfinished};
-use crate::error::{Error, SharedError};
 use crate::event::{CacheEventKind, Count, Obstacle};
+use crate::lease::{CopyUse, SeenMarkers};
 use crate::load::value_hook::EntryOverrides;
-use crate::sync::Arc;
-use crate::tier::{CopyUse, SeenMarkers};
-use crate::time::clock::Tick;
-
-/// The time to live of a value that has expired on its way from another node.
-const SHORTEST_TTL: Duration = Duration::from_millis(1);
-
-/// Where a value was found instead of being loaded.
-pub(in crate::load) enum Found {
-    Nowhere,
-    InTier(Box<FoundInTier>),
-    AtOwner(Box<PeerValue>),
-}
 
 /// What the entry of a key holds that a bulk function has left out. It is stored like an error.
 pub(crate) struct Absence;
@@ -85,7 +72,11 @@ pub(in crate::load) fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec
 
 impl Leader {
     #[inline]
-    pub(in crate::load) fn record_of_value(&self, value: Unfinished, found: Found) -> (Record, Source) {
+    pub(in crate::load) fn record_of_value(
+        &self,
+        value: Unfinished,
+        found: Option<RemoteValue>,
+    ) -> (Record, Source) {
         let claim: &Arc<Claim> = &self.claim;
         let (engine, now) = (&claim.engine, claim.engine.now());
         let mut spec = EntrySpec {
@@ -157,8 +148,10 @@ impl Leader {
         is_answer: bool,
     ) -> Record {
         let Claim { engine, key, read_stamp, .. } = &**self.claim;
-        let ((copy_use, markers), tag_versions) =
-            (self.tier_write.of_copy(false), self.claim.tag_versions.clone());
+        let ((copy_use, markers), tag_versions) = (
+            self.remote_write.as_ref().map(|write| write.of_copy(false)).unwrap_or_default(),
+            self.claim.tag_versions.clone(),
+        );
         let dependencies = self.claim.dependencies();
         let mut spec =
             EntrySpec { tag_versions, settings, copy_use, markers, dependencies, ..EntrySpec::default() };
@@ -181,7 +174,9 @@ impl Leader {
             if choice.took_primary() {
                 self.claim.count(Count::PrimaryLoad);
             }
-            spec.provisional_until = self.claim.provisional_until(spec, self.tier_write.seen());
+            spec.provisional_until = self
+                .claim
+                .provisional_until(spec, self.remote_write.as_ref().and_then(|write| write.seen.as_ref()));
         }
     }
 
@@ -197,36 +192,21 @@ impl Leader {
 
     /// Limits an entry by where its value is from.
     #[inline]
-    fn limit(&self, spec: &mut EntrySpec, found: Found, now: Tick) -> Source {
-        let Claim { engine, counters, tag_versions, read_stamp, .. } = &**self.claim;
-        match found {
-            Found::Nowhere => {
-                let took = now.nanos_since(read_stamp.at);
-                self.claim.count(Count::LoadSuccess);
-                engine.load_times(counters.as_ref()).add(took);
-                engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
-                (spec.copy_use, spec.markers) =
-                    self.tier_write.of_copy(spec.tag_versions.tag_count() > tag_versions.tag_count());
-                Source::Loaded
-            }
-            Found::InTier(found) => {
-                if self.claim.refreshes.is_none() {
-                    self.claim.count(Count::TierHit);
-                }
-                self.claim.add_names(&found.inner, &spec.tag_versions);
-                found.limit(spec);
-                Source::Tier
-            }
-            Found::AtOwner(sent) => {
-                let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
-                let left =
-                    own.into_iter().chain(self.claim.add_sent(sent.dependencies(), &spec.tag_versions)).min();
-                let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
-                spec.settings.ttl =
-                    Some(left.min(engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
-                Source::Owner
-            }
+    fn limit(&self, spec: &mut EntrySpec, found: Option<RemoteValue>, now: Tick) -> Source {
+        if let Some(found) = found {
+            (found.limit)(&self.claim, spec);
+            return found.source;
         }
+        let Claim { engine, counters, tag_versions, read_stamp, .. } = &**self.claim;
+        let took = now.nanos_since(read_stamp.at);
+        self.claim.count(Count::LoadSuccess);
+        engine.load_times(counters.as_ref()).add(took);
+        engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
+        if let Some(write) = &self.remote_write {
+            (spec.copy_use, spec.markers) =
+                write.of_copy(spec.tag_versions.tag_count() > tag_versions.tag_count());
+        }
+        Source::Loaded
     }
 
     #[inline]
@@ -234,7 +214,7 @@ impl Leader {
         let Claim { engine, key, .. } = &**self.claim;
         let is_in_tier = || match source {
             Source::Tier => !engine.is_unconfirmed(key.as_str(), &entry.tag_versions),
-            _ => self.fits_in_tier(entry),
+            _ => self.fits_in_tier(self.remote_write.as_deref(), entry),
         };
         match wanted {
             _ if self.is_private(entry) => Place::Caller,

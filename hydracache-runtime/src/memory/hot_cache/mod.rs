@@ -29,12 +29,12 @@ use once_cell::race::OnceBox;
 
 use self::set::{Set, WAYS};
 use self::slot::Slot;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Ordering, cores};
 use crate::entry::Entry;
 use crate::entry::holders::{Holders, Position};
 use crate::event::known_thread_number;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{CompactKey, KeyParts, KeyRef};
-use crate::sync::{Arc, Ordering, cores};
 
 pub(crate) use slot::{HotEntry, HotSlot};
 

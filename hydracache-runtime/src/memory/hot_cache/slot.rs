@@ -5,9 +5,9 @@
 use spin::mutex::{SpinMutex, SpinMutexGuard};
 
 use super::KeySpace;
+use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::key::{CompactKey, KeptKey, KeyParts, KeyRef};
-use crate::sync::Arc;
 
 /// The fewest hits that a slot reports to its entry at once.
 const BATCH: u16 = 32;

@@ -14,9 +14,9 @@ use std::mem::{self, ManuallyDrop};
 use mini_moka::sync::{Cache, ConcurrentCacheExt};
 
 use super::{Capacity, Displaced, KeyHash, Store};
+use crate::base::sync::{Arc, AtomicBool, AtomicU64, Mutex, Ordering, thread_local};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::sync::{Arc, AtomicBool, AtomicU64, Mutex, Ordering, thread_local};
 
 pub(crate) struct TinyLfuStore {
     cache: Cache<StoreKey, Arc<Slot>, KeyHash>,

@@ -9,10 +9,8 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
-use crate::invalidation::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
-    CacheInvalidationReceiver, CachePosition,
-};
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
+use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
 
 /// Creates a bus that keeps this many messages.
 pub type Make<'a> = &'a dyn Fn(usize) -> Arc<dyn CacheInvalidationBus>;

@@ -10,12 +10,10 @@ use std::task::Poll;
 use async_trait::async_trait;
 use event_listener::Event;
 
-use crate::error::{CacheResult, Error};
-use crate::invalidation::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
-    CacheInvalidationReceiver, CachePosition,
-};
-use crate::sync::{Arc, AtomicU64, Ordering, PlainMutex};
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
+use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
 
 /// A [`CacheInvalidationBus`] for tests. It wraps another bus and produces the requested faults.
 ///

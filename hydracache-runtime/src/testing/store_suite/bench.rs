@@ -8,12 +8,12 @@ use std::sync::{Arc, Weak};
 
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::base::time::clock::Tick;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, EntryParts};
 use crate::key::KeyRef;
+use crate::key::tag::TagVersions;
 use crate::memory::store::{Displaced, Store};
-use crate::tag::TagVersions;
-use crate::time::clock::Tick;
 
 /// Creates a store with this capacity.
 pub type Make<'a> = &'a dyn Fn(u64) -> Arc<dyn Store>;

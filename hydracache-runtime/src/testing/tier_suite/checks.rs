@@ -10,9 +10,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
-use crate::sync::block_on;
-use crate::tier::{Marker, NearCopies, Tier, TierRead};
-use crate::time::clock::SystemClock;
+use crate::base::sync::block_on;
+use crate::base::time::clock::SystemClock;
+use crate::lease::{Marker, NearCopies};
+use crate::sharing::tier::{Tier, TierRead};
 
 /// Creates a connection.
 pub type Make<'a> = &'a dyn Fn() -> Arc<dyn Tier>;

@@ -13,9 +13,9 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use self::shard::Shard;
 use super::{Capacity, Displaced, Store};
+use crate::base::sync::cores;
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
-use crate::sync::cores;
 
 pub(super) use short_key::KeyForm;
 

@@ -5,8 +5,8 @@ use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 
 use super::short_key::KeyForm;
+use crate::base::fault_injection::{PlantedBug, planted};
 use crate::entry::Entry;
-use crate::fault_injection::{PlantedBug, planted};
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::Evicted;
 

@@ -1,0 +1,110 @@
+//! Connects a cache to its audit, and says what the cache knows of a suspect.
+
+use std::any::Any;
+use std::sync::Weak;
+
+use super::{Audit, AuditReport, Auditor, Mode, Suspect, open_writes};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::Scope;
+use crate::engine::{Engine, Initiator, Target, Write, Writes};
+use crate::entry::Entry;
+use crate::key::tag::forms;
+use crate::key::without_version;
+use crate::nested::Kind;
+use crate::observe::observe;
+use crate::sharing::has_follower;
+
+static AUDITED: PlainMutex<Vec<Weak<Engine>>> = PlainMutex::new(Vec::new());
+
+/// The caches that have an audit.
+pub(crate) fn audited_engines() -> Vec<Arc<Engine>> {
+    AUDITED.lock().iter().filter_map(Weak::upgrade).collect()
+}
+
+/// Only the first call has an effect, so the builder wins over the environment.
+pub(crate) fn start_audit(engine: &Arc<Engine>, audit: &Audit) {
+    let has_own_clock = engine.config().system_clock.is_none();
+    let auditor =
+        (audit.mode != Mode::Off).then(|| Box::new(Auditor::new(audit.clone(), has_own_clock)) as _);
+    if engine.set_checker(auditor, excuse_suspects) {
+        // Findings name the writes since the load.
+        observe(engine);
+        let mut all = AUDITED.lock();
+        all.retain(|known| known.strong_count() > 0);
+        all.push(Arc::downgrade(engine));
+    }
+}
+
+#[inline]
+pub(crate) fn auditor(engine: &Engine) -> Option<&Auditor> {
+    (engine.checker()? as &dyn Any).downcast_ref()
+}
+
+/// Whether a call could still get this answer.
+pub(crate) fn is_served(engine: &Engine, Suspect { key, entry, is_remote, .. }: &Suspect) -> bool {
+    if *is_remote {
+        let written =
+            engine.version_table().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
+        return engine.may_answer()
+            && entry.is_usable(engine.now())
+            && engine.validity.is_valid(entry)
+            && written <= entry.stamp;
+    }
+    engine.peek_fresh(key.as_ref()).is_some_and(|stored| Arc::ptr_eq(&stored, entry))
+}
+
+/// Whether a write explains the difference: it is still running, or has invalidated the entry during the
+/// check. In this order, because a write is closed after its invalidations.
+pub(crate) fn is_explained(engine: &Engine, suspect: &Suspect) -> bool {
+    suspect.is_during_write
+        || has_open_write(engine, suspect.key.as_str(), &suspect.entry)
+        || (!is_served(engine, suspect) && engine.now() < suspect.entry.fresh_until())
+}
+
+/// Whether a write is running that will invalidate the entry.
+pub(crate) fn has_open_write(engine: &Engine, key: &str, entry: &Entry) -> bool {
+    let caches = open_writes::caches_that_reach(key, entry);
+    caches.iter().filter_map(Weak::upgrade).any(|cache| concerns(&cache, engine, entry))
+}
+
+/// Whether the invalidations of this cache can reach an entry of `home`.
+fn concerns(engine: &Engine, home: &Engine, entry: &Entry) -> bool {
+    let read = engine.known_version_table().zip(entry.dependencies());
+    engine.id() == home.id()
+        || read.is_some_and(|(own, all)| all.others().any(|other| std::ptr::eq(other, Arc::as_ptr(own))))
+}
+
+/// A change of any cache excuses the suspects that it reaches.
+fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_>) {
+    if matches!(by, Initiator::At(place) if open_writes::is_open_at(place)) {
+        return;
+    }
+    let mut change = Writes::NONE;
+    change.add(&match scope {
+        Scope::Tag => Write::begin(forms::all(target).map(|form| Target::Tag(form.into_owned()))),
+        _ => Write::begin([Target::Keys(without_version(target).into())].into_iter()),
+    });
+    for home in audited_engines() {
+        let is_reached = |suspect: &Suspect| {
+            concerns(engine, &home, &suspect.entry)
+                && (scope == Scope::Everything || change.reach_entry(suspect.key.as_str(), &suspect.entry))
+        };
+        auditor(&home).inspect(|auditor| auditor.excuse(home.now(), is_reached));
+    }
+}
+
+/// Whether invalidations may come from other processes.
+pub(crate) fn hears_of_others(engine: &Engine) -> bool {
+    engine.has_bus() || has_follower(engine)
+}
+
+pub(super) fn judge_suspects(engine: &Engine) {
+    if let Some(auditor) = auditor(engine) {
+        auditor.judge(engine.now(), |suspect| is_served(engine, suspect));
+    }
+}
+
+pub(crate) fn audit_report(engine: &Engine) -> Option<AuditReport> {
+    judge_suspects(engine);
+    auditor(engine).map(Auditor::report)
+}

@@ -1,0 +1,199 @@
+//! How the audit explains an outdated answer: what differs, the likely cause, and the fix.
+
+use std::time::Duration;
+
+use super::answer::Answer;
+use crate::audit::{AuditFinding, KeyGap, Part};
+use crate::base::sync::Arc;
+use crate::engine::Scope;
+use crate::entry::StoredBy;
+use crate::entry::cached::Source;
+use crate::observe::journal::{self, Author, Happened, JournalEvent};
+
+/// The most writes that a message lists.
+const MAX_WRITES: usize = 8;
+
+/// A load this soon after an invalidation may have read a replica that lacked the write.
+const USUAL_LAG: Duration = Duration::from_secs(10);
+
+pub(super) struct Finding<'a> {
+    pub(super) answer: &'a Answer,
+    pub(super) parts: &'a [Part],
+    /// The source has returned an error that the function has not marked.
+    pub(super) may_be_outage: bool,
+}
+
+impl Finding<'_> {
+    pub(super) fn difference(&self) -> String {
+        self.parts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n    ")
+    }
+
+    /// For a test. It contains values.
+    pub(super) fn message(&self) -> String {
+        let Answer { claim, entry, function, source, audit_scope, .. } = self.answer;
+        let who = function
+            .map_or_else(|| format!("the cache `{}`", claim.engine.config().name), ToString::to_string);
+        let does = if audit_scope.is_replay() { "holds" } else { "returned" };
+        let when = if audit_scope.is_replay() { " after a write" } else { "" };
+        let how = match (source, entry.stored_by()) {
+            (Source::Tier, _) => "read from the second tier",
+            (Source::Owner, _) => "sent by the owner of its key",
+            (_, StoredBy::Put) => "put into the cache",
+            (_, StoredBy::Load | StoredBy::Refresh) => "loaded",
+        };
+        let writes: Vec<_> = self.writes().take(MAX_WRITES).map(|write| self.sentence(&write)).collect();
+        let writes =
+            if writes.is_empty() { "none that the cache knows of".to_owned() } else { writes.join("\n    ") };
+        let difference =
+            if self.parts.is_empty() { "the two values are not equal".to_owned() } else { self.difference() };
+        format!(
+            "{who} {does} an outdated value{when}\n  key: {}\n  {how} {:.1?} ago\n  what differs:\n    {difference}\n  \
+             writes since then:\n    {writes}\n  cure: {}",
+            claim.key.as_str(),
+            claim.engine.now().since(entry.created),
+            self.cures().join("\n  otherwise: "),
+        )
+    }
+
+    pub(super) fn for_report(&self) -> AuditFinding {
+        let key = self.answer.claim.key.as_str();
+        let has_same_id = |target: &str| target.rsplit(':').next() == key.rsplit(':').next();
+        let likely = match self.answer.key_gap() {
+            Some(KeyGap::Differs(argument)) => Some(format!("a key without `{argument}`")),
+            _ => self
+                .writes()
+                .find(|write| target_of(write).is_some_and(has_same_id))
+                .map(|write| self.sentence(&write)),
+        };
+        let likely_write = likely.unwrap_or_else(|| {
+            let latest =
+                self.writes().next().map(|write| format!(", or the latest one: {}", self.sentence(&write)));
+            format!("a write that the cache knows nothing of{}", latest.unwrap_or_default())
+        });
+        let parts = self.parts.iter().map(|part| without_keys(&part.path)).collect();
+        AuditFinding { key: key.to_owned(), parts, likely_write, cure: self.cures().join(". Otherwise, ") }
+    }
+
+    /// What the difference looks like, if no part of it looks like a change of the source.
+    pub(super) fn looks_like(&self) -> Option<&'static str> {
+        self.parts.first()?.looks_like.filter(|_| self.parts.iter().all(|part| part.looks_like.is_some()))
+    }
+
+    /// The likeliest comes first.
+    fn cures(&self) -> Vec<String> {
+        let (mut cures, is_annotated) = (vec![self.invalidation()], self.answer.function.is_some());
+        if let Some(lag) = self.lag() {
+            cures.insert(usize::from(self.writes().next().is_some()), lag);
+        }
+        match self.answer.key_gap() {
+            Some(KeyGap::Differs(argument)) => cures.insert(0, format!(
+                "this call has another `{argument}` than the load had, but the same key; if the result depends on it, add \
+                 it to the key"
+            )),
+            Some(KeyGap::Partial(argument)) => cures.insert(usize::from(self.writes().next().is_some()), format!(
+                "the key has only a part of `{argument}`; if the result depends on another part, add that to the key (with \
+                 `Debug` on its type, the audit can tell)"
+            )),
+            None => {}
+        }
+        let say = if is_annotated {
+            "say what to compare, as in `audit_by = |user| user.version`"
+        } else {
+            "keep that out of the value"
+        };
+        match self.looks_like() {
+            Some(what) => cures
+                .insert(0, format!("the difference looks like {what}; if the source has not changed, {say}")),
+            None if self.may_be_outage => cures.push(format!(
+                "if that error is an outage, say which errors are not, with `expected_error{}`",
+                if is_annotated { " = |error| .." } else { "(..)" }
+            )),
+            None if is_annotated => {
+                cures.push(format!("if the value contains a time or an accidental order, {say}"));
+            }
+            None => {}
+        }
+        if self.answer.audit_scope.is_replay() {
+            cures.push(
+                "the audit has repeated the call with copies of its arguments, in the task of the write; if the body depends on \
+                 its own task, use `audit(after_writes = false)` or `HYDRACACHE_AUDIT=test-hits`"
+                    .to_owned(),
+            );
+        }
+        cures
+    }
+
+    /// The fix for an entry that was loaded shortly after it was invalidated.
+    fn lag(&self) -> Option<String> {
+        let Answer { claim, entry, .. } = self.answer;
+        let (all, facts) = (journal::after(0), entry.facts());
+        let mut before =
+            all.iter().rev().filter(|event| event.cache == claim.engine.id() && event.tick <= entry.created);
+        let after = entry.created.since(before.find(|event| event.reaches(&claim.key, &facts))?.tick);
+        let lag = Duration::from_nanos(claim.settings.lag);
+        let enough = after.as_secs() * 2 + 2;
+        ((lag..lag + USUAL_LAG).contains(&after) && entry.stored_by() != StoredBy::Put).then(|| {
+            let fix = if lag.is_zero() { format!("add `lag = \"{enough}s\"`") } else { format!("raise its `lag` of {lag:?}") };
+            format!("it was loaded {after:.1?} after its invalidation; if its source lags, as a read replica does, {fix}")
+        })
+    }
+
+    /// The invalidations of the cache since the load. The latest comes first.
+    fn writes(&self) -> impl Iterator<Item = Arc<JournalEvent>> {
+        let (cache, loaded) = (self.answer.claim.engine.id(), self.answer.entry.created);
+        let all = journal::after(0).into_iter().rev();
+        all.filter(move |event| event.cache == cache && event.tick >= loaded && target_of(event).is_some())
+    }
+
+    fn sentence(&self, event: &JournalEvent) -> String {
+        let Happened::Invalidated { scope, target, by, .. } = &event.what else { return String::new() };
+        let who = match by {
+            Author::Code(place) => {
+                let name = self.answer.function.and_then(|function| function.write_at(place));
+                let name = name.map_or_else(|| "a call".to_owned(), |name| format!("`{name}`"));
+                format!("{name} ({}:{})", place.file(), place.line())
+            }
+            Author::Person(name) | Author::Node(name) => format!("`{name}`"),
+            Author::Bus => "the bus".to_owned(),
+        };
+        let what = match scope {
+            Scope::Key => "the key",
+            Scope::Tag => "the tag",
+            Scope::Namespace | Scope::Prefix | Scope::Everything => "all of",
+        };
+        format!("{who} invalidated {what} `{target}`")
+    }
+
+    fn invalidation(&self) -> String {
+        let key = self.answer.claim.key.as_str();
+        // A `DbCache` adds its namespace to the keys and tags that it is given.
+        let is_db = |name: &str| self.answer.claim.engine.db_namespaces.lock().contains(name);
+        let in_db = key.split_once(':').filter(|(namespace, _)| is_db(namespace));
+        let by_key = match (self.answer.function, in_db) {
+            (Some(function), _) => format!("add `{}` to the write", function.invalidating_attribute()),
+            (None, Some((_, key))) => format!("call `invalidates_key({key:?})` on the transaction"),
+            (None, None) => format!("call `invalidate_key({key:?})` after the write"),
+        };
+        let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
+        let tags = self.answer.entry.tag_versions.tag_names().filter_map(|tag| tag.strip_prefix(&prefix));
+        let tags: Vec<_> =
+            tags.filter(|tag| !tag.starts_with("%list:")).map(|tag| format!("`{tag}`")).collect();
+        if tags.is_empty() {
+            by_key
+        } else {
+            format!(
+                "let the write invalidate the tag {}; or, for this key alone, {by_key}",
+                tags.join(" or ")
+            )
+        }
+    }
+}
+
+fn target_of(event: &JournalEvent) -> Option<&str> {
+    if let Happened::Invalidated { target, .. } = &event.what { Some(target) } else { None }
+}
+
+/// A path up to its first list or map. The keys of a map are a part of the value, which no report contains.
+fn without_keys(path: &str) -> String {
+    path.split_once('[').map_or_else(|| path.to_owned(), |(begin, _)| format!("{begin}[..]"))
+}

@@ -1,0 +1,114 @@
+//! One check of the [audit](crate::audit): runs the loader for an answer that the cache has, and compares.
+//!
+//! Such a load claims no key and stores nothing. Otherwise it would replace the entry that is under
+//! suspicion.
+//!
+//! This file decides which hits are checked. `run.rs` runs the loader, for `one_key.rs` and
+//! `many_keys.rs`. `verdict.rs` judges its result, and `finding.rs` explains it.
+
+mod answer;
+mod effects;
+mod finding;
+mod many_keys;
+mod one_key;
+mod replay;
+mod run;
+mod verdict;
+
+use self::answer::name_of;
+use self::many_keys::CheckingMany;
+use self::one_key::Checking;
+use self::run::Check;
+use super::caches::judge_suspects;
+use super::{Arguments, Auditor, KeptArguments, LoadFacts, Origin, Replay, Rerun, Told};
+use crate::base::sync::Arc;
+use crate::engine::frame::audit_scope;
+use crate::engine::{
+    self, AuditScope, BulkCheck, Checked, Checker, Claim, Engine, Function, Purpose, TaskScope,
+};
+use crate::entry::Entry;
+use crate::entry::validity::next_id;
+use crate::key::KeyRef;
+
+pub(crate) use effects::before_body;
+pub(crate) use replay::{replay_after_write, replay_after_write_blocking};
+
+impl Checker for Auditor {
+    fn is_dry_run(&self) -> bool {
+        Self::is_dry_run(self)
+    }
+
+    fn is_test(&self) -> bool {
+        Self::is_test(self)
+    }
+
+    fn is_due(&self) -> bool {
+        Self::is_due(self)
+    }
+
+    fn wants(
+        &self,
+        engine: &Engine,
+        function: Option<&dyn Function>,
+        key: KeyRef<'_>,
+        entry: &Entry,
+    ) -> bool {
+        // In a dry run, each call runs its loader anyway.
+        self.is_dry_run()
+            || (is_next(self, key, entry)
+                && self.admits(name_of(function, key.as_str()), engine.now())
+                && function.is_none_or(Function::is_audited))
+    }
+
+    fn check(&self, answer: Checked) -> Box<dyn engine::Check> {
+        Box::new(Checking::new(Check::new(answer)))
+    }
+
+    fn check_many(&self, answers: Vec<(usize, Checked)>) -> Box<dyn BulkCheck> {
+        Box::new(CheckingMany::new(
+            answers.into_iter().map(|(at, answer)| (at, Check::new(answer))).collect(),
+        ))
+    }
+
+    /// Records what the checks of the entry need to know about its load.
+    fn loaded(&self, Checked { claim, entry, function, told, .. }: &Checked) {
+        let Arguments { outside_key, kept } =
+            Told::of(told.as_ref()).map(Told::take_arguments).unwrap_or_default();
+        let replay = replay_of(claim, *function, kept);
+        let has_parts = self.is_test() && entry.dependencies().is_some();
+        if has_parts || replay.is_some() || !outside_key.is_empty() {
+            let facts = LoadFacts { finished: next_id(), outside_key, replay };
+            self.record_load(entry.reading, |known| std::mem::replace(known, facts));
+        }
+    }
+
+    fn tick(&self, engine: &Engine) {
+        judge_suspects(engine);
+    }
+}
+
+fn is_next(auditor: &Auditor, key: KeyRef<'_>, entry: &Entry) -> bool {
+    audit_scope().map_or_else(
+        || auditor.is_due(),
+        |scope| {
+            scope.see(key, AuditScope::load_of(entry)) && (scope.purpose != Purpose::Load || auditor.is_due())
+        },
+    )
+}
+
+fn replay_of(
+    claim: &Claim,
+    function: Option<&'static dyn Function>,
+    kept: Option<(KeptArguments, Rerun)>,
+) -> Option<Arc<Replay>> {
+    let ((arguments, rerun), function) = (kept?, function?.name());
+    let origin = Origin::of(TaskScope::current_runtime().as_ref());
+    Some(Arc::new(Replay {
+        function,
+        key: claim.key.clone(),
+        policy: claim.policy,
+        origin,
+        arguments,
+        rerun,
+    }))
+}

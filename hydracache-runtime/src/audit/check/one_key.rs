@@ -1,0 +1,168 @@
+//! The check of a call of one key. A loader whose result differs runs again, to see whether it repeats that.
+
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+
+use super::answer::Outcome;
+use super::run::{Check, Trial};
+use crate::audit::Comparison;
+use crate::engine;
+use crate::engine::answer::{Answer, Failure, Loaded};
+use crate::engine::loader::{Cancel, Loader};
+use crate::entry::Unfinished;
+use crate::entry::cached::Source;
+
+/// How often a loader must repeat its result before a test fails. One of two random orders would pass four
+/// runs in every sixteenth check.
+const RUNS: u32 = 32;
+
+/// A slow loader runs at least this often, and then only until [`SLOW`].
+const FEWEST_RUNS: u32 = 3;
+
+const SLOW: Duration = Duration::from_secs(2);
+
+pub(super) struct Checking {
+    stage: Stage,
+    /// Whether the loader may run more than once.
+    repeats: bool,
+}
+
+#[allow(clippy::large_enum_variant, reason = "the whole check is in a box")]
+enum Stage {
+    New(Check),
+    /// With the first run, if this is a further one.
+    Running(Check, Trial, Option<FirstRun>),
+    Concluding(BoxFuture<'static, Loaded>),
+    Done,
+}
+
+struct FirstRun {
+    /// `None` for an error.
+    value: Option<Unfinished>,
+    outcome: Outcome,
+    /// How many further runs have had the same result.
+    repetitions: u32,
+}
+
+impl Checking {
+    pub(super) fn new(check: Check) -> Self {
+        // A dry run must not add to the load of the source. A loader whose value was found in another process
+        // has created its future already.
+        Self { repeats: !check.is_dry_run() && check.answer.source == Source::Hit, stage: Stage::New(check) }
+    }
+
+    fn after_first_run(&self, check: Check, loader: &mut dyn Loader) -> Stage {
+        let (outcome, value) = (outcome_of(&check, loader), loader.take_value());
+        if self.repeats && needs_more_runs(&check, &outcome) {
+            run(check, Some(FirstRun { value, outcome, repetitions: 0 }))
+        } else {
+            conclude(check, outcome, None)
+        }
+    }
+}
+
+impl engine::Check for Checking {
+    fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {
+        loop {
+            self.stage = match std::mem::replace(&mut self.stage, Stage::Done) {
+                Stage::New(check) if !check.is_wanted() => return Poll::Ready(Ok(check.cached())),
+                Stage::New(check) => {
+                    self.repeats = self.repeats && loader.body().keep_copy();
+                    run(check, None)
+                }
+                Stage::Running(check, mut trial, first) => {
+                    let polled = trial.poll(&check, context, |context| loader.poll(check.key(), context));
+                    let Poll::Ready(returned) = polled else {
+                        self.stage = Stage::Running(check, trial, first);
+                        return Poll::Pending;
+                    };
+                    if returned.is_none() {
+                        trial.cancel(loader.body());
+                    }
+                    match (returned, first) {
+                        (None, None) => return Poll::Ready(Ok(check.cached())),
+                        (None, Some(first)) => conclude(check, first.outcome, None),
+                        (Some(()), None) if check.is_dry_run() => {
+                            return Poll::Ready(end_dry_run(&check, loader));
+                        }
+                        (Some(()), None) => self.after_first_run(check, loader),
+                        (Some(()), Some(first)) => {
+                            after_further_run(check, first, loader.take_value().as_ref())
+                        }
+                    }
+                }
+                Stage::Concluding(mut verdict) => {
+                    let polled = verdict.as_mut().poll(context);
+                    self.stage = Stage::Concluding(verdict);
+                    return polled.map(Ok);
+                }
+                Stage::Done => panic!("a future must not be polled after it returned `Ready`"),
+            };
+        }
+    }
+
+    fn cancel(&mut self, body: &mut dyn Cancel) {
+        if let Stage::Running(_, trial, _) = &mut self.stage {
+            trial.cancel(body);
+        }
+    }
+}
+
+fn run(check: Check, first: Option<FirstRun>) -> Stage {
+    let trial = check.trial();
+    Stage::Running(check, trial, first)
+}
+
+fn end_dry_run(check: &Check, loader: &mut dyn Loader) -> Answer {
+    check.answer.judge(outcome_of(check, loader), None);
+    if loader.value().is_some() { Ok(Loaded::UNCACHED) } else { Err(Failure::Loader) }
+}
+
+fn outcome_of(check: &Check, loader: &mut dyn Loader) -> Outcome {
+    match loader.value() {
+        Some(now) => Ok(check.compare_with(Some(now))),
+        None => Err(check.examine(loader.error())),
+    }
+}
+
+/// A sample does not ask a source again that has just failed.
+fn needs_more_runs(check: &Check, outcome: &Outcome) -> bool {
+    match outcome {
+        Ok(comparison) => matches!(comparison, Some(Comparison::Differs(_))),
+        Err(error) => {
+            error.is_answer.is_none()
+                && check.answer.auditor().is_test()
+                && !check.answer.audit_scope.is_replay()
+        }
+    }
+}
+
+/// `next` is `None` for an error.
+fn after_further_run(check: Check, mut first: FirstRun, next: Option<&Unfinished>) -> Stage {
+    let is_same = match (&first.value, next) {
+        (Some(first), Some(next)) => {
+            !matches!(check.compare(first.value(), next.value()), Some(Comparison::Differs(_)))
+        }
+        (first, next) => first.is_none() && next.is_none(),
+    };
+    first.repetitions += 1;
+    let is_enough = || {
+        first.repetitions == RUNS
+            || !check.answer.would_fail()
+            || (first.repetitions >= FEWEST_RUNS && check.began.elapsed() > SLOW)
+    };
+    if !is_same || is_enough() {
+        conclude(check, first.outcome, Some(is_same))
+    } else {
+        run(check, Some(first))
+    }
+}
+
+fn conclude(check: Check, outcome: Outcome, is_repeatable: Option<bool>) -> Stage {
+    Stage::Concluding(Box::pin(async move {
+        check.conclude(outcome, is_repeatable).await;
+        check.cached()
+    }))
+}

@@ -1,0 +1,166 @@
+//! After an annotated write, a test repeats the calls whose entries are still cached. They are hits, so they
+//! are checked.
+//!
+//! The caller of the write may hold a lock or the only connection, which the body of a read would wait for.
+//! So each call has a time limit. A blocking one can have that only on another thread.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::task::Poll;
+use std::thread;
+use std::time::Duration;
+
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::sync::oneshot;
+
+use crate::audit::caches::audited_engines;
+use crate::audit::caches::auditor;
+use crate::audit::{Auditor, Origin, Repeating, Replay, Rerun, process};
+use crate::base::sync::worker::only_thread_of_runtime;
+use crate::base::sync::{Arc, block_on};
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::{AuditScope, Purpose};
+use crate::engine::{Engine, Frame, TaskScope, frame};
+use crate::entry::load_policy::Decision;
+use crate::entry::validity::next_id;
+
+/// The most calls of one cache that are repeated after a write. The latest are taken.
+const MAX_CALLS: usize = 200;
+
+/// How long a call may take besides the grace period.
+const TIME_LIMIT: Duration = Duration::from_secs(5);
+
+thread_local! {
+    /// The futures of the running calls. They need not be `Send`, but that of the write must stay so.
+    static RUNNING: RefCell<BTreeMap<u64, Repeating<'static>>> = RefCell::default();
+}
+
+/// Call it after the invalidations of a write.
+#[inline]
+pub(crate) async fn replay_after_write() {
+    if process::is_used() {
+        Box::pin(replay_all(false)).await;
+    }
+}
+
+/// The same on a thread that may block.
+#[inline]
+pub(crate) fn replay_after_write_blocking() {
+    if process::is_used() {
+        block_on(replay_all(only_thread_of_runtime().is_some()));
+    }
+}
+
+/// `stops_runtime`: the write blocks the only thread of its runtime, whose timers and sockets then stand
+/// still.
+async fn replay_all(stops_runtime: bool) {
+    // The write around this one has not invalidated yet, and a loader holds the claim of its key.
+    if frame::with_writes(|_| ()).is_some() || frame::audit_scope().is_some() {
+        return;
+    }
+    let origin = Origin::of(TaskScope::current_runtime().as_ref());
+    let scopes = [Purpose::Trial, Purpose::Replay].map(AuditScope::new);
+    for engine in audited_engines() {
+        let Some(auditor) = auditor(&engine) else { continue };
+        let mut left = MAX_CALLS;
+        for (load, call) in auditor.replays(&origin) {
+            let can_run = !stops_runtime || matches!(call.rerun, Rerun::Blocking(_));
+            if can_run
+                && left > 0
+                && !auditor.is_stuck(call.function)
+                && would_hit(&engine, auditor, load, &call)
+            {
+                left -= 1;
+                if replay(&call, &scopes, TIME_LIMIT + auditor.grace).await.is_none() {
+                    auditor.record_stuck(call.function);
+                    eprintln!(
+                        "hydracache: `{}` is not checked after writes: its body did not return in time, and may wait for a lock \
+                         or a connection that the caller of the write holds",
+                        call.function
+                    );
+                }
+            }
+        }
+    }
+}
+
+fn would_hit(engine: &Engine, auditor: &Auditor, load: u64, call: &Replay) -> bool {
+    let Some(entry) = engine.peek_valid(call.key.as_ref()).filter(|entry| entry.reading == load) else {
+        auditor.forget_load(load);
+        return false;
+    };
+    !entry.stored.is_failure()
+        && entry.decide(&call.policy, || engine.now()) == Decision::Hit
+        && !auditor.is_suspect(&call.key, &entry)
+}
+
+/// `None` if the call takes too long.
+async fn replay(call: &Arc<Replay>, [trial, scope]: &[Arc<AuditScope>; 2], limit: Duration) -> Option<()> {
+    let frame = |scope| Frame::EMPTY.in_scope(TaskScope::current()).for_audit(scope);
+    match call.rerun {
+        Rerun::Awaited(rerun) => {
+            let (call, mut frame) = (Arc::clone(call), frame(scope));
+            on_this_thread(move || async move {
+                let mut run = rerun(&call.arguments);
+                let run = poll_fn(|context| {
+                    contained(&mut frame, || run.as_mut().poll(context)).unwrap_or(Poll::Ready(None))
+                });
+                first_of(run, system_sleep(limit)).await.map(drop)
+            })
+            .await
+        }
+        Rerun::Blocking(rerun) => {
+            let (before, copy, mut on_trial) = (trial.differences(), Arc::clone(call), frame(trial));
+            let ended = on_other_thread(move || _ = contained(&mut on_trial, || rerun(&copy.arguments)));
+            first_of(ended, system_sleep(limit)).await?.ok()?;
+            // The other thread lacks the thread-locals of the test, so only this one can tell.
+            if trial.differences() != before {
+                contained(&mut frame(scope), || rerun(&call.arguments));
+            }
+            Some(())
+        }
+    }
+}
+
+/// The write has not asked for this call, so it does not get its panic either.
+fn contained<R>(frame: &mut Frame, call: impl FnOnce() -> R) -> Option<R> {
+    catch_unwind(AssertUnwindSafe(|| frame.enter(call))).ok()
+}
+
+fn on_other_thread(work: impl FnOnce() + Send + 'static) -> oneshot::Receiver<()> {
+    let ((end, ended), runtime) = (oneshot::channel(), Handle::try_current().ok());
+    // Without a thread, `end` is dropped.
+    let _ = thread::Builder::new().name("hydracache-audit".into()).spawn(move || {
+        let _runtime = runtime.as_ref().map(Handle::enter);
+        work();
+        let _ = end.send(());
+    });
+    ended
+}
+
+/// Awaits a future that is not `Send` in one that is.
+async fn on_this_thread<F: Future<Output = Option<()>> + 'static>(make: impl FnOnce() -> F) -> Option<()> {
+    struct Slot(u64);
+    impl Drop for Slot {
+        fn drop(&mut self) {
+            let _future = RUNNING.try_with(|all| all.borrow_mut().remove(&self.0));
+        }
+    }
+    // Only a task of a current-thread runtime is sure to stay on its thread.
+    if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread) {
+        return block_on(make());
+    }
+    let slot = Slot(next_id());
+    RUNNING.with_borrow_mut(|all| all.insert(slot.0, Box::pin(make())));
+    poll_fn(|context| {
+        let Some(mut future) = RUNNING.with_borrow_mut(|all| all.remove(&slot.0)) else {
+            return Poll::Ready(None);
+        };
+        let polled = future.as_mut().poll(context);
+        RUNNING.with_borrow_mut(|all| all.insert(slot.0, future));
+        polled
+    })
+    .await
+}

@@ -1,0 +1,87 @@
+//! The writes that the audit knows of before they change the source: annotated ones, write intents, and the
+//! invalidations that wait for a commit.
+//!
+//! There is one list for the process, because an entry may depend on other caches. Without an audit it stays
+//! empty.
+
+use std::collections::BTreeMap;
+use std::panic::Location;
+use std::sync::Weak;
+
+use super::process;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::{Engine, Intent, Target, Write, Writes};
+use crate::entry::Entry;
+use crate::entry::validity::next_id;
+use crate::invalidation::CacheInvalidation;
+use crate::key::StoreKey;
+
+static OPEN: PlainMutex<BTreeMap<u64, Open>> = PlainMutex::new(BTreeMap::new());
+
+struct Open {
+    /// The place from which its invalidations will come.
+    place: Option<&'static Location<'static>>,
+    caches: Vec<Weak<Engine>>,
+    writes: Writes,
+}
+
+/// A write is open until this is dropped. Drop it after its invalidations.
+#[derive(Debug, Default)]
+pub(crate) struct OpenWrite(Option<u64>);
+
+impl OpenWrite {
+    #[inline]
+    pub(crate) fn begin<'a>(
+        place: Option<&'static Location<'static>>,
+        all: impl Iterator<Item = (&'a Arc<Engine>, &'a CacheInvalidation)> + Clone,
+    ) -> Self {
+        if !process::is_used() {
+            return Self(None);
+        }
+        let id = next_id();
+        OPEN.lock().insert(id, Open { place, caches: Vec::new(), writes: Writes::NONE });
+        let open = Self(Some(id));
+        let targets = all.clone().flat_map(|(_, what)| Target::all_of(what));
+        open.add(|| (Write::begin(targets), all.map(|(cache, _)| Arc::downgrade(cache)).collect()));
+        open
+    }
+
+    /// Adds targets in these caches.
+    #[inline]
+    pub(crate) fn add(&self, more: impl FnOnce() -> (Arc<Write>, Vec<Weak<Engine>>)) {
+        let Some(id) = self.0 else { return };
+        let (write, caches) = more();
+        if let Some(open) = OPEN.lock().get_mut(&id) {
+            open.writes.add(&write);
+            open.caches.extend(caches);
+        }
+    }
+}
+
+impl Drop for OpenWrite {
+    #[inline]
+    fn drop(&mut self) {
+        if let Some(id) = self.0 {
+            OPEN.lock().remove(&id);
+        }
+    }
+}
+
+/// Opens a write intent that the audit knows of.
+pub(crate) fn open_intent(engine: &Arc<Engine>, key: StoreKey) -> Intent {
+    let target = process::is_used().then(|| CacheInvalidation::Key(key.as_str().to_owned()));
+    let open = target.map(|what| Box::new(OpenWrite::begin(None, std::iter::once((engine, &what)))) as _);
+    engine.open_intent(key, open)
+}
+
+/// Whether an invalidation from this place belongs to an open write.
+pub(super) fn is_open_at(place: &Location<'_>) -> bool {
+    OPEN.lock().values().any(|open| open.place == Some(place))
+}
+
+/// The caches of the open writes that have the entry as a target.
+pub(super) fn caches_that_reach(key: &str, entry: &Entry) -> Vec<Weak<Engine>> {
+    let all = OPEN.lock();
+    let reaching = all.values().filter(|open| open.writes.reach_entry(key, entry));
+    reaching.flat_map(|open| open.caches.iter().cloned()).collect()
+}

@@ -1,0 +1,10 @@
+//! What all layers use: errors, clocks, locks that a model checker can replace, and planted bugs.
+
+pub(crate) mod error;
+#[cfg_attr(
+    not(feature = "planted-bugs"),
+    allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
+)]
+pub(crate) mod fault_injection;
+pub(crate) mod sync;
+pub(crate) mod time;

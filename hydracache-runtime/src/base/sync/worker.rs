@@ -1,0 +1,128 @@
+//! What a blocking wait means for the tokio runtime of its thread.
+//!
+//! A worker of a multi-thread runtime is released, because the load that the caller waits for may need it.
+//! `block_in_place` does that. It panics in a `LocalSet` and in a current-thread runtime, so it is called
+//! only on a worker.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Wake, Waker};
+use std::thread::ThreadId;
+
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+/// This thread, if it runs a current-thread runtime, whose other tasks stand still while it blocks.
+pub(crate) fn only_thread_of_runtime() -> Option<ThreadId> {
+    let flavor = runtime_of_scheduler()?.runtime_flavor();
+    (flavor == RuntimeFlavor::CurrentThread).then(|| std::thread::current().id())
+}
+
+/// The current runtime, if one of its schedulers runs on this thread. That is not so in `spawn_blocking`, nor
+/// in `block_on` of a multi-thread runtime, with or without a `LocalSet`.
+///
+/// tokio has no stable function for that. But `yield_now` leaves its waker with the scheduler of the thread,
+/// and wakes it at once if there is none.
+fn runtime_of_scheduler() -> Option<Handle> {
+    struct Woken(AtomicBool);
+    impl Wake for Woken {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+    let runtime = Handle::try_current().ok()?;
+    let woken = Arc::new(Woken(AtomicBool::new(false)));
+    let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(&Waker::from(Arc::clone(&woken))));
+    (!woken.0.load(Ordering::Relaxed)).then_some(runtime)
+}
+
+#[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
+pub(super) mod release {
+    use std::panic::{AssertUnwindSafe, catch_unwind};
+    use std::thread;
+    use std::time::{Duration, Instant};
+
+    use super::{Handle, RuntimeFlavor, runtime_of_scheduler};
+
+    /// Waits up to this long are cheaper than moving the worker to another thread.
+    const SHORT_WAIT: Duration = Duration::from_millis(1);
+
+    /// A runtime that leaves a new task waiting for this long has no free worker.
+    const STALLED: Duration = Duration::from_millis(25);
+
+    /// Parks without the worker until `is_woken`. May return earlier on a thread that is no worker.
+    pub(in crate::base::sync) fn until(is_woken: &dyn Fn() -> bool) {
+        if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread)
+        {
+            return;
+        }
+        park_for(SHORT_WAIT, is_woken);
+        let Some(runtime) = (!is_woken()).then(runtime_of_scheduler).flatten() else { return };
+        // A task of a current-thread runtime that has entered the handle of a multi-thread one looks like a
+        // worker, and tokio panics there. Where that cannot be caught, the runtime must also need this
+        // thread.
+        if cfg!(panic = "abort") {
+            park_while_tasks_run(&runtime, is_woken);
+        }
+        if !is_woken() {
+            let park = || tokio::task::block_in_place(|| park_for(Duration::MAX, is_woken));
+            let _ = catch_unwind(AssertUnwindSafe(park));
+        }
+    }
+
+    fn park_while_tasks_run(runtime: &Handle, is_woken: &dyn Fn() -> bool) {
+        while !is_woken() {
+            let probe = runtime.spawn(async {});
+            park_for(STALLED, is_woken);
+            if !probe.is_finished() {
+                return;
+            }
+        }
+    }
+
+    fn park_for(limit: Duration, is_woken: &dyn Fn() -> bool) {
+        let began = Instant::now();
+        while let Some(left) = limit.checked_sub(began.elapsed()).filter(|_| !is_woken()) {
+            thread::park_timeout(left);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::runtime::Builder;
+    use tokio::task::{LocalSet, block_in_place, spawn_blocking, spawn_local};
+
+    use super::*;
+
+    fn has_scheduler() -> bool {
+        runtime_of_scheduler().is_some()
+    }
+
+    fn is_only_thread_of_runtime() -> bool {
+        only_thread_of_runtime().is_some()
+    }
+
+    #[test]
+    fn only_workers_of_a_multi_thread_runtime_have_a_scheduler() {
+        let runtime = Builder::new_multi_thread().worker_threads(1).build().unwrap();
+        assert!(!has_scheduler());
+        runtime.block_on(async {
+            assert!(!has_scheduler());
+            assert!(tokio::spawn(async { has_scheduler() && !is_only_thread_of_runtime() }).await.unwrap());
+            assert!(!tokio::spawn(async { block_in_place(has_scheduler) }).await.unwrap());
+            assert!(!spawn_blocking(has_scheduler).await.unwrap());
+        });
+        let local = async { spawn_local(async { has_scheduler() }).await.unwrap() };
+        assert!(!LocalSet::new().block_on(&runtime, local));
+    }
+
+    #[test]
+    fn the_thread_of_a_current_thread_runtime_is_recognised() {
+        Builder::new_current_thread().build().unwrap().block_on(async {
+            assert!(is_only_thread_of_runtime());
+            assert!(tokio::spawn(async { is_only_thread_of_runtime() }).await.unwrap());
+            assert!(!spawn_blocking(is_only_thread_of_runtime).await.unwrap());
+        });
+    }
+}

@@ -1,0 +1,34 @@
+//! What the core asks of an annotated function.
+
+use std::fmt;
+
+/// An annotated function, as the layers below `functions` see it. It is shown with its place in the source
+/// code.
+pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
+    /// The escaped namespace, as in keys.
+    fn namespace_name(&self) -> &str;
+
+    fn name(&self) -> &str;
+
+    /// Whether it has `tags = |value| ..`.
+    fn has_tags_of_value(&self) -> bool;
+
+    /// Whether no statement of its body runs before its future is polled.
+    fn is_lazy(&self) -> bool;
+
+    /// Whether the audit may run its body.
+    fn is_audited(&self) -> bool;
+
+    /// Whether an `#[invalidates]` or `#[cache_put]` names it.
+    fn is_named_by_a_write(&self) -> bool;
+
+    /// The attribute that invalidates one of its entries.
+    fn invalidating_attribute(&self) -> String;
+
+    /// A load has ended because its caller gave up. If all callers time out before the source answers, the
+    /// cache is never filled. So the first such load is logged.
+    fn report_lost_load(&self);
+
+    /// The name of the annotated write at a place.
+    fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str>;
+}

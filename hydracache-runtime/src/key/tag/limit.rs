@@ -1,0 +1,75 @@
+//! The longest tags that a cache accepts, and how many of them.
+
+use super::forms::has_escapes;
+use super::{DB_PREFIX, TagVersions};
+use crate::base::error::{Error, ErrorKind, preview};
+use crate::key::{case_variant, is_within, zones};
+
+/// The maximum length of a tag in bytes: 4 KiB.
+///
+/// Escapes do not count, nor does the namespace of a `DbCache`. A tag of more than 256 bytes is stored as its
+/// begin and a SHA-256 digest of the rest. Events and the actuator show that form, and invalidations accept
+/// it.
+pub const MAX_TAG_BYTES: usize = 4096;
+
+/// The maximum number of tags of one entry, besides those that the cache adds itself.
+pub const MAX_TAGS: usize = 1000;
+
+/// The most tags that the cache and `hydracache-db` add to those of the caller.
+const OWN_TAGS: usize = 64;
+
+/// A tag without the namespace that a `DbCache` puts before it. `None` for other tags.
+pub(crate) fn in_db(tag: &str) -> Option<&str> {
+    Some(tag.strip_prefix(DB_PREFIX)?.split_once(':')?.1)
+}
+
+/// Returns an error if the tag is longer than [`MAX_TAG_BYTES`].
+#[inline]
+pub(crate) fn check_text(tag: &str) -> Result<(), Error> {
+    if tag.len() <= MAX_TAG_BYTES { Ok(()) } else { check_long(tag) }
+}
+
+#[cold]
+fn check_long(tag: &str) -> Result<(), Error> {
+    if is_within(in_db(tag).unwrap_or(tag), MAX_TAG_BYTES) {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::TagTooLong,
+        format!(
+            "a tag has {} bytes, but at most {MAX_TAG_BYTES} are allowed; it starts with `{}`; use a hash of the \
+             long part instead",
+            tag.len(),
+            preview(tag),
+        ),
+    ))
+}
+
+/// How many of these different stored forms count towards [`MAX_TAGS`]. A tag with escapes counts by its
+/// plain form.
+pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
+    let may_be_own =
+        |tag: &&str| [DB_PREFIX, case_variant::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));
+    let (own, given): (Vec<_>, Vec<_>) = forms.filter(|form| !has_escapes(form)).partition(may_be_own);
+    given.len() + own.len().saturating_sub(OWN_TAGS)
+}
+
+/// Returns an error if an entry has more than [`MAX_TAGS`] tags.
+#[inline]
+pub(crate) fn check_count(tag_versions: &TagVersions) -> Result<(), Error> {
+    if tag_versions.tag_count() <= MAX_TAGS { Ok(()) } else { check_many(tag_versions) }
+}
+
+#[cold]
+fn check_many(tag_versions: &TagVersions) -> Result<(), Error> {
+    if counted(tag_versions.tag_names()) <= MAX_TAGS {
+        return Ok(());
+    }
+    Err(Error::new(
+        ErrorKind::TooManyTags,
+        format!(
+            "the entry has {} tags, but at most {MAX_TAGS} are allowed; replace several of them by one common tag",
+            tag_versions.given_tag_names().count()
+        ),
+    ))
+}

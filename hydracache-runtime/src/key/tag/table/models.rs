@@ -1,0 +1,146 @@
+//! Models of the tag table: a tag version reflects every invalidation that returned before it was requested,
+//! even if it was removed and recreated. Unused versions are removed.
+
+use super::{RING, TagTable};
+use crate::base::fault_injection::PlantedBug;
+use crate::base::sync::{Arc, AtomicU64, Ordering};
+use crate::key::tag::TagVersion;
+use crate::testing::models::{explore, must_detect};
+
+/// The tag that all roles use.
+const TAG: &str = "tag";
+
+/// A tag table, its sequence number, and the number of the latest invalidation that has returned.
+#[derive(Debug)]
+struct World {
+    table: TagTable,
+    seq: AtomicU64,
+    acknowledged: AtomicU64,
+}
+
+/// What one task does to the table.
+type Role = fn(&World);
+
+impl World {
+    /// Checks that the version reflects every invalidation that returned before it was requested.
+    fn check(&self, version: impl FnOnce() -> Arc<TagVersion>) -> Arc<TagVersion> {
+        let acknowledged = self.acknowledged.load(Ordering::SeqCst);
+        let version = version();
+        let known = version.last_invalidated();
+        assert!(
+            known >= acknowledged,
+            "the cell knows invalidation {known}, but {acknowledged} has already returned"
+        );
+        version
+    }
+
+    fn take(&self) -> Arc<TagVersion> {
+        self.check(|| self.table.take(TAG))
+    }
+
+    fn invalidate_other(&self, text: &str) {
+        self.table.invalidate(text, || self.seq.fetch_add(1, Ordering::AcqRel) + 1);
+    }
+
+    /// Checks that every version is found under its tag, that none is there twice, and that the ring is
+    /// bounded.
+    fn check_shape(&self) {
+        for shard in &self.table.shards {
+            let shard = shard.lock();
+            assert!(shard.ring.len() <= RING);
+            for (_, version) in &shard.tag_versions {
+                let found = shard.find(version.hash(), version.text());
+                assert!(found.is_some_and(|found| Arc::ptr_eq(found, version)), "{}", version.text());
+            }
+        }
+    }
+}
+
+fn invalidate(world: &World) {
+    for _ in 0..2 {
+        let seq = world.seq.fetch_add(1, Ordering::AcqRel) + 1;
+        world.table.invalidate(TAG, || seq);
+        world.acknowledged.fetch_max(seq, Ordering::SeqCst);
+    }
+}
+
+/// Uses the version as a load does, and checks it again later, as a read does.
+fn load_and_read(world: &World) {
+    let version = world.take();
+    world.check(move || version);
+}
+
+/// Takes the version and drops it at once, twice.
+fn take_and_drop(world: &World) {
+    drop(world.take());
+    drop(world.take());
+}
+
+fn prune(world: &World) {
+    world.table.prune();
+    world.table.prune();
+}
+
+/// Invalidates more absent tags than the ring holds.
+fn invalidate_absent_tags(world: &World) {
+    for other in ["one", "two", "three"].iter().take(RING + 1) {
+        world.invalidate_other(other);
+    }
+}
+
+/// Takes and drops other tags. Each insertion removes some unused ones.
+fn take_others(world: &World) {
+    let held = world.table.take("one");
+    for other in ["two", "three", "four"] {
+        drop(world.table.take(other));
+    }
+    world.invalidate_other(held.text());
+}
+
+fn race(roles: &'static [Role]) -> impl Fn() + Send + Sync + 'static {
+    move || {
+        let world = Arc::new(World {
+            table: TagTable::new(),
+            seq: AtomicU64::new(0),
+            acknowledged: AtomicU64::new(0),
+        });
+        let tasks = roles.iter().map(|role| {
+            let world = Arc::clone(&world);
+            shuttle::thread::spawn(move || role(&world))
+        });
+        for task in tasks.collect::<Vec<_>>() {
+            task.join().expect("a failed check ends the model");
+        }
+        world.check_shape();
+        drop(world.take());
+        world.table.prune();
+        assert_eq!(world.table.len(), 0, "no cell is in use");
+        world.check_shape();
+        world.take();
+    }
+}
+
+#[test]
+fn a_removed_and_recreated_version_knows_all_invalidations() {
+    explore(race(&[invalidate, load_and_read, take_and_drop, prune]));
+}
+
+#[test]
+fn a_new_version_knows_invalidations_that_left_the_ring() {
+    explore(race(&[invalidate, take_and_drop, invalidate_absent_tags, prune]));
+}
+
+#[test]
+fn inserting_other_versions_loses_no_invalidation() {
+    explore(race(&[invalidate, load_and_read, take_others, invalidate_absent_tags]));
+}
+
+#[test]
+fn a_recreated_version_without_memory_is_detected() {
+    must_detect(PlantedBug::NoFloor, race(&[invalidate, load_and_read, take_and_drop, prune]));
+}
+
+#[test]
+fn a_new_version_without_a_floor_is_detected() {
+    must_detect(PlantedBug::NoFloor, race(&[invalidate, take_and_drop, invalidate_absent_tags, prune]));
+}

@@ -1,0 +1,160 @@
+//! [`Near`]: what the copy of a value in memory knows of the tier.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::marker::Marker;
+use super::near_copies::LeaseEnd;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+
+/// The markers under which a value was read, by the hashes of their names. A value that is made of it needs
+/// them too.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct SeenMarkers(Arc<[(u64, Marker)]>);
+
+impl SeenMarkers {
+    pub(crate) fn new(markers: &[(String, Marker)]) -> Self {
+        Self(markers.iter().map(|(name, marker)| (Self::hash(name), *marker)).collect())
+    }
+
+    /// A missing marker counts as one that has changed since.
+    pub(crate) fn of_read(names: &[String], markers: &[Option<Marker>]) -> Self {
+        let seen = |(name, marker): (&String, &Option<Marker>)| {
+            (Self::hash(name), marker.unwrap_or_else(Marker::changed))
+        };
+        Self(names.iter().zip(markers).map(seen).collect())
+    }
+
+    pub(crate) fn hash(name: &str) -> u64 {
+        xxh3_64(name.as_bytes())
+    }
+
+    pub(crate) fn markers(&self) -> impl Iterator<Item = Marker> {
+        self.0.iter().map(|(_, marker)| *marker)
+    }
+
+    pub(crate) fn all(&self) -> &[(u64, Marker)] {
+        &self.0
+    }
+}
+
+/// Until when an entry of a cache with a second tier may be used without asking the tier: other processes may
+/// have invalidated the value there. In any cache, it also ends a provisional value, see `engine/lag.rs`.
+#[derive(Debug)]
+pub(crate) struct Near {
+    /// The end without a lease.
+    until: AtomicU64,
+    /// The end of a provisional value, whatever its lease says.
+    provisional_until: AtomicU64,
+    /// The sequence number of the cache before the markers were read.
+    stamp: AtomicU64,
+    /// The sequence number of the cache's latest `catch_up`. An earlier copy needs a lease.
+    caught_up: Arc<AtomicU64>,
+    /// Set at the start, or when the value was written to the tier.
+    pub(crate) lease: OnceLock<LeaseEnd>,
+    /// Set like the lease. Empty if they will never be known.
+    pub(crate) markers: OnceLock<SeenMarkers>,
+    /// Identifies the record of the value in the tier, if it has one.
+    pub(crate) record: OnceLock<u64>,
+    is_being_stored: AtomicBool,
+}
+
+impl Near {
+    /// A copy whose lease and markers are not known yet.
+    pub(crate) fn new(until: Tick, stamp: u64, caught_up: &Arc<AtomicU64>) -> Self {
+        Self {
+            until: until.raw().into(),
+            provisional_until: Tick::NEVER.raw().into(),
+            stamp: stamp.into(),
+            caught_up: Arc::clone(caught_up),
+            lease: OnceLock::new(),
+            markers: OnceLock::new(),
+            record: OnceLock::new(),
+            is_being_stored: AtomicBool::new(false),
+        }
+    }
+
+    /// For a cache without a second tier.
+    pub(crate) fn without_tier() -> Arc<Self> {
+        Arc::new(Self::new(Tick::NEVER, u64::MAX, &Arc::default()))
+    }
+
+    /// Makes the value provisional.
+    pub(crate) fn limit_to(&self, end: Tick) {
+        self.provisional_until.fetch_min(end.raw(), Ordering::AcqRel);
+    }
+
+    /// [`Tick::NEVER`] if the value is not provisional.
+    pub(crate) fn provisional_until(&self) -> Tick {
+        Tick::from_raw(self.provisional_until.load(Ordering::Acquire))
+    }
+
+    /// Records that the markers were still the current ones after `stamp`.
+    pub(crate) fn confirm(&self, until: Tick, stamp: u64) {
+        self.until.fetch_max(until.raw(), Ordering::AcqRel);
+        self.stamp.fetch_max(stamp, Ordering::AcqRel);
+    }
+
+    /// Wraps the write of a value to the tier. It may learn the markers, from this call until its end.
+    pub(crate) fn storing(
+        near: Option<Arc<Self>>,
+        write: impl Future<Output = ()>,
+    ) -> impl Future<Output = ()> {
+        let note =
+            move |is_so| near.iter().for_each(|near| near.is_being_stored.store(is_so, Ordering::Release));
+        note(true);
+        async move {
+            write.await;
+            note(false);
+        }
+    }
+
+    /// Whether it is worth waiting for the markers.
+    pub(crate) fn expects_markers(&self) -> bool {
+        self.is_being_stored.load(Ordering::Acquire) && self.markers.get().is_none()
+    }
+
+    /// When the entry can no longer be used, unless its lease is renewed.
+    pub(crate) fn end(&self) -> Tick {
+        if planted(PlantedBug::EndlessLease) {
+            return Tick::NEVER;
+        }
+        let until = if self.is_before_catch_up() { 0 } else { self.until.load(Ordering::Acquire) };
+        Tick::from_raw(until).max(self.leased_until()).min(self.provisional_until())
+    }
+
+    /// The part of [`end`](Self::end) that only moves forward.
+    pub(crate) fn leased_until(&self) -> Tick {
+        self.lease.get().map_or(Tick::ALWAYS, LeaseEnd::now).min(self.provisional_until())
+    }
+
+    pub(crate) fn is_before_catch_up(&self) -> bool {
+        self.stamp.load(Ordering::Acquire) < self.caught_up.load(Ordering::Acquire)
+            && !planted(PlantedBug::CatchUpKeepsUnreported)
+    }
+
+    /// One for each lease, which expires with the first of its copies. Their markers are lost.
+    pub(crate) fn merge(copies: &[Arc<Self>]) -> Vec<Arc<Self>> {
+        let mut merged: Vec<Self> = Vec::new();
+        for copy in copies {
+            let lease = copy.lease.clone();
+            let at = merged.iter().position(|known| known.lease == lease).unwrap_or_else(|| {
+                let all = Self::new(Tick::NEVER, u64::MAX, &copy.caught_up);
+                merged.push(Self { lease, markers: SeenMarkers::default().into(), ..all });
+                merged.len() - 1
+            });
+            merged[at].limit_to(copy.provisional_until());
+            merged[at].stamp.fetch_min(copy.stamp.load(Ordering::Acquire), Ordering::Relaxed);
+            merged[at].until.fetch_min(copy.until.load(Ordering::Acquire), Ordering::Relaxed);
+        }
+        merged.into_iter().map(Arc::new).collect()
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        size_of::<Self>() + self.markers.get().map_or(0, |markers| size_of_val(markers.all()))
+    }
+}

@@ -1,0 +1,164 @@
+//! Leases: until when a copy in memory may be used without asking the tier.
+//!
+//! A tier reports changed markers, but a report can be late or lost. So a copy is used only while a lease
+//! lasts. The tier renews the lease with each proof that all reports up to some moment have arrived.
+
+use std::fmt;
+use std::sync::Weak;
+use std::time::Duration;
+
+use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
+use crate::base::time::clock::{Clock, Tick, nanos};
+
+type Report = dyn Fn(Option<&str>) + Send + Sync;
+
+/// The copies in the memory of a cache, as its tier sees them.
+///
+/// The tier reports every change of a marker that it has returned together with a lease.
+#[derive(Clone)]
+pub struct NearCopies {
+    clock: Arc<dyn Clock>,
+    length: Duration,
+    report: Arc<Report>,
+    /// The ends of the leases that may still be in use.
+    leases: Arc<PlainMutex<Vec<Weak<AtomicU64>>>>,
+}
+
+impl NearCopies {
+    /// `report` invalidates what depends on a marker; `None` stands for everything.
+    pub(crate) fn new(clock: Arc<dyn Clock>, length: Duration, report: Arc<Report>) -> Self {
+        Self { clock, length, report, leases: Arc::default() }
+    }
+
+    /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between
+    /// two connections are not reported.
+    pub fn lease(&self) -> NearLease {
+        let (until, mut leases) = (Arc::new(AtomicU64::new(0)), self.leases.lock());
+        leases.retain(|lease| lease.strong_count() > 0);
+        leases.push(Arc::downgrade(&until));
+        NearLease { until, clock: Arc::clone(&self.clock), length: self.length }
+    }
+
+    /// Whether copies may be in use under another lease than this one.
+    pub(crate) fn has_lease_besides(&self, lease: Option<&NearLease>) -> bool {
+        let all: Vec<_> = self.leases.lock().iter().filter_map(Weak::upgrade).map(LeaseEnd).collect();
+        let (own, now) = (lease.map(NearLease::end), Tick::of(&*self.clock));
+        all.iter().any(|end| own.as_ref() != Some(end) && now < end.now())
+    }
+
+    /// How long a lease lasts after its renewal. Renew it several times in this period.
+    pub fn lease_length(&self) -> Duration {
+        self.length
+    }
+
+    /// Invalidates the copies that depend on this marker. When it returns, no read uses them any more.
+    pub fn changed(&self, marker: &str) {
+        (self.report)(Some(marker));
+    }
+
+    /// Invalidates all copies.
+    pub fn all_changed(&self) {
+        (self.report)(None);
+    }
+}
+
+impl fmt::Debug for NearCopies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NearCopies").field("lease_length", &self.length).finish_non_exhaustive()
+    }
+}
+
+/// Allows a cache to use copies in its memory without asking the tier. Clones are the same lease.
+#[derive(Clone)]
+pub struct NearLease {
+    until: Arc<AtomicU64>,
+    clock: Arc<dyn Clock>,
+    length: Duration,
+}
+
+impl NearLease {
+    /// Begins a renewal. Call it before you ask the server for a proof that it is connected.
+    pub fn renewal(&self) -> Renewal {
+        Renewal { until: Tick::of(&*self.clock).plus(nanos(self.length)), lease: self.clone() }
+    }
+
+    /// The part that each entry in memory keeps.
+    pub(crate) fn end(&self) -> LeaseEnd {
+        LeaseEnd(Arc::clone(&self.until))
+    }
+
+    /// Whether both are the same lease.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.until, &other.until)
+    }
+}
+
+impl fmt::Debug for NearLease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NearLease")
+            .field("until", &self.until.load(Ordering::Relaxed))
+            .finish_non_exhaustive()
+    }
+}
+
+/// A renewal that is not confirmed yet. Dropping it changes nothing.
+#[derive(Debug)]
+#[must_use = "the lease is renewed by `confirm`"]
+pub struct Renewal {
+    lease: NearLease,
+    until: Tick,
+}
+
+impl Renewal {
+    /// Renews the lease. Call it when the server has answered and all changes that it reported before that
+    /// answer were passed to [`NearCopies::changed`]. The lease counts from the start of the renewal.
+    pub fn confirm(self) {
+        self.lease.until.fetch_max(self.until.raw(), Ordering::Release);
+    }
+}
+
+/// How long the copy of a value in memory may be used.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum CopyUse {
+    /// For the length of one lease, because the tier does not answer or reports no changes.
+    #[default]
+    Once,
+    /// As long as the tier reports changes of all its markers.
+    Leased(NearLease),
+    /// Not until a lease begins: the tier answers, but does not report changes of all its markers yet.
+    NotYet,
+}
+
+impl CopyUse {
+    /// For a copy whose markers were read under this lease.
+    pub(crate) fn under(lease: Option<NearLease>) -> Self {
+        lease.map_or(Self::Once, Self::Leased)
+    }
+
+    /// For a copy with additional markers, read under another lease.
+    pub(crate) fn and(self, other: Option<&NearLease>) -> Self {
+        match (self, other) {
+            (Self::Leased(lease), Some(other)) if lease.is(other) => Self::Leased(lease),
+            (Self::Once, None) => Self::Once,
+            _ => Self::NotYet,
+        }
+    }
+}
+
+/// The end of a lease, which moves with each renewal.
+#[derive(Debug, Clone)]
+pub(crate) struct LeaseEnd(Arc<AtomicU64>);
+
+impl LeaseEnd {
+    /// The end as it is now. It only moves forward.
+    pub(crate) fn now(&self) -> Tick {
+        Tick::from_raw(self.0.load(Ordering::Acquire))
+    }
+}
+
+impl PartialEq for LeaseEnd {
+    /// Whether both belong to the same lease.
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}

@@ -1,0 +1,67 @@
+//! The one place that calls a loader: in its frame, in its span, and with enough stack.
+//!
+//! That holds for single and bulk loads, refreshes, audit checks and bypassed calls, and for each part of a
+//! loader: the closure, each poll of its future, and the drop of that future.
+
+use tracing::Span;
+
+use crate::base::sync::Arc;
+use crate::base::sync::stack::grow_stack;
+use crate::engine::loader::Cancel;
+use crate::engine::{Claim, Frame};
+
+/// Everything around one run of a loader.
+pub(crate) struct LoaderFrame {
+    frame: Frame,
+    span: Span,
+}
+
+impl LoaderFrame {
+    /// For a loader without a claim, and so without a span.
+    #[inline]
+    pub(crate) fn new(frame: Frame) -> Self {
+        Self { frame, span: Span::none() }
+    }
+
+    /// For a call that bypasses the cache. The lag of the loader around it says nothing about its key.
+    pub(super) fn bypassing() -> Self {
+        Self::new(Frame::current().choosing(None))
+    }
+
+    /// For the loader of `claim`. It gets its span when it is certain that it runs.
+    #[inline]
+    pub(super) fn of(claim: &Arc<Claim>, has_span: bool) -> Self {
+        let mut frame = Self::new(Frame::current().for_load(claim));
+        if has_span {
+            frame.open_span(claim);
+        }
+        frame
+    }
+
+    /// Opens the span of a load. It costs nothing unless a subscriber wants it.
+    #[inline]
+    pub(super) fn open_span(&mut self, claim: &Claim) {
+        self.span = tracing::info_span!(
+            "cache.load",
+            cache.name = claim.engine.config().name,
+            cache.namespace = claim.tag_versions.namespace_name(),
+            otel.status_code = tracing::field::Empty,
+        );
+    }
+
+    pub(super) fn span(&self) -> &Span {
+        &self.span
+    }
+
+    #[inline]
+    pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
+        let _in_span = if self.span.is_none() { None } else { Some(self.span.enter()) };
+        let _in_frame = self.frame.entered();
+        grow_stack(loader)
+    }
+
+    /// Dropping a recursion needs as many levels of stack as polling it.
+    pub(crate) fn cancel(&mut self, body: &mut dyn Cancel) {
+        self.call(|| body.cancel());
+    }
+}

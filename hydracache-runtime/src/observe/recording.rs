@@ -1,0 +1,203 @@
+//! Turns what a cache tells into its records, and says why a key is missing.
+
+use std::any::Any;
+use std::time::SystemTime;
+
+use smol_str::SmolStr;
+
+use super::journal::{self, Author, Happened};
+use super::{Absence, Missed, Recorder, Removed};
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
+use crate::engine::{Engine, Fact, Initiator, Observer, Scope};
+use crate::entry::Entry;
+use crate::event::{Counters, LoadFailure, MissReason};
+use crate::key::KeyRef;
+use crate::nested::Name;
+
+/// The typical size of an entry, to estimate how many a cache bounded in bytes holds.
+const TYPICAL_ENTRY_BYTES: u64 = 512;
+
+/// The estimate for a cache with a custom store, whose capacity is unknown.
+const TYPICAL_CAPACITY: u64 = 10_000;
+
+/// The longest error message that is recorded, in characters.
+const MAX_ERROR_CHARS: usize = 300;
+
+/// Starts recording, and returns the records. It never stops.
+pub(crate) fn observe(engine: &Engine) -> &Recorder {
+    let observer: &dyn Any = engine.observe_with(|| Box::new(Recorder::new(usual_entries(engine))));
+    observer.downcast_ref().expect("there is no other `Observer`")
+}
+
+fn recorder_of(engine: &Engine) -> Option<&Recorder> {
+    (engine.observer()? as &dyn Any).downcast_ref()
+}
+
+impl Observer for Recorder {
+    fn record(&self, engine: &Engine, fact: &Fact<'_>) {
+        match *fact {
+            Fact::Access { key, entry } => self.accesses().add(key.hash(), entry.map(Entry::weight)),
+            Fact::Miss { function, key, is_forced } => record_miss(engine, self, function, key, is_forced),
+            Fact::Storing { key, entry } => {
+                self.absences.clear(key.as_ref().hash());
+                self.reloads.add(key, entry);
+            }
+            Fact::NotStored { key, reason } => {
+                self.absences.record(key.hash(), Absence { reason, at: engine.now() });
+            }
+            Fact::Discard { key, entry } => self.broken.record(key.hash(), broken_of(engine, entry)),
+            Fact::Removal { key, entry, reason } => record_removal(engine, self, key, entry, reason),
+            Fact::LoadFailure { function, key, error } => {
+                let error = error.map(|error| error.chars().take(MAX_ERROR_CHARS).collect::<String>());
+                engine
+                    .profile(function)
+                    .record_failure(LoadFailure { at: SystemTime::now(), error: error.clone() });
+                journal::add(
+                    engine.id(),
+                    engine.now(),
+                    Happened::LoadFailed { key: key.as_str().into(), error },
+                );
+            }
+            Fact::Invalidation { scope, target, entries, by } => {
+                record_invalidation(engine, scope, target, entries, by);
+            }
+        }
+    }
+}
+
+/// Those that the cache does on its own are left out.
+fn record_invalidation(engine: &Engine, scope: Scope, target: &str, entries: Option<u64>, by: Initiator<'_>) {
+    let by = match by {
+        Initiator::At(place) => Author::Code(place),
+        Initiator::Person(name) => Author::Person(name.into()),
+        Initiator::Node(name) => Author::Node(name.into()),
+        Initiator::Bus => Author::Bus,
+        Initiator::Caller | Initiator::Refresh | Initiator::Sweep => return,
+    };
+    journal::add(
+        engine.id(),
+        engine.now(),
+        Happened::Invalidated { scope, target: SmolStr::new(target), entries, by },
+    );
+}
+
+/// About how many entries fit into the cache.
+pub(crate) fn usual_entries(engine: &Engine) -> u64 {
+    match engine.config().capacity {
+        0 => TYPICAL_CAPACITY,
+        bytes if engine.config().in_bytes => bytes / TYPICAL_ENTRY_BYTES + 1,
+        entries => entries,
+    }
+}
+
+/// Records why a read found no usable value.
+fn record_miss(
+    engine: &Engine,
+    recorder: &Recorder,
+    function: Option<&Arc<Counters>>,
+    key: KeyRef<'_>,
+    is_forced: bool,
+) {
+    let now = engine.now();
+    let (reason, loaded) = if is_forced || engine.validity.is_off() {
+        (MissReason::Bypassed, None)
+    } else {
+        why_missed(engine, recorder, key, now)
+    };
+    engine.profile(function).missed(reason, loaded.map(|loaded| now.nanos_since(loaded)));
+    let is_invalidated = matches!(reason, MissReason::Invalidated | MissReason::Overtaken);
+    let broken = is_invalidated.then(|| broken_dependency(engine, key)).flatten();
+    recorder.broken.record(key.hash(), broken.clone());
+    recorder.lagged.record(key.hash(), (is_invalidated && has_lagged(engine, key)).then_some(()));
+    if broken.is_some() {
+        engine.profile(function).inner_invalidations.fetch_add(1, Ordering::Relaxed);
+    }
+    recorder.misses.push(|| Missed { key: key.to_owned(), at: now, reason, broken });
+}
+
+/// The dependency that invalidated the last value of a key, if there is one.
+pub(crate) fn broken_dependency(engine: &Engine, key: KeyRef<'_>) -> Option<Name> {
+    match engine.memory.store().peek(key).filter(|entry| !engine.validity.is_valid(entry)) {
+        Some(entry) => broken_of(engine, &entry),
+        None => recorder_of(engine)?.broken.get(key.hash()),
+    }
+}
+
+/// Whether the last value of a key has ended because it was provisional.
+pub(crate) fn has_lagged(engine: &Engine, key: KeyRef<'_>) -> bool {
+    match engine.memory.store().peek(key).filter(|entry| !engine.is_usable_now(entry)) {
+        Some(entry) => is_past_lag(engine, &entry),
+        None => recorder_of(engine).is_some_and(|recorder| recorder.lagged.get(key.hash()).is_some()),
+    }
+}
+
+fn is_past_lag(engine: &Engine, entry: &Entry) -> bool {
+    entry.provisional_until() <= engine.now() && engine.validity.is_valid(entry)
+}
+
+fn broken_of(engine: &Engine, entry: &Entry) -> Option<Name> {
+    entry.dependencies()?.broken().filter(|_| engine.validity.hold_since(&entry.tag_versions, entry.stamp))
+}
+
+/// The reason of a miss. For an expired value also the start of its load.
+fn why_missed(
+    engine: &Engine,
+    recorder: &Recorder,
+    key: KeyRef<'_>,
+    now: Tick,
+) -> (MissReason, Option<Tick>) {
+    let absence = recorder.absences.get(key.hash());
+    if let Some(outcome) = absence.filter(|absence| absence.reason.is_outcome_of_a_load()) {
+        return (outcome.reason, None);
+    }
+    match (engine.memory.store().peek(key), absence) {
+        (Some(entry), _) => match why_unusable(engine, &entry, now) {
+            Some(MissReason::Expired) => (MissReason::Expired, Some(entry.created)),
+            Some(reason @ MissReason::Invalidated) => {
+                let found = || Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() };
+                recorder.invalidated.push(found);
+                (reason, None)
+            }
+            Some(reason) => (reason, None),
+            // The caller does not accept the value: it has another type, for example.
+            None => (MissReason::Bypassed, None),
+        },
+        (None, Some(Absence { reason: MissReason::Expired, at })) => (MissReason::Expired, Some(at)),
+        (None, Some(absence)) => (absence.reason, None),
+        (None, None) => (MissReason::First, None),
+    }
+}
+
+/// Why a normal read does not return the entry. `None` if it does.
+pub(crate) fn why_unusable(engine: &Engine, entry: &Entry, now: Tick) -> Option<MissReason> {
+    if !engine.validity.is_valid(entry) || entry.provisional_until() <= now {
+        Some(MissReason::Invalidated)
+    } else if !entry.is_fresh(|| now) {
+        Some(MissReason::Expired)
+    } else {
+        entry.stored.is_failure().then_some(MissReason::Error)
+    }
+}
+
+/// Records that an entry left the cache. Without a `reason` it was removed because it was of no use any
+/// more, or evicted.
+fn record_removal(
+    engine: &Engine,
+    recorder: &Recorder,
+    key: KeyRef<'_>,
+    entry: &Entry,
+    reason: Option<MissReason>,
+) {
+    let now = engine.now();
+    let reason = reason.or_else(|| why_unusable(engine, entry, now)).unwrap_or(MissReason::Evicted);
+    let at = if reason == MissReason::Expired { entry.created } else { now };
+    recorder.absences.record(key.hash(), Absence { reason, at });
+    recorder.broken.record(key.hash(), broken_of(engine, entry));
+    recorder.lagged.record(key.hash(), is_past_lag(engine, entry).then_some(()));
+    let removed = || Removed { key: key.to_owned(), at: now, reason, entry: entry.facts() };
+    recorder.removed.push(removed);
+    if reason == MissReason::Invalidated {
+        recorder.invalidated.push(removed);
+    }
+}

@@ -1,0 +1,243 @@
+//! Connects a cache to its invalidation bus: a thread that publishes local invalidations in order, and
+//! applies those of other caches.
+//!
+//! The thread has its own small tokio runtime for transports that need one. So a cache with a bus can be
+//! built anywhere. The thread holds the cache weakly. After the cache was dropped, it sends the remaining
+//! messages and values, and exits. If the bus accepts nothing for [`SHUTDOWN_TIMEOUT`], it gives up.
+//!
+//! Limit: if the bus silently drops every message of a publisher, from the first one on, nobody notices.
+
+mod guard;
+mod lag;
+mod publisher;
+mod subscriber;
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::mpsc;
+use std::task::Poll;
+use std::thread::{self, ThreadId};
+use std::time::Duration;
+
+use tokio::runtime::{Builder, Handle, Runtime};
+
+use super::Sharing;
+use super::unsent::Unsent;
+use crate::base::error::{Error, ErrorKind};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::Engine;
+use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::lease::random_number;
+use crate::sharing::bus::{
+    CacheInvalidationBus, CacheInvalidationReceiver, Positions, PublishQueue, ReadProgress,
+};
+
+use publisher::Publisher;
+use subscriber::Subscriber;
+
+/// Delay after the first failure to publish or to subscribe. It doubles with each failure.
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
+
+/// The same for a second tier. It is not read until it has accepted all invalidations, so they are retried
+/// often.
+const MAX_TIER_RETRY_DELAY: Duration = Duration::from_millis(250);
+
+/// How long the thread of a dropped cache waits for the bus to accept a message.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long callers wait for one call of `publish`. The buses of this project give up earlier.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The cache's side of the connection. Dropping it stops the thread.
+#[derive(Debug)]
+pub(crate) struct Link {
+    queue: Arc<PublishQueue>,
+    /// See [`CacheInvalidationBus::needs_thread`].
+    needs_thread: Option<ThreadId>,
+    progress: lag::Progress,
+}
+
+impl Link {
+    /// Queues an invalidation that was applied here.
+    pub(super) fn announce(&self, what: CacheInvalidation) -> Ticket {
+        self.queue.push(what).needing(self.needs_thread)
+    }
+
+    /// See [`PublishQueue::push_barrier`].
+    pub(super) fn barrier(&self) -> Ticket {
+        self.queue.push_barrier()
+    }
+
+    /// A ticket for the latest invalidation that is not published yet. `None` if all are.
+    pub(super) fn last_ticket(&self) -> Option<Ticket> {
+        self.queue.last_ticket()
+    }
+
+    /// The number of invalidations that are not published yet.
+    pub(crate) fn waiting(&self) -> u64 {
+        self.queue.len()
+    }
+
+    /// Ends the waits for a `publish` that has not returned. Call it from another thread, because `publish`
+    /// may block that of the bus.
+    pub(super) fn fail_if_stalled(&self, engine: &Engine) {
+        if self.queue.fail_if_stalled(STALL_TIMEOUT) {
+            tracing::warn!(
+                cache = engine.config().name,
+                "the invalidation bus has not returned from `publish` for {STALL_TIMEOUT:?}, so writes no longer wait \
+                 for it, and other processes may keep old values; give the calls of its transport a timeout"
+            );
+        }
+    }
+
+    /// Whether an invalidation waits for the bus or the tier.
+    pub(super) fn has_unpublished(&self) -> bool {
+        self.queue.has_invalidations()
+    }
+
+    pub(crate) fn progress(&self) -> Option<ReadProgress> {
+        self.progress.lock().clone()
+    }
+
+    /// Why the bus did not accept the last message. `None` if it did.
+    pub(crate) fn failure(&self) -> Option<Error> {
+        self.queue.failure()
+    }
+
+    /// The number of invalidations that were published as part of a flush, because the queue was full or the
+    /// bus could not carry them.
+    pub(super) fn replaced(&self) -> u64 {
+        self.queue.replaced()
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        self.queue.close();
+    }
+}
+
+/// Connects the cache to a bus and starts the thread. The subscription exists when this returns.
+///
+/// `node` is the name of the cache on the bus. By default it is the cache name with a random suffix.
+pub(crate) fn join_bus(
+    engine: &Arc<Engine>,
+    bus: Arc<dyn CacheInvalidationBus>,
+    node: Option<&str>,
+) -> Result<(), Error> {
+    start_bus_worker(engine, node, MAX_RETRY_DELAY, |_| bus)
+}
+
+/// As [`join_bus`](join_bus), for the invalidations to a second tier. `bus` receives the runtime of
+/// the thread.
+pub(super) fn join_tier_bus(
+    engine: &Arc<Engine>,
+    bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
+) -> Result<(), Error> {
+    start_bus_worker(engine, None, MAX_TIER_RETRY_DELAY, bus)
+}
+
+fn start_bus_worker(
+    engine: &Arc<Engine>,
+    node: Option<&str>,
+    max_retry_delay: Duration,
+    bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
+) -> Result<(), Error> {
+    // It identifies this cache on the bus. A restarted node gets a new one.
+    let generation = random_number();
+    let default_name = || format!("{}-{generation:016x}", engine.config().name);
+    let node = node.map_or_else(default_name, str::to_owned);
+    let refuse = |what: &str, error: std::io::Error| {
+        let name = &engine.config().name;
+        let message =
+            format!("the cache `{name}` cannot use its bus, because there is no {what} for it: {error}");
+        Error::new(ErrorKind::Backend, message)
+    };
+    // The thread is started before the runtime is built. In the other order, a failure to start the
+    // thread would drop the runtime here, and tokio panics if that happens in an async task.
+    let (send, receive) = mpsc::channel::<(Runtime, BusWorker)>();
+    let work = move || {
+        if let Ok((runtime, worker)) = receive.recv() {
+            worker.run_on(runtime);
+        }
+    };
+    thread::Builder::new()
+        .name("hydracache-bus".into())
+        .spawn(work)
+        .map_err(|error| refuse("thread", error))?;
+    let runtime =
+        Builder::new_current_thread().enable_all().build().map_err(|error| refuse("runtime", error))?;
+    let bus = bus(runtime.handle().clone());
+    let queue = Arc::new(PublishQueue::new(&node, generation));
+    let (needs_thread, unsent) = (bus.needs_thread(), Arc::clone(super::unsent(engine)));
+    let receiver = {
+        let _in_runtime = runtime.enter();
+        bus.subscribe()
+    };
+    let progress = Arc::new(PlainMutex::new(receiver.progress()));
+    runtime.spawn(lag::limit(Arc::downgrade(engine), Arc::clone(&progress)));
+    let mut positions = Positions::new(&node, generation);
+    positions.rebase(&receiver.positions());
+    let publisher = Publisher {
+        engine: Arc::downgrade(engine),
+        clock: Arc::clone(&engine.config().clock),
+        bus: Arc::clone(&bus),
+        queue: Arc::clone(&queue),
+        max_retry_delay,
+    };
+    let subscriber = Subscriber {
+        engine: Arc::downgrade(engine),
+        clock: Arc::clone(&engine.config().clock),
+        bus,
+        positions,
+        progress: Arc::clone(&progress),
+    };
+    // None can fail: the thread waits in `recv`, and the builder calls this function once.
+    let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver, unsent }));
+    let _ = super::unsent(engine).invalidations.set(Arc::clone(&queue));
+    let _ = Sharing::start(engine).link.set(Link { queue, needs_thread, progress });
+    Ok(())
+}
+
+/// The work of the thread.
+struct BusWorker {
+    publisher: Publisher,
+    subscriber: Subscriber,
+    receiver: Box<dyn CacheInvalidationReceiver>,
+    unsent: Arc<Unsent>,
+}
+
+impl BusWorker {
+    fn run_on(mut self, runtime: Runtime) {
+        runtime.block_on(self.run());
+        {
+            // The bus is dropped outside `block_on`, because it may own a tokio runtime, and tokio panics if
+            // that is dropped in an async task. It is dropped inside `enter`, because it may spawn a task.
+            let _in_runtime = runtime.enter();
+            drop(self);
+        }
+        // Does not wait for tasks that the bus has left behind.
+        runtime.shutdown_background();
+    }
+
+    /// Publishes and receives until the cache was dropped and its messages are published, or the bus accepts
+    /// no more.
+    async fn run(&mut self) {
+        let mut publishing = pin!(async {
+            self.publisher.run().await;
+            self.unsent.sent().await;
+        });
+        let mut gave_up = pin!(self.publisher.give_up_after_close());
+        let mut receiving = pin!(self.subscriber.run(&mut self.receiver));
+        let mut receives = true;
+        poll_fn(|context| {
+            receives = receives && receiving.as_mut().poll(context).is_pending();
+            match publishing.as_mut().poll(context) {
+                Poll::Pending => gave_up.as_mut().poll(context),
+                Poll::Ready(()) => Poll::Ready(()),
+            }
+        })
+        .await;
+    }
+}

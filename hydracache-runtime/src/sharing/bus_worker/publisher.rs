@@ -1,0 +1,151 @@
+//! Publishes local invalidations in the order in which they were applied.
+//!
+//! A message that could not be published is retried until the bus accepts it. Callers that await it learn of
+//! the first failure.
+//!
+//! The rate of messages is limited. In a burst more invalidations wait, and the queue puts them into batches.
+//! So receivers get few messages, and do not fall behind the messages that the bus keeps.
+
+use std::sync::Weak;
+use std::time::{Duration, Instant};
+
+use super::guard::{catch_panics, double, with_engine};
+use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT, STALL_TIMEOUT};
+use crate::base::error::Error;
+use crate::base::sync::Arc;
+use crate::base::time::clock::Clock;
+use crate::base::time::sleep::{first_of, sleep, system_sleep};
+use crate::engine::Engine;
+use crate::event::Count;
+use crate::invalidation::CacheInvalidationMessage;
+use crate::sharing::bus::{CacheInvalidationBus, PublishQueue};
+
+/// How often a cache publishes its position, so that receivers notice the loss of its last message.
+const POSITION_INTERVAL: Duration = Duration::from_secs(5);
+
+pub(super) struct Publisher {
+    pub(super) engine: Weak<Engine>,
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) bus: Arc<dyn CacheInvalidationBus>,
+    pub(super) queue: Arc<PublishQueue>,
+    pub(super) max_retry_delay: Duration,
+}
+
+impl Publisher {
+    /// Publishes until the queue is closed and empty.
+    pub(super) async fn run(&self) {
+        // Makes this publisher known, so that receivers notice if the first invalidation is lost.
+        self.publish_position().await;
+        let mut retry_delay = FIRST_RETRY_DELAY;
+        let mut pace = Pace::default();
+        loop {
+            let interval = sleep(&self.clock, POSITION_INTERVAL);
+            match first_of(self.queue.wait_for_work(), interval).await {
+                None => {
+                    self.publish_position().await;
+                    continue;
+                }
+                Some(false) => return,
+                Some(true) => {}
+            }
+            if let Some(pause) = pace.next(Instant::now()) {
+                system_sleep(pause).await;
+            }
+            let Some(message) = self.queue.head() else { continue };
+            let (sequence, count) = (message.sequence(), message.invalidation().count());
+            match self.publish(message).await {
+                Ok(()) => {
+                    self.count(Count::BusPublished, count);
+                    self.queue.confirm(sequence);
+                    retry_delay = FIRST_RETRY_DELAY;
+                }
+                Err(error) => {
+                    self.count(Count::BusPublishFailure, 1);
+                    tracing::debug!(%error, sequence, "an invalidation could not be published and will be retried");
+                    self.queue.failed(sequence, &error);
+                    if self.engine.strong_count() == 0 {
+                        system_sleep(retry_delay).await;
+                    } else if first_of(self.queue.wait_until_closed(), sleep(&self.clock, retry_delay))
+                        .await
+                        .is_some()
+                    {
+                        // The cache was dropped during the delay: retry the remaining messages at once.
+                        retry_delay = FIRST_RETRY_DELAY;
+                        continue;
+                    }
+                    retry_delay = double(retry_delay).min(self.max_retry_delay);
+                }
+            }
+        }
+    }
+
+    /// Returns when the cache was dropped and the bus has accepted nothing for [`SHUTDOWN_TIMEOUT`].
+    pub(super) async fn give_up_after_close(&self) {
+        self.queue.wait_until_closed().await;
+        loop {
+            let remaining = self.queue.len();
+            system_sleep(SHUTDOWN_TIMEOUT).await;
+            if self.queue.len() == remaining {
+                return;
+            }
+        }
+    }
+
+    async fn publish_position(&self) {
+        if let Err(error) = self.publish(self.queue.position()).await {
+            tracing::debug!(%error, "the position could not be published and will be retried");
+        }
+    }
+
+    /// Cancels a call that hangs, because the next one may get another connection.
+    async fn publish(&self, message: CacheInvalidationMessage) -> Result<(), Error> {
+        self.queue.set_attempt(Some(Instant::now()));
+        let published =
+            first_of(catch_panics(|| self.bus.publish(message)), system_sleep(2 * STALL_TIMEOUT)).await;
+        self.queue.set_attempt(None);
+        published.unwrap_or_else(|| Err(PublishQueue::stalled(2 * STALL_TIMEOUT)))?
+    }
+
+    fn count(&self, count: Count, by: u64) {
+        with_engine(&self.engine, |engine| engine.count_by(count, by));
+    }
+}
+
+/// Limits the rate of messages to one in [`INTERVAL`], after a burst of [`BURST`].
+#[derive(Debug, Default)]
+struct Pace {
+    /// When the rate would allow the next message without a burst.
+    due: Option<Instant>,
+}
+
+const INTERVAL: Duration = Duration::from_micros(100);
+const BURST: u32 = 256;
+
+impl Pace {
+    /// Counts a message. Returns how long to wait before it is published.
+    fn next(&mut self, now: Instant) -> Option<Duration> {
+        let due = self.due.map_or(now, |due| due.max(now));
+        self.due = Some(due + INTERVAL);
+        let pause = (due - now).saturating_sub(BURST * INTERVAL);
+        (!pause.is_zero()).then_some(pause)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_burst_is_published_at_once_and_then_one_message_in_each_interval() {
+        let (mut pace, mut now) = (Pace::default(), Instant::now());
+        for _ in 0..=BURST {
+            assert_eq!(pace.next(now), None);
+        }
+        assert_eq!(pace.next(now), Some(INTERVAL));
+        assert_eq!(pace.next(now), Some(2 * INTERVAL));
+        now += (BURST + 10) * INTERVAL;
+        for _ in 0..BURST {
+            assert_eq!(pace.next(now), None, "after a quiet time another burst may follow");
+        }
+    }
+}

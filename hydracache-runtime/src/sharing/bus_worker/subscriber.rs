@@ -1,0 +1,167 @@
+//! Receives the invalidations of other caches and applies them.
+//!
+//! Each publisher numbers its messages, so a missing one is noticed. It is requested again from the bus. If
+//! the bus cannot provide all missing messages, the cache is flushed.
+//!
+//! A message that arrives twice is applied twice. That is cheap, while ignoring a wrong one would lose an
+//! invalidation.
+
+use std::mem;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Weak;
+use std::time::Duration;
+
+use super::FIRST_RETRY_DELAY;
+use super::guard::{Closed, catch_panics, double, drop_receiver, with_engine};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Clock;
+use crate::base::time::sleep::{first_of, sleep, system_sleep};
+use crate::engine::{Engine, Initiator};
+use crate::event::Count;
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
+use crate::sharing::bus::{
+    CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver, Gap, Positions, Verdict,
+};
+
+/// How long the bus may take to replay missing messages.
+const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) struct Subscriber {
+    pub(super) engine: Weak<Engine>,
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) bus: Arc<dyn CacheInvalidationBus>,
+    pub(super) positions: Positions,
+    pub(super) progress: super::lag::Progress,
+}
+
+impl Subscriber {
+    /// Receives until the cache was dropped. Subscribes again if the subscription lags or closes.
+    pub(super) async fn run(&mut self, receiver: &mut Box<dyn CacheInvalidationReceiver>) {
+        let mut retry_delay = FIRST_RETRY_DELAY;
+        while self.engine.strong_count() > 0 {
+            let received = catch_panics(|| receiver.recv()).await.unwrap_or(CacheInvalidationReceive::Closed);
+            match received {
+                CacheInvalidationReceive::Message(message) => {
+                    retry_delay = FIRST_RETRY_DELAY;
+                    self.receive(&message).await;
+                    continue;
+                }
+                CacheInvalidationReceive::Undecodable(error) => {
+                    // If this was an invalidation, the next message shows a gap.
+                    self.count(Count::BusDecodeError, 1);
+                    tracing::debug!(%error, "a message from the bus could not be decoded");
+                    continue;
+                }
+                CacheInvalidationReceive::Lagged(missed) => self.count(Count::BusLag, missed.max(1)),
+                CacheInvalidationReceive::Closed => {
+                    self.count(Count::BusClosed, 1);
+                    sleep(&self.clock, retry_delay).await;
+                    retry_delay = double(retry_delay);
+                }
+            }
+            // If the bus panics here, the subscription counts as closed and is retried after a delay.
+            let subscribe = || {
+                let receiver = self.bus.subscribe();
+                let baseline = receiver.positions();
+                if let Some(progress) = receiver.progress() {
+                    *self.progress.lock() = Some(progress);
+                }
+                (receiver, baseline)
+            };
+            let Ok((new_receiver, baseline)) = catch_unwind(AssertUnwindSafe(subscribe)) else {
+                drop_receiver(mem::replace(receiver, Box::new(Closed)));
+                continue;
+            };
+            drop_receiver(mem::replace(receiver, new_receiver));
+            self.handle_gaps(self.positions.compare(&baseline)).await;
+            self.positions.rebase(&baseline);
+        }
+    }
+
+    async fn receive(&mut self, message: &CacheInvalidationMessage) {
+        let verdict = self.positions.judge(message);
+        let applies = match verdict {
+            Verdict::Own => return,
+            Verdict::UpToDate => false,
+            Verdict::Duplicate => {
+                self.count(Count::BusDuplicate, message.invalidation().count());
+                true
+            }
+            _ => *message.invalidation() != CacheInvalidation::Position,
+        };
+        if *message.invalidation() != CacheInvalidation::Position {
+            self.count(Count::BusReceived, message.invalidation().count());
+        }
+        self.handle_gaps(verdict).await;
+        if applies {
+            self.apply(message);
+        }
+        self.positions.applied(message);
+    }
+
+    /// Makes up for missing messages: replays them, or flushes the cache. Must be done before a newer
+    /// position is recorded.
+    async fn handle_gaps(&self, verdict: Verdict) {
+        match verdict {
+            Verdict::Own | Verdict::Apply | Verdict::UpToDate | Verdict::Duplicate => {}
+            Verdict::Covered => self.count(Count::BusGap, 1),
+            Verdict::Flush => {
+                self.count(Count::BusGap, 1);
+                self.flush();
+            }
+            Verdict::Gap(gaps) => {
+                for gap in gaps {
+                    self.count(Count::BusGap, 1);
+                    if !self.replay(&gap).await {
+                        return self.flush();
+                    }
+                }
+            }
+        }
+    }
+
+    /// Applies the missing messages. Returns `false` if the bus did not provide all of them.
+    async fn replay(&self, gap: &Gap) -> bool {
+        let replay = || self.bus.replay(gap.publisher(), gap.generation(), gap.missing());
+        let Some(replayed) = first_of(catch_panics(replay), system_sleep(REPLAY_TIMEOUT)).await else {
+            tracing::warn!(
+                "the bus did not replay missing invalidations within {REPLAY_TIMEOUT:?}; the cache is flushed"
+            );
+            return false;
+        };
+        let messages = match replayed.and_then(|replayed| replayed) {
+            Ok(Some(messages)) if gap.is_filled_by(&messages) => messages,
+            Ok(_) => return false,
+            Err(error) => {
+                tracing::debug!(%error, "the bus could not replay missing invalidations; the cache is flushed");
+                return false;
+            }
+        };
+        self.count(Count::BusRepaired, messages.iter().map(|message| message.invalidation().count()).sum());
+        for message in &messages {
+            self.apply(message);
+        }
+        true
+    }
+
+    fn apply(&self, message: &CacheInvalidationMessage) {
+        // One at a time: if a store of the user panics for one, the others must still be invalidated.
+        for one in message.invalidation().each() {
+            with_engine(&self.engine, |engine| {
+                engine.count(None, Count::BusApplied);
+                engine.apply(one, message.publisher());
+            });
+        }
+    }
+
+    fn flush(&self) {
+        with_engine(&self.engine, |engine| {
+            engine.count(None, Count::BusFlush);
+            engine.flush(Initiator::Bus);
+        });
+    }
+
+    fn count(&self, count: Count, by: u64) {
+        with_engine(&self.engine, |engine| engine.count_by(count, by));
+    }
+}

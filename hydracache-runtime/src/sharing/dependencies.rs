@@ -1,0 +1,100 @@
+//! Rule 8 of `nested/`: dependencies by name, for values from the second tier and from the owner of a key.
+//!
+//! Versions remember changes while nothing depends on them. So a name that is learned late counts from the
+//! read stamp of its load, like a tag that is computed from the value.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::engine::{Claim, Engine};
+use crate::key::tag::TagVersions;
+use crate::key::{in_all_versions, without_version};
+use crate::nested::{Dependencies, Kind, Name, Reads};
+
+/// What the owner of a key sends with a value, in postcard. The default allows no copy.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Sent {
+    names: Option<Vec<Name>>,
+    /// The rest of its time to live.
+    left: Option<Duration>,
+}
+
+/// Describes the one call tracked in `reads`, for another node.
+pub(crate) fn dependencies_for_peer(engine: &Engine, reads: &Reads) -> Bytes {
+    let all = reads.seal();
+    let left = Some(all.end(true)).filter(|end| *end != Tick::NEVER).map(|end| end.since(engine.now()));
+    let is_provisional = all.copies().any(|near| near.provisional_until() != Tick::NEVER);
+    postcard::to_stdvec(&Sent { names: all.names().filter(|_| !all.is_private && !is_provisional), left })
+        .expect("a vector accepts any number of bytes")
+        .into()
+}
+
+/// The dependencies of a value that was found without a load.
+pub(crate) fn dependencies_by_name(
+    engine: &Engine,
+    names: &[Name],
+    key: &str,
+    tag_versions: &TagVersions,
+    stamp: u64,
+) -> Option<Arc<Dependencies>> {
+    let mut reads = None;
+    for name in of_others(names, key, tag_versions) {
+        add_name(engine, reads.get_or_insert_with(|| Reads::new(engine.version_table())), name, stamp);
+    }
+    reads.map(|reads| reads.seal())
+}
+
+fn add_name(engine: &Engine, reads: &Reads, Name { kind, text }: &Name, stamp: u64) {
+    let version_table = engine.version_table();
+    let add = |version| _ = reads.track(|all| all.of_cache(version_table).add(*kind, &version, stamp));
+    match kind {
+        Kind::Tag => add(engine.validity.tag_version(text)),
+        Kind::AnyTag => add(Arc::clone(&engine.validity.any_tag)),
+        Kind::Namespace => {
+            let all = in_all_versions(&without_version(text)).chain([text.clone()]).collect::<Vec<_>>();
+            for namespace in &all {
+                add(engine.validity.namespace_version(namespace));
+            }
+        }
+        _ => add(version_table.version(*kind, text)),
+    }
+}
+
+/// Tracks what the loader in another process has read. `tag_versions` are those of the entry.
+pub(crate) fn add_names(claim: &Claim, names: &[Name], tag_versions: &TagVersions) {
+    if !claim.settings.independent && !planted(PlantedBug::CopyWithoutDependencies) {
+        for name in of_others(names, claim.key.as_str(), tag_versions) {
+            add_name(&claim.engine, claim.reads(), name, claim.read_stamp.stamp);
+        }
+    }
+}
+
+/// As [`add_names`](add_names), with what the owner has sent. Returns how long its value lives, if
+/// that depends on others. Earlier releases send nothing.
+pub(crate) fn add_sent(claim: &Claim, sent: &[u8], tag_versions: &TagVersions) -> Option<Duration> {
+    let Sent { names, left } = (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;
+    match names {
+        Some(names) => add_names(claim, &names, tag_versions),
+        None => _ = claim.reads().track(|all| all.is_incomplete = true),
+    }
+    left.filter(|_| claim.has_read())
+}
+
+/// The names whose changes do not reach the entry of `key` anyway.
+fn of_others<'a>(names: &'a [Name], key: &str, tag_versions: &TagVersions) -> impl Iterator<Item = &'a Name> {
+    let own_tags: HashSet<_> =
+        if names.is_empty() { HashSet::new() } else { tag_versions.tag_names().collect() };
+    names.iter().filter(move |Name { kind, text }| match kind {
+        Kind::Flush => false,
+        Kind::Namespace => text != tag_versions.namespace_name(),
+        Kind::Tag => !own_tags.contains(text.as_str()),
+        Kind::Key => *text != without_version(key),
+        _ => true,
+    })
+}

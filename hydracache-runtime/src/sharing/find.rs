@@ -1,0 +1,170 @@
+//! Values that another process has loaded: in the second tier, or at the owner of the key.
+
+use std::time::Duration;
+
+use super::cluster::{PeerCall, PeerValue, Session};
+use super::dependencies::{add_names, add_sent};
+use super::second_tier::{FoundInTier, Refreshed, SecondTier, TierAnswer, TierLookup, second_tier};
+use super::{has_follower, session};
+use crate::base::sync::Arc;
+use crate::engine::{Claim, Elsewhere, EntrySpec, RemoteValue, Wanted};
+use crate::entry::cached::Source;
+use crate::entry::encoding::PostcardCodec;
+use crate::entry::{Entry, Unfinished};
+use crate::event::{Count, Obstacle};
+use crate::key::is_private;
+
+/// How long a load waits for another process that may be waiting for it.
+const SHORT_WAIT: Duration = Duration::from_secs(1);
+
+/// The time to live of a value that has expired on its way from another node.
+const SHORTEST_TTL: Duration = Duration::from_millis(1);
+
+pub(super) async fn find(mut wanted: Wanted) -> Elsewhere {
+    let at_owner = wanted.at_owner.take().and_then(|call| call.downcast::<PeerCall>().ok());
+    let found = match (at_owner, second_tier(&wanted.claim.engine)) {
+        (Some(call), _) => ask_owner(&wanted, *call).await,
+        (None, Some(tier)) => Some(look_in_tier(&wanted, tier).await),
+        (None, None) => None,
+    };
+    found.unwrap_or(Elsewhere::Missing(None))
+}
+
+/// Whether a value that another process has loaded is not good enough: the caller wants a new one, or it may
+/// be older than a write that this process knows of. `may_depend`: it may be made of other values.
+fn needs_source(wanted: &Wanted, may_depend: bool) -> bool {
+    let Wanted { claim, writes, .. } = wanted;
+    let engine = &claim.engine;
+    wanted.reloads
+        || engine.is_unconfirmed(claim.key.as_str(), &claim.tag_versions)
+        || (wanted.may_add_tags && (engine.has_unconfirmed_tags() || writes.reach_any_tag()))
+        || (may_depend && (engine.has_unconfirmed_writes() || !writes.is_empty()))
+}
+
+async fn look_in_tier(wanted: &Wanted, tier: &Arc<SecondTier>) -> Elsewhere {
+    if let Some(entry) = own_copy(wanted, tier).await {
+        return Elsewhere::InMemory(entry);
+    }
+    let (claim, mut value) = (&*wanted.claim, None);
+    match ask_tier(wanted, tier, &mut value).await {
+        TierAnswer::Load(mut write) => {
+            claim.record_markers(write.seen.as_ref());
+            // Another loader has created its future before the look-up, and may have read the source then.
+            write.began_late = wanted.is_lazy && claim.engine.validity.seq() > claim.read_stamp.stamp;
+            Elsewhere::Missing(Some(Box::new(write)))
+        }
+        // What it was made of may still change.
+        TierAnswer::Found(found) if !found.inner.is_empty() && needs_source(wanted, true) => {
+            Elsewhere::Missing(None)
+        }
+        TierAnswer::Found(found) => {
+            if wanted.refreshes.is_none() {
+                claim.count(Count::TierHit);
+            }
+            Elsewhere::Found(value.expect("the tier finds only values that were decoded"), of_tier(found))
+        }
+    }
+}
+
+/// The entry in memory, if all that it lacks is a word of the tier about its markers.
+async fn own_copy(wanted: &Wanted, tier: &SecondTier) -> Option<Arc<Entry>> {
+    if wanted.refreshes.is_some() || needs_source(wanted, true) {
+        return None;
+    }
+    let (claim, engine, key) = (&wanted.claim, &wanted.claim.engine, wanted.claim.key.as_ref());
+    let present = engine.peek_valid(key)?;
+    match present.near().filter(|near| near.expects_markers()) {
+        // The tier is confirming the tags of its value. A new load would begin that wait again, so a busy
+        // key would never be cached.
+        Some(near) if wanted.may_wait => tier.wait_for_markers(near).await,
+        _ => tier.confirm(engine, key.as_str(), &present, claim.read_stamp).await,
+    }
+    let entry = engine.peek_valid(key).filter(|entry| engine.serves(claim, entry, engine.now()))?;
+    (entry.stored.decoded(wanted.format).is_some() && !needs_source(wanted, true)).then_some(entry)
+}
+
+/// A value that is found is decoded into `value`.
+async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Unfinished>) -> TierAnswer {
+    let (claim, engine) = (&*wanted.claim, &wanted.claim.engine);
+    let fingerprint = wanted.format.fingerprint(claim.settings.version);
+    if fingerprint.is_some() && is_private(claim.key.as_str()) {
+        claim.report_obstacle(Obstacle::NameCollision, &"another function has the same name");
+    }
+    let mut decodes = |bytes: &[u8]| {
+        let decoded = wanted.format.decode(bytes, engine.codec(), claim.settings.version);
+        *value = decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok();
+        value.is_some()
+    };
+    let tags: Vec<&str> = claim.tag_versions.tag_names().collect();
+    // Loads of several keys do not wait for other processes, which may wait for them.
+    let waits = wanted.is_alone && wanted.may_wait;
+    let lookup = TierLookup {
+        key: claim.key.as_str(),
+        fingerprint,
+        tags: &tags,
+        may_add_tags: wanted.may_add_tags,
+        reloads: needs_source(wanted, false),
+        refreshes: wanted.refreshes.as_ref().map(|entry| Refreshed::new(entry, engine.now())),
+        wait_limit: &|| if waits { wait_limit(claim) } else { Duration::ZERO },
+    };
+    tier.look(engine, lookup, &mut decodes).await
+}
+
+/// How long a load waits for that of another process.
+fn wait_limit(claim: &Claim) -> Duration {
+    let timeout = Duration::from_nanos(claim.policy.wait_timeout);
+    if claim.may_block_others() { timeout.min(SHORT_WAIT) } else { timeout }
+}
+
+fn of_tier(found: FoundInTier) -> RemoteValue {
+    let record = Some(found.record);
+    let limit = move |claim: &Claim, spec: &mut EntrySpec| {
+        add_names(claim, &found.inner, &spec.tag_versions);
+        found.limit(spec);
+    };
+    RemoteValue { source: Source::Tier, limit: Box::new(limit), record }
+}
+
+/// Asks the owner of the key for the value. `None`: the loader must run.
+///
+/// The claim has begun before, so an invalidation that arrives meanwhile keeps the value out of the cache.
+async fn ask_owner(wanted: &Wanted, mut call: PeerCall) -> Option<Elsewhere> {
+    let claim = &wanted.claim;
+    let loads = session(&claim.engine).and_then(Session::loads);
+    let loads = loads.filter(|_| wanted.refreshes.is_none() && !needs_source(wanted, true))?;
+    if has_follower(&claim.engine) {
+        let why = "the follower of the owner may not have read an outbox row that this node has applied";
+        claim.report_obstacle(Obstacle::Followed, &why);
+        return None;
+    }
+    call.timeout = Duration::from_nanos(claim.policy.wait_timeout);
+    let sent = loads.load(call).await.inspect_err(|error| {
+        tracing::debug!(%error, "the owner of the key did not return its value, which is loaded here");
+    });
+    let sent = sent.ok()?;
+    let value = read_answer(wanted, &sent)?;
+    claim.count(Count::OwnerLoad);
+    Some(Elsewhere::Found(value, of_owner(sent)))
+}
+
+/// The value that the owner has sent, if it is that of this key and of this type.
+fn read_answer(Wanted { claim, format, .. }: &Wanted, sent: &PeerValue) -> Option<Unfinished> {
+    if sent.fingerprint() != PeerValue::fingerprint_of(claim.key.as_str()) {
+        let why = "it has computed another key from the arguments, does not cache the call, or runs a release before 0.1.4";
+        claim.report_obstacle(Obstacle::Arguments, &why);
+        return None;
+    }
+    let decoded = format.decode(sent.value(), &PostcardCodec, claim.settings.version);
+    decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok()
+}
+
+fn of_owner(sent: PeerValue) -> RemoteValue {
+    let limit = move |claim: &Claim, spec: &mut EntrySpec| {
+        let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
+        let left = own.into_iter().chain(add_sent(claim, sent.dependencies(), &spec.tag_versions)).min();
+        let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
+        spec.settings.ttl =
+            Some(left.min(claim.engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
+    };
+    RemoteValue { source: Source::Owner, limit: Box::new(limit), record: None }
+}

@@ -1,0 +1,114 @@
+//! Other processes: a second tier, an invalidation bus, and a cluster.
+//!
+//! The core sees all of it through [`Remote`]. The layers above ask the functions here.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `find.rs` | a load looks for its value in the second tier, or at the owner of its key |
+//! | `tier/`, `second_tier/` | stores behind the memory, and the protocol between the processes that share one |
+//! | `bus/`, `bus_worker/` | invalidation buses, and the thread that connects a cache to one |
+//! | `cluster/` | who belongs to a cluster, and who owns a key |
+//! | `dependencies.rs` | what a value of another process was made of |
+//! | `unsent.rs` | waits until everything is sent, also when the process exits |
+
+pub(crate) mod bus;
+pub(crate) mod bus_worker;
+pub(crate) mod cluster;
+pub(crate) mod dependencies;
+mod find;
+pub(crate) mod second_tier;
+pub(crate) mod tier;
+pub(crate) mod unsent;
+
+use std::any::Any;
+use std::sync::OnceLock;
+
+use futures_util::future::BoxFuture;
+
+use self::bus_worker::Link;
+use self::cluster::Session;
+use self::second_tier::SecondTier;
+use self::unsent::Unsent;
+use crate::base::sync::Arc;
+use crate::engine::{Backlog, Elsewhere, Engine, Remote, Wanted};
+use crate::event::Count;
+use crate::invalidation::{CacheInvalidation, Ticket};
+
+/// What one cache shares. The builder sets the parts that it has.
+#[derive(Default)]
+struct Sharing {
+    /// To its bus, or to its second tier.
+    link: OnceLock<Link>,
+    /// Exists if the cache sends anything.
+    unsent: OnceLock<Arc<Unsent>>,
+    session: OnceLock<Arc<Session>>,
+    tier: OnceLock<Arc<SecondTier>>,
+    /// Set when a follower applies an outbox to the cache.
+    has_follower: OnceLock<()>,
+}
+
+impl Sharing {
+    #[inline]
+    fn of(engine: &Engine) -> Option<&Self> {
+        (engine.remote()? as &dyn Any).downcast_ref()
+    }
+
+    fn start(engine: &Engine) -> &Self {
+        let remote: &dyn Any = engine.connect(|| Arc::new(Self::default()));
+        remote.downcast_ref().expect("there is no other `Remote`")
+    }
+}
+
+impl Remote for Sharing {
+    fn find(&self, wanted: Wanted) -> BoxFuture<'static, Elsewhere> {
+        Box::pin(find::find(wanted))
+    }
+
+    fn publish(&self, engine: &Engine, what: CacheInvalidation) -> Option<Ticket> {
+        let (link, what) = (self.link.get()?, what.outgoing());
+        if self.tier.get().is_some_and(|tier| tier.change_now(&what)) {
+            engine.count_by(Count::BusPublished, what.count());
+            return Some(link.barrier());
+        }
+        Some(link.announce(what))
+    }
+
+    fn backlog(&self) -> Option<Backlog> {
+        self.link.get().map(|link| Backlog { waiting: link.waiting(), replaced: link.replaced() })
+    }
+
+    fn tick(&self, engine: &Engine) {
+        self.link.get().inspect(|link| link.fail_if_stalled(engine));
+    }
+}
+
+/// The connection to the bus or the second tier.
+pub(crate) fn link(engine: &Engine) -> Option<&Link> {
+    Sharing::of(engine)?.link.get()
+}
+
+/// The connection to the cluster, if the cache belongs to one.
+#[inline]
+pub(crate) fn session(engine: &Engine) -> Option<&Session> {
+    Sharing::of(engine)?.session.get().map(|session| &**session)
+}
+
+/// Makes the cache a node of a cluster that it has joined. The builder calls this once.
+pub(crate) fn enter_cluster(engine: &Engine, session: Arc<Session>) {
+    engine.version_table();
+    let _ = Sharing::start(engine).session.set(session);
+}
+
+/// Records that a follower applies an outbox to the cache.
+pub(crate) fn add_follower(engine: &Engine) {
+    let _ = Sharing::start(engine).has_follower.set(());
+}
+
+pub(crate) fn has_follower(engine: &Engine) -> bool {
+    Sharing::of(engine).is_some_and(|sharing| sharing.has_follower.get().is_some())
+}
+
+/// What the cache has yet to send.
+pub(crate) fn unsent(engine: &Arc<Engine>) -> &Arc<Unsent> {
+    Sharing::start(engine).unsent.get_or_init(|| Unsent::new(engine))
+}

@@ -1,0 +1,87 @@
+//! The markers of the values that a value was made of. Its record lists them like those of its own tags.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use super::SecondTier;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::time::sleep::system_sleep;
+use crate::entry::Entry;
+use crate::lease::{Marker, Near, SeenMarkers};
+use crate::nested::{Dependencies, Kind, Name};
+
+impl SecondTier {
+    /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the
+    /// tier.
+    pub(super) fn inner_names(&self, entry: &Entry) -> Result<BTreeSet<String>, &'static str> {
+        let mut markers = BTreeSet::new();
+        let Some(all) = entry.dependencies().filter(|_| !planted(PlantedBug::RecordWithoutDependencies))
+        else {
+            return Ok(markers);
+        };
+        let names = all.names().ok_or("its loader reads another cache")?;
+        for Name { kind, text } in &names {
+            match kind {
+                Kind::Key | Kind::RewrittenKey => {
+                    markers.extend(self.names.of_entry(text, std::iter::empty()));
+                }
+                Kind::Tag => _ = markers.insert(self.names.tag(text)),
+                // Each key has their markers.
+                Kind::Flush | Kind::Namespace => {}
+                Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
+                Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => {
+                    return Err("its loader reads too many keys and tags");
+                }
+            }
+        }
+        if all.copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
+            return Err("its loader makes a call that the tier does not see, such as a bypassed one");
+        }
+        Ok(markers)
+    }
+
+    /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has
+    /// changed between two reads.
+    pub(super) async fn add_inner(
+        &self,
+        markers: &mut Vec<(String, Marker)>,
+        mut names: BTreeSet<String>,
+        all: &Dependencies,
+    ) -> Option<()> {
+        let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
+        for near in all.copies().collect::<Vec<_>>() {
+            self.wait_for_markers(near).await;
+            for (name, marker) in near.markers.get()?.all() {
+                (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;
+            }
+        }
+        for (own, _) in &*markers {
+            names.remove(own);
+        }
+        for name in names {
+            let marker = *seen.get(&SeenMarkers::hash(&name))?;
+            markers.push((name, marker));
+        }
+        Some(())
+    }
+
+    /// A value that has added tags learns their markers in the background.
+    pub(crate) async fn wait_for_markers(&self, near: &Near) {
+        let mut pause = Duration::from_millis(1);
+        while near.expects_markers() && pause < self.config.timeout {
+            system_sleep(pause).await;
+            pause *= 2;
+        }
+    }
+
+    /// What a marker of a record stands for.
+    pub(super) fn name_of(&self, marker: &str) -> Option<Name> {
+        let (kind, text) = match self.names.parts_of(marker)? {
+            ("k", key) => (Kind::Key, key),
+            ("t", tag) => (Kind::Tag, tag),
+            ("n", segment) => (Kind::Namespace, segment),
+            _ => return None,
+        };
+        Some(Name { kind, text: text.to_owned() })
+    }
+}

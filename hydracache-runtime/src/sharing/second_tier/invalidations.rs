@@ -1,0 +1,125 @@
+//! Invalidations to and from the tier.
+//!
+//! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them,
+//! callers can wait for that, and if too many wait, one change of everything replaces them. See
+//! `bus_worker/`.
+//!
+//! A local tier gets them at once, on the thread of the caller. Only its sync takes the queue, and an
+//! invalidation that has failed.
+
+use std::future::pending;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use async_trait::async_trait;
+
+use super::{SecondTier, TierConfig};
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::{Arc, AtomicU64, PlainMutex, block_on};
+use crate::base::time::clock::{SystemClock, Tick};
+use crate::engine::{Engine, Frame, Initiator};
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
+use crate::lease::NearCopies;
+use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
+use crate::sharing::bus_worker::join_tier_bus;
+use crate::sharing::tier::{Counts, Names};
+use crate::sharing::{Sharing, unsent};
+
+/// The publisher of events about invalidations in other processes.
+pub(super) const TIER: &str = "second tier";
+
+/// Connects the cache to its second tier and starts the thread that sends invalidations.
+pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), Error> {
+    engine.version_table();
+    let names = Names::new(&engine.config().name);
+    let near = near_copies(engine, &config);
+    join_tier_bus(engine, |worker| {
+        let tier = Arc::new(SecondTier {
+            names,
+            copies: Arc::clone(engine.hold_copies(config.near_lease)),
+            config,
+            clock: SystemClock::new(),
+            breaker: PlainMutex::default(),
+            last_error: PlainMutex::default(),
+            counts: Counts::default(),
+            pauses: AtomicU64::new(0),
+            near: near.clone(),
+            worker,
+            unsent: Arc::clone(unsent(engine)),
+        });
+        let _ = Sharing::start(engine).tier.set(Arc::clone(&tier));
+        Arc::new(Publisher(tier))
+    })?;
+    Sharing::start(engine).tier.get().expect("it was just set").config.tier.start(near)
+}
+
+fn near_copies(engine: &Arc<Engine>, config: &TierConfig) -> NearCopies {
+    let weak = Arc::downgrade(engine);
+    let report = move |marker: Option<&str>| {
+        let Some(engine) = weak.upgrade() else { return };
+        // Dropping a value is user code and may panic. The tier must go on.
+        let reported = catch_unwind(AssertUnwindSafe(|| Frame::empty().enter(|| on_report(&engine, marker))));
+        if reported.is_err() {
+            tracing::error!(
+                "a cached value panicked when it was dropped after an invalidation from the second tier"
+            );
+        }
+    };
+    NearCopies::new(Arc::clone(&engine.config().clock), config.near_lease, Arc::new(report))
+}
+
+/// Invalidates what depends on a marker of the tier that has changed.
+fn on_report(engine: &Engine, marker: Option<&str>) {
+    let by = Initiator::Node(TIER);
+    let Some(marker) = marker else { return engine.flush(by) };
+    let tier = Sharing::of(engine).and_then(|sharing| sharing.tier.get());
+    for what in tier.into_iter().flat_map(|tier| tier.names.invalidations_of(marker)) {
+        if let Err(error) = engine.carry_out(&what, by) {
+            tracing::debug!(%error, "ignored a change in the second tier whose key or tag is too long");
+        }
+    }
+}
+
+impl SecondTier {
+    /// Changes the markers before it returns, if the tier is local. Returns whether it has.
+    pub(in crate::sharing) fn change_now(&self, what: &CacheInvalidation) -> bool {
+        self.config.tier.is_local() && block_on(self.change(what)).is_ok()
+    }
+
+    async fn change(&self, what: &CacheInvalidation) -> CacheResult<()> {
+        let markers = self.names.of_invalidation(what);
+        if markers.is_empty() {
+            return Ok(());
+        }
+        // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
+        self.observe(Tick::of(&self.clock), self.config.tier.change(&markers, self.config.marker_ttl())).await
+    }
+}
+
+/// Changes the markers of the tier.
+#[derive(Debug)]
+struct Publisher(Arc<SecondTier>);
+
+#[async_trait]
+impl CacheInvalidationBus for Publisher {
+    async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
+        if *message.invalidation() == CacheInvalidation::Position {
+            return Ok(());
+        }
+        self.0.change(message.invalidation()).await?;
+        self.0.config.tier.sync().await
+    }
+
+    fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
+        Box::new(Silent)
+    }
+}
+
+/// Receives nothing: the tier reports changes through [`NearCopies`].
+struct Silent;
+
+#[async_trait]
+impl CacheInvalidationReceiver for Silent {
+    async fn recv(&mut self) -> CacheInvalidationReceive {
+        pending().await
+    }
+}

@@ -1,0 +1,227 @@
+//! The second tier of a cache: the protocol between processes that share values.
+//!
+//! The main rule is that of the [engine](crate::engine), across processes: **a value is used only while the
+//! markers with which it was stored are the current ones**. A load reads the markers of its tags, its key and
+//! its namespace before it reads the source. An invalidation changes them. So a value that was read before an
+//! invalidation never counts as valid after it, however late it is stored, and whatever the server evicts.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `look.rs` | finds a valid value in the tier, or claims the load of the key |
+//! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
+//! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
+//! | `inner.rs` | the markers of the values that a value was made of |
+//! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
+//! | `copies.rs` | compares copies in memory with the tier: one that has no lease, or all of them |
+//! | `checkpoint.rs` | lets followers of an outbox apply each row to the tier once |
+//!
+//! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see
+//! `lease/near_copies.rs`.
+//!
+//! After an invalidation in this process, the tier is not read until it has accepted the invalidation.
+//! Otherwise the next read would bring the old value back. See [`SecondTier::is_up_to_date`].
+
+mod checkpoint;
+mod claims;
+mod copies;
+mod inner;
+mod invalidations;
+mod look;
+mod store;
+
+use std::error::Error as _;
+use std::fmt;
+use std::future::Future;
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+
+use super::bus_worker::Link;
+use super::unsent::Unsent;
+use super::{Sharing, link};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
+use crate::base::time::clock::{SystemClock, Tick};
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::{Copies, Engine};
+use crate::lease::NearCopies;
+use crate::sharing::tier::{Breaker, Counts, Names, Tier, TierRead, TierStatus};
+
+pub(crate) use checkpoint::checkpoint;
+pub use checkpoint::{Checkpoint, TierPause, Turn};
+pub(crate) use copies::catch_up;
+pub(crate) use invalidations::join_tier;
+pub(crate) use look::FoundInTier;
+pub(super) use look::{Refreshed, TierAnswer, TierLookup};
+pub(crate) use store::put_in_tier;
+
+/// How long markers live at least. The tier may keep those longer on which many values depend.
+const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
+
+/// The pauses of a read that waits for an invalidation in another thread. A local tier takes it in that time.
+const FIRST_PAUSE: Duration = Duration::from_micros(20);
+const LONGEST_PAUSE: Duration = Duration::from_millis(10);
+
+const PAUSED: &str = "a follower of the outbox is behind, so this process loads from the source until it has caught up; \
+    see `last_error` in the status of the follower";
+
+/// The settings of a cache with a second tier.
+#[derive(Debug, Clone)]
+pub(crate) struct TierConfig {
+    pub(crate) tier: Arc<dyn Tier>,
+    /// How long a call may take.
+    pub(crate) timeout: Duration,
+    /// How long a copy in memory may be used without a sign of life from the tier.
+    pub(crate) near_lease: Duration,
+    /// The size in bytes from which values are compressed.
+    pub(crate) compress_from: usize,
+    /// The longest time to live of a value, also for values without one.
+    pub(crate) max_ttl: Duration,
+}
+
+impl TierConfig {
+    /// A value expires with the first of its markers, which may be older than the value.
+    fn marker_ttl(&self) -> Duration {
+        MARKER_TTL.max(2 * self.max_ttl)
+    }
+}
+
+/// The second tier of one cache.
+pub(crate) struct SecondTier {
+    config: TierConfig,
+    names: Names,
+    /// Not the clock of the cache, which may stand still in tests.
+    clock: SystemClock,
+    breaker: PlainMutex<Breaker>,
+    last_error: PlainMutex<Option<Error>>,
+    counts: Counts,
+    copies: Arc<Copies>,
+    /// The number of [`TierPause`]s.
+    pauses: AtomicU64,
+    near: NearCopies,
+    /// The runtime of the thread that sends invalidations. It also stores loaded values.
+    worker: Handle,
+    unsent: Arc<Unsent>,
+}
+
+impl fmt::Debug for SecondTier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SecondTier").field("config", &self.config).finish_non_exhaustive()
+    }
+}
+
+/// The second tier, if the cache has one and is not switched off.
+#[inline]
+pub(crate) fn second_tier(engine: &Engine) -> Option<&Arc<SecondTier>> {
+    engine.holds_copies().then(|| Sharing::of(engine)?.tier.get())?
+}
+
+/// Also if the cache is switched off.
+pub(crate) fn has_second_tier(engine: &Engine) -> bool {
+    Sharing::of(engine).is_some_and(|sharing| sharing.tier.get().is_some())
+}
+
+pub(crate) fn tier_status(engine: &Engine) -> Option<TierStatus> {
+    let (tier, link) = (Sharing::of(engine)?.tier.get()?, link(engine)?);
+    let waiting = link.waiting();
+    let (is_open, openings) = {
+        let breaker = tier.breaker.lock();
+        (breaker.is_open(), breaker.openings())
+    };
+    let is_paused = tier.is_paused();
+    let available = !is_open && !is_paused && link.failure().is_none();
+    let last_error = tier.last_error.lock().as_ref().map(with_causes);
+    let mut status = tier.counts.status(&*tier.config.tier, available, waiting, last_error, openings);
+    status.limitations.extend(is_paused.then(|| PAUSED.to_owned()));
+    Some(status)
+}
+
+/// An error and its causes in one line.
+fn with_causes(error: &Error) -> String {
+    let (mut text, mut cause) = (error.to_string(), error.source());
+    while let Some(inner) = cause {
+        text = format!("{text}: {inner}");
+        cause = inner.source();
+    }
+    text
+}
+
+impl SecondTier {
+    /// Whether the tier has accepted all invalidations that this process knows of. Waits for those that are
+    /// on their way.
+    async fn is_up_to_date(&self, engine: &Engine) -> bool {
+        if planted(PlantedBug::TierReadBeforeInvalidation) {
+            return true;
+        }
+        // In this order: an invalidation enters the queue before it leaves the count of the unqueued ones.
+        let up_to_date = !self.is_paused()
+            && self.all_are_queued().await
+            && match link(engine).filter(|link| link.has_unpublished()).and_then(Link::last_ticket) {
+                None => true,
+                Some(ticket) => {
+                    first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
+                }
+            };
+        if !up_to_date {
+            Counts::increment(&self.counts.skipped);
+        }
+        up_to_date
+    }
+
+    /// Waits a moment for the invalidations that other threads are applying. Without the tier, a value would
+    /// be loaded again, and not be stored.
+    async fn all_are_queued(&self) -> bool {
+        let mut pause = FIRST_PAUSE;
+        while self.copies.unqueued.load(Ordering::Acquire) > 0 {
+            if pause > LONGEST_PAUSE || !self.config.tier.is_local() {
+                return false;
+            }
+            system_sleep(pause).await;
+            pause += pause / 2;
+        }
+        true
+    }
+
+    fn is_paused(&self) -> bool {
+        self.pauses.load(Ordering::Acquire) > 0
+    }
+
+    /// Creates the missing markers, and returns all of them.
+    async fn create(&self, markers: &[String]) -> CacheResult<TierRead> {
+        self.call(self.config.tier.create(markers, self.config.marker_ttl())).await
+    }
+
+    /// Calls the tier, unless the circuit breaker is open. Cancels the call at the timeout.
+    async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+        let begin = Tick::of(&self.clock);
+        if !self.breaker.lock().lets_pass(begin) {
+            Counts::increment(&self.counts.skipped);
+            return Err(Error::Backend("the second tier is not asked for a while, because it has failed"));
+        }
+        self.observe(begin, call).await
+    }
+
+    /// As [`call`](Self::call), whatever the circuit breaker says.
+    async fn observe<T>(&self, begin: Tick, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+        let timeout = self.config.timeout;
+        let result = first_of(call, system_sleep(timeout)).await.unwrap_or_else(|| {
+            let message = format!("the second tier did not answer within {timeout:?}");
+            Err(Error::new(ErrorKind::Backend, message))
+        });
+        let now = Tick::of(&self.clock);
+        match &result {
+            Ok(_) => {
+                self.breaker.lock().succeeded();
+                self.counts.latency.add(now.nanos_since(begin));
+            }
+            Err(error) => {
+                self.breaker.lock().failed(now);
+                Counts::increment(&self.counts.failures);
+                tracing::debug!(%error, "a call of the second tier failed");
+                *self.last_error.lock() = Some(error.clone());
+            }
+        }
+        result
+    }
+}

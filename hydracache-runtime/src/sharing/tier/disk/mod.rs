@@ -1,0 +1,223 @@
+//! [`DiskTier`]: a second tier in a folder, which the processes of one machine share.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `folder.rs` | the open files of a folder, and what happens when they are removed or replaced |
+//! | `markers.rs` | the file `markers`, a table of markers by the hashes of their names |
+//! | `changes.rs` | the file `changes`, which tells running processes of invalidations |
+//! | `value_file.rs` | the format of the files in `values/` |
+//! | `values.rs` | reads, replaces and evicts them |
+//! | `usage.rs` | the file `usage`: the bytes in use, and the lock of the folder |
+//! | `system.rs` | what differs between operating systems |
+//!
+//! Every loss is safe, because a value without its markers is a miss. So only the markers are ever synced.
+//! Reads and invalidations take no lock, so a stopped process cannot hold them up.
+
+mod changes;
+mod folder;
+mod markers;
+mod system;
+#[cfg(test)]
+mod tests;
+mod usage;
+mod value_file;
+mod values;
+
+use std::path::{Path, PathBuf};
+use std::sync::{OnceLock, Weak};
+use std::time::Duration;
+use std::{fmt, thread};
+
+use async_trait::async_trait;
+use bytes::Bytes;
+
+use self::folder::Folder;
+use super::{NearCopies, Tier, TierRead, TierSize};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
+
+const DEFAULT_MAX_BYTES: u64 = 1 << 30;
+
+/// The files and subfolders besides the values need about 400 KiB.
+const LEAST_MAX_BYTES: u64 = 1 << 20;
+
+/// How often a process looks for the invalidations of others.
+const WATCH_EVERY: Duration = Duration::from_millis(20);
+
+/// A second tier in a folder on the local disk: the next run of a program finds the values of this one.
+///
+/// Any number of processes can share the folder, and one of them loads a key. It needs no server, no async
+/// runtime and no call at the end. Needs the feature `disk`.
+///
+/// - A loaded value is in the folder when its call returns. It survives `process::exit` and a kill. A power
+///   cut may lose it.
+/// - After an invalidation has returned, awaited or not, no process reads the old value from the disk. An
+///   awaited one also survives a power cut. Copies in the memory of other processes end after about 20 ms,
+///   and at the latest after one [`near_lease`](crate::LocalBuilder::near_lease).
+/// - A full, read-only, deleted or damaged folder costs loads and one warning. Calls do not fail. The receipt
+///   of an invalidation fails only if the folder was in use and cannot be changed any more.
+/// - Files are read and written on the thread of the caller, also in async code.
+///
+/// ```
+/// use hydracache_runtime::{CacheOptions, DiskTier, HydraCache};
+///
+/// # let folder = tempfile::tempdir()?;
+/// # let folder = folder.path();
+/// let open = || HydraCache::local().tier(DiskTier::open(folder).max_bytes(100 << 20)).build();
+/// open().put("answer", 42_u8, CacheOptions::new()).wait_blocking()?;
+///
+/// let next_run = open();
+/// # tokio::runtime::Builder::new_current_thread().build()?.block_on(async {
+/// assert_eq!(next_run.get::<u8>("answer").await?, Some(42));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// # })?;
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+pub struct DiskTier {
+    path: PathBuf,
+    max_bytes: u64,
+    folder: OnceLock<Arc<Folder>>,
+}
+
+impl DiskTier {
+    /// A tier in this folder. A relative path counts from the current directory at this call.
+    ///
+    /// Nothing is read or created before the first call of the cache. All files are in the subfolder
+    /// `hydracache-disk-1`, which only its owner can open. Nothing else in the folder is touched.
+    pub fn open(folder: impl AsRef<Path>) -> Self {
+        let folder = folder.as_ref();
+        let path = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
+        Self { path, max_bytes: DEFAULT_MAX_BYTES, folder: OnceLock::new() }
+    }
+
+    /// Sets how many bytes the files may take (default 1 GiB, at least 1 MiB). Each value counts in whole
+    /// blocks of 4 KiB.
+    ///
+    /// A full folder loses its expired values first, and then those that were not read for the longest time.
+    #[must_use]
+    pub fn max_bytes(self, max_bytes: u64) -> Self {
+        Self { max_bytes, ..self }
+    }
+
+    /// The same settings for another folder.
+    pub(crate) fn moved_to(&self, folder: &Path) -> Self {
+        Self::open(folder).max_bytes(self.max_bytes)
+    }
+
+    fn folder(&self) -> CacheResult<&Arc<Folder>> {
+        self.folder.get().ok_or_else(|| Error::Backend("the disk tier was called before `start`"))
+    }
+}
+
+/// The same settings, for another cache.
+impl Clone for DiskTier {
+    fn clone(&self) -> Self {
+        self.moved_to(&self.path)
+    }
+}
+
+impl fmt::Debug for DiskTier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { path, max_bytes, .. } = self;
+        f.debug_struct("DiskTier").field("folder", path).field("max_bytes", max_bytes).finish_non_exhaustive()
+    }
+}
+
+#[async_trait]
+impl Tier for DiskTier {
+    #[allow(clippy::unnecessary_literal_bound, reason = "the trait says so")]
+    fn name(&self) -> &str {
+        "Disk"
+    }
+
+    fn check(&self) -> CacheResult<()> {
+        let problem = if self.path.as_os_str().is_empty() {
+            "the folder of the disk tier is empty text; name one, such as `.cache`".to_owned()
+        } else if self.max_bytes < LEAST_MAX_BYTES {
+            format!(
+                "`max_bytes` of the disk tier is {}; use at least 1 MiB ({LEAST_MAX_BYTES})",
+                self.max_bytes
+            )
+        } else {
+            return Ok(());
+        };
+        Err(Error::new(ErrorKind::Configuration, problem))
+    }
+
+    fn start(&self, near: NearCopies) -> CacheResult<()> {
+        let pause = WATCH_EVERY.min(near.lease_length() / 4);
+        let folder = Arc::new(Folder::new(&self.path, self.max_bytes, near));
+        let watched = Arc::downgrade(&folder);
+        self.folder.set(folder).map_err(|_| {
+            Error::new(
+                ErrorKind::Configuration,
+                "two caches have the same `DiskTier`; give each a clone of it",
+            )
+        })?;
+        let started =
+            thread::Builder::new().name("hydracache-disk".into()).spawn(move || watch(&watched, pause));
+        started.map(drop).map_err(|error| Error::caused_by("the disk tier cannot start its thread", error))
+    }
+
+    fn limitations(&self) -> Vec<String> {
+        self.folder.get().map(|folder| folder.limitations()).unwrap_or_default()
+    }
+
+    fn is_local(&self) -> bool {
+        true
+    }
+
+    fn max_ttl(&self) -> Option<Duration> {
+        None
+    }
+
+    fn size(&self) -> Option<TierSize> {
+        Some(TierSize { bytes: self.folder.get()?.bytes()?, max_bytes: self.max_bytes })
+    }
+
+    async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
+        let folder = self.folder()?;
+        folder.reported(folder.read(value, markers).await)
+    }
+
+    async fn create(&self, markers: &[String], _: Duration) -> CacheResult<TierRead> {
+        let folder = self.folder()?;
+        folder.reported(folder.create(markers).await)
+    }
+
+    async fn change(&self, markers: &[String], _: Duration) -> CacheResult<()> {
+        let folder = self.folder()?;
+        folder.reported(folder.change(markers).await)
+    }
+
+    async fn sync(&self) -> CacheResult<()> {
+        let folder = Arc::clone(self.folder()?);
+        let sync = move || folder.reported(folder.sync());
+        // The thread that asks also renews claims, so it must not wait for a slow disk.
+        match tokio::runtime::Handle::try_current() {
+            Ok(runtime) => runtime.spawn_blocking(sync).await.unwrap_or_else(|error| {
+                Err(Error::caused_by("the disk tier could not sync its markers", error))
+            }),
+            Err(_) => sync(),
+        }
+    }
+
+    async fn replace(
+        &self,
+        name: &str,
+        expected: &[u8],
+        new: Option<(Bytes, Duration)>,
+    ) -> CacheResult<bool> {
+        let folder = self.folder()?;
+        folder.reported(folder.replace(name, expected, new).await)
+    }
+}
+
+/// Reports the changes of other processes and renews the lease, until the tier is dropped.
+fn watch(folder: &Weak<Folder>, pause: Duration) {
+    loop {
+        thread::sleep(pause);
+        let Some(folder) = folder.upgrade() else { return };
+        folder.watch();
+    }
+}

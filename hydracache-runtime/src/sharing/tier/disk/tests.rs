@@ -1,0 +1,213 @@
+use std::fs;
+use std::sync::mpsc::{Receiver, channel};
+
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use tempfile::TempDir;
+
+use super::changes::{read_record, write_record};
+use super::value_file::{Lifetime, ValueFile};
+use super::*;
+use crate::base::sync::block_on;
+use crate::base::time::clock::SystemClock;
+
+const HOUR: Duration = Duration::from_hours(1);
+
+thread_local! {
+    /// Each test has its own, because names can share a marker.
+    static FOLDER: TempDir = tempfile::tempdir().unwrap();
+}
+
+fn unstarted() -> DiskTier {
+    FOLDER.with(|folder| DiskTier::open(folder))
+}
+
+#[cfg(feature = "test-util")]
+crate::tier_suite!(suite, || unstarted());
+
+fn file(name: &str) -> PathBuf {
+    unstarted().path.join("hydracache-disk-1").join(name)
+}
+
+/// A small tier, and its reports.
+fn started() -> (DiskTier, Receiver<String>) {
+    let (tier, (send, reported)) = (unstarted().max_bytes(LEAST_MAX_BYTES), channel());
+    let report = move |name: Option<&str>| drop(send.send(name.unwrap().to_owned()));
+    tier.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(report))).unwrap();
+    block_on(tier.read(None, &[])).unwrap();
+    (tier, reported)
+}
+
+fn store(tier: &DiskTier, name: &str, ttl: Duration) {
+    assert!(block_on(tier.replace(name, b"", Some((Bytes::from_static(b"value"), ttl)))).unwrap());
+}
+
+fn has(tier: &DiskTier, name: &str) -> bool {
+    block_on(tier.read(Some(name), &[])).unwrap().value.is_some()
+}
+
+fn lease(tier: &DiskTier) -> crate::NearLease {
+    block_on(tier.read(None, &[])).unwrap().lease.unwrap()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_cut_or_changed_value_file_is_refused(name: String, record: Vec<u8>, at: usize, flipped in 1..=u8::MAX) {
+        let value = ValueFile { lifetime: Lifetime::from_now(HOUR), record: record.into() };
+        let mut bytes = value.write(&name);
+        let read = |bytes: &[u8], name: &str| ValueFile::read(&Bytes::copy_from_slice(bytes), name);
+        prop_assert_eq!(read(&bytes, &name), Some(value));
+        prop_assert_eq!(read(&bytes, &[&name, "x"].concat()), None);
+        prop_assert_eq!(read(&[&bytes[..], &[0]].concat(), &name), None);
+        let at = at % bytes.len();
+        prop_assert_eq!(read(&bytes[..at], &name), None);
+        bytes[at] ^= flipped;
+        prop_assert_eq!(read(&bytes, &name), None);
+    }
+
+    #[test]
+    fn a_cut_or_changed_record_of_a_change_is_refused(name: String, writer: u64, at: usize, flipped in 1..=u8::MAX) {
+        let mut bytes = Vec::new();
+        write_record(&mut bytes, writer, &name);
+        prop_assert_eq!(read_record(&mut &bytes[..]), Some((writer, &*name)));
+        let at = at % bytes.len();
+        prop_assert_eq!(read_record(&mut &bytes[..at]), None);
+        bytes[at] ^= flipped;
+        prop_assert_eq!(read_record(&mut &bytes[..]), None);
+    }
+
+    #[test]
+    fn random_bytes_are_no_file_of_the_tier(bytes in vec(any::<u8>(), 0..600)) {
+        prop_assert_eq!(ValueFile::read(&[b"HCv1", &bytes[..]].concat().into(), ""), None);
+        prop_assert_eq!(read_record(&mut &bytes[..]), None);
+        fs::create_dir_all(file("")).unwrap();
+        for name in ["markers", "usage"] {
+            fs::write(file(name), &bytes).unwrap();
+        }
+        prop_assert!(markers::Markers::open(&file("")).unwrap().is_none());
+        prop_assert_eq!(usage::Usage::peek(&file("")), None);
+    }
+}
+
+#[test]
+fn a_file_from_the_future_has_no_time_left() {
+    let times = [u64::MAX - 1, u64::MAX].map(u64::to_le_bytes).concat();
+    let lifetime = Lifetime::of_head(&[&b"HCv1checksum"[..], &times].concat()).unwrap();
+    assert_eq!(lifetime.remaining(), None);
+}
+
+#[test]
+fn expired_values_are_evicted_before_older_ones() {
+    let (tier, _) = started();
+    let names: Vec<String> = (0..50).map(|number| format!("old {number}")).collect();
+    for name in &names {
+        store(&tier, name, HOUR);
+    }
+    for number in 0..500 {
+        store(&tier, &number.to_string(), Duration::from_micros(1));
+    }
+    assert!(names.iter().all(|name| has(&tier, name)));
+}
+
+#[test]
+fn a_value_that_is_read_outlasts_newer_ones() {
+    let (tier, _) = started();
+    store(&tier, "read", HOUR);
+    store(&tier, "not read", HOUR);
+    for number in 0..400 {
+        store(&tier, &number.to_string(), HOUR);
+        // The times of files are coarse, and eviction takes any of those with the same time.
+        if number % 50 == 0 {
+            let now =
+                || fs::write(file("clock"), "x").and_then(|()| file("clock").metadata()?.modified()).unwrap();
+            let before = now();
+            while now() == before {}
+        }
+        assert!(has(&tier, "read"));
+    }
+    assert!(!has(&tier, "not read") && has(&tier, "399"));
+}
+
+#[test]
+fn counts_that_a_killed_process_left_too_high_are_corrected() {
+    let (tier, _) = started();
+    store(&tier, "old", HOUR);
+    let lock = usage::FolderLock::open(&file("")).unwrap();
+    block_on(lock.lock()).unwrap().set_usage(&usage::Usage([u64::MAX; usage::SUBFOLDERS])).unwrap();
+    store(&tier, "new", HOUR);
+    assert!(has(&tier, "old") && tier.size().unwrap().bytes < 64 << 10);
+}
+
+#[test]
+fn a_held_lock_stops_neither_reads_nor_invalidations() {
+    let ((tier, _), names) = (started(), ["cache:t:users".to_owned()]);
+    store(&tier, "value", HOUR);
+    let before = block_on(tier.create(&names, HOUR)).unwrap().markers;
+    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let _of_a_stopped_process = block_on(lock.lock()).unwrap();
+    block_on(tier.change(&names, HOUR)).unwrap();
+    assert!(has(&tier, "value"));
+    assert_ne!(block_on(tier.read(None, &names)).unwrap().markers, before);
+}
+
+#[test]
+fn a_held_lock_delays_only_the_first_store() {
+    let (tier, _) = started();
+    let replace = || tier.replace("value", b"", Some((Bytes::new(), HOUR)));
+    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let of_a_stopped_process = block_on(lock.lock()).unwrap();
+    assert!(block_on(replace()).is_err());
+    assert!(futures_util::FutureExt::now_or_never(replace()).unwrap().is_err());
+    drop(of_a_stopped_process);
+    assert!(block_on(replace()).unwrap());
+}
+
+#[test]
+fn a_report_may_call_the_tier() {
+    let (tier, (send, leases)) = (Arc::new(unstarted().max_bytes(LEAST_MAX_BYTES)), channel());
+    let inner = Arc::downgrade(&tier);
+    let report = move |_: Option<&str>| {
+        drop(send.send(block_on(inner.upgrade().unwrap().read(None, &[])).unwrap().lease));
+    };
+    tier.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(report))).unwrap();
+    lease(&tier);
+    block_on(started().0.change(&["marker".to_owned()], HOUR)).unwrap();
+    assert!(leases.recv().unwrap().is_none());
+}
+
+#[test]
+fn a_full_file_of_changes_is_begun_anew_under_a_new_lease() {
+    let ((reader, reported), (writer, _)) = (started(), started());
+    let first = lease(&reader);
+    for number in 0..200 {
+        let names = [format!("{number:01000}")];
+        block_on(writer.change(&names, HOUR)).unwrap();
+        lease(&reader);
+        assert!(reported.try_iter().any(|name| name == names[0]));
+        assert!(fs::metadata(file("changes")).unwrap().len() <= 64 << 10);
+    }
+    assert!(!lease(&reader).is(&first));
+}
+
+#[test]
+fn a_damaged_file_of_changes_ends_the_lease() {
+    let ((reader, reported), (writer, _)) = (started(), started());
+    let first = lease(&reader);
+    fs::write(file("changes"), "half a rec").unwrap();
+    assert!(!lease(&reader).is(&first));
+    block_on(writer.change(&["later".to_owned()], HOUR)).unwrap();
+    lease(&reader);
+    assert_eq!(reported.try_recv().as_deref(), Ok("later"));
+}
+
+#[test]
+fn a_table_for_a_much_smaller_limit_is_a_limitation() {
+    assert_eq!(started().0.limitations(), [""; 0]);
+    let large = unstarted();
+    large.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(|_| ()))).unwrap();
+    lease(&large);
+    assert!(large.limitations()[0].contains("much smaller `max_bytes`"));
+}

@@ -1,0 +1,232 @@
+//! The names of values and markers in a tier.
+//!
+//! Each name begins with the name of the cache, so that caches of one tier do not meet. Keys and tags are in
+//! their stored forms, so names stay short.
+//!
+//! | name | is |
+//! |---|---|
+//! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values |
+//! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
+//! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
+//! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them |
+//! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
+//! | `cache:t:<tag>` | the marker of a tag |
+//! | `cache:a` | the marker of all values |
+//! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
+
+use std::collections::HashSet;
+
+use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
+
+use crate::invalidation::CacheInvalidation;
+use crate::key::tag::forms;
+use crate::key::{escape_into, in_all_versions, stored, without_version};
+use crate::lease::NearCopies;
+
+/// The number of epochs.
+const EPOCHS: u64 = 16;
+
+/// Creates the names of one cache.
+#[derive(Debug)]
+pub(crate) struct Names {
+    /// The escaped name of the cache and a `:`.
+    prefix: String,
+}
+
+impl Names {
+    pub(crate) fn new(cache: &str) -> Self {
+        let mut prefix = String::new();
+        escape_into(cache, |piece| prefix.push_str(piece));
+        prefix.push(':');
+        Self { prefix }
+    }
+
+    fn name(&self, kind: char, rest: &str) -> String {
+        [&self.prefix, &*kind.encode_utf8(&mut [0; 4]), ":", rest].concat()
+    }
+
+    pub(crate) fn value(&self, fingerprint: u64, codec: u8, key: &str) -> String {
+        self.name('v', &format!("{fingerprint:016x}{codec:02x}:{key}"))
+    }
+
+    pub(crate) fn checkpoint(&self, name: &str) -> String {
+        self.name('p', &format!("{:032x}", xxh3_128(name.as_bytes())))
+    }
+
+    /// The name of the claim on a record that stays in use while one process renews it.
+    pub(crate) fn claim_beside(&self, record: &str) -> String {
+        self.name('c', record.strip_prefix(&self.prefix).unwrap_or(record))
+    }
+
+    pub(crate) fn all(&self) -> String {
+        [&self.prefix, "a"].concat()
+    }
+
+    fn key(&self, key: &str) -> String {
+        self.name('k', &without_version(key))
+    }
+
+    /// The marker of all keys that share their first segment with `key`.
+    fn namespace(&self, key: &str) -> String {
+        let key = without_version(key);
+        self.name('n', key.split(':').next().unwrap_or_default())
+    }
+
+    pub(crate) fn tag(&self, tag: &str) -> String {
+        self.name('t', tag)
+    }
+
+    /// The epochs. An invalidation of a tag changes the epoch of the tag before its marker.
+    ///
+    /// A load may learn of a tag only from the loaded value. The marker of that tag was not read before the
+    /// load, so it says nothing about invalidations during the load. The epoch does: it was read before the
+    /// load, whatever the tag. There are several, so that an invalidation disturbs few of the loads that it
+    /// does not concern.
+    pub(crate) fn epochs(&self) -> Vec<String> {
+        (0..EPOCHS).map(|number| self.name('e', &number.to_string())).collect()
+    }
+
+    /// The position of the epoch of a tag in [`epochs`](Self::epochs).
+    pub(crate) fn epoch_of(tag: &str) -> usize {
+        usize::try_from(xxh3_64(tag.as_bytes()) % EPOCHS).expect("there are few epochs")
+    }
+
+    /// The markers on which an entry depends.
+    pub(crate) fn of_entry<'a>(&self, key: &str, tags: impl Iterator<Item = &'a str>) -> Vec<String> {
+        let own = [self.all(), self.namespace(key), self.key(key)];
+        own.into_iter().chain(tags.map(|tag| self.tag(tag))).collect()
+    }
+
+    /// The markers that an invalidation changes, in this order.
+    pub(crate) fn of_invalidation(&self, what: &CacheInvalidation) -> Vec<String> {
+        match what {
+            CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => vec![self.key(key)],
+            CacheInvalidation::Tag(tag) => {
+                let of_form =
+                    |form: &str| [self.name('e', &Self::epoch_of(form).to_string()), self.tag(form)];
+                forms::all(tag).flat_map(|form| of_form(&form)).collect()
+            }
+            // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
+            // prefixes would need a marker for each segment of each key.
+            CacheInvalidation::Namespace(prefix) | CacheInvalidation::Prefix(prefix) => {
+                let firsts = [prefix.as_str()].into_iter().chain(stored::cut_first_segment(prefix));
+                firsts.map(|first| self.namespace(first)).collect()
+            }
+            CacheInvalidation::Flush => vec![self.all()],
+            CacheInvalidation::Position => Vec::new(),
+            CacheInvalidation::Batch(batch) => {
+                // All its writes have happened, so one change of a marker covers them.
+                let (all, mut seen) =
+                    (batch.iter().flat_map(|one| self.of_invalidation(one)), HashSet::new());
+                all.filter(|name| seen.insert(name.clone())).collect()
+            }
+        }
+    }
+
+    /// What a process invalidates in its memory when a marker has changed.
+    pub(crate) fn invalidations_of(&self, marker: &str) -> Vec<CacheInvalidation> {
+        let Some(name) = marker.strip_prefix(&self.prefix) else { return Vec::new() };
+        match name.split_once(':') {
+            None if name == "a" => vec![CacheInvalidation::Flush],
+            Some(("t", tag)) => vec![CacheInvalidation::Tag(tag.to_owned())],
+            Some(("k", key)) => in_all_versions(key).map(CacheInvalidation::Key).collect(),
+            // As a prefix, because that also reaches keys of the manual API.
+            Some(("n", segment)) => in_all_versions(segment).map(CacheInvalidation::Prefix).collect(),
+            // Nothing in memory depends on an epoch.
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether a marker is that of a cache or of an annotated function. A key of the manual API can have its
+    /// own segment.
+    pub(crate) fn is_lasting(marker: &str) -> bool {
+        let is_function = |segment| in_all_versions(segment).nth(1).is_some();
+        marker
+            .split_once(':')
+            .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
+    }
+
+    /// The letter of a marker of any cache.
+    #[cfg(feature = "disk")]
+    pub(crate) fn letter_of(marker: &str) -> Option<char> {
+        marker.split_once(':')?.1.chars().next()
+    }
+
+    /// The letter of a marker, and the string after it.
+    pub(crate) fn parts_of<'a>(&self, marker: &'a str) -> Option<(&'a str, &'a str)> {
+        marker.strip_prefix(&self.prefix)?.split_once(':')
+    }
+
+    /// The tag of a marker, if it is that of a tag.
+    pub(crate) fn tag_of<'a>(&self, marker: &'a str) -> Option<&'a str> {
+        marker.strip_prefix(&self.prefix)?.strip_prefix("t:")
+    }
+}
+
+impl NearCopies {
+    /// Whether a marker should be stored without a time to live, if the tier can do that.
+    ///
+    /// These are the markers of the cache and of its annotated functions. They are few, and when one expires,
+    /// all its values expire at once.
+    pub fn is_lasting(&self, marker: &str) -> bool {
+        Names::is_lasting(marker)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn caches_and_kinds_do_not_share_names() {
+        let (one, other) = (Names::new("a"), Names::new("a:t"));
+        assert_ne!(one.tag("t:x"), other.tag("x"));
+        assert_ne!(one.tag("x"), one.key("x"));
+        assert_eq!(other.tag_of(&other.tag("user:1")), Some("user:1"));
+        assert_eq!(one.tag_of(&other.tag("user:1")), None);
+    }
+
+    #[test]
+    fn an_entry_depends_on_every_marker_that_an_invalidation_of_it_changes() {
+        let names = Names::new("cache");
+        let markers = names.of_entry("users.get@3:user:42", ["users"].into_iter());
+        for what in [
+            CacheInvalidation::Key("users.get@3:user:42".into()),
+            // Another version of the function.
+            CacheInvalidation::Key("users.get@4:user:42".into()),
+            CacheInvalidation::Expire("users.get@3:user:42".into()),
+            CacheInvalidation::Tag("users".into()),
+            CacheInvalidation::Namespace("users.get@3".into()),
+            CacheInvalidation::Prefix("users.get@3:user".into()),
+            CacheInvalidation::Flush,
+        ] {
+            let changed = names.of_invalidation(&what);
+            assert!(changed.iter().any(|marker| markers.contains(marker)), "{what:?} changes {changed:?}");
+        }
+        let other = names.of_invalidation(&CacheInvalidation::Key("users.get@3:user:43".into()));
+        assert!(!markers.contains(&other[0]));
+    }
+
+    #[test]
+    fn an_invalidation_of_a_tag_changes_its_epoch_first() {
+        let names = Names::new("cache");
+        let changed = names.of_invalidation(&CacheInvalidation::Tag("users".into()));
+        assert_eq!(changed, [names.epochs()[Names::epoch_of("users")].clone(), names.tag("users")]);
+    }
+
+    #[test]
+    fn a_changed_marker_invalidates_what_changed_it() {
+        let names = Names::new("cache");
+        for what in [
+            CacheInvalidation::Key("user:42".into()),
+            CacheInvalidation::Tag("users".into()),
+            CacheInvalidation::Prefix("user".into()),
+            CacheInvalidation::Flush,
+        ] {
+            let markers = names.of_invalidation(&what);
+            let again: Vec<_> = markers.iter().flat_map(|marker| names.invalidations_of(marker)).collect();
+            assert_eq!(again, [what]);
+        }
+        assert_eq!(names.invalidations_of("other:t:users"), []);
+    }
+}

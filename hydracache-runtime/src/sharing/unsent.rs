@@ -1,0 +1,187 @@
+//! What a cache has yet to send to other processes: invalidations, and values for the second tier.
+//!
+//! Background threads send both, and the end of the process would cut them off. So the process waits for them
+//! when it returns from `main` or calls `process::exit`.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use event_listener::Event;
+use futures_util::future::join_all;
+
+use super::Sharing;
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::PlainMutex;
+use crate::base::sync::fork::PerProcess;
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::Engine;
+use crate::sharing::bus::PublishQueue;
+
+/// Of all caches that send anything. The child of a `fork` has none of the threads that send.
+static ALL: PerProcess<PlainMutex<Vec<Weak<Unsent>>>> = PerProcess::new();
+
+/// The unsent work of one cache. It outlives the cache until all is sent.
+#[derive(Debug)]
+pub(crate) struct Unsent {
+    cache: String,
+    engine: Weak<Engine>,
+    pub(super) invalidations: OnceLock<Arc<PublishQueue>>,
+    tasks: PlainMutex<Tasks>,
+    task_ended: Event,
+}
+
+/// The numbers of the tasks that send something.
+#[derive(Debug, Default)]
+struct Tasks {
+    running: BTreeSet<u64>,
+    next: u64,
+}
+
+/// A task that sends something, until this is dropped.
+struct Sending(Arc<Unsent>, u64);
+
+impl Drop for Sending {
+    fn drop(&mut self) {
+        self.0.tasks.lock().running.remove(&self.1);
+        self.0.task_ended.notify(usize::MAX);
+    }
+}
+
+/// See [`HydraCache::drain`](crate::HydraCache::drain).
+pub(crate) async fn drain_cache(engine: &Engine, timeout: Duration) -> CacheResult<()> {
+    drain(Sharing::of(engine).and_then(|sharing| sharing.unsent.get()).cloned().as_slice(), timeout).await
+}
+
+impl Unsent {
+    pub(super) fn new(engine: &Arc<Engine>) -> Arc<Self> {
+        let unsent = Arc::new(Self {
+            cache: engine.config().name.clone(),
+            engine: Arc::downgrade(engine),
+            invalidations: OnceLock::new(),
+            tasks: PlainMutex::default(),
+            task_ended: Event::new(),
+        });
+        let mut all = ALL.get().lock();
+        all.retain(|known| known.strong_count() > 0);
+        all.push(Arc::downgrade(&unsent));
+        #[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
+        at_exit::register();
+        unsent
+    }
+
+    /// Counts `task` as unsent from now on, until it returns or is dropped.
+    pub(crate) fn count<F: Future>(self: &Arc<Self>, task: F) -> impl Future<Output = F::Output> + use<F> {
+        let mut tasks = self.tasks.lock();
+        let sending = Sending(Arc::clone(self), tasks.next);
+        tasks.next += 1;
+        tasks.running.insert(sending.1);
+        async move {
+            let _sending = sending;
+            task.await
+        }
+    }
+
+    /// Waits for what is unsent at the first poll. Later work does not count, so steady traffic cannot keep
+    /// it waiting.
+    pub(super) async fn sent(&self) {
+        let next = self.tasks.lock().next;
+        if let Some(queue) = self.invalidations.get() {
+            queue.wait_until_published().await;
+        }
+        loop {
+            let ended = self.task_ended.listen();
+            if self.tasks.lock().running.first().is_none_or(|oldest| *oldest >= next) {
+                return;
+            }
+            ended.await;
+        }
+    }
+
+    fn failure(&self) -> Option<Error> {
+        self.invalidations.get()?.failure()
+    }
+
+    /// What is left, for an error message.
+    fn rest(&self) -> Option<String> {
+        let invalidations = self.invalidations.get().map_or(0, |queue| queue.len());
+        let (cache, writes) = (&self.cache, self.tasks.lock().running.len());
+        let cause = self.failure().map(|error| format!(" ({error})")).unwrap_or_default();
+        (invalidations > 0 || writes > 0).then(|| {
+            format!(
+                "the cache `{cache}` has {invalidations} invalidations and {writes} other writes left{cause}"
+            )
+        })
+    }
+}
+
+fn of_process() -> Vec<Arc<Unsent>> {
+    ALL.get().lock().iter().filter_map(Weak::upgrade).collect()
+}
+
+/// See [`drain`](crate::drain).
+pub(crate) async fn drain_process(timeout: Duration) -> CacheResult<()> {
+    drain(&of_process(), timeout).await
+}
+
+async fn drain(all: &[Arc<Unsent>], timeout: Duration) -> CacheResult<()> {
+    // The process may exit before they are due.
+    all.iter()
+        .filter_map(|unsent| unsent.engine.upgrade())
+        .for_each(|engine| engine.repeat_unconfirmed_writes_early());
+    if first_of(join_all(all.iter().map(|unsent| unsent.sent())), system_sleep(timeout)).await.is_some() {
+        return Ok(());
+    }
+    let rest: Vec<_> = all.iter().filter_map(|unsent| unsent.rest()).collect();
+    let message = format!(
+        "not everything was sent to other processes within {timeout:?}: {}; check the server, or wait longer",
+        rest.join(", ")
+    );
+    if rest.is_empty() { Ok(()) } else { Err(Error::new(ErrorKind::NotConfirmed, message)) }
+}
+
+#[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
+mod at_exit {
+    use std::sync::Once;
+    use std::thread;
+
+    use super::{Duration, drain, of_process};
+    use crate::base::sync::block_on;
+
+    /// The longest delay of the exit.
+    const LIMIT: Duration = Duration::from_secs(5);
+
+    /// The delay if a server fails: enough for a few more attempts.
+    const LIMIT_AFTER_FAILURE: Duration = Duration::from_secs(1);
+
+    pub(super) fn register() {
+        static REGISTERED: Once = Once::new();
+        REGISTERED.call_once(|| {
+            if !shutdown_hooks::add_shutdown_hook(run) {
+                tracing::warn!(
+                    "the process will not wait for its caches when it ends; call `drain` before that"
+                );
+            }
+        });
+    }
+
+    /// The thread-locals of the thread that exits are destroyed by now, so another one waits.
+    extern "C" fn run() {
+        if let Ok(waiting) = thread::Builder::new().name("hydracache-exit".into()).spawn(wait) {
+            let _ = waiting.join();
+        }
+    }
+
+    fn wait() {
+        let all = of_process();
+        let mut drained = block_on(drain(&all, LIMIT_AFTER_FAILURE));
+        if drained.is_err() {
+            let healthy: Vec<_> = all.iter().filter(|unsent| unsent.failure().is_none()).cloned().collect();
+            let rest = block_on(drain(&healthy, LIMIT.saturating_sub(LIMIT_AFTER_FAILURE)));
+            drained = if healthy.len() == all.len() { rest } else { drained };
+        }
+        if let Err(error) = drained {
+            tracing::error!(%error, "the process ends, and other processes may keep old values");
+        }
+    }
+}
