@@ -33,11 +33,18 @@ enum Remote {
 
 impl Loading {
     /// Call it in the frame of the caller.
-    #[inline]
+    #[allow(clippy::inline_always, reason = "the leader is large, and would be copied twice")]
+    #[inline(always)]
     pub(in crate::load) fn new(mut leader: Leader, blocks: bool) -> Self {
-        let remote = leader.may_look_remotely().then(|| Remote::Looking(leader.look_remotely(true)));
-        let frame = LoaderFrame::of(&leader.claim, remote.is_none());
-        Self { remote, frame, leader, limits: Limits::default(), blocks }
+        let remote =
+            if leader.may_look_remotely() { Some(Remote::Looking(leader.look_remotely(true))) } else { None };
+        Self {
+            frame: LoaderFrame::of(&leader.claim, remote.is_none()),
+            remote,
+            leader,
+            limits: Limits::default(),
+            blocks,
+        }
     }
 
     /// Whether the load asks other processes first.

@@ -14,7 +14,7 @@ pub(super) use self::loading::Loading;
 use self::open_claim::OpenClaim;
 pub(crate) use self::record::Absence;
 pub(super) use self::record::{Place, Record, depend_on_every_tag, entry_without_value};
-use super::request::{Extras, has_its_key};
+use super::request::{Extras, has_its_key, may_look_remotely};
 use super::{Answer, Failure, Loaded, Request, commit};
 use crate::base::error::{Error, ErrorKind, SharedError, preview};
 use crate::base::sync::Arc;
@@ -68,11 +68,10 @@ impl Leader {
             claim.prepare_choice(&claim.tag_versions, changed, claim.engine.holds_copies());
         }
         let claim = OpenClaim::new(claim, refreshes);
-        let leader = Self { claim, request, extras, writes, reloads, remote_write: None };
-        if !leader.may_look_remotely() {
-            leader.claim.begin_load();
+        if !may_look_remotely(&claim, extras.as_deref()) {
+            claim.begin_load();
         }
-        leader
+        Self { claim, request, extras, writes, reloads, remote_write: None }
     }
 
     /// A load may leave the task of its call as a part of another load. If its key reads the context,
