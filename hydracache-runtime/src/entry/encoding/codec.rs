@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use serde::Deserializer;
+use serde::{Deserialize, Deserializer};
 
 use super::limited::Limits;
 
@@ -126,9 +126,22 @@ impl CacheCodec for MessagePackCodec {
     }
 
     fn decode(&self, bytes: &[u8], read: ReadValue<'_>) -> Result<(), CodecError> {
-        let mut deserializer = rmp_serde::Deserializer::new(bytes).with_human_readable();
+        let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes).with_human_readable();
         read_within_limits(&mut deserializer, bytes.len(), read)?;
-        nothing_remains(deserializer.get_ref())
+        // This reader lends texts, but does not tell its position. An `Option` reads exactly one byte.
+        match Option::<Unread>::deserialize(&mut deserializer) {
+            Ok(_) => Err(CodecError::new("bytes remain after the value")),
+            Err(_) => Ok(()),
+        }
+    }
+}
+
+/// Reads no bytes.
+struct Unread;
+
+impl<'de> Deserialize<'de> for Unread {
+    fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+        Ok(Self)
     }
 }
 
@@ -158,12 +171,16 @@ mod tests {
 
     #[test]
     fn bytes_after_the_value_are_an_error() {
-        let mut bytes = Vec::new();
-        PostcardCodec.encode(&7_u8, &mut bytes).unwrap();
-        bytes.push(0);
         let mut read =
             |d: &mut dyn erased_serde::Deserializer<'_>| erased_serde::deserialize::<u8>(d).map(drop);
-        assert!(PostcardCodec.decode(&bytes, &mut read).is_err());
+        for codec in [&PostcardCodec as &dyn CacheCodec, &MessagePackCodec] {
+            let mut bytes = Vec::new();
+            codec.encode(&7_u8, &mut bytes).unwrap();
+            assert!(codec.decode(&bytes, &mut read).is_ok());
+            for extra in 0..=u8::MAX {
+                assert!(codec.decode(&[&bytes[..], &[extra]].concat(), &mut read).is_err(), "{extra}");
+            }
+        }
     }
 
     #[test]
