@@ -1,7 +1,5 @@
 //! The monotonic clocks of Linux, read as plain numbers.
 
-use std::time::Duration;
-
 use rustix::time::{ClockId, clock_gettime};
 
 /// How far coarse readings are ahead of the kernel's coarse clock, in nanoseconds.
@@ -28,20 +26,6 @@ impl Origin {
     #[inline]
     pub(super) fn coarse_elapsed(&self) -> u64 {
         (read(ClockId::MonotonicCoarse) + MARGIN).saturating_sub(self.0)
-    }
-}
-
-/// A reading of the clock that continues while the computer is suspended.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct BootTime(u64);
-
-impl BootTime {
-    pub(super) fn now() -> Self {
-        Self(read(ClockId::Boottime))
-    }
-
-    pub(super) fn elapsed(self) -> Duration {
-        Duration::from_nanos(read(ClockId::Boottime).saturating_sub(self.0))
     }
 }
 

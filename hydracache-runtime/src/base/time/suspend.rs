@@ -6,11 +6,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-#[cfg(not(target_os = "linux"))]
 use boot_time::Instant as BootTime;
-
-#[cfg(target_os = "linux")]
-use super::kernel::BootTime;
 
 static SECONDS: AtomicU64 = AtomicU64::new(0);
 
