@@ -1,6 +1,7 @@
 //! The invalidations that a transaction collects for its commit.
 
 use std::fmt;
+use std::sync::Once;
 
 use hydracache_runtime::{AtCommit, CacheInvalidation, CommitList, WriteReceipt};
 
@@ -163,8 +164,23 @@ impl Drop for Invalidations {
     fn drop(&mut self) {
         if self.needs_probe() {
             self.apply().fire();
+            if self.db.notifier().is_some() {
+                warn_of_missing_outbox_rows();
+            }
         }
     }
+}
+
+/// A destructor can neither ask the server nor write the outbox. Most dropped transactions have committed
+/// nothing, so this is logged once.
+fn warn_of_missing_outbox_rows() {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| {
+        tracing::warn!(
+            "a transaction of MySQL or MariaDB was dropped, and has written no outbox rows. If it has used `ALTER TABLE` \
+             or a MyISAM table, other processes keep old rows. End it with `rollback`, which asks the server"
+        );
+    });
 }
 
 /// The list itself belongs to the runtime crate, because generated code adds to it without knowing this
@@ -181,5 +197,41 @@ impl fmt::Debug for Invalidations {
             .field("db", &self.db)
             .field("list", &self.list)
             .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use hydracache_runtime::HydraCache;
+    use tracing::{Event, Level, Subscriber};
+    use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
+
+    use super::*;
+
+    struct Warnings(Arc<AtomicUsize>);
+
+    impl<S: Subscriber> Layer<S> for Warnings {
+        fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
+            self.0.fetch_add((*event.metadata().level() == Level::WARN).into(), Ordering::Relaxed);
+        }
+    }
+
+    #[test]
+    fn a_dropped_transaction_that_may_owe_outbox_rows_warns_once() {
+        let count = Arc::new(AtomicUsize::new(0));
+        let _logs =
+            tracing::subscriber::set_default(tracing_subscriber::registry().with(Warnings(count.clone())));
+        let warnings_after_drop = |db: &DbCache, may_commit_early| {
+            Invalidations::new(db, may_commit_early).invalidates_tag("users");
+            count.load(Ordering::Relaxed)
+        };
+        let db = DbCache::new(HydraCache::local().build(), "db");
+        assert_eq!(warnings_after_drop(&db, true), 0, "without an outbox");
+        let db = db.with_outbox();
+        assert_eq!(warnings_after_drop(&db, false), 0, "a rollback undoes everything");
+        assert_eq!([(); 2].map(|()| warnings_after_drop(&db, true)), [1, 1]);
     }
 }
