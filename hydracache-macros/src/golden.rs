@@ -190,7 +190,7 @@ fn an_async_function_with_a_result_and_two_tags() {
     let expanded = crate::cached::expand(attribute, item);
     compare("async_function", &expanded);
     // What a function costs the compiler grows with its tokens. About 180 of them are only in debug builds.
-    assert!(count(expanded.clone()) <= 1_420, "{} tokens are too many", count(expanded));
+    assert!(count(expanded.clone()) <= 1_415, "{} tokens are too many", count(expanded));
 }
 
 #[test]

@@ -41,8 +41,10 @@ impl Fingerprint {
 /// Owned copies of the arguments of a call.
 pub type KeptArguments = Vec<Box<dyn Any + Send + Sync>>;
 
-/// An async call with kept arguments.
-pub type Repeating<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
+/// An async call with kept arguments. `None` if an argument is missing.
+pub type Repeating<'a> = Option<Repetition<'a>>;
+
+pub(crate) type Repetition<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
 
 /// Calls an annotated function with kept arguments.
 #[derive(Debug, Clone, Copy)]

@@ -31,6 +31,7 @@ mod settings;
 mod suspects;
 mod tree;
 
+pub(crate) use arguments::Repetition;
 pub(crate) use arguments::{Arguments, KeyGap, LoadFacts, Origin, Replay, Rerun, Told};
 pub use arguments::{Fingerprint, KeptArguments, Repeating};
 pub(crate) use auditor::Auditor;

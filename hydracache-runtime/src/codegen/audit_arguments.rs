@@ -33,36 +33,33 @@ impl AuditedCall {
         }
     }
 
-    /// Keeps the arguments of a blocking function, if all can be copied.
-    pub fn keep_blocking(&mut self, copy: &dyn Fn(&mut Copies), call: fn(&KeptArguments) -> Option<()>) {
-        self.keep_with(copy, Rerun::Blocking(call));
+    /// The place for the arguments of a blocking function, if the audit may repeat the call.
+    pub fn keep_blocking(&mut self, call: fn(&KeptArguments) -> Option<()>) -> Option<Copies<'_>> {
+        self.keep_for(Rerun::Blocking(call))
     }
 
     /// The same for an async function.
-    pub fn keep(&mut self, copy: &dyn Fn(&mut Copies), call: fn(&KeptArguments) -> Repeating<'_>) {
-        self.keep_with(copy, Rerun::Awaited(call));
+    pub fn keep(&mut self, call: fn(&KeptArguments) -> Repeating<'_>) -> Option<Copies<'_>> {
+        self.keep_for(Rerun::Awaited(call))
     }
 
-    fn keep_with(&mut self, copy: &dyn Fn(&mut Copies), rerun: Rerun) {
-        if self.keeps {
-            let mut copies = Copies(Some(Vec::new()));
-            copy(&mut copies);
-            self.arguments.kept = copies.0.map(|copies| (copies, rerun));
-        }
+    fn keep_for(&mut self, rerun: Rerun) -> Option<Copies<'_>> {
+        self.arguments.kept = self.keeps.then(|| (Vec::new(), rerun));
+        self.keeps.then_some(Copies(&mut self.arguments.kept))
     }
 }
 
-/// The copies of the arguments of a call. `None` if one of them has no copy.
+/// The copies of the arguments of a call. None is kept if one argument has no copy.
 #[derive(Debug)]
-pub struct Copies(Option<KeptArguments>);
+pub struct Copies<'a>(&'a mut Option<(KeptArguments, Rerun)>);
 
-impl Copies {
+impl Copies<'_> {
     /// Adds the next argument.
     pub fn add(&mut self, copy: Option<Copied>) {
-        self.0 = self.0.take().zip(copy).map(|(mut all, copy)| {
-            all.push(copy);
-            all
-        });
+        match (self.0.as_mut(), copy) {
+            (Some((all, _)), Some(copy)) => all.push(copy),
+            _ => *self.0 = None,
+        }
     }
 }
 
@@ -170,4 +167,10 @@ impl<F> CannotKeep for &Keeping<F> {}
 #[allow(clippy::unnecessary_wraps, reason = "the last expression of a closure that uses `?`")]
 pub fn repeated<T>(_: T) -> Option<()> {
     Some(())
+}
+
+/// The same for an async call. The async block stands here, so that the compiler checks it once.
+#[allow(clippy::unnecessary_wraps, reason = "the last expression of a function that uses `?`")]
+pub fn repeating<'a>(call: impl Future + 'a) -> Repeating<'a> {
+    Some(Box::pin(async { repeated(call.await) }))
 }

@@ -27,9 +27,21 @@ pub const fn facts<Here, V: ?Sized>(
 
 /// A tag, written like a key.
 pub fn tag(write: impl FnOnce(&mut KeyBuf)) -> Tag {
-    let mut text = KeyBuf::for_tag();
+    let mut text = begin_tag();
     write(&mut text);
-    Tag::written(&text)
+    end_tag(&text)
+}
+
+/// The empty text of a tag.
+#[inline]
+pub fn begin_tag() -> KeyBuf {
+    KeyBuf::for_tag()
+}
+
+/// The tag with this text.
+#[inline]
+pub fn end_tag(text: &KeyBuf) -> Tag {
+    Tag::written(text)
 }
 
 /// Calls a closure with the value. The result may borrow from the value.

@@ -79,7 +79,7 @@ pub use tokio::sync::Mutex as Lender;
 pub use self::all_entries::{AllEntries, clear, pending_all, stats};
 pub use self::at_commit::{CommitGuard, commit_list};
 pub use self::audit::{Again, Once, Runs};
-pub use self::audit_arguments::{AuditedCall, Keeping, Printed, repeated};
+pub use self::audit_arguments::{AuditedCall, Keeping, Printed, repeated, repeating};
 pub use self::bulk::{
     Awaited, BatchArgument, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Look,
     Map, MapOf, OneOf, OptionProbe, Renewal, keys_of, list, load_in_batch, load_many, load_many_blocking,
@@ -90,7 +90,7 @@ pub use self::deprecated::{
     Living, Values, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking,
 };
 pub use self::entry_ref::EntryRef;
-pub use self::expressions::{facts, of_value, run, run_test, tag};
+pub use self::expressions::{begin_tag, end_tag, facts, of_value, run, run_test, tag};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,
     described_entries, entries,

@@ -63,7 +63,7 @@ impl Expansion<'_> {
     /// A statement that keeps the arguments. Only tests use it, so an optimised build does not have it.
     fn keep(&self) -> Option<TokenStream> {
         let span = generated(self.signature.span());
-        let repeat = self.part("repeat");
+        let (runtime, repeat) = (runtime_at(span), self.part("repeat"));
         let copies = self.kept_arguments()?.into_iter().map(|kept| {
             let (probe, value) = (kept.probe(span), kept.value);
             quote_spanned!(span=> __copies.add(#probe.__keep(#value));)
@@ -71,7 +71,7 @@ impl Expansion<'_> {
         let keep = if self.signature.is_async() { quote!(keep) } else { quote!(keep_blocking) };
         Some(quote_spanned! {span=>
             #[cfg(debug_assertions)]
-            __call.#keep(&|__copies| { #(#copies)* }, #repeat);
+            if let #runtime::Some(mut __copies) = __call.#keep(#repeat) { #(#copies)* }
         })
     }
 
@@ -88,9 +88,10 @@ impl Expansion<'_> {
         let (function, allowed) = (self.function_path(), self.allows_deprecated());
         let call = quote_spanned!(span=> #function(#(#passed),*));
         let (output, body) = if self.signature.is_async() {
-            let body =
-                quote_spanned!(span=> #runtime::Box::pin(async move { #runtime::repeated(#call.await) }));
-            (quote_spanned!(span=> #runtime::Repeating<'_>), body)
+            (
+                quote_spanned!(span=> #runtime::Repeating<'_>),
+                quote_spanned!(span=> #runtime::repeating(#call)),
+            )
         } else {
             (quote_spanned!(span=> #runtime::Option<()>), quote_spanned!(span=> #runtime::repeated(#call)))
         };

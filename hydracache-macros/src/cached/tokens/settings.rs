@@ -231,7 +231,8 @@ impl Reading<'_> {
                     Some(text) => quote_spanned!(span=> #text),
                     None => {
                         let statements = written.statements();
-                        quote_spanned!(span=> #runtime::tag(|__key| { #statements }))
+                        // The compiler checks a block faster than a closure.
+                        quote_spanned!(span=> { let __key = &mut #runtime::begin_tag(); #statements #runtime::end_tag(__key) })
                     }
                 };
                 self.settings.options.extend(quote_spanned!(span=> .tag(#tag)));

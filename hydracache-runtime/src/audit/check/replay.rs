@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 use crate::audit::caches::audited_engines;
 use crate::audit::caches::auditor;
-use crate::audit::{Auditor, Origin, Repeating, Replay, Rerun, process};
+use crate::audit::{Auditor, Origin, Repetition, Replay, Rerun, process};
 use crate::base::sync::worker::only_thread_of_runtime;
 use crate::base::sync::{Arc, block_on};
 use crate::base::time::sleep::{first_of, system_sleep};
@@ -34,7 +34,7 @@ const TIME_LIMIT: Duration = Duration::from_secs(5);
 
 thread_local! {
     /// The futures of the running calls. They need not be `Send`, but that of the write must stay so.
-    static RUNNING: RefCell<BTreeMap<u64, Repeating<'static>>> = RefCell::default();
+    static RUNNING: RefCell<BTreeMap<u64, Repetition<'static>>> = RefCell::default();
 }
 
 /// Call it after the invalidations of a write.
@@ -103,7 +103,7 @@ async fn replay(call: &Arc<Replay>, [trial, scope]: &[Arc<AuditScope>; 2], limit
         Rerun::Awaited(rerun) => {
             let (call, mut frame) = (Arc::clone(call), frame(scope));
             on_this_thread(move || async move {
-                let mut run = rerun(&call.arguments);
+                let mut run = std::pin::pin!(async { rerun(&call.arguments)?.await });
                 let run = poll_fn(|context| {
                     contained(&mut frame, || run.as_mut().poll(context)).unwrap_or(Poll::Ready(None))
                 });
