@@ -12,7 +12,7 @@ use super::request::Request;
 use super::{CachedFn, Description, OutputOf, Returned};
 use crate::audit::{Arguments, Told, before_body};
 use crate::base::error::Error;
-use crate::engine::{Initiator, LoadMode, Missing};
+use crate::engine::{Claim, Initiator, LoadMode};
 use crate::entry::options::CacheOptions;
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
@@ -56,7 +56,7 @@ impl<F: CachedFn, R> Load<F, R> {
         let Pending { values, miss, request } = &mut self.pending;
         // A refresh wants a new value.
         if let Some(missed) = miss.as_mut().ok().filter(|_| *request != Some(Request::Refresh)) {
-            Request::report_key(*request, missed.missing.key.as_str());
+            Request::report_key(*request, missed.claim.key.as_str());
             missed.find_owner(values.site, write);
         }
         self
@@ -217,7 +217,7 @@ impl Values {
             options.tags.push(Tag::from(tag));
         }
         let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);
-        if compare.is_some() && miss.missing.engine.checker().is_some() {
+        if compare.is_some() && miss.claim.engine.checker().is_some() {
             miss.extras().told.get_or_insert_with(|| Told::for_call(compare, Arguments::default()));
         }
         let (version, value_hook) = (site.version(), self.value_hook(&options));
@@ -239,15 +239,15 @@ impl Values {
 #[cold]
 fn bypass_invalid(
     site: &'static CallSite,
-    missing: &Missing,
+    claim: &Claim,
     mode: LoadMode,
     error: &Error,
 ) -> Option<Box<Bypass>> {
-    let ops = ops_of(missing, site);
+    let ops = ops_of(claim, site);
     ops.report_obstacle(Obstacle::InvalidCall, error);
     if mode == LoadMode::ForceReload {
         // The new value cannot be stored, but it shows that the cached one is outdated.
-        KeyOps::raw(&missing.engine).remove(missing.key.as_str(), Initiator::Caller).fire();
+        KeyOps::raw(&claim.engine).remove(claim.key.as_str(), Initiator::Caller).fire();
     }
-    Bypass::begin(&ops, Some(missing.key.as_str()), None)
+    Bypass::begin(&ops, Some(claim.key.as_str()), None)
 }

@@ -10,7 +10,7 @@ use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::engine::Function as _;
 use crate::engine::TaskScope;
-use crate::engine::{Engine, Missing};
+use crate::engine::{Claim, Engine};
 use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
@@ -28,7 +28,7 @@ impl Miss {
     /// Finds the owner of the key, if the cache belongs to a cluster. With a second tier, that one shares the
     /// loads.
     pub(super) fn find_owner(&mut self, site: &'static CallSite, write: impl FnOnce(&mut ArgumentsToSend)) {
-        let Missing { engine, key, .. } = &self.missing;
+        let Claim { engine, key, .. } = &*self.claim;
         let Some(loads) = session(engine).and_then(Session::loads) else { return };
         if engine.holds_copies() || TaskScope::answers_peer() || site.has_name_collision() {
             return;
@@ -41,13 +41,13 @@ impl Miss {
                 let call = PeerCall::new(owner, key.as_str(), (site.name(), site.version()), arguments);
                 self.extras().at_owner = Some(Box::new(call));
             }
-            Err(error) => ops_of(&self.missing, site).report_obstacle(Obstacle::Arguments, &error),
+            Err(error) => ops_of(&self.claim, site).report_obstacle(Obstacle::Arguments, &error),
         }
     }
 
     #[inline]
     pub(super) fn audited_call(&self, site: &CallSite) -> Option<AuditedCall> {
-        let auditor = auditor(&self.missing.engine).filter(|_| site.is_audited())?;
+        let auditor = auditor(&self.claim.engine).filter(|_| site.is_audited())?;
         Some(AuditedCall {
             arguments: Arguments::default(),
             keeps: auditor.is_test() && !auditor.settings.only_hits,
@@ -66,8 +66,8 @@ impl Miss {
     }
 }
 
-pub(super) fn ops_of<'a>(missing: &'a Missing, site: &'static CallSite) -> KeyOps<'a> {
-    let (engine, counters) = (&missing.engine, missing.counters.as_ref());
+pub(super) fn ops_of<'a>(claim: &'a Claim, site: &'static CallSite) -> KeyOps<'a> {
+    let (engine, counters) = (&claim.engine, claim.counters.as_ref());
     KeyOps { engine, counters, namespace: Namespace::Of(site), version: site.version() }
 }
 

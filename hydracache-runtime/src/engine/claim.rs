@@ -1,4 +1,4 @@
-//! A claim: one run of a loader.
+//! A claim: all that a call knows of its load, from the miss to the entry.
 //!
 //! Most loads stay alone. So a claim gets a [`Flight`] only when a second caller wants its key.
 
@@ -9,7 +9,7 @@ use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
 
-use super::{Engine, EntrySettings, SourceChoice};
+use super::{Engine, EntrySettings, SourceChoice, Writes, frame};
 use crate::base::sync::{Arc, AtomicBool, Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::engine::flights::{Cancellation, Flight, Progress};
@@ -17,21 +17,10 @@ use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
-use crate::key::StoreKey;
-use crate::key::tag::TagVersions;
+use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::{KeyRef, StoreKey};
 use crate::memory::InsertionCount;
 use crate::nested::{Reads, Recursions};
-
-/// A key that a call must load.
-#[derive(Debug)]
-pub(crate) struct Missing {
-    pub(crate) engine: Arc<Engine>,
-    /// Those of the function that loads. `None` for a load without one.
-    pub(crate) counters: Option<Arc<Counters>>,
-    pub(crate) key: StoreKey,
-    /// The count before a look-up that found nothing. While it is current, the store is not asked again.
-    pub(crate) absent_since: Option<InsertionCount>,
-}
 
 /// The loads around a load.
 #[derive(Debug, Clone, Copy, Default)]
@@ -55,10 +44,11 @@ impl Depth {
 
 /// One run of a loader. A call that missed creates it, but it begins only if that call becomes the leader.
 pub(crate) struct Claim {
-    /// This and the next three are those of [`Missing`].
     pub(crate) engine: Arc<Engine>,
+    /// Those of the function that loads. `None` for a load without one.
     pub(crate) counters: Option<Arc<Counters>>,
     pub(crate) key: StoreKey,
+    /// The count before a look-up that found nothing. While it is current, the store is not asked again.
     pub(super) absent_since: Option<InsertionCount>,
     /// The namespace and the tags that are known before the value.
     pub(crate) tag_versions: TagVersions,
@@ -69,8 +59,6 @@ pub(crate) struct Claim {
     pub(super) asks_owner: bool,
     /// Taken before the loader runs.
     pub(crate) read_stamp: ReadStamp,
-    /// How many nanoseconds after the read stamp the load timeout starts.
-    timeout_delay: AtomicU64,
     /// The epoch of the key at the start. See [`Flights`](crate::engine::flights::Flights).
     pub(super) epoch: u64,
     /// How many other loads of the key were running when this one began. Its waiters take their value if they
@@ -78,12 +66,6 @@ pub(crate) struct Claim {
     pub(crate) concurrent_loads: u32,
     /// Started because another load of the key takes too long.
     pub(crate) is_hedge: bool,
-    /// The oldest load that was overdue when this one began.
-    pub(super) overdue: Option<Weak<Claim>>,
-    /// This load has failed while that one was still running.
-    pub(super) has_failed_beside: std::sync::atomic::AtomicBool,
-    /// After such a failure beside this load: the age in nanoseconds before which it is not overdue again.
-    pub(super) awaited_for: AtomicU64,
     /// Set under the lock of the key, when the load has left the flight table.
     pub(super) has_left: std::sync::atomic::AtomicBool,
     /// The load whose loader has made the call, or has started its task.
@@ -97,71 +79,99 @@ pub(crate) struct Claim {
     pub(super) write: usize,
     /// Created under the lock of the key.
     pub(super) flight: OnceBox<Flight>,
-    /// Set when the load no longer has a caller.
-    pub(super) cancellation: OnceLock<Arc<Cancellation>>,
-    /// In the youngest claim of a bulk load, which stands for its loader: the ids and keys of the others.
-    batch: OnceBox<Vec<(u64, StoreKey)>>,
     /// Set if the caller polls the load.
     progress: OnceLock<Arc<Progress>>,
     /// The loader waits for a connection. See [`queue`](super::queue).
     pub(super) is_queued: AtomicBool,
-    /// Set when a load with a lag begins.
-    pub(super) choice: OnceBox<Arc<SourceChoice>>,
     /// This and the next exist only for nested calls.
     pub(super) reads: OnceLock<Arc<Reads>>,
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
+    rare: OnceBox<Rare>,
+}
+
+/// What few loads need. It is boxed, so that the others neither write nor drop it.
+#[derive(Default)]
+pub(super) struct Rare {
+    /// How many nanoseconds after the read stamp the load timeout starts.
+    timeout_delay: AtomicU64,
+    /// The oldest load that was overdue when this one began.
+    pub(super) overdue: OnceLock<Weak<Claim>>,
+    /// This load has failed while that one was still running.
+    pub(super) has_failed_beside: std::sync::atomic::AtomicBool,
+    /// After such a failure beside this load: the age in nanoseconds before which it is not overdue again.
+    pub(super) awaited_for: AtomicU64,
+    /// Set when the load no longer has a caller.
+    pub(super) cancellation: OnceLock<Arc<Cancellation>>,
+    /// In the youngest claim of a bulk load, which stands for its loader: the ids and keys of the others.
+    batch: OnceLock<Vec<(u64, StoreKey)>>,
+    /// Set when a load with a lag begins.
+    pub(super) choice: OnceLock<Arc<SourceChoice>>,
     /// How many queries of each function the loader has caused, while the cache is observed.
-    pub(super) inner_queries: OnceBox<PlainMutex<Vec<(usize, u32)>>>,
+    pub(super) inner_queries: PlainMutex<Vec<(usize, u32)>>,
 }
 
 impl Claim {
-    /// A claim for values of the type `type_id`. It takes the read stamp. The last argument is what is around
-    /// the call.
+    /// The claim of a look-up that has missed. [`prepare`](Self::prepare) completes it.
     #[inline]
     pub(crate) fn new(
-        missing: Missing,
-        type_id: TypeId,
-        tag_versions: TagVersions,
-        settings: EntrySettings,
-        policy: &LoadPolicy,
-        asks_owner: bool,
-        (parent, spawner, write): (Option<&Arc<Self>>, Option<Weak<Self>>, usize),
+        engine: &Arc<Engine>,
+        counters: Option<&Arc<Counters>>,
+        key: KeyRef<'_>,
+        namespace: Option<Arc<TagVersion>>,
+        absent_since: Option<InsertionCount>,
     ) -> Arc<Self> {
-        let Missing { engine, counters, key, absent_since } = missing;
         Arc::new(Self {
-            read_stamp: engine.read_stamp(),
-            engine,
-            counters,
-            key,
+            key: key.to_owned(),
+            engine: Arc::clone(engine),
+            counters: counters.cloned(),
             absent_since,
-            tag_versions,
-            settings,
-            policy: *policy,
-            type_id,
-            asks_owner,
-            timeout_delay: AtomicU64::new(0),
+            tag_versions: TagVersions::new(namespace),
+            settings: EntrySettings::default(),
+            policy: LoadPolicy::NONE,
+            type_id: TypeId::of::<()>(),
+            asks_owner: false,
+            read_stamp: ReadStamp { stamp: 0, reading: 0, at: Tick::ALWAYS },
             epoch: 0,
             concurrent_loads: 0,
             is_hedge: false,
-            overdue: None,
-            has_failed_beside: false.into(),
-            awaited_for: AtomicU64::new(0),
             has_left: false.into(),
-            parent: parent.map(Arc::downgrade).or(spawner),
-            is_in_its_task: parent.is_some(),
-            depth: parent.map(|parent| Depth::inside(parent)).unwrap_or_default(),
-            is_in_cycle: parent.is_some_and(|parent| parent.is_in_cycle.load(Ordering::Relaxed)).into(),
-            write,
+            parent: None,
+            is_in_its_task: false,
+            depth: Depth::default(),
+            is_in_cycle: false.into(),
+            write: 0,
             flight: OnceBox::new(),
-            cancellation: OnceLock::new(),
-            batch: OnceBox::new(),
             progress: OnceLock::new(),
             is_queued: AtomicBool::new(false),
-            choice: OnceBox::new(),
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
-            inner_queries: OnceBox::new(),
+            rare: OnceBox::new(),
         })
+    }
+
+    /// Adds the type of the values and what is around the call, and takes the read stamp. So the tag versions
+    /// must be complete.
+    #[inline]
+    pub(crate) fn prepare(&mut self, type_id: TypeId, asks_owner: bool, parent: Option<&Arc<Self>>) {
+        (self.type_id, self.asks_owner) = (type_id, asks_owner);
+        self.write = frame::with_writes(Writes::id).unwrap_or(0);
+        if let Some(parent) = parent {
+            (self.parent, self.is_in_its_task) = (Some(Arc::downgrade(parent)), true);
+            self.depth = Depth::inside(parent);
+            self.is_in_cycle = parent.is_in_cycle.load(Ordering::Relaxed).into();
+        } else {
+            self.parent = frame::spawner();
+        }
+        self.read_stamp = self.engine.read_stamp();
+    }
+
+    #[inline]
+    pub(super) fn rare(&self) -> Option<&Rare> {
+        self.rare.get()
+    }
+
+    pub(super) fn rare_or_new(&self) -> &Rare {
+        self.rare.get_or_init(Box::default)
     }
 
     /// Unique in this process. Later loads have higher numbers.
@@ -173,19 +183,25 @@ impl Claim {
     pub(crate) fn deadline(&self) -> Tick {
         match self.policy.load_timeout {
             0 => Tick::NEVER,
-            timeout => self.read_stamp.at.plus(self.timeout_delay.load(Ordering::Relaxed)).plus(timeout),
+            timeout => {
+                let delay = self.rare().map_or(0, |rare| rare.timeout_delay.load(Ordering::Relaxed));
+                self.read_stamp.at.plus(delay).plus(timeout)
+            }
         }
     }
 
     /// Stops the load timeout, for a loader that waits for a query with the keys of others.
     pub(crate) fn suspend_timeout(&self) {
-        self.timeout_delay.store(u64::MAX, Ordering::Relaxed);
+        if self.policy.load_timeout != 0 {
+            self.rare_or_new().timeout_delay.store(u64::MAX, Ordering::Relaxed);
+        }
     }
 
     /// Starts the whole load timeout now. Only the loader may call it, see `Limits::poll`.
     pub(crate) fn restart_timeout(&self) {
         if self.policy.load_timeout != 0 {
-            self.timeout_delay.store(self.engine.now().nanos_since(self.read_stamp.at), Ordering::Relaxed);
+            let delay = self.engine.now().nanos_since(self.read_stamp.at);
+            self.rare_or_new().timeout_delay.store(delay, Ordering::Relaxed);
         }
     }
 
@@ -264,7 +280,7 @@ impl Claim {
 
     /// The parent, or the load that has started the task of this one and may wait for it.
     pub(super) fn waiting_load(&self) -> Option<Arc<Self>> {
-        self.parent.as_ref().filter(|_| self.cancellation.get().is_none())?.upgrade()
+        self.parent.as_ref().filter(|_| self.cancellation().is_none())?.upgrade()
     }
 
     /// Whether the load of another process may be waiting for this one, although its data does not depend on
@@ -272,7 +288,7 @@ impl Claim {
     pub(crate) fn may_block_others(&self) -> bool {
         self.write != 0
             || std::iter::successors(self.waiting_load(), |claim| claim.waiting_load())
-                .any(|claim| claim.batch.get().is_some())
+                .any(|claim| claim.batch().is_some())
     }
 
     /// Separates a background refresh from the call that starts it.
@@ -283,13 +299,17 @@ impl Claim {
 
     /// Makes this claim stand for a loader that also serves `others`.
     pub(crate) fn lead_batch(&self, others: &[Arc<Self>]) {
-        let _ =
-            self.batch.set(Box::new(others.iter().map(|claim| (claim.id(), claim.key.clone())).collect()));
+        let others = others.iter().map(|claim| (claim.id(), claim.key.clone()));
+        let _ = self.rare_or_new().batch.set(others.collect());
+    }
+
+    fn batch(&self) -> Option<&Vec<(u64, StoreKey)>> {
+        self.rare()?.batch.get()
     }
 
     /// The ids and keys of all claims that its loader serves.
     pub(super) fn served(&self) -> impl Iterator<Item = (u64, &StoreKey)> {
-        let others = self.batch.get().into_iter().flatten().map(|(id, key)| (*id, key));
+        let others = self.batch().into_iter().flatten().map(|(id, key)| (*id, key));
         std::iter::once((self.id(), &self.key)).chain(others)
     }
 
@@ -302,7 +322,7 @@ impl Claim {
 
     /// `None` if the load has a task or a thread of its own.
     pub(crate) fn progress(&self) -> Option<&Progress> {
-        self.progress.get().filter(|_| self.cancellation.get().is_none()).map(|progress| &**progress)
+        self.progress.get().filter(|_| self.cancellation().is_none()).map(|progress| &**progress)
     }
 
     /// See [`Engine::report_obstacle`].

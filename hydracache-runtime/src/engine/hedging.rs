@@ -62,14 +62,14 @@ impl HedgeDelay {
 impl Claim {
     /// Records that the load no longer has a caller. Waiters are woken, because they now wait less long.
     pub(crate) fn detach(&self, cancellation: &Arc<Cancellation>) {
-        if self.cancellation.set(Arc::clone(cancellation)).is_ok() {
+        if self.rare_or_new().cancellation.set(Arc::clone(cancellation)).is_ok() {
             self.wake_waiters();
         }
     }
 
     /// `None` as long as the load has a caller.
     pub(crate) fn cancellation(&self) -> Option<&Arc<Cancellation>> {
-        self.cancellation.get()
+        self.rare()?.cancellation.get()
     }
 
     /// Cancels the load if it has no caller. Do not call it under a lock, because it wakes a task.
@@ -81,29 +81,31 @@ impl Claim {
 
     /// For a load that begins because this one is overdue.
     pub(super) fn oldest_beside(self: &Arc<Self>) -> Weak<Self> {
-        self.overdue.clone().filter(|older| older.strong_count() > 0).unwrap_or_else(|| Arc::downgrade(self))
+        let older = self.rare().and_then(|rare| rare.overdue.get()).filter(|older| older.strong_count() > 0);
+        older.cloned().unwrap_or_else(|| Arc::downgrade(self))
     }
 
     /// The load beside which this one was started, if that may still return a value to its caller.
     fn slow_load(&self) -> Option<Arc<Self>> {
         let is_running = |slow: &Arc<Self>| !slow.has_left.load(Ordering::Relaxed) && !slow.is_parked();
-        self.overdue.as_ref()?.upgrade().filter(is_running)
+        self.rare()?.overdue.get()?.upgrade().filter(is_running)
     }
 
     /// Call it for an outage, before the claim is completed.
     pub(crate) fn record_outage(&self) {
         let Some(slow) = self.slow_load() else { return };
-        self.has_failed_beside.store(true, Ordering::Relaxed);
+        self.rare_or_new().has_failed_beside.store(true, Ordering::Relaxed);
         if !slow.has_lost_caller() {
             let age = self.engine.now().nanos_since(slow.read_stamp.at);
-            slow.awaited_for
+            slow.rare_or_new()
+                .awaited_for
                 .fetch_max(age.saturating_mul(MUCH_LONGER).min(slow.policy.wait_timeout), Ordering::Relaxed);
         }
     }
 
     /// Whether the failure of this load concerns only its caller, because a slower load was still running.
     pub(crate) fn has_failed_beside_another(&self) -> bool {
-        self.has_failed_beside.load(Ordering::Relaxed)
+        self.rare().is_some_and(|rare| rare.has_failed_beside.load(Ordering::Relaxed))
     }
 
     /// The load that callers join when this one has left.
@@ -114,11 +116,15 @@ impl Claim {
 
     /// Whether a load has failed beside this one, and callers still wait for this one instead.
     pub(crate) fn is_awaited_again(&self, now: Tick) -> bool {
-        self.awaited_for.load(Ordering::Relaxed) != 0 && now < self.awaited_until()
+        self.awaited_for() != 0 && now < self.awaited_until()
+    }
+
+    fn awaited_for(&self) -> u64 {
+        self.rare().map_or(0, |rare| rare.awaited_for.load(Ordering::Relaxed))
     }
 
     fn awaited_until(&self) -> Tick {
-        self.read_stamp.at.plus(self.awaited_for.load(Ordering::Relaxed))
+        self.read_stamp.at.plus(self.awaited_for())
     }
 
     fn has_lost_caller(&self) -> bool {
@@ -175,5 +181,24 @@ impl Engine {
     #[inline]
     pub(crate) fn load_times<'a>(&'a self, function: Option<&'a Arc<Counters>>) -> &'a LoadTimes {
         function.map_or(&self.tally.direct, |function| function).load_times()
+    }
+}
+
+/// A permit for one detached load, as from a semaphore. Dropping it releases the permit.
+pub(crate) struct DetachedPlace(Arc<Engine>);
+
+impl Engine {
+    /// `None` if no permit is left.
+    pub(crate) fn detached_place(self: &Arc<Self>) -> Option<DetachedPlace> {
+        // Increment first, so that two callers cannot both get the last permit.
+        let before = self.flights.detached.0.fetch_add(1, Ordering::Relaxed);
+        let place = DetachedPlace(Arc::clone(self));
+        (before < self.config.max_detached_loads).then_some(place)
+    }
+}
+
+impl Drop for DetachedPlace {
+    fn drop(&mut self) {
+        self.0.flights.detached.0.fetch_sub(1, Ordering::Relaxed);
     }
 }

@@ -121,13 +121,13 @@ impl Claim {
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
         let choice =
             SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);
-        let _ = self.choice.set(Box::new(Arc::new(choice)));
+        let _ = self.rare_or_new().choice.set(Arc::new(choice));
     }
 
     /// `None` for a load without a lag.
     #[inline]
     pub(crate) fn choice(&self) -> Option<&Arc<SourceChoice>> {
-        self.choice.get()
+        self.rare()?.choice.get()
     }
 
     /// Records the markers before the load. Only a change chooses the primary, or each new key would.

@@ -15,9 +15,8 @@
 //! | `hot_hit.rs` | the same for a hit in the thread-local cache |
 //! | `claim.rs`, `single_flight.rs` | one load for all concurrent callers of a key |
 //! | `commit.rs` | whether the value of a load is stored |
-//! | `detached_place.rs` | the limit for loads without a caller |
 //! | `queue.rs` | cancels queued loads that have no caller left |
-//! | `hedging.rs` | hedging: a second load if the first takes much longer than usual |
+//! | `hedging.rs` | hedging: a second load if the first takes much longer than usual; loads without a caller |
 //! | `key_lock.rs` | the lock under which entries are written |
 //! | `new_entry.rs` | from options and a value to an entry |
 //! | `put.rs`, `write_intent.rs` | values that do not come from a load |
@@ -46,7 +45,6 @@ mod copies;
 mod cycles;
 mod db_tags;
 mod deadlock;
-mod detached_place;
 pub(crate) mod flights;
 pub(crate) mod frame;
 mod function;
@@ -97,7 +95,7 @@ use crate::nested::KeyVersionTable;
 
 pub(crate) use audit_scope::{AuditScope, Purpose};
 pub(crate) use checker::{BulkCheck, Check, Checked, Checker, Told};
-pub(crate) use claim::{Claim, Missing};
+pub(crate) use claim::Claim;
 pub(crate) use commit::Completion;
 pub(crate) use context_hook::{CarriedContext, ContextHook};
 pub(crate) use copies::Copies;
@@ -105,9 +103,9 @@ pub(crate) use cycles::cycle;
 pub(crate) use db_tags::EntityNames;
 pub use db_tags::list_tag;
 pub(crate) use deadlock::{Edge, WouldDeadlock};
-pub(crate) use detached_place::DetachedPlace;
 pub(crate) use frame::{Frame, TaskScope};
 pub(crate) use function::Function;
+pub(crate) use hedging::DetachedPlace;
 pub(crate) use hedging::HedgeDelay;
 pub(crate) use inspection::{EntryState, RunningLoad};
 pub(crate) use lag::LagWindow;

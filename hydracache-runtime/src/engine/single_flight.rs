@@ -127,7 +127,9 @@ impl Engine {
             let slot = shard.enter(&own.key);
             let overdue = slot.overdue(now, request.hedge_delay);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
-            claim.overdue = overdue.as_ref().map(Claim::oldest_beside);
+            if let Some(overdue) = &overdue {
+                let _ = claim.rare_or_new().overdue.set(overdue.oldest_beside());
+            }
             let overdue = overdue.filter(|_| request.mode == LoadMode::Shared);
             claim.begin(slot, now, overdue.is_some());
             surplus = overdue.filter(|_| slot.is_crowded());

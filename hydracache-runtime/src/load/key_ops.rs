@@ -1,5 +1,6 @@
-//! [`KeyOps`]: who asks a cache, and how its reads are counted.
+//! [`KeyOps`]: who asks a cache, what its reads find, and how they are counted.
 
+use crate::base::error::SharedError;
 use crate::base::sync::Arc;
 use crate::engine::{Engine, Fact, Function, track_stale};
 use crate::entry::Entry;
@@ -8,6 +9,7 @@ use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
 use crate::key::tag::{TagVersion, TagVersions};
+use crate::memory::InsertionCount;
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
 #[derive(Debug, Clone, Copy)]
@@ -167,4 +169,45 @@ impl KeyOps<'_> {
         let tag_versions = TagVersions::new(self.namespace_version());
         self.engine.report_obstacle(self.counters, tag_versions.namespace_name(), obstacle, why);
     }
+}
+
+/// What the store holds for a call.
+#[derive(Debug)]
+pub(crate) struct Lookup {
+    /// A valid entry that is young enough.
+    pub(crate) found: Option<(Arc<Entry>, Decision)>,
+    /// Read before the store was asked.
+    pub(super) insertions: InsertionCount,
+    /// The stamp of the read, if a loader tracks it.
+    pub(crate) in_loader: Option<u64>,
+}
+
+impl Lookup {
+    /// The count of insertions before a look-up that found nothing.
+    #[inline]
+    pub(crate) fn absent_since(&self) -> Option<InsertionCount> {
+        self.found.is_none().then_some(self.insertions)
+    }
+
+    #[inline]
+    pub(crate) fn into_entry(self) -> Option<Arc<Entry>> {
+        self.found.map(|(entry, _)| entry)
+    }
+}
+
+/// What a call does with the result of its look-up.
+pub(crate) enum ReadAction<'e> {
+    /// Return the value. It is counted. With `refreshes`, the caller must start a refresh in the background.
+    Value {
+        entry: &'e Arc<Entry>,
+        source: Source,
+        refreshes: bool,
+    },
+    /// Return this cached error, if it has the right type. It is not counted yet.
+    Error(SharedError, &'e Arc<Entry>),
+    /// Load, because the caller does not accept this entry.
+    Rejected(&'e Arc<Entry>),
+    /// The audit wants to check this hit, which is counted. Go on as for a load.
+    Check(&'e Arc<Entry>),
+    Load,
 }

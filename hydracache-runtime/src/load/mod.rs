@@ -35,21 +35,18 @@ mod key_ops;
 mod leader;
 mod limits;
 pub(crate) mod loader_frame;
-mod lookup;
 mod request;
 mod run;
 pub(crate) mod spawn;
 mod stale_fallback;
 pub(crate) mod value_hook;
-mod watched;
 
 use std::task::{Context, Poll};
 
 use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
 use self::leader::{Loading, Place, Record};
-use self::run::Waiting;
-use self::watched::Watched;
+use self::run::{Waiting, Watched};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::engine::flights::{FlightResult, Outcome};
@@ -68,9 +65,8 @@ pub(crate) use crate::engine::answer::{Answer, Failure, Loaded};
 pub use bypass::Bypass;
 pub(crate) use bypass::Bypassed;
 pub(crate) use call::Call;
-pub(crate) use key_ops::{KeyOps, Namespace};
+pub(crate) use key_ops::{KeyOps, Lookup, Namespace, ReadAction};
 pub(crate) use leader::{Absence, Leader};
-pub(crate) use lookup::{Lookup, ReadAction};
 pub(crate) use request::{Miss, Request};
 pub(crate) use run::{Execution, Run};
 

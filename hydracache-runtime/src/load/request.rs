@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use super::value_hook::ValueHook;
 use crate::base::sync::Arc;
 use crate::engine::Function;
-use crate::engine::{Arrival, Claim, LoadMode, Missing, Told};
+use crate::engine::{Arrival, Claim, LoadMode, Told};
 use crate::entry::Entry;
 use crate::entry::value::Format;
 use crate::event::Obstacle;
@@ -18,8 +18,8 @@ use crate::memory::InsertionCount;
 
 /// What the look-up knows: the cache and the key.
 pub(crate) struct Miss {
-    pub(crate) missing: Missing,
-    pub(crate) namespace: Option<Arc<TagVersion>>,
+    /// Nobody else has it yet.
+    pub(crate) claim: Arc<Claim>,
     /// The result must be valid as of this moment.
     pub(super) arrival: Arrival,
     pub(crate) extras: Option<Box<Extras>>,
@@ -65,7 +65,6 @@ pub(super) fn may_look_remotely(claim: &Claim, extras: Option<&Extras>) -> bool 
 }
 
 impl Miss {
-    /// `absent_since`: see [`Missing`].
     #[inline]
     pub(crate) fn new(
         ops: &KeyOps<'_>,
@@ -73,9 +72,8 @@ impl Miss {
         namespace: Option<Arc<TagVersion>>,
         absent_since: Option<InsertionCount>,
     ) -> Self {
-        let (engine, counters) = (Arc::clone(ops.engine), ops.counters.cloned());
-        let missing = Missing { engine, counters, key: key.to_owned(), absent_since };
-        Self { missing, namespace, arrival: ops.engine.arrive(), extras: None }
+        let claim = Claim::new(ops.engine, ops.counters, key, namespace, absent_since);
+        Self { claim, arrival: ops.engine.arrive(), extras: None }
     }
 
     pub(crate) fn extras(&mut self) -> &mut Extras {
@@ -95,7 +93,7 @@ impl Miss {
 
 impl std::fmt::Debug for Miss {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Miss").field("key", &self.missing.key).finish_non_exhaustive()
+        f.debug_struct("Miss").field("key", &self.claim.key).finish_non_exhaustive()
     }
 }
 

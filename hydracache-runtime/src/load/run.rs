@@ -1,5 +1,6 @@
 //! A call after its look-up: how it is polled, how it blocks, and what it leaves when it is dropped.
 
+use std::cell::Cell;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker, ready};
@@ -8,11 +9,13 @@ use super::background::{Background, Orphan};
 use super::bypass::{BypassRun, Bypassed};
 use super::call::Unanswered;
 use super::leader::Loading;
-use super::watched::Watched;
 use super::{Answer, Call, Loaded, MissRun, Stage};
+use crate::base::sync::Arc;
 use crate::base::sync::{Handle, block_on};
 use crate::base::time::sleep::Sleep;
+use crate::engine::Claim;
 use crate::engine::flights::Cancellation;
+use crate::engine::flights::Progress;
 use crate::engine::loader::{Cancel, Loader};
 
 /// Where the loader of a call runs.
@@ -139,5 +142,53 @@ impl Waiting {
         }
         load.cancel(body);
         None
+    }
+}
+
+/// An async call whose waiters can see whether it is still polled. See `flights/progress.rs`.
+pub(super) struct Watched(Option<Arc<Progress>>);
+
+thread_local! {
+    /// That of an earlier call which nobody else has seen. It spares the next call an allocation.
+    static SPARE: Cell<Option<Arc<Progress>>> = const { Cell::new(None) };
+}
+
+impl Watched {
+    #[inline]
+    pub(super) fn new() -> Self {
+        Self(Some(SPARE.try_with(Cell::take).ok().flatten().unwrap_or_default()))
+    }
+
+    #[inline]
+    fn progress(&self) -> &Arc<Progress> {
+        self.0.as_ref().expect("it is taken only by `drop`")
+    }
+
+    #[inline]
+    pub(super) fn show_in(&self, claim: &Claim) {
+        claim.show_progress(self.progress());
+    }
+
+    #[inline]
+    pub(super) fn poll<R>(
+        &self,
+        context: &mut Context<'_>,
+        call: impl FnOnce(&mut Context<'_>) -> Poll<R>,
+    ) -> Poll<R> {
+        self.progress().poll(context, call)
+    }
+}
+
+impl Drop for Watched {
+    #[inline]
+    fn drop(&mut self) {
+        let Some(mut progress) = self.0.take() else { return };
+        match Arc::get_mut(&mut progress) {
+            Some(alone) => {
+                *alone = Progress::default();
+                let _ = SPARE.try_with(|spare| spare.set(Some(progress)));
+            }
+            None => progress.release(),
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
-use crate::codegen::locate::{Missed, bypass_key, missed, ops_of, reach, warn_of, with};
+use crate::codegen::locate::{Located, Missed, bypass_key, missed, ops_of, reach, warn_of, with};
 use crate::codegen::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
@@ -16,8 +16,7 @@ use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
-use crate::functions::runtime::with_function;
-use crate::key::{KeyBuf, Through};
+use crate::key::{KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
 
@@ -149,23 +148,21 @@ impl KeyEntry {
             Some(written) if look == Look::Address => {
                 (address(site, cache, written).map_or(Found::Nothing, Found::Address), Err(None))
             }
-            Some(written) => {
-                let mut at = with(site, cache, |function| {
-                    reach(site, function, written)
-                        .map(|(function, key)| missed(&function, key, written, None))
-                });
-                let looked = at.as_mut().ok().filter(|_| look != Look::Skip);
-                (looked.map_or(Found::Nothing, |at| at.look(&values, look == Look::InWindows)), at)
-            }
+            Some(written) => with(site, cache, |function| match reach(site, function, written) {
+                Err(bypass) => (Found::Nothing, Err(bypass)),
+                Ok((function, key)) if look == Look::Skip => {
+                    (Found::Nothing, Ok(missed(&function, key, written, None)))
+                }
+                Ok((function, key)) => ask_store(&values, &function, key, written, look == Look::InWindows),
+            }),
         };
         Self { values, found, at, options: CacheOptions::new() }
     }
 
     fn bypassed(self) -> Self {
         let site = self.values.site;
-        let bypass = |at: Miss| {
-            bypass_key(&ops_of(&at.missing, site), Some(at.missing.key.as_str()), at.case_variants())
-        };
+        let bypass =
+            |at: Miss| bypass_key(&ops_of(&at.claim, site), Some(at.claim.key.as_str()), at.case_variants());
         Self { at: self.at.and_then(|at| Err(bypass(at))), found: Found::Nothing, ..self }
     }
 
@@ -176,7 +173,7 @@ impl KeyEntry {
     /// Stores a value that the function returned for a key that was not requested.
     pub(super) fn fill(self, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
         let Ok(at) = &self.at else { return Ok(false) };
-        let (ops, key) = (ops_of(&at.missing, self.values.site), at.missing.key.as_str());
+        let (ops, key) = (ops_of(&at.claim, self.values.site), at.claim.key.as_str());
         match self.values.with_value(self.options.tags(at.case_variants()), value.value()) {
             Some(options) => ops.fill_found(key, read_stamp, value, &options),
             None => ops.refuse_found(key, read_stamp),
@@ -195,27 +192,26 @@ fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &KeyBuf
     })
 }
 
-impl Miss {
-    fn look(&mut self, values: &Values, in_windows: bool) -> Found {
-        let (site, key) = (values.site, self.missing.key.as_ref());
-        let policy =
-            in_windows.then(|| with_function(site, |state| Some(*state?.load_policy(site)))).flatten();
-        let ops = ops_of(&self.missing, site);
-        let lookup = look_up(&ops, key, policy.as_ref());
-        let background = || !site.is_async() || Handle::try_current().is_ok();
-        match decide(&ops, key, &lookup, values.format, policy.as_ref(), |_| true, background) {
-            ReadAction::Value { refreshes, .. } => {
-                return lookup
-                    .into_entry()
-                    .map_or(Found::Nothing, if refreshes { Found::Due } else { Found::Value });
-            }
-            ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
-                ops.hit(key, entry);
-                return Found::Absence;
-            }
-            ReadAction::Check(entry) => self.extras().checked = Some(entry.clone()),
-            _ => self.missing.absent_since = lookup.absent_since(),
+/// A hit gets no claim, unless it is due for a refresh.
+fn ask_store(
+    values: &Values,
+    function: &Located<'_>,
+    key: KeyRef<'_>,
+    written: &KeyBuf,
+    in_windows: bool,
+) -> (Found, Missed) {
+    let (ops, policy) = (function.ops(), in_windows.then(|| function.state.load_policy(values.site)));
+    let lookup = look_up(&ops, key, policy);
+    let missed = || missed(function, key, written, lookup.absent_since());
+    let background = || !values.site.is_async() || Handle::try_current().is_ok();
+    match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
+        ReadAction::Value { entry, refreshes: true, .. } => (Found::Due(entry.clone()), Ok(missed())),
+        ReadAction::Value { .. } => (lookup.into_entry().map_or(Found::Nothing, Found::Value), Err(None)),
+        ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
+            ops.hit(key, entry);
+            (Found::Absence, Err(None))
         }
-        Found::Nothing
+        ReadAction::Check(entry) => (Found::Nothing, Ok(missed().checking(entry))),
+        _ => (Found::Nothing, Ok(missed())),
     }
 }

@@ -56,7 +56,7 @@ impl<K: BulkArgument> Plan<K> {
                 Found::Due(value) => {
                     run.add_hit(Some(value));
                     due.push(key.clone());
-                    cache = at.ok().map(|at| at.missing.engine);
+                    cache = at.ok().map(|at| at.claim.engine.clone());
                 }
                 Found::Absence => run.add_hit(None),
                 _ => match values.call(at, options, mode) {
@@ -75,8 +75,7 @@ impl<K: BulkArgument> Plan<K> {
     fn of_renewal(keys: Vec<K>, mut run: BulkRun, entry: &mut dyn FnMut(&K, Look) -> KeyEntry) -> Self {
         let due = |key: K| {
             let KeyEntry { values, at, options, .. } = entry(&key, Look::Skip);
-            let entry =
-                at.as_ref().ok().and_then(|at| at.missing.engine.peek_valid(at.missing.key.as_ref()))?;
+            let entry = at.as_ref().ok().and_then(|at| at.claim.engine.peek_valid(at.claim.key.as_ref()))?;
             Some((key, (values.call(at, options, LoadMode::Shared).ok()?, entry)))
         };
         let (keys, calls): (Vec<_>, Vec<_>) = keys.into_iter().filter_map(due).unzip();

@@ -57,7 +57,7 @@ impl Claim {
     fn count_inner_query(&self) {
         let Some((outer, counters)) = self.parent().zip(self.counters.as_ref()) else { return };
         let function = Arc::as_ptr(counters).addr();
-        let mut all = outer.inner_queries.get_or_init(Box::default).lock();
+        let mut all = outer.rare_or_new().inner_queries.lock();
         let at = all.iter().position(|(known, _)| *known == function).unwrap_or_else(|| {
             all.push((function, 0));
             all.len() - 1

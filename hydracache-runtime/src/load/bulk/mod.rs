@@ -21,7 +21,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use self::query::{Leaders, Query};
 use super::background::{Background, NewTask};
 use super::call::{Step, Unanswered};
-use super::watched::Watched;
+use super::run::Watched;
 use super::{Bypassed, Call, Failure, Leader, Loaded};
 use crate::base::error::SharedError;
 use crate::base::sync::Arc;

@@ -13,7 +13,7 @@ use crate::base::time::clock::{Tick, nanos};
 use crate::engine::loader::ErrorSlot;
 use crate::engine::{Checked, Fact};
 use crate::engine::{
-    Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, Missing, TaskScope, Writes, cycle, frame,
+    Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, TaskScope, cycle, frame,
 };
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -21,7 +21,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
 use crate::entry::read::ReadError;
 use crate::event::{CacheEventKind, Count};
-use crate::key::tag::{Tag, TagVersions};
+use crate::key::tag::Tag;
 
 /// A call waits for at most this many loads that return nothing for it. Otherwise the callers of a source
 /// that always fails would wait for each other, one after the other.
@@ -68,34 +68,25 @@ impl Call {
         (options, tags): (&CacheOptions, &[Tag]),
         policy: &LoadPolicy,
         mut request: Request,
-    ) -> Result<Self, Box<(Missing, Error)>> {
-        let Miss { missing, namespace, arrival, extras } = miss;
-        let (engine, mut tag_versions) = (&missing.engine, TagVersions::new(namespace));
+    ) -> Result<Self, Box<(Arc<Claim>, Error)>> {
+        let Miss { claim: mut own, arrival, extras } = miss;
+        let claim = Arc::get_mut(&mut own).expect("before it begins, a claim is known to its call only");
+        let Claim { engine, key, tag_versions, .. } = claim;
         if request.mode == LoadMode::ForceReload {
-            engine.end_other_variants(missing.key.as_str());
+            engine.end_other_variants(key.as_str());
         }
-        engine.take_zone_version(missing.key.as_str(), &mut tag_versions);
-        let mut tagged = engine.validity.take_versions(&mut tag_versions, &options.tags);
+        engine.take_zone_version(key.as_str(), tag_versions);
+        let mut tagged = engine.validity.take_versions(tag_versions, &options.tags);
         if !tags.is_empty() {
-            tagged = tagged.and_then(|()| engine.validity.take_versions(&mut tag_versions, tags));
+            tagged = tagged.and_then(|()| engine.validity.take_versions(tag_versions, tags));
         }
-        let settings =
-            match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
-                Ok(settings) => settings,
-                Err(error) => return Err(Box::new((missing, error))),
-            };
+        match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
+            Ok(settings) => (claim.settings, claim.policy) = (settings, *policy),
+            Err(error) => return Err(Box::new((own, error))),
+        }
         let asks_owner = extras.as_ref().is_some_and(|extras| extras.at_owner.is_some());
-        let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
-        let around = (parent.as_ref(), frame::spawner(), write);
-        let own = Claim::new(
-            missing,
-            request.format.value_type(),
-            tag_versions,
-            settings,
-            policy,
-            asks_owner,
-            around,
-        );
+        let parent = frame::parent();
+        claim.prepare(request.format.value_type(), asks_owner, parent.as_ref());
         own.track_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {
