@@ -9,7 +9,7 @@ use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
 
-use super::{Engine, EntrySettings, SourceChoice, Writes, frame};
+use super::{Engine, EntrySettings, SourceChoice};
 use crate::base::sync::{Arc, AtomicBool, Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::engine::flights::{Cancellation, Flight, Progress};
@@ -152,15 +152,19 @@ impl Claim {
     /// Adds the type of the values and what is around the call, and takes the read stamp. So the tag versions
     /// must be complete.
     #[inline]
-    pub(crate) fn prepare(&mut self, type_id: TypeId, asks_owner: bool, parent: Option<&Arc<Self>>) {
-        (self.type_id, self.asks_owner) = (type_id, asks_owner);
-        self.write = frame::with_writes(Writes::id).unwrap_or(0);
+    pub(crate) fn prepare(
+        &mut self,
+        type_id: TypeId,
+        asks_owner: bool,
+        (parent, spawner, write): (Option<&Arc<Self>>, Option<Weak<Self>>, usize),
+    ) {
+        (self.type_id, self.asks_owner, self.write) = (type_id, asks_owner, write);
         if let Some(parent) = parent {
             (self.parent, self.is_in_its_task) = (Some(Arc::downgrade(parent)), true);
             self.depth = Depth::inside(parent);
             self.is_in_cycle = parent.is_in_cycle.load(Ordering::Relaxed).into();
         } else {
-            self.parent = frame::spawner();
+            self.parent = spawner;
         }
         self.read_stamp = self.engine.read_stamp();
     }

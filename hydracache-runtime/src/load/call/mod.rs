@@ -13,7 +13,7 @@ use crate::base::time::clock::{Tick, nanos};
 use crate::engine::loader::ErrorSlot;
 use crate::engine::{Checked, Fact};
 use crate::engine::{
-    Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, TaskScope, cycle, frame,
+    Claim, Engine, FlightRequest, FlightStart, HedgeDelay, LoadMode, TaskScope, Writes, cycle, frame,
 };
 use crate::entry::Entry;
 use crate::entry::cached::Source;
@@ -85,8 +85,8 @@ impl Call {
             Err(error) => return Err(Box::new((own, error))),
         }
         let asks_owner = extras.as_ref().is_some_and(|extras| extras.at_owner.is_some());
-        let parent = frame::parent();
-        claim.prepare(request.format.value_type(), asks_owner, parent.as_ref());
+        let (parent, write) = (frame::parent(), frame::with_writes(Writes::id).unwrap_or(0));
+        claim.prepare(request.format.value_type(), asks_owner, (parent.as_ref(), frame::spawner(), write));
         own.track_miss(parent.as_ref());
         request.mode = admit::load_mode(&own, arrival, request.mode);
         Ok(Self {
