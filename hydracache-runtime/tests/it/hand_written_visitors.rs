@@ -3,9 +3,10 @@
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
+use futures_util::FutureExt;
 use hydracache_runtime::{CacheCodec, CacheValue, HydraCache, MessagePackCodec, PostcardCodec};
 use serde::de::{DeserializeOwned, Error, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::support::plain;
 
@@ -67,6 +68,61 @@ async fn the_name_of_a_field_may_be_a_string_an_enum_or_a_newtype() {
     assert_comes_back(Point::<String> { x: 7, name: PhantomData }).await;
     assert_comes_back(Point::<Field> { x: 7, name: PhantomData }).await;
     assert_comes_back(Point::<Name> { x: 7, name: PhantomData }).await;
+}
+
+/// Written as a map with one key, and read as a struct.
+#[derive(Debug, Clone, PartialEq)]
+struct Labelled<K>(Option<K>);
+
+impl<K: Serialize> Serialize for Labelled<K> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|key| (key, 7_u8)))
+    }
+}
+
+impl<'de, K: DeserializeOwned> Deserialize<'de> for Labelled<K> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_struct("Labelled", &["label"], Self(None))
+    }
+}
+
+impl<'de, K: DeserializeOwned> Visitor<'de> for Labelled<K> {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Self, A::Error> {
+        Ok(Self(fields.next_entry::<K, u8>()?.map(|(key, _)| key)))
+    }
+}
+
+#[tokio::test]
+async fn the_key_of_a_struct_may_have_any_type() {
+    assert_comes_back(Labelled(Some(-1_i8))).await;
+    assert_comes_back(Labelled(Some(true))).await;
+    assert_comes_back(Labelled(Some((1_u8, 'x')))).await;
+    assert_comes_back(Labelled(Some(Some("x".to_owned())))).await;
+    assert_comes_back(Labelled(Some(std::ffi::CString::new([0xff, 1]).unwrap()))).await;
+}
+
+#[tokio::test]
+async fn the_deepest_value_is_read_on_a_thread_with_little_stack_left() {
+    #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+    enum Expr {
+        Number(i64),
+        Sum { note: Option<String>, left: Box<Expr> },
+    }
+    let deepest = (0..254).fold(Expr::Number(1), |left, _| Expr::Sum { note: None, left: left.into() });
+    let [writer, reader] = [(); 2].map(|()| HydraCache::local().build());
+    writer.typed::<Expr>("values").put("key", deepest.clone(), plain()).await.unwrap();
+    let bytes = writer.get_encoded("values:key").await.unwrap().unwrap();
+    reader.put_encoded("key", bytes, plain()).await.unwrap();
+
+    let thread = std::thread::Builder::new().stack_size(768 << 10);
+    let read = thread.spawn(move || reader.get::<Expr>("key").now_or_never().unwrap()).unwrap().join().unwrap();
+    assert_eq!(read.unwrap(), Some(deepest));
 }
 
 #[tokio::test]

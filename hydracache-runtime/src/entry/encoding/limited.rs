@@ -17,10 +17,13 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor};
 
+use crate::base::sync::stack::grow_stack;
+
 /// The maximum number of options, lists, maps, structs and enums inside each other.
-///
-/// A level needs up to 4 KiB of stack without optimisation, so this many need half of the usual 2 MiB.
 pub(super) const MAX_DEPTH: u32 = 256;
+
+/// The stack may grow after this many levels. A level needs about 7 KiB without optimisation.
+const LEVELS_PER_CHECK: u32 = 16;
 
 /// The maximum number of elements without bytes, such as those of a `Vec<()>`, in one value.
 pub(super) const MAX_EMPTY_ELEMENTS: usize = 1 << 20;
@@ -203,6 +206,9 @@ macro_rules! visits_parts {
         #[inline]
         fn $method<A: $access<'de>>(self, parts: A) -> Result<V::Value, A::Error> {
             let parts = self.wrap(parts);
+            if self.depth.is_multiple_of(LEVELS_PER_CHECK) {
+                return grow_stack(|| self.inner.$method(parts));
+            }
             self.inner.$method(parts)
         }
     )*};

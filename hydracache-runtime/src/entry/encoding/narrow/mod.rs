@@ -6,7 +6,7 @@
 //! | a type asks for | its visitor gets |
 //! |---|---|
 //! | a struct | a list or a map |
-//! | the name of a field of a struct | a number or a string |
+//! | the identifier of a field of a struct | an integer, a string or bytes |
 //! | an option | none, a unit or a value |
 //! | an enum | an enum |
 //! | anything else | exactly what the codec has read |
@@ -14,7 +14,6 @@
 //! This file has the side of the user's types, and is compiled for each of them. `source.rs` has that of the
 //! codecs.
 
-mod field_name;
 mod source;
 
 use std::marker::PhantomData;
@@ -24,7 +23,6 @@ use serde::de::{
     self, DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor,
 };
 
-use self::field_name::FieldName;
 use self::source::{Access, Event, Hint, Part, Sink, Source, out_of_order, source};
 
 type Names = &'static [&'static str];
@@ -39,6 +37,9 @@ pub(super) fn read<'de, T>(
 
 /// Reads one value.
 pub(crate) struct Narrow<'a, 'de>(&'a mut dyn Source<'de>);
+
+/// Reads the key of a field of a struct.
+struct FieldName<'a, 'de>(&'a mut dyn Source<'de>);
 
 /// The elements of a list, the entries of a map, or a variant.
 struct Parts<'a, 'de>(&'a mut dyn Access<'de>);
@@ -57,6 +58,8 @@ const STRUCT: u8 = 1;
 const OPTION: u8 = 2;
 const ENUM: u8 = 3;
 const SEED: u8 = 4;
+const FIELD: u8 = 5;
+const IDENTIFIER: u8 = 6;
 
 /// Implements [`Sink`] for one kind. Without closures and `?`, which would be compiled for each type.
 macro_rules! sink {
@@ -93,6 +96,16 @@ sink!(ENUM: Visitor, |visitor| {
 });
 sink!(SEED: DeserializeSeed, |seed| {
     Event::Newtype(value) => seed.deserialize(Narrow(value)),
+});
+sink!(FIELD: DeserializeSeed, |seed| {
+    Event::Newtype(name) => seed.deserialize(FieldName(name)),
+});
+sink!(IDENTIFIER: Visitor, |visitor| {
+    Event::U64(position) => visitor.visit_u64(position),
+    Event::I64(label) => visitor.visit_i64(label),
+    Event::Str(name) => visitor.visit_str(name),
+    Event::BorrowedStr(name) => visitor.visit_borrowed_str(name),
+    Event::Bytes(name) => visitor.visit_bytes(name),
 });
 sink!(ANY: Visitor, |visitor| {
     Event::Bool(value) => visitor.visit_bool(value),
@@ -155,7 +168,18 @@ macro_rules! requests {
 impl<'de> Deserializer<'de> for Narrow<'_, 'de> {
     type Error = Error;
 
-    source::all_requests!(requests);
+    source::all_requests!(requests, Identifier, ANY);
+
+    fn is_human_readable(&self) -> bool {
+        self.0.is_human_readable()
+    }
+}
+
+#[allow(clippy::question_mark, reason = "`?` would compile more code for each type")]
+impl<'de> Deserializer<'de> for FieldName<'_, 'de> {
+    type Error = Error;
+
+    source::all_requests!(requests, Field, IDENTIFIER);
 
     fn is_human_readable(&self) -> bool {
         self.0.is_human_readable()
@@ -201,12 +225,11 @@ impl<'de> MapAccess<'de> for Fields<'_, 'de> {
     type Error = Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        let mut name = FieldName::Missing;
-        match name.read_next(self.0) {
-            Ok(true) => seed.deserialize(&name).map(Some),
-            Ok(false) => Ok(None),
-            Err(error) => Err(error),
+        let mut slot = Slot::<_, _, FIELD> { visitor: Some(seed), value: None };
+        if let Err(error) = self.0.read(Part::Next, &mut slot) {
+            return Err(error);
         }
+        Ok(slot.value)
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Error> {

@@ -80,9 +80,10 @@ pub(super) fn out_of_order() -> Error {
     Error::custom("the parts of a value were read in the wrong order")
 }
 
-/// Calls a macro with the methods of a deserializer, their hints, and the kinds of their visitors.
+/// Calls a macro with the methods of a deserializer, their hints, and the kinds of their visitors. The caller
+/// gives those of an identifier.
 macro_rules! all_requests {
-    ($then:ident) => {
+    ($then:ident, $identifier:ident, $kind:ident) => {
         $then! {
             deserialize_any() => Any, ANY;
             deserialize_bool() => Bool, ANY;
@@ -113,7 +114,7 @@ macro_rules! all_requests {
             deserialize_map() => Map, ANY;
             deserialize_struct(name: &'static str, fields: Names) => Struct, STRUCT;
             deserialize_enum(name: &'static str, variants: Names) => Enum, ENUM;
-            deserialize_identifier() => Identifier, ANY;
+            deserialize_identifier() => $identifier, $kind;
             deserialize_ignored_any() => Ignored, ANY;
         }
     };
@@ -126,18 +127,41 @@ macro_rules! hints {
         #[derive(Clone, Copy)]
         pub(super) enum Hint {
             $($hint($($type),*),)*
+            /// The identifier of a field of a struct.
+            Field(),
         }
 
         impl Hint {
             fn ask<'de, D: Deserializer<'de>>(self, codec: D, sink: &mut dyn Sink<'de>) -> Result<(), D::Error> {
                 match self {
                     $(Self::$hint($($name),*) => codec.$method($($name,)* Forward(sink)),)*
+                    Self::Field() => codec.deserialize_identifier(Forward(&mut Widened(sink))),
                 }
             }
         }
     };
 }
-all_requests!(hints);
+all_requests!(hints, Identifier, ANY);
+
+/// Passes on the identifier of a field in the widest form of its kind, so that its visitor needs few methods.
+struct Widened<'a, 'de>(&'a mut dyn Sink<'de>);
+
+impl<'de> Sink<'de> for Widened<'_, 'de> {
+    fn take(&mut self, event: Event<'_, 'de>) -> Result<(), Error> {
+        self.0.take(match event {
+            Event::U8(position) => Event::U64(position.into()),
+            Event::U16(position) => Event::U64(position.into()),
+            Event::U32(position) => Event::U64(position.into()),
+            Event::I8(label) => Event::I64(label.into()),
+            Event::I16(label) => Event::I64(label.into()),
+            Event::I32(label) => Event::I64(label.into()),
+            Event::String(name) => Event::Str(name),
+            Event::BorrowedBytes(name) => Event::Bytes(name),
+            Event::ByteBuf(name) => Event::Bytes(name),
+            other => other,
+        })
+    }
+}
 
 /// A deserializer is used once.
 struct Once<D> {
