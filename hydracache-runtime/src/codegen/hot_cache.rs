@@ -129,7 +129,7 @@ pub(super) fn offer(
     entry: &Arc<Entry>,
     values: &Values,
 ) {
-    if entry.tag_versions.have_namespace() && entry.stored.has_in_entry(values.format) {
+    if entry.tags.have_namespace() && entry.stored.has_in_entry(values.format) {
         located.engine.memory.hot_caches.offer(located.state.space, written.compact(), key, entry);
     }
 }

@@ -17,7 +17,7 @@ use crate::entry::Entry;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::validity::ReadStamp;
 use crate::event::{Count, Counters, Obstacle};
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::{EntryTags, TagVersion};
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::InsertionCount;
 use crate::nested::{Reads, Recursions};
@@ -51,7 +51,7 @@ pub(crate) struct Claim {
     /// The count before a look-up that found nothing. While it is current, the store is not asked again.
     pub(super) absent_since: Option<InsertionCount>,
     /// The namespace and the tags that are known before the value.
-    pub(crate) tag_versions: TagVersions,
+    pub(crate) tags: EntryTags,
     pub(crate) settings: EntrySettings,
     pub(crate) policy: LoadPolicy,
     pub(super) type_id: TypeId,
@@ -125,7 +125,7 @@ impl Claim {
             engine: Arc::clone(engine),
             counters: counters.cloned(),
             absent_since,
-            tag_versions: TagVersions::new(namespace),
+            tags: EntryTags::new(namespace),
             settings: EntrySettings::default(),
             policy: LoadPolicy::NONE,
             type_id: TypeId::of::<()>(),
@@ -149,8 +149,7 @@ impl Claim {
         })
     }
 
-    /// Adds the type of the values and what is around the call, and takes the read stamp. So the tag versions
-    /// must be complete.
+    /// Adds the type of the values and what is around the call, and takes the read stamp.
     #[inline]
     pub(crate) fn prepare(
         &mut self,
@@ -272,9 +271,9 @@ impl Claim {
 
     /// Whether a load around this one has a key of the same function.
     pub(crate) fn is_inside_own_function(&self) -> bool {
-        let own = self.tag_versions.namespace_name();
+        let own = self.tags.namespace_name();
         std::iter::successors(self.parent(), |load| load.parent())
-            .any(|load| load.tag_versions.namespace_name() == own)
+            .any(|load| load.tags.namespace_name() == own)
     }
 
     /// The load that waits for this one, because it leads it.
@@ -331,12 +330,7 @@ impl Claim {
 
     /// See [`Engine::report_obstacle`].
     pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn fmt::Display) {
-        self.engine.report_obstacle(
-            self.counters.as_ref(),
-            self.tag_versions.namespace_name(),
-            obstacle,
-            why,
-        );
+        self.engine.report_obstacle(self.counters.as_ref(), self.tags.namespace_name(), obstacle, why);
     }
 }
 

@@ -73,6 +73,6 @@ impl Engine {
             return u64::from(entry.weight());
         }
         let value = entry.stored.weigh().unwrap_or(0);
-        Self::with_overhead(value as u64, key, &entry.tag_versions, entry.dependencies())
+        Self::with_overhead(value as u64, key, &entry.tags, entry.dependencies())
     }
 }

@@ -62,7 +62,7 @@ impl Engine {
             there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
         {
             let change = Change { kind: CacheEventKind::Removed, by };
-            self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tag_versions));
+            self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
         }
         there
     }
@@ -118,9 +118,7 @@ impl Engine {
                 entry.end_freshness(now);
                 if usable && !entry.stored.is_failure() && entry.tell_expiry_once() {
                     let change = Change { kind: CacheEventKind::Expired, by };
-                    self.publish(change, displaced.wakes(), || {
-                        Parts::entry(key.to_cache_key(), &entry.tag_versions)
-                    });
+                    self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
                 }
             }
             // Returned out of the lock: this may be the last reference, if the entry is evicted right now.
@@ -133,16 +131,23 @@ impl Engine {
     pub(crate) fn invalidate_tag(&self, tag: &str, by: Initiator<'_>) -> Result<(), Error> {
         tag::check_text(tag)?;
         let tag = &*tag::forms::stored(tag);
-        let mut is_carried = false;
         for form in tag::forms::all(tag) {
             let _writing = self.writing(Written::Tag(&form));
-            is_carried |= self.validity.invalidate_tag(&form);
+            self.end_tag(&form);
         }
-        self.sweep.record_dead();
         self.tally.direct.increment(Count::TagInvalidation);
-        self.record_invalidation(Scope::Tag, tag, if is_carried { None } else { Some(0) }, by);
+        self.record_invalidation(Scope::Tag, tag, None, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
+    }
+
+    pub(super) fn end_tag(&self, form: &str) {
+        if self.validity.invalidate_tag(form) {
+            // The sweeper is too slow. A full record has more tags than there are entries, so this takes
+            // constant time on average.
+            self.check_all_entries(&mut |_, entry| _ = self.validity.is_valid(entry));
+        }
+        self.sweep.record_dead();
     }
 
     /// Invalidates every entry of a namespace, in constant time. `namespace` is escaped, as in keys.
@@ -250,9 +255,7 @@ impl Engine {
                 let change =
                     if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
                 if let Some(change) = change {
-                    self.publish(change, displaced.wakes(), || {
-                        Parts::entry(key.to_cache_key(), &entry.tag_versions)
-                    });
+                    self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
                 }
             }
             displaced.take(stored);

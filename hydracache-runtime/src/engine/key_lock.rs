@@ -45,7 +45,7 @@ impl Engine {
         self.record_evictions(&mut displaced);
     }
 
-    /// Counts evictions, emits their events, and forgets the tags that no other entry has.
+    /// Counts evictions, and emits their events.
     pub(super) fn record_evictions(&self, displaced: &mut Displaced) {
         if displaced.evicted() == 0 {
             return;
@@ -59,7 +59,6 @@ impl Engine {
                 self.emit_eviction(key, entry, &mut later);
             });
         }
-        displaced.unshared().for_each(|entry| self.validity.give_back(entry));
     }
 
     /// Emits the event of an eviction, under the lock of the evicted key.
@@ -74,7 +73,7 @@ impl Engine {
         lock(self.flights.shard(key), displaced, |_, displaced| {
             let stored = self.memory.store().peek(key);
             if stored.as_ref().is_none_or(|stored| stored.stored.is_failure()) {
-                let parts = || Parts::entry(key.to_cache_key(), &entry.tag_versions);
+                let parts = || Parts::entry(key.to_cache_key(), &entry.tags);
                 let (kind, origin) = (CacheEventKind::Evicted, CacheEventOrigin::Local);
                 self.events.publish(kind, origin, displaced.wakes(), parts);
             }
@@ -96,7 +95,7 @@ impl Engine {
         // Built before `insert`, which may reject and drop the entry. Cached errors are not visible to
         // subscribers.
         let wanted = self.events.wants(change.kind) && !entry.stored.is_failure();
-        let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.tag_versions));
+        let parts = wanted.then(|| Parts::entry(key.to_cache_key(), &entry.tags));
         self.tell(&Fact::Storing { key: &key, entry: &entry });
         self.memory.insert(key, entry, displaced);
         if let Some(parts) = parts {
@@ -130,7 +129,7 @@ impl Engine {
         let parts = || {
             let key = CacheKey::from_text(key);
             match entry {
-                Some(entry) => Parts::entry(key, &entry.tag_versions),
+                Some(entry) => Parts::entry(key, &entry.tags),
                 None => Parts::key(key),
             }
         };

@@ -17,7 +17,7 @@ use std::panic::Location;
 use super::{Claim, Engine, EntrySpec, SourceChoice, frame};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::{Clock, Tick, nanos};
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 use crate::lease::{Marker, SeenMarkers};
 use crate::nested::{Changed, Kind};
 
@@ -110,14 +110,8 @@ impl Claim {
     /// Prepares [`choose_source`] for a load with a lag. Call it after the load has begun. Its source may
     /// also have changed at `changed`.
     #[cold]
-    pub(crate) fn prepare_choice(
-        &self,
-        tag_versions: &TagVersions,
-        changed: Option<Tick>,
-        awaits_markers: bool,
-    ) {
-        let latest =
-            self.engine.changes_of(self.key.as_str(), tag_versions).map(|one| one.latest).max().max(changed);
+    pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
+        let latest = self.engine.changes_of(self.key.as_str(), tags).map(|one| one.latest).max().max(changed);
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
         let choice =
             SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);
@@ -170,15 +164,15 @@ impl Engine {
     pub(crate) fn provisional_until(&self, key: &str, spec: &EntrySpec, began: Tick) -> Option<Tick> {
         let window = (spec.settings.lag != 0).then(|| self.lag_window(spec.settings.lag, began))?;
         let inner = spec.dependencies.iter().flat_map(|all| all.changes());
-        window.end(self.changes_of(key, &spec.tag_versions).chain(inner))
+        window.end(self.changes_of(key, &spec.tags).chain(inner))
     }
 
     fn lag_window(&self, lag: u64, began: Tick) -> LagWindow {
         LagWindow { clock: Arc::clone(&self.config.clock), began, lag }
     }
 
-    fn changes_of(&self, key: &str, tag_versions: &TagVersions) -> impl Iterator<Item = Changed> {
+    fn changes_of(&self, key: &str, tags: &EntryTags) -> impl Iterator<Item = Changed> {
         let changes = self.version_table().recent_changes();
-        changes.of(Kind::Key, key).chain(tag_versions.tag_names().flat_map(|tag| changes.of(Kind::Tag, tag)))
+        changes.of(Kind::Key, key).chain(tags.names().flat_map(|tag| changes.of(Kind::Tag, tag)))
     }
 }

@@ -15,7 +15,9 @@ use crate::key::KeyRef;
 impl Engine {
     /// Whether a new entry is valid, and no abandoned write may change its value.
     pub(super) fn may_store(&self, key: KeyRef<'_>, entry: &Entry) -> bool {
-        self.validity.is_valid(entry) && !self.is_unconfirmed(key.as_str(), &entry.tag_versions)
+        self.validity.is_valid(entry)
+            && !self.is_unconfirmed(key.as_str(), &entry.tags)
+            && !self.zones.may_have_missed(entry)
     }
 
     /// Whether the entry is valid, and fresh at this time.

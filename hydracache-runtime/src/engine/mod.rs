@@ -90,7 +90,7 @@ use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
 use crate::key::KeyRef;
 use crate::lease::ClusterLease;
 use crate::memory::Memory;
-use crate::memory::store::Eviction;
+use crate::memory::store::{AnyStore, Eviction};
 use crate::nested::KeyVersionTable;
 
 pub(crate) use audit_scope::{AuditScope, Purpose};
@@ -121,6 +121,7 @@ pub(crate) use queue::{Waiter, queue};
 pub(crate) use remote::{Backlog, Elsewhere, Remote, RemoteValue, RemoteWrite, Wanted, WriteTarget};
 pub(crate) use single_flight::{FlightRequest, FlightStart, LoadMode};
 pub(crate) use source_choice::SourceChoice;
+pub(crate) use stats::{Census, Counts};
 pub(crate) use sweeper::all_engines;
 pub(crate) use task_scope::InScope;
 pub(crate) use unconfirmed::UnconfirmedWrite;
@@ -292,14 +293,15 @@ impl Engine {
         Arrival { seq: self.validity.seq(), may_share }
     }
 
-    pub(crate) fn start(config: CacheConfig, memory: Memory) -> Arc<Self> {
+    /// `entries`: about how many the store holds.
+    pub(crate) fn start(config: CacheConfig, store: AnyStore, entries: u64) -> Arc<Self> {
         let events = EventHub::new(config.event_capacity, config.access_events);
         let engine = Arc::new(Self {
             id: next_id(),
             config,
             hasher: foldhash::quality::RandomState::default(),
-            memory,
-            validity: Validity::new(),
+            memory: Memory::new(store, entries),
+            validity: Validity::new(entries),
             flights: Flights::new(),
             tally: stats::Tally::default(),
             events,
@@ -347,9 +349,6 @@ impl Engine {
     }
 
     /// The read stamp of a source that is about to be read.
-    ///
-    /// Take it after the entry's tag versions and before reading the source. Then every later invalidation of
-    /// the tags has a higher number than the stamp, and shows in those versions.
     #[inline]
     pub(crate) fn read_stamp(&self) -> ReadStamp {
         ReadStamp { stamp: self.validity.seq(), reading: next_id(), at: self.now() }

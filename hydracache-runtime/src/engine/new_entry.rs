@@ -1,4 +1,4 @@
-//! New entries: validates options, takes the tag versions, and computes expiry and weight.
+//! New entries: validates options, and computes expiry and weight.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use crate::base::time::clock::Tick;
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::{EntryTags, TagVersion};
 use crate::lease::{CopyUse, Near, SeenMarkers};
 use crate::nested::Dependencies;
 
 /// Estimated memory of an entry besides key, tags and value, in bytes. Used in caches bounded in bytes.
 const ENTRY_OVERHEAD: usize = 240;
 
-/// Estimated memory of a tag besides its name: about 110 bytes if one entry has it, and 8 if many do.
+/// Estimated memory of a tag besides its name: 24 bytes, and an allocation for a long name.
 const TAG_OVERHEAD: usize = 64;
 
 /// Default weight of an outcome without a value, such as a cached error, in bytes.
@@ -32,10 +32,10 @@ const MAX_LAG: Duration = Duration::from_hours(24);
 /// The highest jitter, in percent of the time to live.
 const MAX_JITTER: u8 = 50;
 
-/// A validated description of an entry: its tag versions and settings.
+/// A validated description of an entry: its tags and settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct EntrySpec {
-    pub(crate) tag_versions: TagVersions,
+    pub(crate) tags: EntryTags,
     pub(crate) settings: EntrySettings,
     /// How long the entry may be used if it is the copy of a value in a second tier.
     pub(crate) copy_use: CopyUse,
@@ -89,7 +89,7 @@ pub(crate) enum Inherits {
 }
 
 impl Engine {
-    /// Validates options and takes their tag versions. Take the read stamp after this call.
+    /// Validates options and their tags.
     pub(crate) fn spec(
         &self,
         options: &CacheOptions,
@@ -97,9 +97,9 @@ impl Engine {
         version: u32,
     ) -> Result<EntrySpec, Error> {
         let settings = self.settings(options, version)?;
-        let mut tag_versions = TagVersions::new(namespace);
-        self.validity.take_versions(&mut tag_versions, &options.tags)?;
-        Ok(EntrySpec { tag_versions, settings, ..EntrySpec::default() })
+        let mut tags = EntryTags::new(namespace);
+        tags.add(&options.tags)?;
+        Ok(EntrySpec { tags, settings, ..EntrySpec::default() })
     }
 
     /// Validates options.
@@ -169,7 +169,7 @@ impl Engine {
             weight: *weight.as_ref().unwrap_or(&0),
             near,
             dependencies: spec.dependencies,
-            tag_versions: spec.tag_versions,
+            tags: spec.tags,
         };
         // The time to idle starts now and not at the start of the load, which may have taken long.
         let now = if parts.idle == 0 { at } else { self.now() };
@@ -189,7 +189,7 @@ impl Engine {
             Some(weight) => u64::from(weight),
             None => new.content().weigh().map_err(|error| error.about(key))? as u64,
         };
-        let weight = Self::with_overhead(value, key, &spec.tag_versions, spec.dependencies.as_ref());
+        let weight = Self::with_overhead(value, key, &spec.tags, spec.dependencies.as_ref());
         let limit = self.max_entry_weight(spec.dependencies.as_ref().map_or(0, |all| all.bytes()));
         u32::try_from(weight).ok().filter(|_| weight <= limit).ok_or_else(|| {
             let message = format!(
@@ -206,10 +206,10 @@ impl Engine {
     pub(super) fn with_overhead(
         value: u64,
         key: &str,
-        tag_versions: &TagVersions,
+        tags: &EntryTags,
         dependencies: Option<&Arc<Dependencies>>,
     ) -> u64 {
-        let tags: usize = tag_versions.tag_names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
+        let tags: usize = tags.names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
         value.saturating_add(
             (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
         )

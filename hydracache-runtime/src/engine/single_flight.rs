@@ -97,13 +97,11 @@ impl Engine {
     /// Begins `own` if nobody loads or writes its key, and nothing was stored since its look-up.
     pub(crate) fn claim(&self, own: &Arc<Claim>) -> bool {
         let mut shard = self.flights.shard(own.key.as_ref()).lock();
-        (own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite)) && shard.claim(&own.key, own)
+        (own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite))
+            && shard.claim(&own.key, own.read_stamp.stamp, own)
     }
 
     /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
-    ///
-    /// The tag versions of `own` must be taken before this call, because it takes the read stamp. See
-    /// [`read_stamp`](Self::read_stamp).
     ///
     /// # Panics
     ///
@@ -124,7 +122,7 @@ impl Engine {
             {
                 return FlightStart::Found(entry);
             }
-            let slot = shard.enter(&own.key);
+            let slot = shard.enter(&own.key, own.read_stamp.stamp);
             let overdue = slot.overdue(now, request.hedge_delay);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
             if let Some(overdue) = &overdue {
@@ -164,8 +162,8 @@ impl Engine {
         let claim = slot.current.as_ref()?;
         let is_recent = slot.allows(claim.epoch, claim.id())
             && claim.read_stamp.stamp >= request.since
-            && self.validity.hold_since(&claim.tag_versions, claim.read_stamp.stamp)
-            && own.tag_versions.hold_since(claim.read_stamp.stamp);
+            && self.validity.hold_since(&claim.tags, claim.read_stamp.stamp)
+            && self.validity.hold_since(&own.tags, claim.read_stamp.stamp);
         let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
         let joinable = (is_recent || own.shares_recursion_with(claim))
             && claim.type_id == own.type_id
@@ -189,7 +187,7 @@ impl Engine {
     /// Whether a call that has missed may take an entry after all. Its own tags and namespace count too,
     /// because an entry that was stored under its raw key lacks them.
     pub(crate) fn serves(&self, own: &Claim, entry: &Entry, now: Tick) -> bool {
-        self.is_usable(entry, || now) && own.tag_versions.hold_since(entry.stamp)
+        self.is_usable(entry, || now) && self.validity.hold_for(&own.tags, entry)
     }
 
     /// The value that another load stored between the caller's look-up and this call.

@@ -1,7 +1,10 @@
 //! Counters, diagnostics and event subscriptions of a cache.
 
+use std::hash::BuildHasher;
+
 use super::{Engine, EntryState};
 use crate::base::sync::{Arc, Ordering, PlainMutex};
+use crate::entry::Entry;
 use crate::event::queries::Queries;
 use crate::event::{CacheDiagnostics, CacheStats, Count, Counters};
 use crate::memory::store::Displaced;
@@ -16,6 +19,40 @@ pub(super) struct Tally {
     /// Counters of the annotated functions that use this cache. The cache adds them to its own.
     functions: PlainMutex<Vec<Arc<Counters>>>,
     queries: Queries,
+}
+
+/// How many entries a cache has, and how many different tags they have.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Counts {
+    pub(crate) live: u64,
+    pub(crate) stale: u64,
+    pub(crate) dead: u64,
+    pub(crate) tags: u64,
+}
+
+/// Collects the [`Counts`] during a visit.
+#[derive(Default)]
+pub(crate) struct Census {
+    counts: Counts,
+    /// The hashes of the tags.
+    tags: foldhash::HashSet<u64>,
+}
+
+impl Census {
+    pub(crate) fn add(&mut self, entry: &Entry, state: EntryState) {
+        match state {
+            EntryState::Live => self.counts.live += 1,
+            EntryState::Stale => self.counts.stale += 1,
+            EntryState::Dead => self.counts.dead += 1,
+        }
+        for tag in entry.tags.names() {
+            self.tags.insert(self.tags.hasher().hash_one(tag));
+        }
+    }
+
+    pub(crate) fn counts(&self) -> Counts {
+        Counts { tags: self.tags.len() as u64, ..self.counts }
+    }
 }
 
 impl Engine {
@@ -89,17 +126,13 @@ impl Engine {
         // First, because it makes the store finish delayed evictions. The numbers below then describe the
         // same moment.
         self.stats();
-        let (mut live, mut stale, mut dead) = (0, 0, 0);
-        self.visit(|_, _, state| match state {
-            EntryState::Live => live += 1,
-            EntryState::Stale => stale += 1,
-            EntryState::Dead => dead += 1,
-        });
-        self.diagnostics_with(live, stale, dead)
+        let mut census = Census::default();
+        self.visit(|_, entry, state| census.add(entry, state));
+        self.diagnostics_with(census.counts())
     }
 
-    /// The diagnostics with these numbers of entries, so that no entry is visited.
-    pub(crate) fn diagnostics_with(&self, live: u64, stale: u64, dead: u64) -> CacheDiagnostics {
+    /// The diagnostics with these counts, so that no entry is visited.
+    pub(crate) fn diagnostics_with(&self, Counts { live, stale, dead, tags }: Counts) -> CacheDiagnostics {
         let stats = self.stats();
         CacheDiagnostics {
             name: self.config.name.clone(),
@@ -109,7 +142,7 @@ impl Engine {
             dead_entries: dead,
             weight: self.memory.store().weight(),
             capacity: self.config.capacity,
-            tags: self.validity.tag_count() as u64,
+            tags,
             detached_loads: self.flights.detached.0.load(Ordering::Relaxed),
             unpublished_invalidations: self.backlog().unwrap_or_default().waiting,
             stats,

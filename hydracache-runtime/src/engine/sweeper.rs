@@ -21,7 +21,8 @@ use crate::base::sync::fork::process_id;
 use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, Padded, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::suspend;
-use crate::key::StoreKey;
+use crate::entry::Entry;
+use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::Displaced;
 
 /// How often the thread checks for work.
@@ -75,7 +76,7 @@ impl State {
 }
 
 impl Engine {
-    /// Removes all dead entries and unused tag versions. Returns the number of removed entries. O(entries +
+    /// Removes all dead entries and unused versions. Returns the number of removed entries. O(entries +
     /// tags).
     pub(crate) fn sweep(&self) -> u64 {
         self.expire_unconfirmed_writes();
@@ -84,7 +85,7 @@ impl Engine {
         self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
         let now = self.now();
         let mut removed = 0;
-        self.memory.store().visit(&mut |key, entry| {
+        self.check_all_entries(&mut |key, entry| {
             if self.is_kept(entry, now) {
                 self.sweep.record_expiring(self.kept_until(entry));
             } else {
@@ -101,6 +102,17 @@ impl Engine {
             version_table.prune();
         }
         removed
+    }
+
+    /// Visits all entries, and then forgets the invalidated tags that none of them needs. `check` must ask
+    /// whether the entry is valid.
+    pub(super) fn check_all_entries(&self, check: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>)) {
+        let checkpoint = self.validity.checkpoint();
+        // Before the visit, so that each load is either counted here or found there. A load that hangs must not
+        // keep the record full.
+        let oldest_load = self.flights.oldest_stamp().filter(|_| !self.validity.tags.is_full());
+        self.memory.store().visit(check);
+        self.validity.tags.forget_until(oldest_load.map_or(checkpoint, |stamp| stamp.min(checkpoint)));
     }
 }
 

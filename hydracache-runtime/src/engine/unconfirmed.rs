@@ -10,7 +10,7 @@ use super::{AsOne, Engine, Initiator};
 use crate::base::sync::{Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::{TagVersions, forms};
+use crate::key::tag::{EntryTags, forms};
 use crate::key::{covers, stored, whole_segments, without_version};
 
 /// Why a write may still happen.
@@ -76,7 +76,7 @@ impl Engine {
     }
 
     /// Whether an abandoned write may still change the value of an entry.
-    pub(crate) fn is_unconfirmed(&self, key: &str, tag_versions: &TagVersions) -> bool {
+    pub(crate) fn is_unconfirmed(&self, key: &str, tags: &EntryTags) -> bool {
         if !self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire) {
             return false;
         }
@@ -84,7 +84,7 @@ impl Engine {
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
             || (stored::looks_stored(&key) && state.prefixes.keys().any(|prefix| covers(prefix, &key)))
-            || tag_versions.tag_names().any(|tag| state.tags.contains_key(tag))
+            || tags.names().any(|tag| state.tags.contains_key(tag))
     }
 
     pub(crate) fn has_unconfirmed_writes(&self) -> bool {

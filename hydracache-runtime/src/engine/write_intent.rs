@@ -40,7 +40,7 @@ impl Intent {
 impl Engine {
     /// Opens an intent. Call it before the source is written.
     pub(crate) fn open_intent(&self, key: StoreKey, guard: Option<Guard>) -> Intent {
-        let epoch = self.locked(key.as_ref(), |shard, _| shard.open_intent(&key));
+        let epoch = self.locked(key.as_ref(), |shard, _| shard.open_intent(&key, self.validity.seq()));
         Intent { read_stamp: self.read_stamp(), key, epoch, _guard: guard }
     }
 

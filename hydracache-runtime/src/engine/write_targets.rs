@@ -18,7 +18,7 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::{TagVersions, forms, in_db};
+use crate::key::tag::{EntryTags, forms, in_db};
 use crate::key::{begins_with, covers, stored, without_version};
 use crate::nested::{Dependencies, Kind, name_prefix};
 
@@ -119,21 +119,16 @@ impl Writes {
     /// Whether one of them invalidates the entry.
     #[inline]
     pub(crate) fn reach_entry(&self, key: &str, entry: &Entry) -> bool {
-        !self.is_empty() && self.reach(key, &entry.tag_versions, entry.dependencies().map(|all| &**all))
+        !self.is_empty() && self.reach(key, &entry.tags, entry.dependencies().map(|all| &**all))
     }
 
     /// The same for a value that is not loaded yet.
     #[cold]
-    pub(crate) fn reach(
-        &self,
-        key: &str,
-        tag_versions: &TagVersions,
-        dependencies: Option<&Dependencies>,
-    ) -> bool {
+    pub(crate) fn reach(&self, key: &str, tags: &EntryTags, dependencies: Option<&Dependencies>) -> bool {
         let key = without_version(key);
         self.targets().any(|target| {
             target.reaches(Kind::Key, &key)
-                || tag_versions.tag_names().any(|tag| target.reaches(Kind::Tag, tag))
+                || tags.names().any(|tag| target.reaches(Kind::Tag, tag))
                 || dependencies.is_some_and(|all| all.any(|kind, text| target.reaches(kind, text)))
         })
     }

@@ -3,35 +3,54 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Engine, Initiator};
-use crate::base::sync::PlainMutex;
+use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
+use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_marks, without_zones};
 
-/// Bumping a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
+/// Invalidating a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
 #[derive(Debug, Default)]
-pub(super) struct Zones(PlainMutex<State>);
+pub(super) struct Zones {
+    are_in_use: AtomicBool,
+    /// Writes with a higher sequence number have seen that they are in use. 0 before.
+    since: AtomicU64,
+}
 
-#[derive(Debug, Default)]
-struct State {
-    are_in_use: bool,
-    /// The number of the last write that bumped no tag. A fill may have read its source before.
-    last_spared: u64,
+impl Zones {
+    /// Whether a write that invalidated no tag may have come after the read of this entry, as with a fill.
+    #[inline]
+    pub(super) fn may_have_missed(&self, entry: &Entry) -> bool {
+        entry.stamp < self.since.load(Ordering::Acquire) && entry.tags.names().any(|tag| tag.starts_with(TAG))
+    }
 }
 
 impl Engine {
-    /// Gives the entry of a key with time zones the tag of its instants. Call it before the read stamp is
-    /// taken.
+    /// Gives the entry of a key with time zones the tag of its instants. A load calls it before it takes its
+    /// read stamp.
     #[inline]
-    pub(crate) fn take_zone_version(&self, key: &str, tag_versions: &mut TagVersions) {
+    pub(crate) fn add_zone_tag(&self, key: &str, tags: &mut EntryTags) {
         if without_zones(key).len() < key.len() {
-            let tag = tag_of_instants(key);
-            let (version, mut state) = (self.validity.tag_version(&tag), self.zones.0.lock());
-            state.are_in_use = true;
-            version.bump(state.last_spared);
-            tag_versions.add(&tag, || version);
+            self.use_zones();
+            // The limit on tags has room for it.
+            let _ = tags.add(&[tag_of_instants(key).into()]);
         }
+    }
+
+    fn use_zones(&self) {
+        let Zones { are_in_use, since } = &self.zones;
+        if since.load(Ordering::Acquire) == 0 {
+            are_in_use.store(true, Ordering::Relaxed);
+            // Both sides take a number. So a write either has a lower one, or sees the flag.
+            let _ =
+                since.compare_exchange(0, self.validity.next_seq() - 1, Ordering::AcqRel, Ordering::Acquire);
+        }
+    }
+
+    fn uses_zones(&self) -> bool {
+        self.validity.next_seq();
+        self.zones.are_in_use.load(Ordering::Relaxed)
     }
 
     /// Removes the entry of a key in UTC if the key has time zones, and invalidates its entries in all other
@@ -42,9 +61,8 @@ impl Engine {
             self.remove_one(self.key(&in_utc), by);
             self.remove_other_versions(&in_utc, by);
         }
-        if may_have_marks(&in_utc) && self.needs_zone_tags() {
-            self.validity.invalidate_tag(&tag_of_instants(key));
-            self.sweep.record_dead();
+        if self.uses_zones() && may_have_marks(&in_utc) {
+            self.end_tag(&tag_of_instants(key));
         }
     }
 
@@ -57,14 +75,6 @@ impl Engine {
         } else {
             self.remove_other_zones(key, Initiator::Caller);
         }
-    }
-
-    fn needs_zone_tags(&self) -> bool {
-        let mut state = self.zones.0.lock();
-        if !state.are_in_use {
-            state.last_spared = self.validity.next_seq();
-        }
-        state.are_in_use
     }
 }
 

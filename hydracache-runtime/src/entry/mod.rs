@@ -20,6 +20,7 @@ use std::sync::atomic::{AtomicU8, AtomicU32};
 
 use bytes::Bytes;
 use once_cell::race::OnceBox;
+use smallvec::SmallVec;
 
 use crate::base::error::Error;
 use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering};
@@ -28,7 +29,7 @@ use crate::entry::content::Content;
 use crate::entry::encoding::CacheCodec;
 use crate::entry::holders::Holders;
 use crate::entry::load_policy::{Decision, LoadPolicy, Pause, Times, decide};
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::{EntryTags, TagVersion};
 use crate::lease::{LeaseEnd, Near, SeenMarkers};
 use crate::nested::Dependencies;
 
@@ -53,7 +54,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     /// without an invalidation between them, and a slow load would undo a refresh.
     pub(crate) reading: u64,
     pub(crate) created: Tick,
-    pub(crate) tag_versions: TagVersions,
+    pub(crate) tags: EntryTags,
     pub(crate) version: u32,
     /// A [`StoredBy`].
     stored_by: AtomicU8,
@@ -64,7 +65,7 @@ pub struct Entry<C: ?Sized = dyn Content> {
     /// Boxed, because most entries do not need it.
     extras: OnceBox<Extras>,
     fresh_until: AtomicU64,
-    /// The cache's count of invalidations when the tags of this entry were last checked; 0 if never.
+    /// The checkpoint of the cache when the entry was last found to be valid; 0 if never.
     verified: AtomicU64,
     pub(crate) stored: C,
 }
@@ -82,6 +83,8 @@ struct Extras {
     dependencies: Option<Arc<Dependencies>>,
     /// The version of its key, once a loader has read it.
     key: OnceLock<Arc<TagVersion>>,
+    /// The same for its tags.
+    tags: OnceLock<SmallVec<[Arc<TagVersion>; 2]>>,
     rare: OnceBox<Rare>,
 }
 
@@ -126,7 +129,7 @@ pub(crate) struct EntryFacts {
     pub(crate) stored_by: StoredBy,
     pub(crate) hits: u32,
     pub(crate) weight: u32,
-    pub(crate) tag_versions: TagVersions,
+    pub(crate) tags: EntryTags,
 }
 
 /// An entry with its content. The rest is not known yet.
@@ -213,7 +216,7 @@ impl Entry {
             stored_by: self.stored_by(),
             hits: self.hits(),
             weight: self.weight,
-            tag_versions: self.tag_versions.clone(),
+            tags: self.tags.clone(),
         }
     }
 
@@ -260,15 +263,20 @@ impl Entry {
         now < end && self.is_usable(now)
     }
 
-    /// Whether the tags were already checked at this count of invalidations.
     #[inline]
-    pub(crate) fn is_verified_at(&self, marked: u64) -> bool {
-        self.verified.load(Ordering::Relaxed) == marked
+    pub(crate) fn is_verified_at(&self, checkpoint: u64) -> bool {
+        self.verified.load(Ordering::Relaxed) == checkpoint
     }
 
     #[inline]
-    pub(crate) fn record_verified(&self, marked: u64) {
-        self.verified.store(marked, Ordering::Relaxed);
+    pub(crate) fn record_verified(&self, checkpoint: u64) {
+        self.verified.fetch_max(checkpoint, Ordering::Relaxed);
+    }
+
+    /// No invalidation up to this sequence number has reached the entry.
+    #[inline]
+    pub(crate) fn valid_until(&self) -> u64 {
+        self.verified.load(Ordering::Relaxed).max(self.stamp)
     }
 
     /// The idle state, if the entry has a time to idle.
@@ -285,16 +293,19 @@ impl Entry {
     /// The version of the key, for loaders that read the entry.
     #[inline]
     pub(crate) fn key_version(&self, find: impl FnOnce() -> Arc<TagVersion>) -> &Arc<TagVersion> {
-        let known = &self.extras().key;
-        known.get().unwrap_or_else(|| {
-            // Found before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
-            // `std`.
-            let version = find();
-            known.get_or_init(|| version)
-        })
+        get_or_find(&self.extras().key, find)
     }
 
-    /// The same, if a loader has read the entry before.
+    /// The versions of the tags, for loaders that read the entry.
+    #[inline]
+    pub(crate) fn tag_versions(&self, find: impl Fn(&str) -> Arc<TagVersion>) -> &[Arc<TagVersion>] {
+        if self.tags.count() == 0 {
+            return &[];
+        }
+        get_or_find(&self.extras().tags, || self.tags.names().map(find).collect()).as_slice()
+    }
+
+    /// The version of the key, if a loader has read the entry before.
     #[inline]
     pub(crate) fn known_key_version(&self) -> Option<&Arc<TagVersion>> {
         self.extras.get()?.key.get()
@@ -449,6 +460,15 @@ impl Entry {
         let until = &self.rare_or_new().pause;
         until.store(now.plus(pause).raw() | 1, Ordering::Release);
     }
+}
+
+/// Calls `find` before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of `std`.
+#[inline]
+fn get_or_find<T>(known: &OnceLock<T>, find: impl FnOnce() -> T) -> &T {
+    known.get().unwrap_or_else(|| {
+        let found = find();
+        known.get_or_init(|| found)
+    })
 }
 
 impl Rare {

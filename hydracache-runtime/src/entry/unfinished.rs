@@ -9,7 +9,7 @@ use super::holders::Holders;
 use super::{Entry, Extras, Rare, StoredBy, Unfinished};
 use crate::base::sync::{Arc, AtomicU64};
 use crate::base::time::clock::Tick;
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 use crate::lease::Near;
 use crate::nested::Dependencies;
 
@@ -18,7 +18,7 @@ use crate::nested::Dependencies;
 pub(crate) struct EntryParts {
     pub(crate) stamp: u64,
     pub(crate) reading: u64,
-    pub(crate) tag_versions: TagVersions,
+    pub(crate) tags: EntryTags,
     pub(crate) created: Tick,
     pub(crate) fresh_until: Tick,
     pub(crate) idle: u64,
@@ -42,7 +42,7 @@ impl Unfinished {
             uses: const { AtomicU8::new(0) },
             holders: const { Holders::new() },
             is_manually_expired: const { std::sync::atomic::AtomicBool::new(false) },
-            tag_versions: TagVersions::default(),
+            tags: EntryTags::default(),
             extras: const { OnceBox::new() },
             fresh_until: const { AtomicU64::new(0) },
             verified: const { AtomicU64::new(0) },
@@ -83,7 +83,7 @@ impl Unfinished {
         }
         (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
         (entry.version, entry.weight) = (parts.version, parts.weight);
-        entry.tag_versions = parts.tag_versions;
+        entry.tags = parts.tags;
         entry.fresh_until = AtomicU64::new(parts.fresh_until.raw());
         self.0
     }

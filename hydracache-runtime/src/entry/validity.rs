@@ -1,24 +1,21 @@
 //! [`Validity`]: which entries of a cache were invalidated by a tag, a namespace or a flush.
 //!
-//! Each cache has a counter of sequence numbers. Each tag has a *version*: the number of its latest
-//! invalidation. A load takes the current number (its *read stamp*) before it reads its source. An entry is
-//! valid as long as none of its tag versions is higher. So invalidating a tag takes constant time,
-//! without an index from tags to keys.
+//! Each cache has a counter of sequence numbers, and each invalidation takes one. A load reads the counter
+//! (its *read stamp*) before it reads its source. An entry is valid as long as none of its tags, nor its
+//! namespace, has a higher number. So invalidating a tag takes constant time, without an index from tags to
+//! keys.
 //!
-//! Order matters: take the tag versions first, then the read stamp, then read the source.
+//! The cache records the tags that were invalidated, not those in use. Each check of an entry moves its stamp
+//! on. So after a pass over all entries, the record can be emptied.
 
-use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, AtomicU64, Mutex, Ordering, Padded, StaticU64};
 use crate::base::time::clock::Tick;
 use crate::entry::Entry;
-use crate::key::tag::{Tag, TagTable, TagVersion, TagVersions, check_count, check_text, forms};
+use crate::key::tag::{EntryTags, InvalidatedTags, TagTable, TagVersion};
 
 /// The number of the flush that has switched a cache off.
 const OFF: u64 = u64::MAX;
-
-/// Up to this many tags, comparing each with all others finds duplicates fastest.
-const FEW_TAGS: usize = 16;
 
 /// Marks the moment before a source is read. Invalidations after it make the value invalid.
 #[derive(Debug, Clone, Copy)]
@@ -37,55 +34,79 @@ pub struct ReadStamp {
 pub(crate) struct Validity {
     /// The latest sequence number.
     seq: Padded,
-    /// The number of invalidations so far, plus one. See [`is_valid`](Self::is_valid).
-    invalidations: Padded,
+    /// The sequence number of the latest [`check_again`](Self::check_again). It is never 0.
+    checkpoint: Padded,
     flushed: TagVersion,
     flushing: Mutex<()>,
-    tags: TagTable,
+    pub(crate) tags: InvalidatedTags,
     namespaces: TagTable,
     /// The number of the latest invalidation of any tag.
     pub(crate) any_tag: Arc<TagVersion>,
 }
 
 impl Validity {
-    pub(crate) fn new() -> Self {
+    /// For a cache of about this many entries.
+    pub(crate) fn new(entries: u64) -> Self {
         Self {
-            seq: Padded::default(),
-            invalidations: Padded(AtomicU64::new(1)),
-            flushed: TagVersion::new("", 0, 0),
+            seq: Padded(AtomicU64::new(1)),
+            checkpoint: Padded(AtomicU64::new(1)),
+            flushed: TagVersion::new("", 0),
             flushing: Mutex::default(),
-            tags: TagTable::new(),
+            tags: InvalidatedTags::new(entries),
             namespaces: TagTable::new(),
-            any_tag: Arc::new(TagVersion::new("", 0, 0)),
+            any_tag: Arc::new(TagVersion::new("", 0)),
         }
     }
 
     /// Whether nothing the entry depends on was invalidated since its source was read.
     ///
-    /// The result is remembered in the entry, together with the number of invalidations so far. While that
-    /// number stays the same, the tag versions are not reread. This is safe because an invalidation bumps its
-    /// version first and the number second, and this function reads them in the opposite order.
+    /// The entry remembers the checkpoint of its last check. While that stays the same, its tags are not
+    /// checked again. This is safe because an invalidation marks its tag first and moves the checkpoint second,
+    /// and this function reads them in the opposite order.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
-        let invalidations = self.invalidations.0.load(Ordering::Acquire);
-        entry.is_verified_at(invalidations) || self.verify(entry, invalidations)
+        let checkpoint = self.checkpoint();
+        entry.is_verified_at(checkpoint) || self.verify(entry, checkpoint)
     }
 
     #[inline(never)]
-    fn verify(&self, entry: &Entry, invalidations: u64) -> bool {
-        let holds = self.hold_since(&entry.tag_versions, entry.stamp)
-            && entry.dependencies().is_none_or(|all| all.hold());
+    fn verify(&self, entry: &Entry, checkpoint: u64) -> bool {
+        let holds = self.own_tags_hold(entry) && entry.dependencies().is_none_or(|all| all.hold());
         if holds {
-            entry.record_verified(invalidations);
+            entry.record_verified(checkpoint);
         }
         holds
     }
 
-    /// Whether none of `tag_versions` was invalidated after `stamp`, and the cache was not flushed.
+    /// As [`is_valid`](Self::is_valid), without the dependencies of the entry.
     #[inline]
-    pub(crate) fn hold_since(&self, tag_versions: &TagVersions, stamp: u64) -> bool {
-        self.flushed.last_invalidated() <= stamp && tag_versions.hold_since(stamp)
+    pub(crate) fn own_tags_hold(&self, entry: &Entry) -> bool {
+        self.hold(&entry.tags, entry.stamp, |tag| self.tags.holds(tag, || entry.valid_until()))
+    }
+
+    /// Whether the tags of a call hold for an entry. Callers of one key may declare different tags, and an entry
+    /// that was stored under its raw key has no namespace.
+    pub(crate) fn hold_for(&self, tags: &EntryTags, entry: &Entry) -> bool {
+        self.hold(tags, entry.stamp, |tag| {
+            self.tags.holds(tag, || entry.stamp)
+                || (entry.tags.names().any(|own| own == tag) && self.tags.holds(tag, || entry.valid_until()))
+        })
+    }
+
+    /// Whether none of the tags, nor their namespace, was invalidated after `stamp`, and the cache was not
+    /// flushed.
+    pub(crate) fn hold_since(&self, tags: &EntryTags, stamp: u64) -> bool {
+        self.hold(tags, stamp, |tag| self.tags.holds(tag, || stamp))
+    }
+
+    #[inline]
+    fn hold(&self, tags: &EntryTags, stamp: u64, holds: impl Fn(&str) -> bool) -> bool {
+        let hold = || {
+            tags.namespace().is_none_or(|version| version.last_invalidated() <= stamp)
+                && tags.names().all(holds)
+        };
+        self.flushed.last_invalidated() <= stamp && (planted(PlantedBug::NoStampCheck) || hold())
     }
 
     /// Whether the cache is switched off.
@@ -105,61 +126,31 @@ impl Validity {
         self.seq.0.fetch_add(1, Ordering::AcqRel) + 1
     }
 
-    /// Adds the versions of `tags`. If some tags are invalid, adds the others and returns an error.
-    pub(crate) fn take_versions(&self, tag_versions: &mut TagVersions, tags: &[Tag]) -> Result<(), Error> {
-        if tags.len() > FEW_TAGS || !tags.iter().all(|tag| forms::is_simple(tag.as_str())) {
-            return self.take_all_forms(tag_versions, tags);
-        }
-        for tag in tags {
-            tag_versions.add(tag.as_str(), || self.tags.take(tag.as_str()));
-        }
-        check_count(tag_versions)
-    }
-
-    #[inline(never)]
-    fn take_all_forms(&self, tag_versions: &mut TagVersions, tags: &[Tag]) -> Result<(), Error> {
-        let texts = || tags.iter().map(Tag::as_str);
-        let valid = texts().filter(|text| check_text(text).is_ok());
-        tag_versions.add_many(valid.flat_map(forms::all).map(|form| self.tags.take(&form)));
-        check_count(tag_versions)?;
-        texts().try_for_each(check_text)
-    }
-
-    pub(crate) fn tag_version(&self, tag: &str) -> Arc<TagVersion> {
-        self.tags.take(tag)
+    /// A check of an entry that begins now sees all invalidations up to this number.
+    #[inline]
+    pub(crate) fn checkpoint(&self) -> u64 {
+        self.checkpoint.0.load(Ordering::Acquire)
     }
 
     pub(crate) fn namespace_version(&self, namespace: &str) -> Arc<TagVersion> {
         self.namespaces.take(namespace)
     }
 
-    /// Forgets the tags that only this entry has. It must not be used afterwards.
-    pub(crate) fn give_back(&self, entry: &mut Entry) {
-        while let Some(version) = entry.tag_versions.pop() {
-            self.tags.give_back(version);
-        }
-    }
-
-    /// Forgets all tags and namespaces that nothing has.
+    /// Forgets all namespaces that nothing has.
     pub(crate) fn prune(&self) {
-        self.tags.prune();
         self.namespaces.prune();
     }
 
-    pub(crate) fn tag_count(&self) -> usize {
-        self.tags.len()
-    }
-
-    /// Returns `false` if nothing has the tag.
+    /// Returns whether the record of invalidated tags is full.
     pub(crate) fn invalidate_tag(&self, tag: &str) -> bool {
         if planted(PlantedBug::MarkedBeforeVersion) {
             self.check_again();
             return self.tags.invalidate(tag, || self.next_seq());
         }
-        let is_carried = self.tags.invalidate(tag, || self.number());
+        let is_full = self.tags.invalidate(tag, || self.number());
         self.any_tag.bump(self.seq());
         self.check_again();
-        is_carried
+        is_full
     }
 
     pub(crate) fn invalidate_namespace(&self, namespace: &str) {
@@ -178,13 +169,13 @@ impl Validity {
         self.check_again();
     }
 
-    /// Makes readers recheck the tag versions of their entries. Call it after a bump.
+    /// Makes readers check their entries again. Call it after a version was marked or bumped.
     pub(crate) fn check_again(&self) {
-        self.invalidations.0.fetch_add(1, Ordering::Release);
+        self.checkpoint.0.fetch_max(self.next_seq(), Ordering::AcqRel);
     }
 
-    /// The number of an invalidation whose tag version is bumped. No load with this stamp finds an entry that
-    /// it invalidated.
+    /// The number of an invalidation whose name is marked. No load with this stamp finds an entry that it
+    /// invalidated.
     fn number(&self) -> u64 {
         self.check_again();
         self.next_seq()

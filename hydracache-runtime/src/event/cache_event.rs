@@ -8,7 +8,7 @@ use smol_str::SmolStr;
 use super::kind::{CacheEventKind, CacheEventOrigin};
 use crate::base::sync::Arc;
 use crate::key::CacheKey;
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 
 /// An event in a cache: what happened, to which entries, and why.
 ///
@@ -147,8 +147,8 @@ pub(super) enum Concerns {
 
 impl Parts {
     /// One entry.
-    pub(crate) fn entry(key: CacheKey, tag_versions: &TagVersions) -> Self {
-        Self::of(Concerns::Entry { key, tags: tag_versions.given_tag_names().map(SmolStr::new).collect() })
+    pub(crate) fn entry(key: CacheKey, tags: &EntryTags) -> Self {
+        Self::of(Concerns::Entry { key, tags: tags.given_names().map(SmolStr::new).collect() })
     }
 
     /// A key whose entry is unknown.
@@ -189,7 +189,6 @@ impl Parts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key::tag::TagTable;
 
     fn event(kind: CacheEventKind, parts: Parts) -> CacheEvent {
         CacheEvent::new(kind, CacheEventOrigin::Local, parts).numbered(7)
@@ -197,13 +196,11 @@ mod tests {
 
     #[test]
     fn an_event_of_an_entry_has_its_key_and_its_tags() {
-        let table = TagTable::new();
-        let mut tag_versions = TagVersions::default();
+        let mut tags = EntryTags::default();
         for tag in ["users", "team:7"] {
-            tag_versions.add(tag, || table.take(tag));
+            tags.add(&[tag.into()]).unwrap();
         }
-        let event =
-            event(CacheEventKind::Stored, Parts::entry(CacheKey::from_text("user:42"), &tag_versions));
+        let event = event(CacheEventKind::Stored, Parts::entry(CacheKey::from_text("user:42"), &tags));
         assert_eq!(event.key(), Some("user:42"));
         assert_eq!(event.tags().collect::<Vec<_>>(), ["users", "team:7"]);
         assert_eq!((event.tag(), event.namespace(), event.prefix()), (None, None, None));

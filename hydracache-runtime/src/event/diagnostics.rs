@@ -26,7 +26,7 @@ pub struct CacheDiagnostics {
     pub detached_loads: u64,
     /// Invalidations that were done in this cache and wait to be published on the bus.
     pub unpublished_invalidations: u64,
-    /// Tags in use, including unused ones that the sweeper has not removed yet.
+    /// The different tags of all entries, dead ones included.
     pub tags: u64,
 }
 

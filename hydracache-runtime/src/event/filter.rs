@@ -117,19 +117,18 @@ mod tests {
     use super::super::kind::{CacheEventKind, CacheEventOrigin};
     use super::*;
     use crate::key::CacheKey;
-    use crate::key::tag::{TagTable, TagVersions};
+    use crate::key::tag::EntryTags;
 
     fn event(kind: CacheEventKind, parts: Parts) -> CacheEvent {
         CacheEvent::new(kind, CacheEventOrigin::Local, parts)
     }
 
-    fn entry(kind: CacheEventKind, key: &str, tags: &[&str]) -> CacheEvent {
-        let table = TagTable::new();
-        let mut tag_versions = TagVersions::default();
-        for tag in tags {
-            tag_versions.add(tag, || table.take(tag));
+    fn entry(kind: CacheEventKind, key: &str, names: &[&str]) -> CacheEvent {
+        let mut tags = EntryTags::default();
+        for &tag in names {
+            tags.add(&[tag.into()]).unwrap();
         }
-        event(kind, Parts::entry(CacheKey::from_text(key), &tag_versions))
+        event(kind, Parts::entry(CacheKey::from_text(key), &tags))
     }
 
     fn namespace(text: &str) -> CacheEvent {

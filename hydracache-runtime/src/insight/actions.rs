@@ -85,12 +85,12 @@ impl Insight {
                 let stored: Vec<_> =
                     all.iter().filter_map(CacheInvalidation::text).map(forms::stored).collect();
                 let is_meant = |name: &str| stored.iter().any(|tag| forms::are_same(name, tag));
-                (count(known, |_, entry| entry.tag_versions.tag_names().any(is_meant)), all)
+                (count(known, |_, entry| entry.tags.names().any(is_meant)), all)
             }
             What::Namespace(name) => {
                 let namespaces = self.namespaces(name);
                 let entries = count(known, |_, entry| {
-                    namespaces.iter().any(|known| known == entry.tag_versions.namespace_name())
+                    namespaces.iter().any(|known| known == entry.tags.namespace_name())
                 });
                 (entries, namespaces.into_iter().map(CacheInvalidation::Namespace).collect())
             }
@@ -126,7 +126,7 @@ impl Insight {
         let known = self.cache(subject.cache.as_deref()?)?;
         let mut keys: Vec<StoreKey> = Vec::new();
         known.cache.engine.visit(|key, entry, _| {
-            if entry.tag_versions.namespace_name() == site.escaped_namespace() {
+            if entry.tags.namespace_name() == site.escaped_namespace() {
                 keys.push(key.to_owned());
             }
         });

@@ -106,7 +106,7 @@ impl Insight {
         let known = self.cache(name)?;
         let engine = &known.cache.engine;
         let contents = known.contents.of(engine);
-        let diagnostics = engine.diagnostics_with(contents.live, contents.stale, contents.dead);
+        let diagnostics = engine.diagnostics_with(contents.counts);
         let recorder = observe(engine);
         let (now, unix_now) = (engine.now(), SystemTime::now());
         let mut loads = engine.running_loads();

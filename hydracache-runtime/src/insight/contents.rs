@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 
 use super::numbers::float;
 use crate::base::sync::{Arc, PlainMutex};
-use crate::engine::{Engine, EntryState};
+use crate::engine::{Census, Counts, Engine, EntryState};
 use crate::entry::EntryFacts;
 use crate::event::Histogram;
 use crate::key::StoreKey;
@@ -30,9 +30,7 @@ const COST: u32 = 50;
 /// What a cache contains.
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
-    pub(crate) live: u64,
-    pub(crate) stale: u64,
-    pub(crate) dead: u64,
+    pub(crate) counts: Counts,
     pub(crate) bytes: u64,
     /// The entries of each function and typed view, by their escaped namespace. Entries without one are under
     /// an empty text.
@@ -91,18 +89,14 @@ impl KnownContents {
 impl Contents {
     fn of(engine: &Engine) -> Self {
         let (began, now) = (Instant::now(), engine.now());
-        let mut contents = Self::default();
+        let (mut contents, mut census) = (Self::default(), Census::default());
         engine.visit(|key, entry, state| {
-            match state {
-                EntryState::Live => contents.live += 1,
-                EntryState::Stale => contents.stale += 1,
-                // The sweeper removes it within a moment.
-                EntryState::Dead => {
-                    contents.dead += 1;
-                    return;
-                }
+            census.add(entry, state);
+            // The sweeper removes it within a moment.
+            if state == EntryState::Dead {
+                return;
             }
-            let namespace = entry.tag_versions.namespace_name();
+            let namespace = entry.tags.namespace_name();
             if !contents.by_namespace.contains_key(namespace) {
                 contents.by_namespace.insert(namespace.into(), Share::default());
             }
@@ -125,6 +119,7 @@ impl Contents {
             share.bytes += bytes;
             contents.record_size(bytes, || Largest { key: key.to_owned(), bytes, age, entry: facts });
         });
+        contents.counts = census.counts();
         for share in contents.by_namespace.values_mut() {
             let mean = float(share.bytes) / float(share.measured.max(1));
             #[allow(
@@ -168,7 +163,7 @@ mod tests {
             cache.put("raw", 1_u8, CacheOptions::new()).fire();
             cache.invalidate_key("users:3").fire();
             let contents = Contents::of(&cache.engine);
-            assert_eq!((contents.live, contents.stale, contents.dead), (60, 0, 0));
+            assert_eq!((contents.counts.live, contents.counts.stale, contents.counts.dead), (60, 0, 0));
             let share = |namespace| &contents.by_namespace[namespace];
             assert_eq!((share("users").entries, share("texts").entries, share("").entries), (29, 30, 1));
             assert!((435_000..470_000).contains(&share("texts").bytes), "{}", share("texts").bytes);
@@ -181,8 +176,8 @@ mod tests {
     #[test]
     fn the_entries_are_not_visited_for_each_request() {
         let (cache, known) = (HydraCache::local().build(), KnownContents::default());
-        assert_eq!(known.of(&cache.engine).live, 0);
+        assert_eq!(known.of(&cache.engine).counts.live, 0);
         cache.put("key", 1_u8, CacheOptions::new()).fire();
-        assert_eq!(known.of(&cache.engine).live, 0, "still the first result");
+        assert_eq!(known.of(&cache.engine).counts.live, 0, "still the first result");
     }
 }

@@ -154,7 +154,7 @@ impl Insight {
         let tags: Vec<_> = found
             .entry
             .iter()
-            .flat_map(|entry| entry.facts.tag_versions.given_tag_names())
+            .flat_map(|entry| entry.facts.tags.given_names())
             .map(|tag| {
                 let event =
                     latest(&journal, |scope, target| scope == Scope::Tag && forms::are_same(target, tag));

@@ -78,8 +78,7 @@ impl ReloadCheck {
                 running.values.clear();
             }
             if let Some(before) = running.values.insert(key.as_ref().hash(), value) {
-                let compared =
-                    running.by_namespace.entry(entry.tag_versions.namespace_name().into()).or_default();
+                let compared = running.by_namespace.entry(entry.tags.namespace_name().into()).or_default();
                 compared.sampled += 1;
                 compared.unchanged += u64::from(before == value);
             }

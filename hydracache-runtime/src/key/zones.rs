@@ -16,7 +16,7 @@ use foldhash::HashSet;
 
 use super::bytes::has_byte;
 use super::digest::head_of;
-use super::function::function_of;
+use super::function::{function_of, split};
 
 const BEGIN: &str = "%zone(";
 const BEGIN_OF_TYPE: &str = "%type(";
@@ -52,14 +52,15 @@ pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
 #[inline]
 pub(crate) fn may_have_marks(key: &str) -> bool {
     let with_types = WITH_TYPES.get().filter(|all| !all.is_empty());
-    may_have_time(key)
+    // The `::` in the name of a function is no time.
+    may_have_time(split(key).map_or(key, |(.., arguments)| arguments), key)
         || with_types.is_some_and(|all| function_of(key).is_some_and(|name| all.contains(name)))
 }
 
 /// Whether a key without marks may contain a time of day, whose `:` is escaped once or more.
 #[inline]
-fn may_have_time(key: &str) -> bool {
-    key.as_bytes().contains(&b'%') && (key.contains("3A") || head_of(key).is_some())
+fn may_have_time(arguments: &str, key: &str) -> bool {
+    (has_byte(arguments, b'%') && arguments.contains("3A")) || head_of(key).is_some()
 }
 
 /// The same string in UTC, and without types. Borrowed if it has no marks.

@@ -41,7 +41,7 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
     if requested == LoadMode::ForceReload {
         requested
     } else if may_be_in_write()
-        && with_writes(|writes| writes.reach(own.key.as_str(), &own.tag_versions, None)) == Some(true)
+        && with_writes(|writes| writes.reach(own.key.as_str(), &own.tags, None)) == Some(true)
     {
         LoadMode::InWrite
     } else if !arrival.may_share || is_dry_run(&own.engine) {
@@ -62,7 +62,8 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
 pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
     let stamp = joined.read_stamp.stamp;
     if planted(PlantedBug::JoinerChecksArrival) {
-        return !record.tag_versions.last_bumped_within(stamp, arrival);
+        let last = |tag| own.engine.validity.tags.version(tag).last_invalidated();
+        return !record.tags.names().any(|tag| (stamp + 1..=arrival).contains(&last(tag)));
     }
     if record.provisional_until() <= own.read_stamp.at && !planted(PlantedBug::LateWaiterTakesProvisional) {
         return false;
@@ -72,8 +73,8 @@ pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arri
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
     let tags_hold = stamp >= arrival
         || (knows_tags
-            && validity.hold_since(&record.tag_versions, stamp)
-            && own.tag_versions.hold_since(stamp)
+            && validity.own_tags_hold(record)
+            && validity.hold_for(&own.tags, record)
             && record.copies().all(|near| !near.is_before_catch_up() || own.engine.now() < near.end()));
     let dependencies_hold = || {
         planted(PlantedBug::WaiterIgnoresDependencies)

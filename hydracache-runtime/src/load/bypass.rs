@@ -13,7 +13,7 @@ use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::content::AnyValue;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
-use crate::key::tag::{Tag, TagVersions};
+use crate::key::tag::{EntryTags, Tag};
 use crate::load::loader_frame::LoaderFrame;
 
 /// A read of the source that a loader depends on. Dropping it passes its record on: that of a failure, unless
@@ -41,12 +41,11 @@ impl Bypass {
         let engine = Self::is_needed().then(|| Arc::clone(ops.engine))?;
         let (is_tracked, now) = (engine.begin_read().is_some(), engine.read_stamp());
         let read_stamp = ReadStamp { stamp: since.unwrap_or(now.stamp), ..now };
-        let spec =
-            EntrySpec { tag_versions: TagVersions::new(ops.namespace_version()), ..EntrySpec::default() };
+        let spec = EntrySpec { tags: EntryTags::new(ops.namespace_version()), ..EntrySpec::default() };
         match key {
             _ if !is_tracked => {}
             Some(key) => engine.track_key(read_stamp.stamp, key, None),
-            None => engine.track_any_key(read_stamp.stamp, spec.tag_versions.namespace_name()),
+            None => engine.track_any_key(read_stamp.stamp, spec.tags.namespace_name()),
         }
         let key = key.map(str::to_owned);
         Some(Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false }))
@@ -54,7 +53,7 @@ impl Bypass {
 
     pub(crate) fn add_tags(&mut self, tags: &[Tag]) {
         // A tag that is too long cannot be invalidated either.
-        let _ = self.engine.validity.take_versions(&mut self.spec.tag_versions, tags);
+        let _ = self.spec.tags.add(tags);
     }
 
     /// Adds the tags and the time to live that a load would have.
@@ -80,7 +79,7 @@ impl Drop for Bypass {
         if !self.has_value {
             spec.settings = without_value;
         }
-        let key = self.key.clone().unwrap_or_else(|| spec.tag_versions.namespace_name().to_owned());
+        let key = self.key.clone().unwrap_or_else(|| spec.tags.namespace_name().to_owned());
         if self.lacks_tags {
             depend_on_every_tag(&self.engine, &mut spec, self.read_stamp);
         }

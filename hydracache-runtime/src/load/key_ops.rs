@@ -8,7 +8,7 @@ use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::{CacheEventKind, Count, Counters, Obstacle};
 use crate::key::KeyRef;
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::{EntryTags, TagVersion};
 use crate::memory::InsertionCount;
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
@@ -66,7 +66,7 @@ impl<'a> KeyOps<'a> {
     pub(crate) fn is_cleared(&self, entry: &Entry) -> bool {
         match self.namespace {
             Namespace::None => false,
-            _ if entry.tag_versions.have_namespace() => false,
+            _ if entry.tags.have_namespace() => false,
             Namespace::Version(version) => version.last_invalidated() > entry.stamp,
             Namespace::Of(name) => {
                 self.engine.validity.namespace_version(name.namespace_name()).last_invalidated() > entry.stamp
@@ -99,10 +99,10 @@ impl<'a> KeyOps<'a> {
     pub(super) fn track_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
         self.engine.track_key(stamp, key.as_str(), Some(entry));
         // For the reason given at `is_cleared`.
-        if !entry.tag_versions.have_namespace()
+        if !entry.tags.have_namespace()
             && let Some(version) = self.namespace_version()
         {
-            self.engine.track_versions(entry.stamp, key.as_str(), &TagVersions::new(Some(version)));
+            self.engine.track_versions(entry.stamp, key.as_str(), &EntryTags::new(Some(version)));
         }
     }
 
@@ -166,8 +166,8 @@ impl KeyOps<'_> {
     /// See [`Engine::report_obstacle`].
     #[cold]
     pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
-        let tag_versions = TagVersions::new(self.namespace_version());
-        self.engine.report_obstacle(self.counters, tag_versions.namespace_name(), obstacle, why);
+        let tags = EntryTags::new(self.namespace_version());
+        self.engine.report_obstacle(self.counters, tags.namespace_name(), obstacle, why);
     }
 }
 

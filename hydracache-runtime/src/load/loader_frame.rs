@@ -44,7 +44,7 @@ impl LoaderFrame {
         self.span = tracing::info_span!(
             "cache.load",
             cache.name = claim.engine.config().name,
-            cache.namespace = claim.tag_versions.namespace_name(),
+            cache.namespace = claim.tags.namespace_name(),
             otel.status_code = tracing::field::Empty,
         );
     }

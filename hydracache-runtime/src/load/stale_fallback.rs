@@ -57,10 +57,10 @@ impl Call {
 
     /// The entry that [`stale_fallback`](Self::stale_fallback) would return.
     pub(super) fn stale_entry(&self) -> Option<Arc<Entry>> {
-        let Claim { engine, key, policy, tag_versions, .. } = &*self.own;
+        let Claim { engine, key, policy, tags, .. } = &*self.own;
         let entry = (policy.keep() > 0).then(|| engine.stale_fallback(key.as_ref(), policy))??;
         let may_take =
-            tag_versions.hold_since(entry.stamp) && admit::may_take(engine, key.as_str(), &entry, false);
+            engine.validity.hold_for(tags, &entry) && admit::may_take(engine, key.as_str(), &entry, false);
         (may_take && self.read(&entry).is_ok()).then_some(entry)
     }
 }

@@ -150,7 +150,7 @@ impl EntryOverrides {
     pub(crate) fn apply(self, engine: &Engine, spec: &mut EntrySpec) -> Result<bool, Error> {
         // First, even if something below fails: waiters use the tags to check whether the value is recent
         // enough.
-        let tags = engine.validity.take_versions(&mut spec.tag_versions, &self.tags);
+        let tags = spec.tags.add(&self.tags);
         if let Some(ttl) = self.ttl {
             if let Ttl::Limited(span @ Duration::ZERO) = ttl {
                 // The value is refused, and what is made of it must not live longer.

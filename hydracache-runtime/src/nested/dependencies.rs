@@ -202,8 +202,8 @@ impl Dependencies {
 
     /// The memory that they keep alive if nothing else does, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
-        let tag_versions: usize = self.all().map(|one| VERSION_BYTES + one.version.text().len()).sum();
+        let versions: usize = self.all().map(|one| VERSION_BYTES + one.version.text().len()).sum();
         let copies: usize = self.all_copies().map(|near| near.bytes()).sum();
-        (size_of::<Self>() + tag_versions + copies) as u64
+        (size_of::<Self>() + versions + copies) as u64
     }
 }

@@ -1,8 +1,7 @@
 //! Nested calls: an entry depends on what its loader has read. `engine/nested` connects this to a cache.
 //!
-//! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. Tags and
-//! namespaces always have versions. A [`KeyVersionTable`] holds those of keys, once a loader has read the
-//! cache. Each dependency has its own stamp, so they work between caches.
+//! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. A tag gets
+//! a version when a loader reads one of its entries. A [`KeyVersionTable`] holds those of keys. Each dependency has its own stamp, so they work between caches.
 //!
 //! 1. **A writer changes the cache, then takes a number and bumps the version.** A version does not point to
 //!    its dependents, so this takes constant time.

@@ -11,7 +11,7 @@ use super::names::{Kind, Name, name_prefix};
 use super::version_table::KeyVersionTable;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::TagVersion;
 use crate::lease::Near;
 
 /// The most dependencies in one cache. The first hit after an invalidation checks them all.
@@ -74,7 +74,7 @@ struct Shared {
 pub(crate) struct OfCache {
     pub(super) version_table: Arc<KeyVersionTable>,
     /// Without the shared ones.
-    pub(super) tag_versions: Vec<Dependency>,
+    pub(super) versions: Vec<Dependency>,
     /// The leases of the values that were read, if the cache has a second tier.
     copies: Vec<Arc<Near>>,
     shared: Vec<Arc<Shared>>,
@@ -84,8 +84,8 @@ pub(crate) struct OfCache {
 
 impl OfCache {
     pub(super) fn new(version_table: &Arc<KeyVersionTable>) -> Self {
-        let (version_table, tag_versions) = (Arc::clone(version_table), Vec::with_capacity(8));
-        Self { version_table, tag_versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
+        let (version_table, versions) = (Arc::clone(version_table), Vec::with_capacity(8));
+        Self { version_table, versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
     }
 
     fn parts(&self) -> impl Iterator<Item = &Self> {
@@ -93,7 +93,7 @@ impl OfCache {
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &Dependency> {
-        self.parts().flat_map(|part| &part.tag_versions)
+        self.parts().flat_map(|part| &part.versions)
     }
 
     pub(super) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
@@ -101,13 +101,13 @@ impl OfCache {
     }
 
     fn len(&self) -> usize {
-        self.parts().map(|part| part.tag_versions.len().max(part.copies.len())).sum()
+        self.parts().map(|part| part.versions.len().max(part.copies.len())).sum()
     }
 
     /// Adds the dependencies of a value that was read.
     pub(super) fn add_all(&mut self, inner: &Self) {
         self.depth = self.depth.max(inner.depth.saturating_add(1));
-        inner.tag_versions.iter().for_each(|one| self.add(one.kind, &one.version, one.stamp));
+        inner.versions.iter().for_each(|one| self.add(one.kind, &one.version, one.stamp));
         inner.copies.iter().for_each(|near| self.add_copy(near));
         for shared in &inner.shared {
             if !self.shared.iter().any(|known| Arc::ptr_eq(known, shared)) {
@@ -123,8 +123,8 @@ impl OfCache {
     #[inline(always)]
     pub(crate) fn add(&mut self, kind: Kind, version: &Arc<TagVersion>, stamp: u64) {
         // The calls of a loop share most versions with the first one. Other duplicates are removed later.
-        let first = self.tag_versions.len().min(5);
-        match self.tag_versions[..first].iter_mut().find(|known| Arc::ptr_eq(&known.version, version)) {
+        let first = self.versions.len().min(5);
+        match self.versions[..first].iter_mut().find(|known| Arc::ptr_eq(&known.version, version)) {
             Some(known) => known.stamp = known.stamp.min(stamp),
             None => self.push(Dependency { kind, version: Arc::clone(version), stamp }),
         }
@@ -132,34 +132,26 @@ impl OfCache {
 
     #[inline]
     fn push(&mut self, dependency: Dependency) {
-        self.tag_versions.push(dependency);
-        if self.tag_versions.len() == self.tag_versions.capacity() {
+        self.versions.push(dependency);
+        if self.versions.len() == self.versions.capacity() {
             self.make_room();
         }
     }
 
     #[cold]
     fn make_room(&mut self) {
-        if self.tag_versions.len() >= 4 * FEW {
+        if self.versions.len() >= 4 * FEW {
             self.reduce_to(self.limit());
         }
-        self.tag_versions.reserve(self.tag_versions.len());
+        self.versions.reserve(self.versions.len());
     }
 
     /// Adds the flush of the cache, which invalidates every entry.
     #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
-        if self.tag_versions.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
+        if self.versions.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
             self.add(Kind::Flush, &Arc::clone(&self.version_table.flush), stamp);
         }
-    }
-
-    #[inline]
-    pub(crate) fn add_versions(&mut self, tag_versions: &TagVersions, stamp: u64) {
-        if let Some(namespace) = tag_versions.namespace() {
-            self.add(Kind::Namespace, namespace, stamp);
-        }
-        tag_versions.tags().iter().for_each(|tag| self.add(Kind::Tag, tag, stamp));
     }
 
     pub(crate) fn add_copy(&mut self, near: &Arc<Near>) {
@@ -178,10 +170,10 @@ impl OfCache {
     /// Call it when the loader has returned.
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
-        if self.tag_versions.len().max(self.copies.len()) > FEW {
+        if self.versions.len().max(self.copies.len()) > FEW {
             let mut exact = Self::new(&self.version_table);
-            (exact.tag_versions, exact.copies) =
-                (self.tag_versions.drain(..).collect(), std::mem::take(&mut self.copies));
+            (exact.versions, exact.copies) =
+                (self.versions.drain(..).collect(), std::mem::take(&mut self.copies));
             self.shared.push(Arc::new(Shared { exact, reduced: PlainMutex::default() }));
         }
     }
@@ -197,18 +189,16 @@ impl OfCache {
         for shared in std::mem::take(&mut self.shared) {
             let mut reduced = shared.reduced.lock();
             if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
-                let mut all = Self {
-                    tag_versions: shared.exact.tag_versions.clone(),
-                    ..Self::new(&self.version_table)
-                };
+                let mut all =
+                    Self { versions: shared.exact.versions.clone(), ..Self::new(&self.version_table) };
                 all.reduce_to(FEW);
-                reduced.clone_from(&all.tag_versions);
+                reduced.clone_from(&all.versions);
             }
-            self.tag_versions.extend_from_slice(&reduced);
+            self.versions.extend_from_slice(&reduced);
             self.copies.extend_from_slice(&shared.exact.copies);
         }
         self.remove_duplicates();
-        while self.tag_versions.len() > FEW {
+        while self.versions.len() > FEW {
             let (kind, text) = self.largest_prefix().unwrap_or((Kind::Anything, ""));
             self.widen(Dependency::from_now(&self.version_table, kind, text));
         }
@@ -222,12 +212,12 @@ impl OfCache {
         self.copies.sort_unstable_by_key(Arc::as_ptr);
         self.copies.dedup_by_key(|near| Arc::as_ptr(near));
         let is_wide = |one: &Dependency| one.kind >= Kind::KeyPrefix;
-        if self.tag_versions.len() <= FEW / 2 && !self.tag_versions.iter().any(is_wide) {
+        if self.versions.len() <= FEW / 2 && !self.versions.iter().any(is_wide) {
             return;
         }
-        self.tag_versions.sort_unstable_by_key(|one| (one.kind, Arc::as_ptr(&one.version), one.stamp));
-        self.tag_versions.dedup_by_key(|one| Arc::as_ptr(&one.version));
-        for wider in self.tag_versions.split_off(self.tag_versions.partition_point(|one| !is_wide(one))) {
+        self.versions.sort_unstable_by_key(|one| (one.kind, Arc::as_ptr(&one.version), one.stamp));
+        self.versions.dedup_by_key(|one| Arc::as_ptr(&one.version));
+        for wider in self.versions.split_off(self.versions.partition_point(|one| !is_wide(one))) {
             self.widen(wider);
         }
     }
@@ -235,7 +225,7 @@ impl OfCache {
     /// The largest prefix group that is worth replacing.
     fn largest_prefix(&self) -> Option<(Kind, &str)> {
         let mut sizes = BTreeMap::<_, usize>::new();
-        self.tag_versions
+        self.versions
             .iter()
             .filter_map(Dependency::name_prefix)
             .for_each(|name_prefix| *sizes.entry(name_prefix).or_default() += 1);
@@ -250,9 +240,9 @@ impl OfCache {
     /// stays.
     fn widen(&mut self, wider: Dependency) {
         let mut has_broken = planted(PlantedBug::PrefixForgetsChanges);
-        self.tag_versions.retain(|one| {
+        self.versions.retain(|one| {
             !one.is_part_of(&wider) || !(one.holds() || std::mem::replace(&mut has_broken, true))
         });
-        self.tag_versions.push(wider);
+        self.versions.push(wider);
     }
 }

@@ -46,7 +46,7 @@ impl Reads {
                 .retain(|cache| !cache.version_table.is_closed() || !cache.all().all(Dependency::holds));
             for cache in &mut all.caches {
                 cache.compact();
-                cache.tag_versions.shrink_to_fit();
+                cache.versions.shrink_to_fit();
             }
             state.sealed = Some(Arc::new(all));
         }

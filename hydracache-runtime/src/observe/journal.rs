@@ -36,7 +36,7 @@ impl JournalEvent {
     pub(crate) fn reaches(&self, key: &StoreKey, entry: &EntryFacts) -> bool {
         match &self.what {
             Happened::Invalidated { scope: Scope::Tag, target, .. } => {
-                entry.tag_versions.tag_names().any(|tag| tag == target)
+                entry.tags.names().any(|tag| tag == target)
             }
             Happened::Invalidated { scope: Scope::Key, target, .. } => key.as_str() == target,
             Happened::Invalidated { scope: Scope::Everything, .. } => true,

@@ -11,6 +11,7 @@
 //! | `recent.rs` | the latest removed entries and misses |
 //! | `accesses.rs` | a sample of accesses, to simulate other cache sizes |
 //! | `reloads.rs` | stored values, to compare them with the value before |
+//! | `seen_tags.rs` | the tags that entries have had |
 //! | `journal.rs` | invalidations and failed loads of all caches, with their author |
 
 mod absences;
@@ -20,6 +21,7 @@ pub(crate) mod journal;
 mod recent;
 mod recording;
 mod reloads;
+mod seen_tags;
 
 use std::sync::OnceLock;
 
@@ -50,6 +52,7 @@ pub(crate) struct Recorder {
     pub(crate) invalidated: Recent<Removed>,
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
+    seen_tags: seen_tags::SeenTags,
     pub(crate) broken: broken::Broken<Name>,
     /// The keys whose last value was provisional.
     pub(crate) lagged: broken::Broken<()>,
@@ -83,6 +86,7 @@ impl Recorder {
             removed: Recent::new(REMOVED),
             invalidated: Recent::new(REMOVED),
             misses: Recent::new(MISSES),
+            seen_tags: seen_tags::SeenTags::new(),
             reloads: Reloads::default(),
             broken: broken::Broken::new(),
             lagged: broken::Broken::new(),

@@ -27,7 +27,9 @@ const MAX_ERROR_CHARS: usize = 300;
 /// Starts recording, and returns the records. It never stops.
 pub(crate) fn observe(engine: &Engine) -> &Recorder {
     let observer: &dyn Any = engine.observe_with(|| Box::new(Recorder::new(usual_entries(engine))));
-    observer.downcast_ref().expect("there is no other `Observer`")
+    let recorder: &Recorder = observer.downcast_ref().expect("there is no other `Observer`");
+    recorder.seen_tags.add_earlier(|add| engine.visit(|_, entry, _| add(entry)));
+    recorder
 }
 
 fn recorder_of(engine: &Engine) -> Option<&Recorder> {
@@ -42,6 +44,7 @@ impl Observer for Recorder {
             Fact::Storing { key, entry } => {
                 self.absences.clear(key.as_ref().hash());
                 self.reloads.add(key, entry);
+                self.seen_tags.add(entry);
             }
             Fact::NotStored { key, reason } => {
                 self.absences.record(key.hash(), Absence { reason, at: engine.now() });
@@ -60,7 +63,8 @@ impl Observer for Recorder {
                 );
             }
             Fact::Invalidation { scope, target, entries, by } => {
-                record_invalidation(engine, scope, target, entries, by);
+                let is_unused = scope == Scope::Tag && self.seen_tags.lacks(target);
+                record_invalidation(engine, scope, target, entries.or(is_unused.then_some(0)), by);
             }
         }
     }
@@ -137,7 +141,7 @@ fn is_past_lag(engine: &Engine, entry: &Entry) -> bool {
 }
 
 fn broken_of(engine: &Engine, entry: &Entry) -> Option<Name> {
-    entry.dependencies()?.broken().filter(|_| engine.validity.hold_since(&entry.tag_versions, entry.stamp))
+    entry.dependencies()?.broken().filter(|_| engine.validity.own_tags_hold(entry))
 }
 
 /// The reason of a miss. For an expired value also the start of its load.

@@ -13,7 +13,7 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::engine::{Claim, Engine};
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 use crate::key::{in_all_versions, without_version};
 use crate::nested::{Dependencies, Kind, Name, Reads};
 
@@ -40,11 +40,11 @@ pub(crate) fn dependencies_by_name(
     engine: &Engine,
     names: &[Name],
     key: &str,
-    tag_versions: &TagVersions,
+    tags: &EntryTags,
     stamp: u64,
 ) -> Option<Arc<Dependencies>> {
     let mut reads = None;
-    for name in of_others(names, key, tag_versions) {
+    for name in of_others(names, key, tags) {
         add_name(engine, reads.get_or_insert_with(|| Reads::new(engine.version_table())), name, stamp);
     }
     reads.map(|reads| reads.seal())
@@ -54,7 +54,7 @@ fn add_name(engine: &Engine, reads: &Reads, Name { kind, text }: &Name, stamp: u
     let version_table = engine.version_table();
     let add = |version| _ = reads.track(|all| all.of_cache(version_table).add(*kind, &version, stamp));
     match kind {
-        Kind::Tag => add(engine.validity.tag_version(text)),
+        Kind::Tag => add(engine.validity.tags.version(text)),
         Kind::AnyTag => add(Arc::clone(&engine.validity.any_tag)),
         Kind::Namespace => {
             let all = in_all_versions(&without_version(text)).chain([text.clone()]).collect::<Vec<_>>();
@@ -66,10 +66,10 @@ fn add_name(engine: &Engine, reads: &Reads, Name { kind, text }: &Name, stamp: u
     }
 }
 
-/// Tracks what the loader in another process has read. `tag_versions` are those of the entry.
-pub(crate) fn add_names(claim: &Claim, names: &[Name], tag_versions: &TagVersions) {
+/// Tracks what the loader in another process has read. `tags` are those of the entry.
+pub(crate) fn add_names(claim: &Claim, names: &[Name], tags: &EntryTags) {
     if !claim.settings.independent && !planted(PlantedBug::CopyWithoutDependencies) {
-        for name in of_others(names, claim.key.as_str(), tag_versions) {
+        for name in of_others(names, claim.key.as_str(), tags) {
             add_name(&claim.engine, claim.reads(), name, claim.read_stamp.stamp);
         }
     }
@@ -77,22 +77,21 @@ pub(crate) fn add_names(claim: &Claim, names: &[Name], tag_versions: &TagVersion
 
 /// As [`add_names`](add_names), with what the owner has sent. Returns how long its value lives, if
 /// that depends on others. Earlier releases send nothing.
-pub(crate) fn add_sent(claim: &Claim, sent: &[u8], tag_versions: &TagVersions) -> Option<Duration> {
+pub(crate) fn add_sent(claim: &Claim, sent: &[u8], tags: &EntryTags) -> Option<Duration> {
     let Sent { names, left } = (!sent.is_empty()).then(|| postcard::from_bytes(sent).unwrap_or_default())?;
     match names {
-        Some(names) => add_names(claim, &names, tag_versions),
+        Some(names) => add_names(claim, &names, tags),
         None => _ = claim.reads().track(|all| all.is_incomplete = true),
     }
     left.filter(|_| claim.has_read())
 }
 
 /// The names whose changes do not reach the entry of `key` anyway.
-fn of_others<'a>(names: &'a [Name], key: &str, tag_versions: &TagVersions) -> impl Iterator<Item = &'a Name> {
-    let own_tags: HashSet<_> =
-        if names.is_empty() { HashSet::new() } else { tag_versions.tag_names().collect() };
+fn of_others<'a>(names: &'a [Name], key: &str, tags: &EntryTags) -> impl Iterator<Item = &'a Name> {
+    let own_tags: HashSet<_> = if names.is_empty() { HashSet::new() } else { tags.names().collect() };
     names.iter().filter(move |Name { kind, text }| match kind {
         Kind::Flush => false,
-        Kind::Namespace => text != tag_versions.namespace_name(),
+        Kind::Namespace => text != tags.namespace_name(),
         Kind::Tag => !own_tags.contains(text.as_str()),
         Kind::Key => *text != without_version(key),
         _ => true,

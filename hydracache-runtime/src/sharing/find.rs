@@ -36,7 +36,7 @@ fn needs_source(wanted: &Wanted, may_depend: bool) -> bool {
     let Wanted { claim, writes, .. } = wanted;
     let engine = &claim.engine;
     wanted.reloads
-        || engine.is_unconfirmed(claim.key.as_str(), &claim.tag_versions)
+        || engine.is_unconfirmed(claim.key.as_str(), &claim.tags)
         || (wanted.may_add_tags && (engine.has_unconfirmed_tags() || writes.reach_any_tag()))
         || (may_depend && (engine.has_unconfirmed_writes() || !writes.is_empty()))
 }
@@ -95,7 +95,7 @@ async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Un
         *value = decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok();
         value.is_some()
     };
-    let tags: Vec<&str> = claim.tag_versions.tag_names().collect();
+    let tags: Vec<&str> = claim.tags.names().collect();
     // Loads of several keys do not wait for other processes, which may wait for them.
     let waits = wanted.is_alone && wanted.may_wait;
     let lookup = TierLookup {
@@ -119,7 +119,7 @@ fn wait_limit(claim: &Claim) -> Duration {
 fn of_tier(found: FoundInTier) -> RemoteValue {
     let record = Some(found.record);
     let limit = move |claim: &Claim, spec: &mut EntrySpec| {
-        add_names(claim, &found.inner, &spec.tag_versions);
+        add_names(claim, &found.inner, &spec.tags);
         found.limit(spec);
     };
     RemoteValue { source: Source::Tier, limit: Box::new(limit), record }
@@ -161,7 +161,7 @@ fn read_answer(Wanted { claim, format, .. }: &Wanted, sent: &PeerValue) -> Optio
 fn of_owner(sent: PeerValue) -> RemoteValue {
     let limit = move |claim: &Claim, spec: &mut EntrySpec| {
         let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
-        let left = own.into_iter().chain(add_sent(claim, sent.dependencies(), &spec.tag_versions)).min();
+        let left = own.into_iter().chain(add_sent(claim, sent.dependencies(), &spec.tags)).min();
         let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
         spec.settings.ttl =
             Some(left.min(claim.engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);

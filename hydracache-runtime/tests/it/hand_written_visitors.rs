@@ -121,7 +121,8 @@ async fn the_deepest_value_is_read_on_a_thread_with_little_stack_left() {
     reader.put_encoded("key", bytes, plain()).await.unwrap();
 
     let thread = std::thread::Builder::new().stack_size(768 << 10);
-    let read = thread.spawn(move || reader.get::<Expr>("key").now_or_never().unwrap()).unwrap().join().unwrap();
+    let read =
+        thread.spawn(move || reader.get::<Expr>("key").now_or_never().unwrap()).unwrap().join().unwrap();
     assert_eq!(read.unwrap(), Some(deepest));
 }
 

@@ -62,11 +62,7 @@ impl Answer {
         if claim.settings.lag != 0 {
             // The tier has not reported the changes before the entry, so the last may have been just before
             // it.
-            claim.prepare_choice(
-                &entry.tag_versions,
-                claim.engine.holds_copies().then_some(entry.created),
-                false,
-            );
+            claim.prepare_choice(&entry.tags, claim.engine.holds_copies().then_some(entry.created), false);
         }
         let is_test = auditor(&claim.engine).is_some_and(Auditor::is_test);
         let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));
@@ -125,10 +121,8 @@ impl Answer {
     }
 
     pub(super) fn is_accepted(&self) -> bool {
-        let is_protected = || {
-            self.entry.tag_versions.tag_count() > 0
-                || self.function.is_some_and(Function::is_named_by_a_write)
-        };
+        let is_protected =
+            || self.entry.tags.count() > 0 || self.function.is_some_and(Function::is_named_by_a_write);
         match self.auditor().settings.max_age {
             Some(limit) => self.claim.engine.now().since(self.entry.created) <= limit,
             None if self.entry.fresh_until() == Tick::NEVER => false,

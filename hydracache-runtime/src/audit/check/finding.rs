@@ -175,7 +175,7 @@ impl Finding<'_> {
             (None, None) => format!("call `invalidate_key({key:?})` after the write"),
         };
         let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
-        let tags = self.answer.entry.tag_versions.tag_names().filter_map(|tag| tag.strip_prefix(&prefix));
+        let tags = self.answer.entry.tags.names().filter_map(|tag| tag.strip_prefix(&prefix));
         let tags: Vec<_> =
             tags.filter(|tag| !tag.starts_with("%list:")).map(|tag| format!("`{tag}`")).collect();
         if tags.is_empty() {

@@ -11,7 +11,6 @@ use crate::cache::HydraCache;
 use crate::engine::{CacheConfig, Engine, check_idle, check_jitter, check_ttl};
 use crate::entry::encoding::PostcardCodec;
 use crate::entry::load_policy::nanos;
-use crate::memory::Memory;
 use crate::memory::store::{AnyStore, Capacity};
 use crate::sharing::bus::CacheInvalidationBus;
 use crate::sharing::bus_worker::join_bus;
@@ -74,7 +73,7 @@ impl LocalBuilder {
             },
             AnyStore::Other,
         );
-        let (memory, capacity) = (Memory::new(store, entries), if own_store { 0 } else { capacity });
+        let capacity = if own_store { 0 } else { capacity };
         let system_clock = SystemClock::new();
         let config = CacheConfig {
             name: self.name,
@@ -98,7 +97,7 @@ impl LocalBuilder {
             near_ttl: self.near_ttl,
             context_hooks: self.context_hooks,
         };
-        let engine = Engine::start(config, memory);
+        let engine = Engine::start(config, store, entries);
         if let Some(audit) = &self.audit {
             start_audit(&engine, audit);
         }

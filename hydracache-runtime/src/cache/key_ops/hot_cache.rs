@@ -37,7 +37,7 @@ impl KeyOps<'_> {
         let mut found = slot.entry()?;
         // An entry that was stored under its raw key does not know whether this view was cleared.
         let knows_view = matches!(self.namespace, Namespace::None)
-            || found.entry.tag_versions.have_namespace()
+            || found.entry.tags.have_namespace()
             || planted(PlantedBug::HotCacheIgnoresView);
         if !knows_view || !self.engine.is_hot_hit(&found, policy, || text) {
             return None;

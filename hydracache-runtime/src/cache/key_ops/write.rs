@@ -62,7 +62,7 @@ impl KeyOps<'_> {
     pub(super) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
         let spec = self.engine.spec(options, self.namespace_version(), self.version);
         let mut spec = spec.map_err(|error| error.about(key))?;
-        self.engine.take_zone_version(key, &mut spec.tag_versions);
+        self.engine.add_zone_tag(key, &mut spec.tags);
         Ok(spec)
     }
 
@@ -119,8 +119,7 @@ impl KeyOps<'_> {
         let text = key.as_str();
         self.engine.remove_other_zones(text, Initiator::Caller);
         let entry = self.spec(text, options).and_then(|spec| {
-            // The read stamp is taken after the tag versions (in `spec`) and before the value is encoded. So
-            // any later invalidation applies to this value.
+            // The read stamp is taken before the value is encoded. So any later invalidation applies to it.
             self.entry(text, new, self.engine.read_stamp(), spec)
         });
         match entry {
@@ -198,13 +197,8 @@ impl KeyOps<'_> {
         let (key, read_stamp) = self.engine.check_token(token)?;
         let options = CacheOptions::new().tags(found.tags.iter().map(String::as_str));
         let mut spec = self.spec(key.as_str(), &options)?;
-        spec.dependencies = dependencies_by_name(
-            self.engine,
-            &found.inner,
-            key.as_str(),
-            &spec.tag_versions,
-            read_stamp.stamp,
-        );
+        spec.dependencies =
+            dependencies_by_name(self.engine, &found.inner, key.as_str(), &spec.tags, read_stamp.stamp);
         found.limit(&mut spec);
         if frame::is_tracked() {
             self.engine.track_key(read_stamp.stamp, key.as_str(), None);
@@ -257,8 +251,6 @@ impl KeyOps<'_> {
         options: &CacheOptions,
         new: Unfinished,
     ) -> CacheResult<bool> {
-        // Here the tag versions are taken after the read stamp. That is safe: an invalidation in between is
-        // recorded in the version, or in the tag table's history, from which a new version starts.
         let spec = self.spec(key.as_str(), options);
         let spec = spec.map(|spec| EntrySpec {
             provisional_until: self.engine.provisional_until(key.as_str(), &spec, read_stamp.at),

@@ -34,6 +34,8 @@ pub(crate) struct Slot<C> {
     key: StoreKey,
     /// Bumped by every write to the key.
     pub(crate) epoch: u64,
+    /// No user has an earlier read stamp.
+    since: u64,
     /// Loads and write intents.
     users: u32,
     /// The latest load that has returned an answer, as a
@@ -56,6 +58,11 @@ impl<C> Flights<C> {
         self.shards.iter()
     }
 
+    /// No running load or write intent has an earlier read stamp.
+    pub(crate) fn oldest_stamp(&self) -> Option<u64> {
+        self.all().filter_map(|shard| shard.lock().slots.iter().map(|slot| slot.since).min()).min()
+    }
+
     pub(crate) fn shard(&self, key: KeyRef<'_>) -> &Mutex<Shard<C>> {
         // `HashTable` uses the lowest and the highest bits of the hash, so the shard is chosen by those in
         // the middle.
@@ -69,8 +76,8 @@ impl<C> Slot<C> {
         self.users - self.intents
     }
 
-    fn new(key: StoreKey) -> Self {
-        Self { key, epoch: 0, answered: 0, users: 0, current: None, intents: 0, contested: false }
+    fn new(key: StoreKey, since: u64) -> Self {
+        Self { key, since, epoch: 0, answered: 0, users: 0, current: None, intents: 0, contested: false }
     }
 
     /// Outdates the loads that began before this one. Its entry cannot do that: it may be evicted first.
@@ -108,12 +115,12 @@ impl<C> Shard<C> {
 
     /// Makes a load the first user of `key`, in epoch 0. Returns `false` if the key is busy.
     #[inline]
-    pub(crate) fn claim(&mut self, key: &StoreKey, claim: &C) -> bool
+    pub(crate) fn claim(&mut self, key: &StoreKey, stamp: u64, claim: &C) -> bool
     where
         C: Clone,
     {
         let Entry::Vacant(place) = self.place(key) else { return false };
-        place.insert(Slot { users: 1, current: Some(claim.clone()), ..Slot::new(key.clone()) });
+        place.insert(Slot { users: 1, current: Some(claim.clone()), ..Slot::new(key.clone(), stamp) });
         true
     }
 
@@ -124,8 +131,8 @@ impl<C> Shard<C> {
 
     /// The slot of `key` with one more user. Each user must call [`leave`](Self::leave) or
     /// [`close_intent`](Self::close_intent).
-    pub(crate) fn enter(&mut self, key: &StoreKey) -> &mut Slot<C> {
-        let slot = self.place(key).or_insert_with(|| Slot::new(key.clone())).into_mut();
+    pub(crate) fn enter(&mut self, key: &StoreKey, stamp: u64) -> &mut Slot<C> {
+        let slot = self.place(key).or_insert_with(|| Slot::new(key.clone(), stamp)).into_mut();
         slot.users += 1;
         slot
     }
@@ -155,8 +162,8 @@ impl<C> Shard<C> {
     }
 
     /// Opens a write intent and returns the current epoch.
-    pub(crate) fn open_intent(&mut self, key: &StoreKey) -> u64 {
-        let slot = self.enter(key);
+    pub(crate) fn open_intent(&mut self, key: &StoreKey, stamp: u64) -> u64 {
+        let slot = self.enter(key, stamp);
         slot.intents += 1;
         slot.contested |= slot.intents > 1;
         slot.epoch

@@ -37,7 +37,7 @@ impl Claim {
     pub(crate) fn track_miss(&self, parent: Option<&Arc<Self>>) {
         if let Some(stamp) = self.engine.begin_read() {
             self.engine.track_key(stamp, self.key.as_str(), None);
-            self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tag_versions);
+            self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tags);
         }
         // A write reads its own result back, so it takes nothing from a recursion around it.
         if let Some(parent) = parent.filter(|parent| parent.write == self.write) {
@@ -64,7 +64,7 @@ impl Claim {
         });
         all[at].1 = all[at].1.saturating_add(1);
         if all[at].1 >= MANY_QUERIES {
-            counters.recorded_profile().record_many_queries(outer.tag_versions.namespace_name(), all[at].1);
+            counters.recorded_profile().record_many_queries(outer.tags.namespace_name(), all[at].1);
         }
     }
 

@@ -7,7 +7,7 @@ use crate::base::sync::Arc;
 use crate::engine::Engine;
 use crate::engine::frame::{is_tracked, parent, reads_so_far, with_reads};
 use crate::entry::Entry;
-use crate::key::tag::{TagVersion, TagVersions};
+use crate::key::tag::{EntryTags, TagVersion};
 use crate::key::without_version;
 use crate::lease::{CopyUse, SeenMarkers};
 use crate::nested::{Dependencies, Kind, Reads};
@@ -101,7 +101,7 @@ impl Engine {
     pub(crate) fn track_entry(&self, key: &str, entry: &Entry) {
         track(|all| {
             self.add_entry(all, entry);
-            all.is_incomplete |= self.is_unconfirmed(key, &entry.tag_versions);
+            all.is_incomplete |= self.is_unconfirmed(key, &entry.tags);
         });
     }
 
@@ -129,10 +129,12 @@ impl Engine {
     }
 
     /// Tracks the tags and the namespace of an already tracked key.
-    pub(crate) fn track_versions(&self, stamp: u64, key: &str, tag_versions: &TagVersions) {
+    pub(crate) fn track_versions(&self, stamp: u64, key: &str, tags: &EntryTags) {
         track(|all| {
-            all.of_cache(self.version_table()).add_versions(tag_versions, stamp);
-            all.is_incomplete |= self.is_unconfirmed(key, tag_versions);
+            let here = all.of_cache(self.version_table());
+            tags.namespace().inspect(|namespace| here.add(Kind::Namespace, namespace, stamp));
+            tags.names().for_each(|tag| here.add(Kind::Tag, &self.validity.tags.version(tag), stamp));
+            all.is_incomplete |= self.is_unconfirmed(key, tags);
         });
     }
 
@@ -149,7 +151,10 @@ impl Engine {
     fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
         let version_table = self.version_table();
         let here = all.of_cache(version_table);
-        here.add_versions(&entry.tag_versions, entry.stamp);
+        entry.tags.namespace().inspect(|namespace| here.add(Kind::Namespace, namespace, entry.stamp));
+        for version in entry.tag_versions(|tag| self.validity.tags.version(tag)) {
+            here.add(Kind::Tag, version, entry.valid_until());
+        }
         if let Some(near) = entry.near() {
             here.add_copy(near);
         }

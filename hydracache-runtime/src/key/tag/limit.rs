@@ -1,7 +1,7 @@
 //! The longest tags that a cache accepts, and how many of them.
 
+use super::DB_PREFIX;
 use super::forms::has_escapes;
-use super::{DB_PREFIX, TagVersions};
 use crate::base::error::{Error, ErrorKind, preview};
 use crate::key::{case_variant, is_within, zones};
 
@@ -54,22 +54,15 @@ pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     given.len() + own.len().saturating_sub(OWN_TAGS)
 }
 
-/// Returns an error if an entry has more than [`MAX_TAGS`] tags.
-#[inline]
-pub(crate) fn check_count(tag_versions: &TagVersions) -> Result<(), Error> {
-    if tag_versions.tag_count() <= MAX_TAGS { Ok(()) } else { check_many(tag_versions) }
-}
-
-#[cold]
-fn check_many(tag_versions: &TagVersions) -> Result<(), Error> {
-    if counted(tag_versions.tag_names()) <= MAX_TAGS {
-        return Ok(());
-    }
+/// Returns an error if an entry with this many stored forms has more than [`MAX_TAGS`] tags. `exactly` returns
+/// how many of them are [`counted`], and how many the caller has given.
+pub(super) fn check_count(forms: usize, exactly: impl FnOnce() -> (usize, usize)) -> Result<(), Error> {
+    let exceeded = (forms > MAX_TAGS).then(exactly).filter(|(counted, _)| *counted > MAX_TAGS);
+    let Some((_, given)) = exceeded else { return Ok(()) };
     Err(Error::new(
         ErrorKind::TooManyTags,
         format!(
-            "the entry has {} tags, but at most {MAX_TAGS} are allowed; replace several of them by one common tag",
-            tag_versions.given_tag_names().count()
+            "the entry has {given} tags, but at most {MAX_TAGS} are allowed; replace several of them by one common tag"
         ),
     ))
 }

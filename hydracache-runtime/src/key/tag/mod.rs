@@ -1,8 +1,10 @@
 //! Tags (cache dependencies): invalidate many entries at once, in constant time.
 
 pub(crate) mod forms;
+mod invalidated;
 mod limit;
 mod list;
+mod of_entry;
 mod set;
 mod table;
 mod version;
@@ -11,12 +13,14 @@ use std::fmt;
 
 use smol_str::SmolStr;
 
+pub(crate) use invalidated::InvalidatedTags;
 pub use limit::{MAX_TAG_BYTES, MAX_TAGS};
-pub(crate) use limit::{check_count, check_text, counted, in_db};
+pub(crate) use limit::{check_text, counted, in_db};
 pub use list::TagList;
+pub(crate) use of_entry::EntryTags;
 pub use set::TagSet;
 pub(crate) use table::TagTable;
-pub(crate) use version::{TagVersion, TagVersions};
+pub(crate) use version::TagVersion;
 
 use crate::key::zones::without_zones;
 use crate::key::{KeyBuf, KeySegment, case_variant};

@@ -61,25 +61,22 @@ pub(in crate::load) enum Step {
 }
 
 impl Call {
-    /// Validates the options of a call, and prepares its claim. `tags` are additional ones.
+    /// Validates the options of a call, and prepares its claim.
     #[inline]
     pub(crate) fn new(
         miss: Miss,
-        (options, tags): (&CacheOptions, &[Tag]),
+        (options, more_tags): (&CacheOptions, &[Tag]),
         policy: &LoadPolicy,
         mut request: Request,
     ) -> Result<Self, Box<(Arc<Claim>, Error)>> {
         let Miss { claim: mut own, arrival, extras } = miss;
         let claim = Arc::get_mut(&mut own).expect("before it begins, a claim is known to its call only");
-        let Claim { engine, key, tag_versions, .. } = claim;
+        let Claim { engine, key, tags, .. } = claim;
         if request.mode == LoadMode::ForceReload {
             engine.end_other_variants(key.as_str());
         }
-        engine.take_zone_version(key.as_str(), tag_versions);
-        let mut tagged = engine.validity.take_versions(tag_versions, &options.tags);
-        if !tags.is_empty() {
-            tagged = tagged.and_then(|()| engine.validity.take_versions(tag_versions, tags));
-        }
+        let tagged = tags.add(&options.tags).and_then(|()| tags.add(more_tags));
+        engine.add_zone_tag(key.as_str(), tags);
         match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
             Ok(settings) => (claim.settings, claim.policy) = (settings, *policy),
             Err(error) => return Err(Box::new((own, error))),

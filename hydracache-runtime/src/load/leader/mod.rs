@@ -65,7 +65,7 @@ impl Leader {
         if claim.settings.lag != 0 {
             // A `refresh` says that the source has just changed.
             let changed = (request.mode == LoadMode::ForceReload).then_some(claim.read_stamp.at);
-            claim.prepare_choice(&claim.tag_versions, changed, claim.engine.holds_copies());
+            claim.prepare_choice(&claim.tags, changed, claim.engine.holds_copies());
         }
         let claim = OpenClaim::new(claim, refreshes);
         if !may_look_remotely(&claim, extras.as_deref()) {

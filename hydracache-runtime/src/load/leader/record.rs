@@ -79,11 +79,8 @@ impl Leader {
     ) -> (Record, Source) {
         let claim: &Arc<Claim> = &self.claim;
         let (engine, now) = (&claim.engine, claim.engine.now());
-        let mut spec = EntrySpec {
-            tag_versions: claim.tag_versions.clone(),
-            settings: claim.settings,
-            ..EntrySpec::default()
-        };
+        let mut spec =
+            EntrySpec { tags: claim.tags.clone(), settings: claim.settings, ..EntrySpec::default() };
         let overrides =
             self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(value.value())));
         let lacks_tags = overrides.as_ref().is_some_and(EntryOverrides::is_untagged_none)
@@ -148,13 +145,12 @@ impl Leader {
         is_answer: bool,
     ) -> Record {
         let Claim { engine, key, read_stamp, .. } = &**self.claim;
-        let ((copy_use, markers), tag_versions) = (
+        let ((copy_use, markers), tags) = (
             self.remote_write.as_ref().map(|write| write.of_copy(false)).unwrap_or_default(),
-            self.claim.tag_versions.clone(),
+            self.claim.tags.clone(),
         );
         let dependencies = self.claim.dependencies();
-        let mut spec =
-            EntrySpec { tag_versions, settings, copy_use, markers, dependencies, ..EntrySpec::default() };
+        let mut spec = EntrySpec { tags, settings, copy_use, markers, dependencies, ..EntrySpec::default() };
         if self.request.has_tags_of_value() {
             depend_on_every_tag(engine, &mut spec, *read_stamp);
         }
@@ -197,14 +193,13 @@ impl Leader {
             (found.limit)(&self.claim, spec);
             return found.source;
         }
-        let Claim { engine, counters, tag_versions, read_stamp, .. } = &**self.claim;
+        let Claim { engine, counters, tags, read_stamp, .. } = &**self.claim;
         let took = now.nanos_since(read_stamp.at);
         self.claim.count(Count::LoadSuccess);
         engine.load_times(counters.as_ref()).add(took);
         engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
         if let Some(write) = &self.remote_write {
-            (spec.copy_use, spec.markers) =
-                write.of_copy(spec.tag_versions.tag_count() > tag_versions.tag_count());
+            (spec.copy_use, spec.markers) = write.of_copy(spec.tags.count() > tags.count());
         }
         Source::Loaded
     }
@@ -213,7 +208,7 @@ impl Leader {
     fn place(&self, entry: &Entry, wanted: Result<bool, Error>, source: Source, tier_only: bool) -> Place {
         let Claim { engine, key, .. } = &**self.claim;
         let is_in_tier = || match source {
-            Source::Tier => !engine.is_unconfirmed(key.as_str(), &entry.tag_versions),
+            Source::Tier => !engine.is_unconfirmed(key.as_str(), &entry.tags),
             _ => self.fits_in_tier(self.remote_write.as_deref(), entry),
         };
         match wanted {

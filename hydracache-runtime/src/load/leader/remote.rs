@@ -111,6 +111,6 @@ impl Leader {
         let Claim { engine, key, .. } = &**self.claim;
         let target = write.and_then(|write| write.target.as_ref());
         target.is_some_and(|target| self.user_code(|| target.takes(engine, entry)))
-            && !engine.is_unconfirmed(key.as_str(), &entry.tag_versions)
+            && !engine.is_unconfirmed(key.as_str(), &entry.tags)
     }
 }

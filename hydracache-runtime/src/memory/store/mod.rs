@@ -119,11 +119,6 @@ impl Displaced {
         self.taken.iter().chain(self.evicted.iter().map(|evicted| &evicted.entry))
     }
 
-    /// The evicted entries that nobody else refers to.
-    pub(crate) fn unshared(&mut self) -> impl Iterator<Item = &mut Entry> {
-        self.evicted.iter_mut().filter_map(|evicted| Arc::get_mut(&mut evicted.entry))
-    }
-
     pub(crate) fn clear_taken(&mut self) {
         self.taken.clear();
         self.evicted.clear();

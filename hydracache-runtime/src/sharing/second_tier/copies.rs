@@ -33,7 +33,7 @@ impl SecondTier {
             return;
         }
         let Ok(mut names) = self.inner_names(entry) else { return };
-        names.extend(self.names.of_entry(key, entry.tag_versions.tag_names()));
+        names.extend(self.names.of_entry(key, entry.tags.names()));
         let names: Vec<String> = names.into_iter().collect();
         let Ok(read) = self.call(self.config.tier.read(None, &names)).await else { return };
         // With a lease, one more load is cheaper than asking again and again.

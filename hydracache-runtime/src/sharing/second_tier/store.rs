@@ -123,7 +123,7 @@ impl Target {
         let tier = Arc::clone(&self.tier);
         let names = &tier.names;
         let known: BTreeSet<&str> = markers.iter().filter_map(|(name, _)| names.tag_of(name)).collect();
-        let added: Vec<&str> = entry.tag_versions.tag_names().filter(|tag| !known.contains(tag)).collect();
+        let added: Vec<&str> = entry.tags.names().filter(|tag| !known.contains(tag)).collect();
         if !added.is_empty() {
             // The markers first, then the epochs: an invalidation changes them in the opposite order.
             let mut wanted: Vec<String> = added.iter().map(|tag| names.tag(tag)).collect();
@@ -273,7 +273,7 @@ impl Encoder {
         let report = |error: &Error| {
             // A memory-only value is deliberately not encoded.
             if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
-                let namespace = entry.tag_versions.namespace_name();
+                let namespace = entry.tags.namespace_name();
                 engine.report_obstacle(self.function.as_ref(), namespace, Obstacle::NotEncoded, error);
             }
         };
@@ -289,7 +289,7 @@ impl SecondTier {
 
     async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
         let Put { key, entry, ttl, encoder } = put;
-        let names = self.names.of_entry(key.as_str(), entry.tag_versions.tag_names());
+        let names = self.names.of_entry(key.as_str(), entry.tags.names());
         let created = self.create(&names).await?;
         // In this order: an invalidation in this process comes to the memory first and then changes the
         // markers.

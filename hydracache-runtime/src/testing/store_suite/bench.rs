@@ -12,7 +12,7 @@ use crate::base::time::clock::Tick;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, EntryParts};
 use crate::key::KeyRef;
-use crate::key::tag::TagVersions;
+use crate::key::tag::EntryTags;
 use crate::memory::store::{Displaced, Store};
 
 /// Creates a store with this capacity.
@@ -24,7 +24,7 @@ pub fn entry(weight: u32, guard: Arc<dyn Any + Send + Sync>) -> Arc<Entry> {
         idle: 0,
         reading: 0,
         stamp: 0,
-        tag_versions: TagVersions::default(),
+        tags: EntryTags::default(),
         created: Tick::ALWAYS,
         fresh_until: Tick::NEVER,
         version: 0,

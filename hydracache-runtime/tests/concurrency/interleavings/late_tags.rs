@@ -58,8 +58,10 @@ async fn an_invalidation_of_an_unused_tag_is_remembered_despite_many_others() {
 #[tokio::test]
 async fn invalidations_of_other_unused_tags_do_not_reject_the_row() {
     for eviction in EVICTIONS {
-        // As many as fit into one ring, so that none of them is forgotten.
-        let invalidate = async |cache: &HydraCache| invalidate_unused_tags(cache, 64);
+        let invalidate = async |cache: &HydraCache| {
+            invalidate_unused_tags(cache, 30_000);
+            cache.sweep();
+        };
         assert!(is_stored(&roomy(eviction), invalidate).await, "{eviction:?}");
     }
 }
@@ -97,7 +99,7 @@ async fn an_invalidation_is_remembered_after_the_last_entry_of_its_tag_was_remov
             // Removes the only entry with the tag. The invalidation must not be forgotten.
             cache.remove("other").await.unwrap();
             cache.sweep();
-            assert_eq!(cache.diagnostics().await.tags, 1, "only the declared tag of the load is left");
+            assert_eq!(cache.diagnostics().await.tags, 0, "no entry has the tag");
         };
         assert!(!is_stored(&cache, invalidate).await, "{eviction:?}");
     }

@@ -1,12 +1,10 @@
-//! The table of tag versions, and a bounded memory of invalidated tags that no entry carries.
+//! A table of names: the versions that somebody holds, and a record of the invalidations of all others.
 //!
-//! There is no index from a tag to its keys: invalidating a tag updates one number. The difficult case is a
-//! tag that is not in the table. A running load may still add it, when the loaded value determines the tags.
-//! So each shard remembers the last 64 invalidations of absent tags by hash. Older ones raise the floor: the
-//! lowest version at which a new tag starts. Because of the floor a fresh value may not be stored; a stale
-//! one never is.
+//! There is no index from a name to its entries: an invalidation updates one number. The difficult case is a
+//! name whose version nobody holds. A running load may still ask for it. So each shard remembers such
+//! invalidations by their hash. Forgetting them raises the *floor*: the version of a name without a record.
+//! Because of the floor a fresh value may not be stored; a stale one never is.
 
-use std::collections::VecDeque;
 use std::hash::BuildHasher;
 
 use foldhash::fast::RandomState;
@@ -16,15 +14,15 @@ use super::TagVersion;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, Mutex, shards};
 
-const SHARDS: usize = shards(32);
+pub(super) const SHARDS: usize = shards(32);
 
-/// How many invalidations of absent tags a shard remembers. Few in a model, so that the floor is reached.
-const RING: usize = if cfg!(hydracache_shuttle) { 2 } else { 64 };
+/// How many invalidations a shard always remembers. Few in a model, so that the floor is reached.
+const KEPT: usize = if cfg!(hydracache_shuttle) { 1 } else { 64 };
 
-/// A shard with fewer tags does not look for unused ones.
+/// A shard with fewer versions does not look for unused ones.
 const FEW_TAGS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
-/// Maps a tag or namespace to its shared version.
+/// Maps a name to its version.
 #[derive(Debug)]
 pub(crate) struct TagTable {
     hasher: RandomState,
@@ -33,44 +31,64 @@ pub(crate) struct TagTable {
 
 #[derive(Debug, Default)]
 struct Shard {
-    /// With their hashes, so that the table grows without reading the tags.
-    tag_versions: HashTable<(u64, Arc<TagVersion>)>,
-    /// The number of tags after the last search for unused ones.
+    /// With their hashes, so that the table grows without reading the names.
+    versions: HashTable<(u64, Arc<TagVersion>)>,
+    /// The number of versions after the last search for unused ones.
     in_use: usize,
-    /// Hashes of absent tags with the number of their latest invalidation, the oldest first.
-    ring: VecDeque<(u64, u64)>,
-    /// The version at which a new tag starts, unless the ring has a higher one.
+    /// The hashes of names without a version, with the number of their latest invalidation.
+    record: HashTable<(u64, u64)>,
+    /// The version of a name that is in neither table.
     floor: u64,
+    /// The record is emptied only by [`TagTable::forget_until`].
+    has_no_limit: bool,
 }
 
 impl TagTable {
+    /// It remembers the latest few thousand invalidations.
     pub(crate) fn new() -> Self {
         Self { hasher: RandomState::default(), shards: (0..SHARDS).map(|_| Mutex::default()).collect() }
     }
 
-    /// The version of `text`. Creates it if no entry or load uses it.
+    /// It remembers all invalidations, until [`forget_until`](Self::forget_until).
+    pub(super) fn without_limit() -> Self {
+        let shard = |_| Mutex::new(Shard { has_no_limit: true, ..Shard::default() });
+        Self { hasher: RandomState::default(), shards: (0..SHARDS).map(shard).collect() }
+    }
+
+    #[inline]
+    pub(super) fn hash(&self, text: &str) -> u64 {
+        self.hasher.hash_one(text)
+    }
+
+    /// The version of `text`. Creates it if nobody holds it.
     pub(crate) fn take(&self, text: &str) -> Arc<TagVersion> {
-        let hash = self.hasher.hash_one(text);
+        let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
         shard.find(hash, text).cloned().unwrap_or_else(|| shard.insert(hash, text))
     }
 
-    /// Invalidates everything that carries `text` and has a stamp below the result of `number`, see
-    /// [`TagVersion::invalidate`]. Returns `false` if nothing carries it.
-    pub(crate) fn invalidate(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
-        let hash = self.hasher.hash_one(text);
-        let mut shard = self.shard(hash).lock();
-        let Some(version) = shard.find(hash, text) else {
-            shard.remember(hash, number());
-            return false;
-        };
-        version.invalidate(number);
-        true
+    /// The number after which `text` was not invalidated.
+    pub(super) fn last_invalidated(&self, hash: u64, text: &str) -> u64 {
+        let shard = self.shard(hash).lock();
+        shard.find(hash, text).map_or_else(|| shard.remembered(hash), |version| version.last_invalidated())
     }
 
-    /// As [`invalidate`](Self::invalidate), for a change that has already happened.
+    /// Invalidates everything that carries `text` and has a stamp below the result of `number`, see
+    /// [`TagVersion::invalidate`]. Returns the length of the record of its shard.
+    pub(crate) fn invalidate(&self, text: &str, number: impl FnOnce() -> u64) -> usize {
+        let hash = self.hash(text);
+        let mut shard = self.shard(hash).lock();
+        match shard.find(hash, text) {
+            Some(version) => version.invalidate(number),
+            None => shard.remember(hash, number()),
+        }
+        shard.record.len()
+    }
+
+    /// As [`invalidate`](Self::invalidate), for a change that has already happened. Returns whether somebody
+    /// holds the version.
     pub(crate) fn bump(&self, text: &str, number: impl FnOnce() -> u64) -> bool {
-        let hash = self.hasher.hash_one(text);
+        let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
         let seq = number();
         shard
@@ -80,51 +98,46 @@ impl TagTable {
             .is_ok()
     }
 
-    /// Bumps the versions of covered tags, and of all tags created later. O(tags).
+    /// Bumps the versions of covered names, and of all names without a version. O(versions).
     pub(crate) fn bump_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
         for mut shard in self.shards.iter().map(Mutex::lock) {
             shard.floor = number();
             shard
-                .tag_versions
+                .versions
                 .iter()
                 .filter(|(_, version)| covers(version.text()))
                 .for_each(|(_, version)| version.bump(shard.floor));
         }
     }
 
-    /// Drops a reference to a version, and removes the version if only the table has another one.
-    #[inline]
-    pub(crate) fn give_back(&self, version: Arc<TagVersion>) {
-        if Arc::strong_count(&version) > 2 {
-            return;
-        }
-        let mut shard = self.shard(version.hash()).lock();
-        if Arc::strong_count(&version) == 2
-            && let Ok(found) =
-                shard.tag_versions.find_entry(version.hash(), |(_, known)| Arc::ptr_eq(known, &version))
-        {
-            found.remove();
-            shard.remember(version.hash(), version.last_invalidated());
-        }
-    }
-
-    /// Removes all tags that no entry or load uses.
+    /// Removes all versions that nobody holds.
     pub(crate) fn prune(&self) {
         self.shards.iter().for_each(|shard| shard.lock().remove_unused());
     }
 
-    /// Forgets all tags. Nothing may be invalidated afterwards.
+    /// Forgets the invalidations up to this number, except for the latest ones.
+    pub(super) fn forget_until(&self, number: u64) {
+        self.shards.iter().for_each(|shard| shard.lock().forget_until(number));
+    }
+
+    /// Forgets all names. Nothing may be invalidated afterwards.
     pub(crate) fn clear(&self) {
         self.shards.iter().for_each(|shard| *shard.lock() = Shard::default());
     }
 
-    /// The number of tags.
-    pub(crate) fn len(&self) -> usize {
-        self.shards.iter().map(|shard| shard.lock().tag_versions.len()).sum()
+    /// The length of the longest record of a shard.
+    pub(super) fn most_remembered(&self) -> usize {
+        self.shards.iter().map(|shard| shard.lock().record.len()).max().unwrap_or(0)
+    }
+
+    /// The number of versions.
+    #[cfg(test)]
+    fn len(&self) -> usize {
+        self.shards.iter().map(|shard| shard.lock().versions.len()).sum()
     }
 
     fn shard(&self, hash: u64) -> &Mutex<Shard> {
-        // The hash table inside the shard uses the lowest and the highest bits of the hash.
+        // The hash tables inside the shard use the lowest and the highest bits of the hash.
         &self.shards[(hash >> 32) as usize % SHARDS]
     }
 }
@@ -132,45 +145,50 @@ impl TagTable {
 impl Shard {
     #[inline]
     fn find(&self, hash: u64, text: &str) -> Option<&Arc<TagVersion>> {
-        self.tag_versions
+        self.versions
             .find(hash, |(known, version)| *known == hash && version.text() == text)
             .map(|(_, version)| version)
     }
 
     fn insert(&mut self, hash: u64, text: &str) -> Arc<TagVersion> {
-        // Evicted entries release their tags, so a full cache rarely gets here.
-        if self.tag_versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
+        if self.versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
             self.remove_unused();
         }
-        let version = Arc::new(TagVersion::new(text, hash, self.known_invalidation(hash)));
-        self.tag_versions.insert_unique(hash, (hash, Arc::clone(&version)), |(hash, _)| *hash);
+        let version = Arc::new(TagVersion::new(text, self.remembered(hash)));
+        self.versions.insert_unique(hash, (hash, Arc::clone(&version)), |(hash, _)| *hash);
         version
     }
 
-    /// The version at which a new tag starts: it was not invalidated after it.
-    fn known_invalidation(&self, hash: u64) -> u64 {
+    /// The number after which a name without a version was not invalidated.
+    fn remembered(&self, hash: u64) -> u64 {
         if planted(PlantedBug::NoFloor) {
             return 0;
         }
-        let remembered = self.ring.iter().find(|(known, _)| *known == hash).map_or(0, |&(_, seq)| seq);
-        self.floor.max(remembered)
+        self.floor.max(self.record.find(hash, |(known, _)| *known == hash).map_or(0, |&(_, seq)| seq))
     }
 
-    /// Remembers an invalidation of an absent tag. Tags with the same hash share one record, which can
-    /// only invalidate too much.
+    /// Names with the same hash share one record, which can only invalidate too much.
     fn remember(&mut self, hash: u64, seq: u64) {
         if seq <= self.floor {
             return;
         }
-        // Moves to the young end: a tag that is invalidated often must not raise the floor.
-        let known =
-            self.ring.iter().position(|(known, _)| *known == hash).and_then(|at| self.ring.remove(at));
-        if self.ring.len() == RING
-            && let Some((_, oldest)) = self.ring.pop_front()
-        {
-            self.floor = self.floor.max(oldest);
+        let place = self.record.entry(hash, |(known, _)| *known == hash, |(known, _)| *known);
+        let (_, latest) = place.or_insert((hash, 0)).into_mut();
+        *latest = seq.max(*latest);
+        if !self.has_no_limit && self.record.len() > 2 * KEPT {
+            self.forget_until(u64::MAX);
         }
-        self.ring.push_back((hash, known.map_or(seq, |(_, known)| known.max(seq))));
+    }
+
+    #[cold]
+    fn forget_until(&mut self, number: u64) {
+        let Some(surplus) = self.record.len().checked_sub(KEPT + 1) else { return };
+        let mut numbers: Vec<u64> = self.record.iter().map(|&(_, seq)| seq).collect();
+        let last = number.min(*numbers.select_nth_unstable(surplus).1);
+        for (_, seq) in self.record.extract_if(|(_, seq)| *seq <= last) {
+            self.floor = self.floor.max(seq);
+        }
+        self.record.shrink_to(2 * self.record.len() + 1, |(hash, _)| *hash);
     }
 
     /// Removes the versions that only the table holds.
@@ -179,12 +197,12 @@ impl Shard {
     /// another reference.
     #[cold]
     fn remove_unused(&mut self) {
-        let mut tag_versions = std::mem::take(&mut self.tag_versions);
-        for (hash, version) in tag_versions.extract_if(|(_, version)| Arc::strong_count(version) == 1) {
+        let mut versions = std::mem::take(&mut self.versions);
+        for (hash, version) in versions.extract_if(|(_, version)| Arc::strong_count(version) == 1) {
             self.remember(hash, version.last_invalidated());
         }
-        tag_versions.shrink_to(4 * tag_versions.len() + FEW_TAGS, |(hash, _)| *hash);
-        (self.in_use, self.tag_versions) = (tag_versions.len(), tag_versions);
+        versions.shrink_to(4 * versions.len() + FEW_TAGS, |(hash, _)| *hash);
+        (self.in_use, self.versions) = (versions.len(), versions);
     }
 }
 
@@ -193,6 +211,8 @@ mod models;
 
 #[cfg(test)]
 mod tests {
+    use std::collections::VecDeque;
+
     use super::*;
 
     #[test]
@@ -208,18 +228,6 @@ mod tests {
     }
 
     #[test]
-    fn a_version_leaves_with_its_last_user() {
-        let table = TagTable::new();
-        let [first, second] = [table.take("users"), table.take("users")];
-        table.invalidate("users", || 7);
-        table.give_back(first);
-        assert_eq!(table.len(), 1);
-        table.give_back(second);
-        assert_eq!(table.len(), 0);
-        assert_eq!(table.take("users").last_invalidated(), 7);
-    }
-
-    #[test]
     fn an_invalidation_of_an_absent_tag_applies_to_its_later_version() {
         let table = TagTable::new();
         table.invalidate("late", || 3);
@@ -228,9 +236,9 @@ mod tests {
     }
 
     #[test]
-    fn an_invalidation_that_leaves_the_ring_raises_the_floor() {
+    fn an_invalidation_that_is_forgotten_raises_the_floor() {
         let table = TagTable::new();
-        let many = SHARDS as u64 * RING as u64 * 4;
+        let many = SHARDS as u64 * KEPT as u64 * 4;
         for seq in 1..=many {
             table.invalidate(&format!("absent-{seq}"), || seq);
         }
@@ -241,14 +249,27 @@ mod tests {
     #[test]
     fn a_tag_that_is_invalidated_often_does_not_raise_the_floor() {
         let mut shard = Shard::default();
-        shard.remember(0, 1);
-        for hash in 1..RING as u64 {
-            shard.remember(hash, hash + 1);
+        (0..2 * KEPT as u64).for_each(|hash| shard.remember(hash, hash + 1));
+        (1_000..2_000).for_each(|seq| shard.remember(0, seq));
+        assert_eq!(shard.floor, 0);
+        shard.remember(u64::MAX, 2_000);
+        assert_eq!((shard.floor, shard.record.len()), (KEPT as u64 + 2, KEPT), "the oldest others have left");
+        assert_eq!(shard.remembered(0), 1_999);
+    }
+
+    #[test]
+    fn a_table_without_a_limit_forgets_only_what_it_is_told_to() {
+        let table = TagTable::without_limit();
+        for seq in 1..=20_000 {
+            table.invalidate(&seq.to_string(), || seq);
         }
-        shard.remember(0, 1_000);
-        shard.remember(RING as u64, 1_001);
-        assert_eq!(shard.floor, 2, "the oldest of the other tags left the ring");
-        assert_eq!(shard.known_invalidation(0), 1_000);
+        let last = |text| table.last_invalidated(table.hash(text), text);
+        assert_eq!([last("1"), last("other")], [1, 0]);
+        table.forget_until(5_000);
+        assert!((1..=5_000).contains(&last("1")) && (1..=5_000).contains(&last("other")));
+        assert_eq!(last("5001"), 5_001);
+        table.forget_until(u64::MAX);
+        assert_eq!(table.most_remembered(), KEPT);
     }
 
     #[test]
@@ -261,7 +282,7 @@ mod tests {
                 live.pop_front();
             }
         }
-        assert!(table.len() < 3_000, "{} cells for 1,000 live tags", table.len());
+        assert!(table.len() < 3_000, "{} versions for 1,000 live tags", table.len());
         for version in &live {
             assert!(Arc::ptr_eq(version, &table.take(version.text())), "{} was lost", version.text());
         }

@@ -1,7 +1,7 @@
 //! Models of the tag table: a tag version reflects every invalidation that returned before it was requested,
 //! even if it was removed and recreated. Unused versions are removed.
 
-use super::{RING, TagTable};
+use super::{KEPT, TagTable};
 use crate::base::fault_injection::PlantedBug;
 use crate::base::sync::{Arc, AtomicU64, Ordering};
 use crate::key::tag::TagVersion;
@@ -29,7 +29,7 @@ impl World {
         let known = version.last_invalidated();
         assert!(
             known >= acknowledged,
-            "the cell knows invalidation {known}, but {acknowledged} has already returned"
+            "the version knows invalidation {known}, but {acknowledged} has already returned"
         );
         version
     }
@@ -42,14 +42,14 @@ impl World {
         self.table.invalidate(text, || self.seq.fetch_add(1, Ordering::AcqRel) + 1);
     }
 
-    /// Checks that every version is found under its tag, that none is there twice, and that the ring is
+    /// Checks that every version is found under its tag, that none is there twice, and that the record is
     /// bounded.
     fn check_shape(&self) {
         for shard in &self.table.shards {
             let shard = shard.lock();
-            assert!(shard.ring.len() <= RING);
-            for (_, version) in &shard.tag_versions {
-                let found = shard.find(version.hash(), version.text());
+            assert!(shard.record.len() <= 2 * KEPT);
+            for (hash, version) in &shard.versions {
+                let found = shard.find(*hash, version.text());
                 assert!(found.is_some_and(|found| Arc::ptr_eq(found, version)), "{}", version.text());
             }
         }
@@ -81,9 +81,9 @@ fn prune(world: &World) {
     world.table.prune();
 }
 
-/// Invalidates more absent tags than the ring holds.
+/// Invalidates more absent tags than the record holds.
 fn invalidate_absent_tags(world: &World) {
-    for other in ["one", "two", "three"].iter().take(RING + 1) {
+    for other in ["one", "two", "three"] {
         world.invalidate_other(other);
     }
 }
@@ -114,7 +114,7 @@ fn race(roles: &'static [Role]) -> impl Fn() + Send + Sync + 'static {
         world.check_shape();
         drop(world.take());
         world.table.prune();
-        assert_eq!(world.table.len(), 0, "no cell is in use");
+        assert_eq!(world.table.len(), 0, "no version is in use");
         world.check_shape();
         world.take();
     }
@@ -126,7 +126,7 @@ fn a_removed_and_recreated_version_knows_all_invalidations() {
 }
 
 #[test]
-fn a_new_version_knows_invalidations_that_left_the_ring() {
+fn a_new_version_knows_invalidations_that_left_the_record() {
     explore(race(&[invalidate, take_and_drop, invalidate_absent_tags, prune]));
 }
 

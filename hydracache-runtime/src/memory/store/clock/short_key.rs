@@ -21,7 +21,7 @@ impl KeyForm {
     #[inline]
     pub(super) fn shorten(key: StoreKey, entry: &Entry) -> (Self, StoreKey) {
         let long = Some(key.as_str()).filter(|text| text.len() > INLINE);
-        match long.and_then(|text| text.strip_prefix(entry.tag_versions.namespace_name())) {
+        match long.and_then(|text| text.strip_prefix(entry.tags.namespace_name())) {
             Some(rest) if rest.len() <= INLINE => {
                 (Self::AfterNamespace, KeyRef::new(key.hash_value(), rest).to_owned())
             }
@@ -49,6 +49,6 @@ impl KeyForm {
 
     #[inline]
     fn omitted(self, entry: &Entry) -> &str {
-        if self == Self::Whole { "" } else { entry.tag_versions.namespace_name() }
+        if self == Self::Whole { "" } else { entry.tags.namespace_name() }
     }
 }

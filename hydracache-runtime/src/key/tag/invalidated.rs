@@ -1,0 +1,80 @@
+//! [`InvalidatedTags`]: the tags of a cache that were invalidated recently.
+//!
+//! An entry has only the names of its tags. So a load registers nothing, and an eviction returns nothing.
+//!
+//! A *stripe* has the latest number of all tags with the same part of their hash. If it is not newer than an
+//! entry, the tag holds, and the reader takes no lock. Otherwise the exact record in the table decides.
+
+use super::TagVersion;
+use super::table::{SHARDS, TagTable};
+use super::version::PENDING;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, AtomicU64, Ordering, shards};
+
+/// A multiple of the shards of the table, so that the tags of a stripe have the same lock.
+const STRIPES: usize = shards(2_048);
+
+/// The least number of invalidated tags that a cache remembers without a pass over its entries.
+const LEAST_LIMIT: u64 = 65_536;
+
+#[derive(Debug)]
+pub(crate) struct InvalidatedTags {
+    table: TagTable,
+    stripes: Box<[AtomicU64]>,
+    /// For each shard of the table.
+    limit: usize,
+}
+
+impl InvalidatedTags {
+    /// For a cache of about this many entries.
+    pub(crate) fn new(entries: u64) -> Self {
+        Self {
+            table: TagTable::without_limit(),
+            stripes: (0..STRIPES).map(|_| AtomicU64::new(0)).collect(),
+            limit: usize::try_from(entries.max(LEAST_LIMIT)).unwrap_or(usize::MAX) / SHARDS,
+        }
+    }
+
+    /// Whether the tag was not invalidated after `stamp`. That may rise meanwhile, and is then read again.
+    #[inline]
+    pub(crate) fn holds(&self, tag: &str, stamp: impl Fn() -> u64) -> bool {
+        let hash = self.table.hash(tag);
+        self.stripe(hash).load(Ordering::Acquire) <= stamp()
+            || self.table.last_invalidated(hash, tag) <= stamp()
+    }
+
+    /// See [`TagVersion::invalidate`]. Returns whether the record [is full](Self::is_full).
+    pub(crate) fn invalidate(&self, tag: &str, number: impl FnOnce() -> u64) -> bool {
+        let stripe = self.stripe(self.table.hash(tag));
+        let remembered = self.table.invalidate(tag, || {
+            if !planted(PlantedBug::NumberBeforeVersion) {
+                stripe.store(PENDING, Ordering::Release);
+            }
+            let number = number();
+            stripe.store(number, Ordering::Release);
+            number
+        });
+        remembered > self.limit
+    }
+
+    /// The version of a tag, for an entry that depends on another one.
+    pub(crate) fn version(&self, tag: &str) -> Arc<TagVersion> {
+        self.table.take(tag)
+    }
+
+    /// Whether it remembers more tags than the cache has entries.
+    pub(crate) fn is_full(&self) -> bool {
+        self.table.most_remembered() > self.limit
+    }
+
+    /// Forgets the invalidations up to this number. Anything with an earlier stamp may then count as invalid.
+    pub(crate) fn forget_until(&self, number: u64) {
+        self.table.prune();
+        self.table.forget_until(number);
+    }
+
+    #[inline]
+    fn stripe(&self, hash: u64) -> &AtomicU64 {
+        &self.stripes[(hash >> 32) as usize % STRIPES]
+    }
+}

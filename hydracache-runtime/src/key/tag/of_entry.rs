@@ -1,0 +1,122 @@
+//! [`EntryTags`]: the tags and the namespace of an entry.
+
+use std::collections::HashSet;
+
+use super::limit::{check_count, check_text, counted};
+use super::{Tag, TagVersion, forms};
+use crate::base::error::Error;
+use crate::base::sync::Arc;
+use crate::key::zones;
+
+/// Up to this many tags, comparing each with all others finds duplicates fastest.
+const FEW_TAGS: usize = 16;
+
+/// The tags of an entry or a load in their stored forms, and the version of its namespace if it has one.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct EntryTags {
+    tags: Tags,
+    namespace: Option<Arc<TagVersion>>,
+}
+
+/// One tag needs no allocation.
+#[derive(Debug, Clone, Default)]
+enum Tags {
+    #[default]
+    None,
+    One(Tag),
+    Many(Arc<[Tag]>),
+}
+
+impl EntryTags {
+    #[inline]
+    pub(crate) fn new(namespace: Option<Arc<TagVersion>>) -> Self {
+        Self { tags: Tags::None, namespace }
+    }
+
+    /// Adds tags, without duplicates. If some are invalid, adds the others and returns an error.
+    #[inline]
+    pub(crate) fn add(&mut self, new: &[Tag]) -> Result<(), Error> {
+        let is_plain = |(at, tag): (usize, &Tag)| forms::is_simple(tag.as_str()) && !new[..at].contains(tag);
+        match (&self.tags, new) {
+            (_, []) => {}
+            (Tags::None, _) if new.len() <= FEW_TAGS && new.iter().enumerate().all(is_plain) => self.set(new),
+            _ => return self.add_all_forms(new),
+        }
+        Ok(())
+    }
+
+    #[inline(never)]
+    fn add_all_forms(&mut self, new: &[Tag]) -> Result<(), Error> {
+        let texts = || new.iter().map(Tag::as_str);
+        let forms = texts().filter(|text| check_text(text).is_ok()).flat_map(forms::all).map(Tag::from);
+        let (mut all, mut known) = (self.all().to_vec(), HashSet::new());
+        let is_few = all.len() + new.len() <= FEW_TAGS;
+        if !is_few {
+            known.extend(all.iter().cloned());
+        }
+        for form in forms {
+            if if is_few { !all.contains(&form) } else { known.insert(form.clone()) } {
+                all.push(form);
+            }
+        }
+        self.set(&all);
+        check_count(self.count(), || (counted(self.names()), self.given_names().count()))?;
+        texts().try_for_each(check_text)
+    }
+
+    #[inline]
+    fn set(&mut self, all: &[Tag]) {
+        self.tags = match all {
+            [] => Tags::None,
+            [one] => Tags::One(one.clone()),
+            _ => Tags::Many(all.into()),
+        };
+    }
+
+    #[inline]
+    pub(crate) fn all(&self) -> &[Tag] {
+        match &self.tags {
+            Tags::None => &[],
+            Tags::One(one) => std::slice::from_ref(one),
+            Tags::Many(all) => all,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.all().iter().map(Tag::as_str)
+    }
+
+    /// The tags for people: without the plain form that follows a tag with escapes, and without that of time
+    /// zones.
+    pub(crate) fn given_names(&self) -> impl Iterator<Item = &str> {
+        let mut before = None;
+        self.names().filter(move |tag| {
+            before.replace(*tag).is_none_or(|before| forms::plain(before) != *tag)
+                && !tag.starts_with(zones::TAG)
+        })
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.all().len()
+    }
+
+    #[inline]
+    pub(crate) fn have_namespace(&self) -> bool {
+        self.namespace.is_some()
+    }
+
+    #[inline]
+    pub(crate) fn namespace(&self) -> Option<&Arc<TagVersion>> {
+        self.namespace.as_ref()
+    }
+
+    /// The name of the namespace; empty without one.
+    #[inline]
+    pub(crate) fn namespace_name(&self) -> &str {
+        self.namespace.as_ref().map_or("", |version| version.text())
+    }
+}
+
+#[cfg(target_pointer_width = "64")]
+const _: () = assert!(size_of::<EntryTags>() == 32, "each entry has one");

@@ -1,0 +1,77 @@
+//! The tags that entries have had, so that the journal can show an invalidation that reached nothing.
+//!
+//! It is a Bloom filter of tags and of their first segments. Many different tags fill it, but a misspelt first
+//! segment is still noticed.
+
+use std::hash::BuildHasher;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use foldhash::quality::FixedState;
+
+use crate::entry::Entry;
+use crate::key::tag::forms;
+
+const WORDS: usize = 2_048;
+
+#[derive(Debug)]
+pub(crate) struct SeenTags {
+    tags: Filter,
+    first_segments: Filter,
+    /// Set when the entries from before the observation were added.
+    is_complete: OnceLock<()>,
+}
+
+#[derive(Debug)]
+struct Filter(Box<[AtomicU64]>);
+
+impl SeenTags {
+    pub(super) fn new() -> Self {
+        Self { tags: Filter::new(), first_segments: Filter::new(), is_complete: OnceLock::new() }
+    }
+
+    /// Calls `visit` once, for the entries that the cache already has.
+    pub(super) fn add_earlier(&self, visit: impl FnOnce(&dyn Fn(&Entry))) {
+        self.is_complete.get_or_init(|| visit(&|entry| self.add(entry)));
+    }
+
+    pub(super) fn add(&self, entry: &Entry) {
+        for tag in entry.tags.names() {
+            self.tags.add(tag);
+            self.first_segments.add(first_segment(tag));
+        }
+    }
+
+    /// Whether no entry has had this tag. If in doubt, `false`.
+    pub(super) fn lacks(&self, tag: &str) -> bool {
+        let is_seen = |form: &str| self.tags.has(form) && self.first_segments.has(first_segment(form));
+        self.is_complete.get().is_some() && !forms::all(tag).any(|form| is_seen(&form))
+    }
+}
+
+fn first_segment(tag: &str) -> &str {
+    tag.split_once(':').map_or(tag, |(first, _)| first)
+}
+
+impl Filter {
+    fn new() -> Self {
+        Self((0..WORDS).map(|_| AtomicU64::new(0)).collect())
+    }
+
+    fn add(&self, text: &str) {
+        let (word, bits) = self.place(text);
+        if word.load(Relaxed) & bits != bits {
+            word.fetch_or(bits, Relaxed);
+        }
+    }
+
+    fn has(&self, text: &str) -> bool {
+        let (word, bits) = self.place(text);
+        word.load(Relaxed) & bits == bits
+    }
+
+    fn place(&self, text: &str) -> (&AtomicU64, u64) {
+        let hash = FixedState::default().hash_one(text);
+        (&self.0[(hash >> 32) as usize % WORDS], 1 << (hash % 64) | 1 << (hash / 64 % 64))
+    }
+}
