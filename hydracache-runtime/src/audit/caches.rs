@@ -87,7 +87,7 @@ fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_
     for home in audited_engines() {
         let is_reached = |suspect: &Suspect| {
             concerns(engine, &home, &suspect.entry)
-                && (scope == Scope::Everything || change.reach_entry(suspect.key.as_str(), &suspect.entry))
+                && (scope == Scope::Everything || change.reach_entry(suspect.key.as_key(), &suspect.entry))
         };
         auditor(&home).inspect(|auditor| auditor.excuse(home.now(), is_reached));
     }

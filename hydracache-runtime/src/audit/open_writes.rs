@@ -82,6 +82,6 @@ pub(super) fn is_open_at(place: &Location<'_>) -> bool {
 /// The caches of the open writes that have the entry as a target.
 pub(super) fn caches_that_reach(key: &str, entry: &Entry) -> Vec<Weak<Engine>> {
     let all = OPEN.lock();
-    let reaching = all.values().filter(|open| open.writes.reach_entry(key, entry));
+    let reaching = all.values().filter(|open| open.writes.reach_entry(key.into(), entry));
     reaching.flat_map(|open| open.caches.iter().cloned()).collect()
 }

@@ -269,7 +269,7 @@ impl HydraCache {
     /// [gives up before it](WriteReceipt#cancellation).
     #[track_caller]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
-        self.ops().remove(key.as_ref(), Initiator::here())
+        self.ops().remove(key.as_ref().into(), Initiator::here())
     }
 
     /// Same as [`remove`](Self::remove).
@@ -287,7 +287,7 @@ impl HydraCache {
     /// window (see [`RefreshOptions`](crate::RefreshOptions)) may still return the value.
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
-        self.ops().expire(key.as_ref(), Initiator::here())
+        self.ops().expire(key.as_ref().into(), Initiator::here())
     }
 
     /// Invalidates every entry with this tag, in constant time. That includes the queries of each `DbCache`

@@ -15,14 +15,14 @@ use crate::entry::options::CacheOptions;
 use crate::functions::call_site::CallSite;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::key::{CacheKey, KeyBuf, Through};
+use crate::key::{CacheKey, CallKey, Key, KeyBuf, OwnedKey, Through};
 
 /// The entry of one call of an annotated function.
 #[derive(Debug)]
 pub struct EntryRef<F> {
     function: F,
     cache: Option<HydraCache>,
-    key: CacheKey,
+    key: OwnedKey,
     /// The tag that the key shares with its case variants. Each change of the entry invalidates it.
     case_variants: Option<Box<str>>,
     /// The key has the type of a transaction or a connection, while reads have that of the pool. So a change
@@ -34,15 +34,22 @@ pub struct EntryRef<F> {
 
 impl<F: CachedFn> Entries<'_, F> {
     /// The entry of a call.
-    pub fn at<K>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> EntryRef<F> {
-        let mut key = KeyBuf::new();
-        write_key(of_key, &mut key);
+    pub fn at<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> EntryRef<F> {
+        let stem = &self.function.describe().values.site.stem;
+        let mut written = stem.begin_key();
+        loop {
+            write_key(of_key, &mut written);
+            if !written.lacks_text() {
+                break;
+            }
+        }
+        let key = CallKey::new(&written, stem);
         EntryRef {
             function: self.function,
             cache: self.cache.cloned(),
-            key: key.to_key(),
+            key: key.as_key().to_owned(),
             case_variants: key.tag_of_case_variants(),
-            means_all: key.through != Through::Pool,
+            means_all: key.through() != Through::Pool,
             declined: false,
         }
     }
@@ -57,7 +64,7 @@ impl<F: CachedFn> EntryRef<F> {
 
     /// The key.
     pub fn key(self) -> CacheKey {
-        self.key
+        CacheKey::from_text(self.key.as_str())
     }
 
     /// The cached value. Does not load, and does not count as a use. A value that cannot be read is `None`.
@@ -73,7 +80,7 @@ impl<F: CachedFn> EntryRef<F> {
         let options = values.with_value(options.tags(self.case_variants.as_deref()), &value);
         let options = options.filter(|_| !self.declined && !self.means_all);
         self.write(|ops, key| match options {
-            Some(options) => ops.put(key, value, &format, &options),
+            Some(options) => ops.put(key.as_str(), value, &format, &options),
             // The new value must not be stored, but it makes the stored one outdated.
             None => ops.remove(key, Initiator::Caller).map(|_| ()),
         })
@@ -94,7 +101,7 @@ impl<F: CachedFn> EntryRef<F> {
     }
 
     /// As [`write`](Self::write), for work that returns whether there was an entry.
-    fn end(self, work: impl FnOnce(&KeyOps<'_>, &str) -> WriteReceipt<bool>) -> WriteReceipt<bool> {
+    fn end(self, work: impl FnOnce(&KeyOps<'_>, Key<'_>) -> WriteReceipt<bool>) -> WriteReceipt<bool> {
         // The tag of the case variants invalidates this entry too, before `work` can find it.
         let existed = self.case_variants.is_some()
             && with(self.site(), self.cache.as_ref(), |function| {
@@ -111,14 +118,14 @@ impl<F: CachedFn> EntryRef<F> {
         self.case_variants.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
     }
 
-    fn write<T>(self, work: impl FnOnce(&KeyOps<'_>, &str) -> WriteReceipt<T>) -> WriteReceipt<T> {
+    fn write<T>(self, work: impl FnOnce(&KeyOps<'_>, Key<'_>) -> WriteReceipt<T>) -> WriteReceipt<T> {
         let site = self.site();
         with(site, self.cache.as_ref(), |function| match function {
             Some(function) => {
                 if let Some(others) = self.others() {
                     function.engine.request(others, Initiator::Caller).fire();
                 }
-                work(&function.ops(), self.key.as_str())
+                work(&function.ops(), self.key.as_key())
             }
             None => WriteReceipt::new(Err(no_cache(site))),
         })

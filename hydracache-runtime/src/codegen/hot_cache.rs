@@ -19,7 +19,7 @@ use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::CurrentFunction;
-use crate::key::{CompactKey, KeyBuf, KeyHead, KeyRef};
+use crate::key::{CallKey, CompactKey, KeyBuf, KeyHead, KeyRef};
 use crate::memory::{HotEntry, HotSlot, KeySpace};
 
 impl<F: CachedFn> Entries<'_, F> {
@@ -125,7 +125,7 @@ fn find_long<'e>(engine: &'e Engine, space: KeySpace, key: &CompactKey) -> Optio
 pub(super) fn offer(
     located: &Located<'_>,
     key: KeyRef<'_>,
-    written: &KeyBuf,
+    written: &CallKey<'_>,
     entry: &Arc<Entry>,
     values: &Values,
 ) {

@@ -16,6 +16,7 @@ use crate::engine::{Claim, Initiator, LoadMode};
 use crate::entry::options::CacheOptions;
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
+use crate::key::Key;
 use crate::key::KeyBuf;
 use crate::key::tag::Tag;
 use crate::load::driver::{Closure, Driver, Returns};
@@ -56,7 +57,7 @@ impl<F: CachedFn, R> Load<F, R> {
         let Pending { values, miss, request } = &mut self.pending;
         // A refresh wants a new value.
         if let Some(missed) = miss.as_mut().ok().filter(|_| *request != Some(Request::Refresh)) {
-            Request::report_key(*request, missed.claim.key.as_str());
+            Request::report_key(*request, missed.claim.key.as_key());
             missed.find_owner(values.site, write);
         }
         self
@@ -161,7 +162,7 @@ pub(super) fn returns<R: Returned>(
     Returns { split: split::<R>, join: R::join, format, errors, report: Request::reporter(request) }
 }
 
-fn split<R: Returned>(_key: &str, output: R::Output) -> Result<R::Value, R::Error> {
+fn split<R: Returned>(_key: Key<'_>, output: R::Output) -> Result<R::Value, R::Error> {
     R::split(output)
 }
 
@@ -247,7 +248,7 @@ fn bypass_invalid(
     ops.report_obstacle(Obstacle::InvalidCall, error);
     if mode == LoadMode::ForceReload {
         // The new value cannot be stored, but it shows that the cached one is outdated.
-        KeyOps::raw(&claim.engine).remove(claim.key.as_str(), Initiator::Caller).fire();
+        KeyOps::raw(&claim.engine).remove(claim.key.as_key(), Initiator::Caller).fire();
     }
     Bypass::begin(&ops, Some(claim.key.as_str()), None)
 }

@@ -15,7 +15,7 @@ use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
-use crate::key::{KeyBuf, KeyRef, Through};
+use crate::key::{CallKey, Key, KeyBuf, KeyRef, Through};
 use crate::load::{Bypass, Miss};
 use crate::memory::InsertionCount;
 use crate::sharing::cluster::{PeerCall, Session};
@@ -112,7 +112,7 @@ pub(super) fn with<R>(
 pub(super) fn reach<'a, 'k>(
     site: &'static CallSite,
     function: Option<Located<'a>>,
-    written: &'k KeyBuf,
+    written: &'k CallKey<'_>,
 ) -> Result<(Located<'a>, KeyRef<'k>), Option<Box<Bypass>>> {
     let Some(function) = function else {
         bypass_without_cache(site);
@@ -121,13 +121,13 @@ pub(super) fn reach<'a, 'k>(
     if function.state.is_bypassed() {
         return Err(bypass(&function, Some(written)));
     }
-    if let Through::Transaction(name) = written.through {
+    if let Through::Transaction(name) = written.through() {
         report_undecided(site, name);
         return Err(bypass(&function, None));
     }
     match written.stored() {
-        Ok(text) => {
-            let key = function.engine.key(text);
+        Ok(key) => {
+            let key = function.engine.key(key);
             Ok((function, key))
         }
         Err(error) => {
@@ -141,7 +141,7 @@ pub(super) fn reach<'a, 'k>(
 pub(super) fn missed(
     function: &Located<'_>,
     key: KeyRef<'_>,
-    written: &KeyBuf,
+    written: &CallKey<'_>,
     absent_since: Option<InsertionCount>,
 ) -> Miss {
     let namespace = function.state.namespace(function.engine, function.site);
@@ -156,12 +156,12 @@ pub(super) fn missed(
 }
 
 #[cold]
-pub(super) fn bypass(function: &Located<'_>, key: Option<&KeyBuf>) -> Option<Box<Bypass>> {
+pub(super) fn bypass(function: &Located<'_>, key: Option<&CallKey<'_>>) -> Option<Box<Bypass>> {
     bypass_key(
         &function.ops(),
         // A write on the pool names another key than that of a connection.
-        key.filter(|key| key.through == Through::Pool).and_then(|key| key.stored().ok()),
-        key.and_then(KeyBuf::tag_of_case_variants).as_deref(),
+        key.filter(|key| key.through() == Through::Pool).and_then(|key| key.stored().ok()).map(Key::as_str),
+        key.and_then(CallKey::tag_of_case_variants).as_deref(),
     )
 }
 

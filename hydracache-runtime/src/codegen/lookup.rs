@@ -17,7 +17,7 @@ use crate::engine::loader::ErrorSlot;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
 use crate::functions::call_site::CallSite;
-use crate::key::{KeyBuf, KeyRef};
+use crate::key::{CallKey, KeyBuf, KeyRef};
 use crate::load::driver::result_of;
 use crate::load::error_sharing::Slot;
 use crate::load::{self, Bypass, Failure, Loaded, ReadAction, decide, look_up};
@@ -104,15 +104,15 @@ impl<F: CachedFn> Entries<'_, F> {
 
     /// Looks up the value of a call in the store.
     #[inline]
-    pub fn look_in_store<K>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> Lookup<F> {
+    pub fn look_in_store<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> Lookup<F> {
         self.find(write_key, of_key)
     }
 
     /// Like [`look_in_store`](Self::look_in_store), with refresh windows.
     #[inline]
-    pub fn look_in_store_and_windows<K>(
+    pub fn look_in_store_and_windows<K: Copy>(
         self,
-        write_key: impl FnOnce(K, &mut KeyBuf),
+        write_key: impl Fn(K, &mut KeyBuf),
         of_key: K,
     ) -> LookupInWindows<F> {
         self.find(write_key, of_key)
@@ -120,13 +120,15 @@ impl<F: CachedFn> Entries<'_, F> {
 
     /// Not inlined, so that a thread-local hit stays short.
     #[inline(never)]
-    fn find<K, A: Answer<F>>(self, write_key: impl FnOnce(K, &mut KeyBuf), of_key: K) -> A {
+    fn find<K: Copy, A: Answer<F>>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> A {
         let Self { function, cache, declined } = self;
         let Description { values, error_cloner, .. } = function.describe();
         let search = Search::new(values, cache, declined, A::WINDOWS, F::Returned::SHOWS_ORIGIN);
-        let (mut key, mut error) = (KeyBuf::with_compact(), Slot::new(&error_cloner));
-        if search.has_key {
+        let (mut key, mut error) = (values.site.stem.begin_key(), Slot::new(&error_cloner));
+        let mut lacks_key = search.has_key;
+        while lacks_key {
             write_key(of_key, &mut key);
+            lacks_key = key.lacks_text();
         }
         match search.run(&key, &mut error) {
             Found::Miss(pending) => A::miss(Load::new(function, pending)),
@@ -175,6 +177,7 @@ impl<'c> Search<'c> {
 
     fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
         let site = self.values.site;
+        let written = &CallKey::new(written, &site.stem);
         if self.declined {
             return self.miss(decline(site, self.cache, self.has_key.then_some(written)));
         }
@@ -192,14 +195,14 @@ impl<'c> Search<'c> {
         &self,
         located: &Located<'_>,
         key: KeyRef<'_>,
-        written: &KeyBuf,
+        written: &CallKey<'_>,
         error: &mut dyn ErrorSlot,
     ) -> Found {
         let values = &self.values;
         let (ops, policy) = (located.ops(), self.in_windows.then(|| located.state.load_policy(values.site)));
         let origin = |entry: &Entry, source| {
             let origin = Origin { source, age: if self.needs_age { ops.age(entry) } else { Duration::ZERO } };
-            Request::report_hit(self.request, key.as_str(), origin);
+            Request::report_hit(self.request, key.as_key(), origin);
             origin
         };
         let lookup = look_up(&ops, key, policy);
@@ -235,6 +238,10 @@ pub(super) fn declined_has_key(site: &CallSite) -> bool {
 
 /// A call that bypasses the cache, because `when` or `enabled` is false.
 #[cold]
-pub(super) fn decline(site: &'static CallSite, cache: Option<&HydraCache>, key: Option<&KeyBuf>) -> Missed {
+pub(super) fn decline(
+    site: &'static CallSite,
+    cache: Option<&HydraCache>,
+    key: Option<&CallKey<'_>>,
+) -> Missed {
     Err(with(site, cache, |function| bypass(&function?, key)))
 }

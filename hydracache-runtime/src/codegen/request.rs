@@ -12,6 +12,7 @@ use super::{CachedFn, Entries, OutputOf, Returned};
 use crate::base::sync::thread_local;
 use crate::entry::cached::Origin;
 use crate::functions::call_site::CallSite;
+use crate::key::Key;
 use crate::sharing::cluster::PeerValue;
 
 /// What a look-up is asked for.
@@ -74,17 +75,17 @@ impl Request {
 
     /// Reports the key of a miss to `fetch`.
     #[inline]
-    pub(super) fn report_key(request: Option<Self>, key: &str) {
+    pub(super) fn report_key(request: Option<Self>, key: Key<'_>) {
         if request == Some(Self::Fetch) {
-            Report::add(None, Some(key));
+            Report::add(None, Some(key.as_str()));
         }
     }
 
     /// Reports a hit to `fetch`.
     #[inline]
-    pub(super) fn report_hit(request: Option<Self>, key: &str, origin: Origin) {
+    pub(super) fn report_hit(request: Option<Self>, key: Key<'_>, origin: Origin) {
         if request == Some(Self::Fetch) {
-            Report::add(Some(origin), Some(key));
+            Report::add(Some(origin), Some(key.as_str()));
         }
     }
 

@@ -10,6 +10,7 @@ use super::{Claim, Engine, Function, Initiator, Scope};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::entry::cached::Source;
+use crate::key::Key;
 use crate::key::KeyRef;
 
 /// Runs the loader for some answers that a cache has, and compares. No method is called under a lock of the
@@ -103,9 +104,9 @@ impl Engine {
 
     /// Tells the audits of a change of this cache. Call it after the change.
     #[inline]
-    pub(crate) fn tell_checkers(&self, scope: Scope, target: &str, by: Initiator<'_>) {
+    pub(crate) fn tell_checkers(&self, scope: Scope, target: Key<'_>, by: Initiator<'_>) {
         if let Some(on_change) = ON_CHANGE.get() {
-            on_change(self, scope, target, by);
+            on_change(self, scope, target.as_str(), by);
         }
     }
 }

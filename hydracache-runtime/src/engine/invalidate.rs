@@ -13,6 +13,7 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
+use crate::key::Key;
 use crate::key::tag;
 use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
 use crate::memory::store::Displaced;
@@ -21,19 +22,19 @@ use crate::nested::Written;
 impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.
     pub(crate) fn remove(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
-        let _writing = self.writing(Written::Key(key.as_str()));
+        let _writing = self.writing(Written::Key(key.as_key()));
         self.tally.direct.increment(Count::KeyInvalidation);
         let removed = self.remove_one(key, by);
-        self.remove_other_versions(key.as_str(), by);
+        self.remove_other_versions(key.as_key(), by);
         let removed = removed.filter(|entry| self.is_usable_now(entry));
-        self.remove_other_zones(key.as_str(), by);
-        self.record_invalidation(Scope::Key, key.as_str(), Some(removed.iter().len() as u64), by);
+        self.remove_other_zones(key.as_key(), by);
+        self.record_invalidation(Scope::Key, key.as_key(), Some(removed.iter().len() as u64), by);
         removed
     }
 
     /// Removes a key of an annotated function in the other versions of the function.
-    pub(super) fn remove_other_versions(&self, key: &str, by: Initiator<'_>) {
-        for other in in_other_versions(key) {
+    pub(super) fn remove_other_versions(&self, key: Key<'_>, by: Initiator<'_>) {
+        for other in key.in_other_versions() {
             self.remove_one(self.key(&other), by);
         }
     }
@@ -94,15 +95,15 @@ impl Engine {
     /// Expires a key but keeps its entry for calls with a stale window. Returns the entry if it was valid and
     /// fresh.
     pub(crate) fn expire(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
-        let _writing = self.writing(Written::Key(key.as_str()));
+        let _writing = self.writing(Written::Key(key.as_key()));
         self.tally.direct.increment(Count::KeyInvalidation);
         let expired = self.expire_one(key, by);
-        for other in in_other_versions(key.as_str()) {
+        for other in key.as_key().in_other_versions() {
             self.expire_one(self.key(&other), by);
         }
-        self.remove_other_zones(key.as_str(), by);
+        self.remove_other_zones(key.as_key(), by);
         self.sweep.record_dead();
-        self.record_invalidation(Scope::Key, key.as_str(), Some(expired.iter().len() as u64), by);
+        self.record_invalidation(Scope::Key, key.as_key(), Some(expired.iter().len() as u64), by);
         expired
     }
 
@@ -136,7 +137,7 @@ impl Engine {
             self.end_tag(&form);
         }
         self.tally.direct.increment(Count::TagInvalidation);
-        self.record_invalidation(Scope::Tag, tag, None, by);
+        self.record_invalidation(Scope::Tag, tag.into(), None, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
     }
@@ -159,7 +160,7 @@ impl Engine {
         }
         self.sweep.record_dead();
         self.tally.direct.increment(Count::NamespaceInvalidation);
-        self.record_invalidation(Scope::Namespace, namespace, None, by);
+        self.record_invalidation(Scope::Namespace, namespace.into(), None, by);
         for namespace in &all {
             self.publish_now(CacheEventKind::NamespaceInvalidated, by, || Parts::namespace(namespace));
         }
@@ -179,7 +180,7 @@ impl Engine {
         self.tally.direct.increment(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
             + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
-        self.record_invalidation(Scope::Prefix, prefix, Some(removed), by);
+        self.record_invalidation(Scope::Prefix, prefix.into(), Some(removed), by);
         removed
     }
 
@@ -216,7 +217,7 @@ impl Engine {
         self.validity.flush();
         self.sweep.record_dead();
         self.tally.direct.increment(Count::Flush);
-        self.record_invalidation(Scope::Everything, "", None, by);
+        self.record_invalidation(Scope::Everything, "".into(), None, by);
         self.publish_now(CacheEventKind::Flushed, by, Parts::everything);
     }
 

@@ -15,6 +15,7 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, Mutex};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, CacheEventOrigin, Count, Parts, Wakes};
+use crate::key::Key;
 use crate::key::{CacheKey, KeyRef, StoreKey};
 use crate::memory::store::Displaced;
 
@@ -116,11 +117,11 @@ impl Engine {
         &self,
         kind: CacheEventKind,
         origin: CacheEventOrigin,
-        key: &str,
+        key: Key<'_>,
         entry: Option<&Entry>,
     ) {
         if self.events.wants(kind) {
-            self.emit_wanted(kind, origin, key, entry);
+            self.emit_wanted(kind, origin, key.as_str(), entry);
         }
     }
 

@@ -9,6 +9,7 @@ use crate::base::error::{Error, SharedError};
 use crate::entry::Unfinished;
 use crate::entry::content::AnyValue;
 use crate::entry::validity::ReadStamp;
+use crate::key::Key;
 
 /// The holder of the future of a loader.
 pub(crate) trait Cancel {
@@ -32,7 +33,7 @@ pub(crate) trait Loader {
 
     /// Starts the loader if necessary, and polls it. When it is ready, it has a value or an error. `key` is
     /// for the message of that error.
-    fn poll(&mut self, key: &str, context: &mut Context<'_>) -> Poll<()>;
+    fn poll(&mut self, key: Key<'_>, context: &mut Context<'_>) -> Poll<()>;
 
     fn value(&self) -> Option<&AnyValue>;
 

@@ -16,7 +16,7 @@ impl Engine {
     /// Whether a new entry is valid, and no abandoned write may change its value.
     pub(super) fn may_store(&self, key: KeyRef<'_>, entry: &Entry) -> bool {
         self.validity.is_valid(entry)
-            && !self.is_unconfirmed(key.as_str(), &entry.tags)
+            && !self.is_unconfirmed(key.as_key(), &entry.tags)
             && !self.zones.may_have_missed(entry)
     }
 

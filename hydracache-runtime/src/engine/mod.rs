@@ -74,7 +74,6 @@ mod zones;
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::hash::BuildHasher;
 use std::panic::Location;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -87,7 +86,7 @@ use crate::engine::flights::Flights;
 use crate::entry::encoding::CacheCodec;
 use crate::entry::validity::{ReadStamp, Validity, next_id};
 use crate::event::{CacheEventKind, CacheEventOrigin, EventHub, Parts};
-use crate::key::KeyRef;
+use crate::key::{Key, KeyHasher, KeyRef};
 use crate::lease::ClusterLease;
 use crate::memory::Memory;
 use crate::memory::store::{AnyStore, Eviction};
@@ -173,7 +172,7 @@ type Slot = crate::engine::flights::Slot<Arc<Claim>>;
 pub(crate) struct Engine {
     id: u64,
     config: CacheConfig,
-    hasher: foldhash::quality::RandomState,
+    hasher: KeyHasher,
     pub(crate) memory: Memory,
     pub(crate) validity: Validity,
     flights: Flights<Arc<Claim>>,
@@ -299,7 +298,7 @@ impl Engine {
         let engine = Arc::new(Self {
             id: next_id(),
             config,
-            hasher: foldhash::quality::RandomState::default(),
+            hasher: KeyHasher::new(),
             memory: Memory::new(store, entries),
             validity: Validity::new(entries),
             flights: Flights::new(),
@@ -356,8 +355,13 @@ impl Engine {
 
     /// A key in its stored form, with its hash.
     #[inline]
-    pub(crate) fn key<'a>(&self, text: &'a str) -> KeyRef<'a> {
-        KeyRef::new(self.hasher.hash_one(text), text)
+    pub(crate) fn key<'a>(&self, key: impl Into<Key<'a>>) -> KeyRef<'a> {
+        let key = key.into();
+        let hash = match key {
+            Key::Text(text) => self.hasher.of_text(text),
+            Key::Number(number) => self.hasher.of_number(number.key),
+        };
+        KeyRef::new(hash, key)
     }
 
     /// Sleeps until the clock of the cache reaches `tick`.

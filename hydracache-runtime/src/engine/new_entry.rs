@@ -10,6 +10,7 @@ use crate::base::time::clock::Tick;
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
+use crate::key::Key;
 use crate::key::tag::{EntryTags, TagVersion};
 use crate::lease::{CopyUse, Near, SeenMarkers};
 use crate::nested::Dependencies;
@@ -143,7 +144,7 @@ impl Engine {
     /// Builds an entry. `Err` contains the entry too, together with the reason why it must not be stored.
     pub(crate) fn entry(
         &self,
-        key: &str,
+        key: Key<'_>,
         new: Unfinished,
         read_stamp: ReadStamp,
         spec: EntrySpec,
@@ -181,10 +182,11 @@ impl Engine {
         }
     }
 
-    fn weigh(&self, key: &str, new: &Unfinished, spec: &EntrySpec) -> Result<u32, Error> {
+    fn weigh(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> Result<u32, Error> {
         if !self.config.in_bytes {
             return Ok(1);
         }
+        let key = key.as_str();
         let value = match spec.settings.weight {
             Some(weight) => u64::from(weight),
             None => new.content().weigh().map_err(|error| error.about(key))? as u64,

@@ -10,6 +10,7 @@ use crate::event::{
     CacheEventKind, CacheEventOrigin, CacheEvents, Count, Counters, EventListener, Filter, ListenerHandle,
     MissReason, Obstacle, Profile, Watched,
 };
+use crate::key::Key;
 use crate::key::{KeyRef, StoreKey};
 
 /// Keeps records of a cache for its operators. `observe/` implements it.
@@ -59,7 +60,7 @@ pub(crate) enum Fact<'a> {
     },
     Invalidation {
         scope: Scope,
-        target: &'a str,
+        target: Key<'a>,
         entries: Option<u64>,
         by: Initiator<'a>,
     },
@@ -136,7 +137,7 @@ impl Engine {
         if watched.samples(key.hash()) {
             self.tell(&Fact::Access { key, entry });
         }
-        self.emit(kind, CacheEventOrigin::Local, key.as_str(), entry);
+        self.emit(kind, CacheEventOrigin::Local, key.as_key(), entry);
     }
 
     /// Records accesses to all keys whose hash has an upper half below `threshold`. 0 turns this off.
@@ -195,7 +196,7 @@ impl Engine {
     pub(super) fn record_invalidation(
         &self,
         scope: Scope,
-        target: &str,
+        target: Key<'_>,
         entries: Option<u64>,
         by: Initiator<'_>,
     ) {

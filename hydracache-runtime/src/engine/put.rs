@@ -32,8 +32,8 @@ impl FillToken {
 impl Engine {
     /// Stores a value now. Loads of the key that are still running will not overwrite it.
     pub(crate) fn put(&self, key: &StoreKey, entry: Arc<Entry>) {
-        let _writing = self.writing(Written::Value(key.as_str()));
-        self.track_own_entry(key.as_str(), &entry);
+        let _writing = self.writing(Written::Value(key.as_key()));
+        self.track_own_entry(key.as_key(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             shard.record_write(key.as_ref(), self.validity.next_seq());
             self.tally.direct.increment(Count::Put);
@@ -43,7 +43,7 @@ impl Engine {
                 self.store_key(key.clone(), entry, Change::STORED, displaced);
             }
         });
-        self.tell_checkers(Scope::Key, key.as_str(), Initiator::Caller);
+        self.tell_checkers(Scope::Key, key.as_key(), Initiator::Caller);
     }
 
     pub(crate) fn fill_token(&self, key: StoreKey) -> FillToken {
@@ -89,7 +89,7 @@ impl Engine {
     /// Writes are recorded per shard and not per key. So a write to another key of the shard can refuse a
     /// valid fill.
     pub(crate) fn fill(&self, key: &StoreKey, entry: Arc<Entry>) -> bool {
-        self.track_own_entry(key.as_str(), &entry);
+        self.track_own_entry(key.as_key(), &entry);
         self.locked(key.as_ref(), |shard, displaced| {
             let superseded = self.is_superseded(key.as_ref(), &entry, displaced);
             let quiet = shard.last_write <= entry.stamp && !shard.is_busy(key.as_ref());

@@ -10,6 +10,7 @@ use super::{AsOne, Engine, Initiator};
 use crate::base::sync::{Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
+use crate::key::Key;
 use crate::key::tag::{EntryTags, forms};
 use crate::key::{covers, stored, whole_segments, without_version};
 
@@ -76,11 +77,11 @@ impl Engine {
     }
 
     /// Whether an abandoned write may still change the value of an entry.
-    pub(crate) fn is_unconfirmed(&self, key: &str, tags: &EntryTags) -> bool {
+    pub(crate) fn is_unconfirmed(&self, key: Key<'_>, tags: &EntryTags) -> bool {
         if !self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire) {
             return false;
         }
-        let (key, state) = (without_version(key), self.unconfirmed_writes.state.lock());
+        let (key, state) = (without_version(key.as_str()), self.unconfirmed_writes.state.lock());
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
             || (stored::looks_stored(&key) && state.prefixes.keys().any(|prefix| covers(prefix, &key)))

@@ -49,11 +49,11 @@ impl Engine {
     pub(crate) fn close_intent(&self, intent: &Intent, outcome: Option<Arc<Entry>>) -> bool {
         let key = intent.key.as_ref();
         let _writing =
-            self.writing(if outcome.is_some() { Written::Value } else { Written::Key }(key.as_str()));
+            self.writing(if outcome.is_some() { Written::Value } else { Written::Key }(key.as_key()));
         if let Some(entry) = &outcome {
-            self.track_own_entry(key.as_str(), entry);
+            self.track_own_entry(key.as_key(), entry);
         }
-        self.remove_other_zones(key.as_str(), Initiator::Caller);
+        self.remove_other_zones(key.as_key(), Initiator::Caller);
         let stored = self.locked(key, |shard, displaced| {
             let alone = shard.close_intent(key, intent.epoch);
             shard.record_write(key, self.validity.next_seq());
@@ -73,7 +73,7 @@ impl Engine {
             }
             false
         });
-        self.remove_other_versions(key.as_str(), Initiator::Caller);
+        self.remove_other_versions(key.as_key(), Initiator::Caller);
         if !stored {
             self.tell(&Fact::NotStored { key, reason: MissReason::Invalidated });
         }

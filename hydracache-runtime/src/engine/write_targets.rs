@@ -18,6 +18,7 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
+use crate::key::Key;
 use crate::key::tag::{EntryTags, forms, in_db};
 use crate::key::{begins_with, covers, stored, without_version};
 use crate::nested::{Dependencies, Kind, name_prefix};
@@ -118,8 +119,8 @@ impl Writes {
 
     /// Whether one of them invalidates the entry.
     #[inline]
-    pub(crate) fn reach_entry(&self, key: &str, entry: &Entry) -> bool {
-        !self.is_empty() && self.reach(key, &entry.tags, entry.dependencies().map(|all| &**all))
+    pub(crate) fn reach_entry(&self, key: Key<'_>, entry: &Entry) -> bool {
+        !self.is_empty() && self.reach(key.as_str(), &entry.tags, entry.dependencies().map(|all| &**all))
     }
 
     /// The same for a value that is not loaded yet.

@@ -6,6 +6,7 @@ use super::{Engine, Initiator};
 use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
+use crate::key::Key;
 use crate::key::tag::EntryTags;
 use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_marks, without_zones};
@@ -30,11 +31,11 @@ impl Engine {
     /// Gives the entry of a key with time zones the tag of its instants. A load calls it before it takes its
     /// read stamp.
     #[inline]
-    pub(crate) fn add_zone_tag(&self, key: &str, tags: &mut EntryTags) {
-        if without_zones(key).len() < key.len() {
+    pub(crate) fn add_zone_tag(&self, key: Key<'_>, tags: &mut EntryTags) {
+        if key.without_marks().is_some() {
             self.use_zones();
             // The limit on tags has room for it.
-            let _ = tags.add(&[tag_of_instants(key).into()]);
+            let _ = tags.add(&[tag_of_instants(key.as_str()).into()]);
         }
     }
 
@@ -55,14 +56,14 @@ impl Engine {
 
     /// Removes the entry of a key in UTC if the key has time zones, and invalidates its entries in all other
     /// zones. That includes its own.
-    pub(crate) fn remove_other_zones(&self, key: &str, by: Initiator<'_>) {
-        let in_utc = without_zones(key);
-        if in_utc.len() < key.len() {
-            self.remove_one(self.key(&in_utc), by);
-            self.remove_other_versions(&in_utc, by);
+    pub(crate) fn remove_other_zones(&self, key: Key<'_>, by: Initiator<'_>) {
+        let in_utc = key.without_marks();
+        if let Some(in_utc) = &in_utc {
+            self.remove_one(self.key(in_utc), by);
+            self.remove_other_versions(in_utc.into(), by);
         }
-        if self.uses_zones() && may_have_marks(&in_utc) {
-            self.end_tag(&tag_of_instants(key));
+        if self.uses_zones() && may_have_marks(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
+            self.end_tag(&tag_of_instants(key.as_str()));
         }
     }
 
@@ -73,7 +74,7 @@ impl Engine {
             // Also in a second tier, from which the old values would return.
             self.request(CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
         } else {
-            self.remove_other_zones(key, Initiator::Caller);
+            self.remove_other_zones(key.into(), Initiator::Caller);
         }
     }
 }

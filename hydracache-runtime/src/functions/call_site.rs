@@ -12,6 +12,7 @@ use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::functions::function_state::FunctionState;
 use crate::functions::module_defaults::{self, Defaults};
 use crate::functions::source_location::source_location;
+use crate::key::KnownStem;
 
 /// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code
 /// is a single literal of the facts that differ from [`Facts::of`].
@@ -112,6 +113,7 @@ pub struct CallSite {
     pub(super) installed: OnceLock<Option<&'static FunctionState>>,
     /// See [`prefix`](Self::prefix).
     pub(super) prefix: OnceLock<Box<str>>,
+    pub(crate) stem: KnownStem,
     has_only_receiver: OnceLock<bool>,
     has_logged: AtomicBool,
     has_lost_a_load: AtomicBool,
@@ -128,6 +130,7 @@ impl CallSite {
             position: OnceLock::new(),
             installed: OnceLock::new(),
             prefix: OnceLock::new(),
+            stem: KnownStem::new(),
             has_only_receiver: OnceLock::new(),
             has_logged: AtomicBool::new(false),
             has_lost_a_load: AtomicBool::new(false),

@@ -133,7 +133,7 @@ impl Insight {
         if !dry_run {
             tracing::info!(who, function, entries = keys.len(), "an operator refreshes");
             for key in &keys {
-                KeyOps::raw(&known.cache.engine).expire(key.as_str(), Initiator::Person(who)).fire();
+                KeyOps::raw(&known.cache.engine).expire(key.as_key(), Initiator::Person(who)).fire();
             }
         }
         Some(Changed { entries: keys.len() as u64, background: Some(refreshes_in_background(site)) })

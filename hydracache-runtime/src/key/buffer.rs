@@ -23,6 +23,7 @@ pub struct KeyBuf {
     case: Case,
     pub(crate) through: Through,
     compact: CompactKey,
+    last_value_at: usize,
     inline: ArrayString<INLINE>,
     spilled: Heap,
 }
@@ -109,9 +110,36 @@ impl KeyBuf {
     }
 
     /// An empty key whose compact form is written as well.
-    #[inline]
+    #[cfg(test)]
     pub(crate) fn with_compact() -> Self {
         Self { form: Form::Both, ..Self::default() }
+    }
+
+    /// An empty key for the store. Call [`lacks_text`](Self::lacks_text) after writing it.
+    #[inline]
+    pub(super) fn for_call(may_be_number: bool) -> Self {
+        Self { form: if may_be_number { Form::Compact } else { Form::Both }, ..Self::default() }
+    }
+
+    /// Whether the key is no number after all. Then it is emptied, and must be written again.
+    #[inline]
+    pub(crate) fn lacks_text(&mut self) -> bool {
+        let lacks_text = self.form == Form::Compact && self.only_number().is_none();
+        if lacks_text {
+            (self.form, self.compact) = (Form::Both, CompactKey::default());
+        }
+        lacks_text
+    }
+
+    /// The value, if the key has only one, and that is a number.
+    #[inline]
+    pub(super) fn only_number(&self) -> Option<u64> {
+        self.compact.only_number().filter(|_| self.case == Case::ExactKey)
+    }
+
+    /// Where the text of the last value that is no string begins.
+    pub(super) fn last_value_at(&self) -> usize {
+        self.last_value_at
     }
 
     /// The compact form.
@@ -146,6 +174,7 @@ impl KeyBuf {
     pub(super) fn add_compact_value<const N: usize>(&mut self, kind: Kind, words: [u64; N]) -> bool {
         if self.form != Form::Text {
             self.compact.push(kind, words);
+            self.last_value_at = self.inline.len();
         }
         self.form != Form::Compact
     }
@@ -192,6 +221,7 @@ impl KeyBuf {
     }
 
     /// The tag that the key shares with its case variants.
+    #[inline]
     pub(crate) fn tag_of_case_variants(&self) -> Option<Box<str>> {
         self.has_case_variants().then(|| case_variant::tag_of_key(self.as_str()).into())
     }

@@ -256,6 +256,12 @@ impl CompactKey {
         self.values
     }
 
+    /// The value, if the key has only one, and that is a number.
+    #[inline]
+    pub(super) fn only_number(&self) -> Option<u64> {
+        (self.kinds == u64::from(Kind::NUMBER.0) | Kind::LAST).then_some(self.words[0])
+    }
+
     /// Whether all values are in the key. If not, it must not be compared.
     #[inline]
     pub(crate) fn is_complete(&self) -> bool {

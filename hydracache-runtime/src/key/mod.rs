@@ -11,8 +11,11 @@ pub(crate) mod digest;
 mod float;
 mod foreign;
 mod function;
+mod hashed;
 mod ignore_case;
 mod limit;
+mod number;
+mod of_call;
 mod segment;
 mod serialized;
 pub(crate) mod stored;
@@ -24,13 +27,12 @@ pub(crate) mod zones;
 
 use std::borrow::Borrow;
 use std::fmt;
-use std::hash::{Hash, Hasher};
 
-use equivalent::Equivalent;
 use smol_str::SmolStr;
 
 pub use buffer::KeyBuf;
 pub use builder::CacheKeyBuilder;
+pub use hashed::{KeyRef, StoreKey};
 pub use ignore_case::{EntityId, IgnoreCase};
 pub use limit::MAX_KEY_BYTES;
 pub use segment::{KeySegment, SegmentWriter};
@@ -39,7 +41,10 @@ pub use stored::STORED_KEY_BYTES;
 
 pub(crate) use buffer::Through;
 pub(crate) use compact::{CompactKey, KeptKey, KeyHead, KeyParts};
+pub(crate) use hashed::{Key, OwnedKey};
 pub(crate) use limit::{Writer, check_key, is_within};
+pub(crate) use number::{KeyHasher, LazyText, NumberKey, Stem};
+pub(crate) use of_call::{CallKey, KnownStem};
 pub(crate) use segment::escape_into;
 pub(crate) use stored::KeyRoom;
 pub(crate) use variant::variant_of;
@@ -107,93 +112,6 @@ impl Borrow<str> for CacheKey {
 impl From<CacheKey> for String {
     fn from(key: CacheKey) -> Self {
         key.0.into()
-    }
-}
-
-/// A borrowed key with its hash, as a [`Store`](crate::Store) receives it for look-ups.
-///
-/// The cache computes the hash once per call. The `Hash` implementation writes only this number: use a hasher
-/// that passes it through, and do not hash the key again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct KeyRef<'a> {
-    hash: u64,
-    text: &'a str,
-}
-
-impl<'a> KeyRef<'a> {
-    pub(crate) fn new(hash: u64, text: &'a str) -> Self {
-        Self { hash, text }
-    }
-
-    /// The hash of the key. Each cache hashes with its own random seed.
-    #[inline]
-    pub fn hash(&self) -> u64 {
-        self.hash
-    }
-
-    /// The text of the key.
-    #[inline]
-    pub fn as_str(&self) -> &'a str {
-        self.text
-    }
-
-    pub(crate) fn to_cache_key(self) -> CacheKey {
-        CacheKey::from_text(self.text)
-    }
-
-    /// An owned key, for insertion.
-    #[inline]
-    pub fn to_owned(&self) -> StoreKey {
-        StoreKey { hash: self.hash, text: SmolStr::new(self.text) }
-    }
-}
-
-impl Hash for KeyRef<'_> {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        state.write_u64(self.hash);
-    }
-}
-
-/// An owned key with its hash, as a [`Store`](crate::Store) keeps it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StoreKey {
-    hash: u64,
-    text: SmolStr,
-}
-
-impl StoreKey {
-    /// The borrowed form, for look-ups.
-    #[inline]
-    pub fn as_ref(&self) -> KeyRef<'_> {
-        KeyRef { hash: self.hash, text: &self.text }
-    }
-
-    /// The text of the key.
-    #[inline]
-    pub fn as_str(&self) -> &str {
-        &self.text
-    }
-
-    #[inline]
-    pub(crate) fn hash_value(&self) -> u64 {
-        self.hash
-    }
-
-    pub(crate) fn to_cache_key(&self) -> CacheKey {
-        CacheKey(self.text.clone(), case_variant::HasCaseVariants(false))
-    }
-}
-
-/// Allows look-ups in a `hashbrown` table of owned keys with a borrowed key.
-impl Equivalent<StoreKey> for KeyRef<'_> {
-    fn equivalent(&self, key: &StoreKey) -> bool {
-        *self == key.as_ref()
-    }
-}
-
-impl Hash for StoreKey {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        state.write_u64(self.hash);
     }
 }
 

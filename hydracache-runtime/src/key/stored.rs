@@ -19,7 +19,7 @@ pub const STORED_KEY_BYTES: usize = 1024;
 
 /// The bytes of a long key that stay readable. Prefixes up to this length are exact, and shorter keys need no
 /// second look.
-const HEAD_BYTES: usize = 896;
+pub(super) const HEAD_BYTES: usize = 896;
 
 /// The most digits of a version that do not count.
 const VERSION_BYTES: usize = 32;

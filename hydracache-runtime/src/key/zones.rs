@@ -75,7 +75,7 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
 }
 
 /// `None` also for a manual key that only resembles one with marks.
-fn remove_marks(text: &str) -> Option<String> {
+pub(super) fn remove_marks(text: &str) -> Option<String> {
     let without_types = remove_all(text, BEGIN_OF_TYPE).filter(|_| function_of(text).is_some());
     let instants = remove_all(without_types.as_deref().unwrap_or(text), BEGIN);
     instants.filter(|instants| may_have_marks(instants)).or(without_types)

@@ -7,19 +7,20 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::frame::{may_be_in_write, with_writes};
 use crate::engine::{Arrival, Checker, Claim, Engine, LoadMode};
 use crate::entry::Entry;
+use crate::key::Key;
 
 /// Whether a call that could load may take a stored entry. `is_hit`: it is fresh, and no fallback.
 #[inline]
-pub(crate) fn may_take(engine: &Engine, key: &str, entry: &Entry, is_hit: bool) -> bool {
+pub(crate) fn may_take(engine: &Engine, key: Key<'_>, entry: &Entry, is_hit: bool) -> bool {
     // A dry run needs fresh values, to compare them. It returns nothing from the cache.
     !is_outdated_by_own_write(key, entry) && (!is_dry_run(engine) || (is_hit && !entry.stored.is_failure()))
 }
 
 /// Whether a write around the call is going to invalidate the entry. The call may be reading its result back.
 #[inline]
-pub(crate) fn is_outdated_by_own_write(key: &str, entry: &Entry) -> bool {
+pub(crate) fn is_outdated_by_own_write(key: Key<'_>, entry: &Entry) -> bool {
     #[cold]
-    fn is_reached(key: &str, entry: &Entry) -> bool {
+    fn is_reached(key: Key<'_>, entry: &Entry) -> bool {
         with_writes(|writes| writes.reach_entry(key, entry)) == Some(true)
     }
     may_be_in_write() && is_reached(key, entry)

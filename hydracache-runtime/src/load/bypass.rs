@@ -86,8 +86,8 @@ impl Drop for Bypass {
         spec.provisional_until = self.engine.provisional_until(&key, &spec, self.read_stamp.at);
         let (Ok(record) | Err(record)) =
             entry_without_value(&self.engine, (&key, self.read_stamp), spec, None);
-        self.engine.track_entry(&key, &record);
-        if is_outdated_by_own_write(&key, &record)
+        self.engine.track_entry((&key).into(), &record);
+        if is_outdated_by_own_write((&key).into(), &record)
             || (self.key.is_none() && frame::with_writes(|_| ()).is_some())
         {
             frame::keep_private();
@@ -119,7 +119,7 @@ impl BypassRun {
     }
 
     pub(super) fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {
-        ready!(self.frame.call(|| loader.poll("", context)));
+        ready!(self.frame.call(|| loader.poll("".into(), context)));
         std::mem::take(&mut self.record).finish(loader.value());
         Poll::Ready(if loader.value().is_some() { Ok(Loaded::UNCACHED) } else { Err(Failure::Loader) })
     }

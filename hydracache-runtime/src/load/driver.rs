@@ -22,12 +22,13 @@ use crate::entry::cached::Origin;
 use crate::entry::content::AnyValue;
 use crate::entry::type_info::value_as;
 use crate::entry::value::{MemoryValue, ValueFormat};
+use crate::key::Key;
 use crate::load::error_sharing::{ErrorCloner, Slot};
 
 /// The types of a call. Its loader returns `O`, which is a value `T` or an error `E`. Its caller gets `Out`.
 pub(crate) struct Returns<O, T, E, Out> {
     /// It gets the key, for the message of an error.
-    pub(crate) split: fn(&str, O) -> Result<T, E>,
+    pub(crate) split: fn(Key<'_>, O) -> Result<T, E>,
     pub(crate) join: fn(Result<T, E>, Origin) -> Out,
     pub(crate) format: ValueFormat<T>,
     pub(crate) errors: ErrorCloner<E>,
@@ -156,7 +157,7 @@ const ONCE: &str = "a loader runs once, and its value is taken once";
 /// A loader during one poll.
 struct Lent<'a, O, T, E> {
     body: &'a mut dyn Source<O>,
-    split: fn(&str, O) -> Result<T, E>,
+    split: fn(Key<'_>, O) -> Result<T, E>,
     format: &'a ValueFormat<T>,
     value: Option<T>,
     error: Slot<'a, E>,
@@ -167,7 +168,7 @@ impl<O, T: MemoryValue, E> Loader for Lent<'_, O, T, E> {
         self.body
     }
 
-    fn poll(&mut self, key: &str, context: &mut Context<'_>) -> Poll<()> {
+    fn poll(&mut self, key: Key<'_>, context: &mut Context<'_>) -> Poll<()> {
         let Poll::Ready(output) = self.body.poll(context) else { return Poll::Pending };
         match (self.split)(key, output) {
             Ok(value) => self.value = Some(value),

@@ -101,7 +101,7 @@ pub(crate) fn decide<'e>(
     background: impl FnOnce() -> bool,
 ) -> ReadAction<'e> {
     let Some((entry, decision)) = &lookup.found else { return ReadAction::Load };
-    if !admit::may_take(ops.engine, key.as_str(), entry, *decision == Decision::Hit) {
+    if !admit::may_take(ops.engine, key.as_key(), entry, *decision == Decision::Hit) {
         return ReadAction::Load;
     }
     let value = match entry.stored.read(format, ops.engine.codec(), ops.version) {
@@ -259,7 +259,7 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     let Record { outcome, entry, place, is_answer } = record;
     let (write, by) = (leader.remote_write.take(), leader.claim.close());
     let (claim, has_value) = (&leader.claim, matches!(outcome, Outcome::Value));
-    let (engine, key) = (&claim.engine, claim.key.as_str());
+    let (engine, key) = (&claim.engine, claim.key.as_key());
     let refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
         engine.outdate_fills(&claim.key);
         Box::new(engine.writing(Written::Value(key)))

@@ -51,7 +51,7 @@ impl Call {
         track_stale(&entry);
         self.count(Count::StaleOnError);
         let key = self.own.key.as_str();
-        self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key, Some(&entry));
+        self.own.engine.emit(CacheEventKind::StaleServed, CacheEventOrigin::Local, key.into(), Some(&entry));
         Some(self.loaded(&entry, Source::Stale))
     }
 
@@ -60,7 +60,7 @@ impl Call {
         let Claim { engine, key, policy, tags, .. } = &*self.own;
         let entry = (policy.keep() > 0).then(|| engine.stale_fallback(key.as_ref(), policy))??;
         let may_take =
-            engine.validity.hold_for(tags, &entry) && admit::may_take(engine, key.as_str(), &entry, false);
+            engine.validity.hold_for(tags, &entry) && admit::may_take(engine, key.as_key(), &entry, false);
         (may_take && self.read(&entry).is_ok()).then_some(entry)
     }
 }

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::key::Key;
+
 /// What a version stands for. Nodes send the position of a variant, so add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Kind {
@@ -32,11 +34,11 @@ pub(crate) struct Name {
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Written<'a> {
     /// A key was removed or expired.
-    Key(&'a str),
+    Key(Key<'a>),
     /// A key got a value that is not from an ordinary load.
-    Value(&'a str),
+    Value(Key<'a>),
     /// The same, by a loader that had found the key absent.
-    Rewritten(&'a str),
+    Rewritten(Key<'a>),
     Prefix(&'a str),
     Tag(&'a str),
     Namespace(&'a str),

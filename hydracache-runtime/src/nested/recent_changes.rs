@@ -82,7 +82,7 @@ impl RecentChanges {
         let set = |kind, text: &str| self.slot(kind, text).record(now);
         match written {
             Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
-                let key = without_version(key);
+                let key = without_version(key.as_str());
                 set(Kind::Key, &key);
                 set(Kind::KeyPrefix, name_prefix(&key));
             }
@@ -143,8 +143,8 @@ mod tests {
             (Kind::AnyTag, ""),
         ];
         for (written, expected) in [
-            (Written::Key("user:1"), [true, false, false, true, false]),
-            (Written::Value("user:2"), [false, false, false, true, false]),
+            (Written::Key("user:1".into()), [true, false, false, true, false]),
+            (Written::Value("user:2".into()), [false, false, false, true, false]),
             (Written::Tag("user:1"), [false, false, true, false, true]),
             (Written::Prefix("user:1"), [true, false, false, true, false]),
             (Written::Namespace("order"), [false, true, false, false, false]),

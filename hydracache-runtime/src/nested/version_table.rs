@@ -103,7 +103,7 @@ impl KeyVersionTable {
         let mut matters = true;
         match written {
             Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
-                let key = without_version(key);
+                let key = without_version(key.as_str());
                 matters = self.keys.bump(&key, number);
                 if !matches!(written, Written::Rewritten(_)) {
                     matters |= self.rewritten_keys.bump(&key, number);

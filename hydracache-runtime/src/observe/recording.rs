@@ -63,6 +63,7 @@ impl Observer for Recorder {
                 );
             }
             Fact::Invalidation { scope, target, entries, by } => {
+                let target = target.as_str();
                 let is_unused = scope == Scope::Tag && self.seen_tags.lacks(target);
                 record_invalidation(engine, scope, target, entries.or(is_unused.then_some(0)), by);
             }

@@ -36,7 +36,7 @@ fn needs_source(wanted: &Wanted, may_depend: bool) -> bool {
     let Wanted { claim, writes, .. } = wanted;
     let engine = &claim.engine;
     wanted.reloads
-        || engine.is_unconfirmed(claim.key.as_str(), &claim.tags)
+        || engine.is_unconfirmed(claim.key.as_key(), &claim.tags)
         || (wanted.may_add_tags && (engine.has_unconfirmed_tags() || writes.reach_any_tag()))
         || (may_depend && (engine.has_unconfirmed_writes() || !writes.is_empty()))
 }

@@ -73,7 +73,8 @@ impl engine::Check for Checking {
                     run(check, None)
                 }
                 Stage::Running(check, mut trial, first) => {
-                    let polled = trial.poll(&check, context, |context| loader.poll(check.key(), context));
+                    let polled =
+                        trial.poll(&check, context, |context| loader.poll(check.key().into(), context));
                     let Poll::Ready(returned) = polled else {
                         self.stage = Stage::Running(check, trial, first);
                         return Poll::Pending;

@@ -2,13 +2,16 @@
 
 use super::{KeyOps, Namespace};
 use crate::base::error::CacheResult;
-use crate::key::{KeyRef, KeyRoom, StoreKey, Writer, stored};
+use crate::key::{Key, KeyRef, KeyRoom, StoreKey, Writer, stored};
 
 impl KeyOps<'_> {
     /// The stored form of a key with its hash, or an error if the key is too long.
     #[inline]
-    pub(crate) fn key<'a>(&self, text: &'a str, room: &'a mut KeyRoom) -> CacheResult<KeyRef<'a>> {
-        Ok(self.engine.key(stored::checked(text, || self.writer(), room)?))
+    pub(crate) fn key<'a>(&self, key: impl Into<Key<'a>>, room: &'a mut KeyRoom) -> CacheResult<KeyRef<'a>> {
+        Ok(self.engine.key(match key.into() {
+            Key::Text(text) => Key::Text(stored::checked(text, || self.writer(), room)?),
+            number @ Key::Number(_) => number,
+        }))
     }
 
     /// As [`key`](Self::key), owned.

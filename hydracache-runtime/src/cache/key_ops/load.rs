@@ -12,6 +12,7 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::type_info::value_as;
 use crate::entry::value::{Format, MemoryValue, ValueFormat};
+use crate::key::Key;
 use crate::key::KeyRoom;
 use crate::key::tag::Tag;
 use crate::load::background::Refresh;
@@ -208,9 +209,12 @@ impl<T: MemoryValue> ReadThrough<T> {
 }
 
 /// Adds the key to an error of the loader.
-fn with_key<T, E: Into<Box<dyn StdError + Send + Sync>>>(key: &str, result: Result<T, E>) -> CacheResult<T> {
+fn with_key<T, E: Into<Box<dyn StdError + Send + Sync>>>(
+    key: Key<'_>,
+    result: Result<T, E>,
+) -> CacheResult<T> {
     match result {
         Ok(value) => Ok(value),
-        Err(error) => Err(Error::load(key, error.into())),
+        Err(error) => Err(Error::load(key.as_str(), error.into())),
     }
 }

@@ -170,7 +170,7 @@ impl KeyOps<'_> {
         let key = self.key(text, &mut room).ok().filter(|_| !may_be_due(self.engine))?;
         let Some((entry, Decision::Hit)) = look_up(self, key, Some(policy)).found else { return None };
         let value = entry.stored.read(format, self.engine.codec(), self.version).ok()?;
-        (accepts(value) && admit::may_take(self.engine, key.as_str(), &entry, true)).then_some(())?;
+        (accepts(value) && admit::may_take(self.engine, key.as_key(), &entry, true)).then_some(())?;
         self.hit(key, &entry);
         self.offer(key, &entry);
         Some(entry)

@@ -14,6 +14,7 @@ use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
+use crate::key::Key;
 use crate::key::{KeyRef, KeyRoom, StoreKey, stored};
 use crate::load::admit::is_outdated_by_own_write;
 use crate::sharing::dependencies::dependencies_by_name;
@@ -22,25 +23,25 @@ use crate::sharing::second_tier::put_in_tier;
 
 impl KeyOps<'_> {
     /// Removes a key. Returns `true` if a read would have returned its value.
-    pub(crate) fn remove(&self, text: &str, by: Initiator<'_>) -> WriteReceipt<bool> {
-        self.end(text, |key| self.engine.remove(key, by), CacheInvalidation::Key)
+    pub(crate) fn remove(&self, key: Key<'_>, by: Initiator<'_>) -> WriteReceipt<bool> {
+        self.end(key, |key| self.engine.remove(key, by), CacheInvalidation::Key)
     }
 
     /// Expires a key. Returns `true` if a read would have returned its value.
-    pub(crate) fn expire(&self, text: &str, by: Initiator<'_>) -> WriteReceipt<bool> {
-        self.end(text, |key| self.engine.expire(key, by), CacheInvalidation::Expire)
+    pub(crate) fn expire(&self, key: Key<'_>, by: Initiator<'_>) -> WriteReceipt<bool> {
+        self.end(key, |key| self.engine.expire(key, by), CacheInvalidation::Expire)
     }
 
     /// Removes or expires a key, and tells the other caches.
     fn end(
         &self,
-        text: &str,
+        given: Key<'_>,
         end: impl Fn(KeyRef<'_>) -> Option<Arc<Entry>>,
         kind: fn(String) -> CacheInvalidation,
     ) -> WriteReceipt<bool> {
         let _unqueued = self.engine.begin_invalidation();
         let mut room = KeyRoom::new();
-        let key = match self.key(text, &mut room) {
+        let key = match self.key(given, &mut room) {
             Ok(key) => key,
             Err(error) => return WriteReceipt::new(Err(error)),
         };
@@ -49,20 +50,20 @@ impl KeyOps<'_> {
             (ended, self.engine.announced(Ok(ended || existed), || kind(key.as_str().to_owned())))
         };
         let (existed, receipt) = end_one(key, false);
-        if !stored::looks_stored(text) {
+        if !matches!(given, Key::Text(text) if stored::looks_stored(text)) {
             return receipt;
         }
         // The caller may have this stored form from an event or a report. Messages are published in their
         // order, so the second receipt stands for both.
         receipt.fire();
-        end_one(self.engine.key(text), existed).1
+        end_one(self.engine.key(given), existed).1
     }
 
     /// `key` is in its stored form.
     pub(super) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
         let spec = self.engine.spec(options, self.namespace_version(), self.version);
         let mut spec = spec.map_err(|error| error.about(key))?;
-        self.engine.add_zone_tag(key, &mut spec.tags);
+        self.engine.add_zone_tag(key.into(), &mut spec.tags);
         Ok(spec)
     }
 
@@ -117,7 +118,7 @@ impl KeyOps<'_> {
         new: Unfinished,
     ) -> CacheResult<Arc<Entry>> {
         let text = key.as_str();
-        self.engine.remove_other_zones(text, Initiator::Caller);
+        self.engine.remove_other_zones(text.into(), Initiator::Caller);
         let entry = self.spec(text, options).and_then(|spec| {
             // The read stamp is taken before the value is encoded. So any later invalidation applies to it.
             self.entry(text, new, self.engine.read_stamp(), spec)
@@ -204,9 +205,9 @@ impl KeyOps<'_> {
             self.engine.track_key(read_stamp.stamp, key.as_str(), None);
         }
         // An entry that the memory does not accept stays in the tier.
-        match self.engine.entry(key.as_str(), new, read_stamp, spec) {
+        match self.engine.entry(key.as_key(), new, read_stamp, spec) {
             Ok(entry) => _ = self.engine.fill(key, entry),
-            Err((entry, _)) => self.engine.track_entry(key.as_str(), &entry),
+            Err((entry, _)) => self.engine.track_entry(key.as_key(), &entry),
         }
         Ok(())
     }
@@ -257,7 +258,7 @@ impl KeyOps<'_> {
             ..spec
         });
         match spec.and_then(|spec| self.entry(key.as_str(), new, read_stamp, spec)) {
-            Ok(entry) => Ok(!is_outdated_by_own_write(key.as_str(), &entry) && self.engine.fill(key, entry)),
+            Ok(entry) => Ok(!is_outdated_by_own_write(key.as_key(), &entry) && self.engine.fill(key, entry)),
             Err(error) => {
                 self.refuse_fill(key, read_stamp);
                 Err(error)
@@ -272,7 +273,7 @@ impl KeyOps<'_> {
         read_stamp: ReadStamp,
         spec: EntrySpec,
     ) -> CacheResult<Arc<Entry>> {
-        self.engine.entry(text, new, read_stamp, spec).map_err(|(_, error)| error)
+        self.engine.entry(text.into(), new, read_stamp, spec).map_err(|(_, error)| error)
     }
 }
 

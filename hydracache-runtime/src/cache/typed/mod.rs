@@ -242,7 +242,7 @@ impl<T: MemoryValue> TypedCache<T> {
     #[track_caller]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         let by = Initiator::here();
-        self.with_key(key.as_ref(), |ops, key| ops.remove(key, by))
+        self.with_key(key.as_ref(), |ops, key| ops.remove(key.into(), by))
     }
 
     /// Same as [`remove`](Self::remove).
@@ -255,7 +255,7 @@ impl<T: MemoryValue> TypedCache<T> {
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         let by = Initiator::here();
-        self.with_key(key.as_ref(), |ops, key| ops.expire(key, by))
+        self.with_key(key.as_ref(), |ops, key| ops.expire(key.into(), by))
     }
 
     /// As [`HydraCache::invalidate_tag`]. Tags are shared by all views of a cache, so this affects the whole

@@ -16,7 +16,7 @@ use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
-use crate::key::{KeyBuf, KeyRef, Through};
+use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
 
@@ -101,18 +101,20 @@ impl<F: CachedFn> Entries<'_, F> {
     }
 
     /// Finds the entry of a key. A key that cannot be cached is counted as a bypass.
-    pub fn in_bulk<K, Mode>(
+    pub fn in_bulk<K: Copy, Mode>(
         self,
         look: Look,
-        write_key: impl FnOnce(K, &mut KeyBuf),
+        write_key: impl Fn(K, &mut KeyBuf),
         of_key: K,
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let Description { values, format, .. } = self.function.describe();
-        let mut written = KeyBuf::new();
+        let mut written = values.site.stem.begin_key();
         let has_key = !self.declined || (look != Look::Address && declined_has_key(values.site));
-        if has_key {
+        let mut lacks_key = has_key;
+        while lacks_key {
             write_key(of_key, &mut written);
+            lacks_key = written.lacks_text();
         }
         let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&written));
         if look != Look::Address && matches!(key.found, Found::Nothing) {
@@ -140,6 +142,8 @@ impl KeyEntry {
         written: Option<&KeyBuf>,
     ) -> Self {
         let site = values.site;
+        let written = written.map(|written| CallKey::new(written, &site.stem));
+        let written = written.as_ref();
         let (found, at) = match written.filter(|_| !declined) {
             None => (
                 Found::Nothing,
@@ -182,8 +186,8 @@ impl KeyEntry {
 }
 
 /// Also for a function that is switched off.
-fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &KeyBuf) -> Option<Address> {
-    if let Through::Transaction(_) = written.through {
+fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &CallKey<'_>) -> Option<Address> {
+    if let Through::Transaction(_) = written.through() {
         return None;
     }
     with(site, cache, |function| {
@@ -197,7 +201,7 @@ fn ask_store(
     values: &Values,
     function: &Located<'_>,
     key: KeyRef<'_>,
-    written: &KeyBuf,
+    written: &CallKey<'_>,
     in_windows: bool,
 ) -> (Found, Missed) {
     let (ops, policy) = (function.ops(), in_windows.then(|| function.state.load_policy(values.site)));

@@ -105,7 +105,7 @@ impl<C> Shard<C> {
     }
 
     pub(crate) fn slot(&mut self, key: KeyRef<'_>) -> Option<&mut Slot<C>> {
-        self.slots.find_mut(key.hash(), |slot| slot.key.as_str() == key.as_str())
+        self.slots.find_mut(key.hash(), |slot| slot.key.as_ref() == key)
     }
 
     /// Whether the key has loads or write intents.
@@ -183,7 +183,7 @@ impl<C> Shard<C> {
     /// Removes a user from the slot of `key`. After the last one, returns the key of the slot.
     #[inline]
     pub(crate) fn leave(&mut self, key: KeyRef<'_>, leaving: impl FnOnce(&mut Slot<C>)) -> Option<StoreKey> {
-        let found = self.slots.find_entry(key.hash(), |slot| slot.key.as_str() == key.as_str());
+        let found = self.slots.find_entry(key.hash(), |slot| slot.key.as_ref() == key);
         debug_assert!(found.is_ok(), "a slot exists as long as it has users");
         let mut occupied = found.ok()?;
         let slot = occupied.get_mut();

@@ -7,6 +7,7 @@ use crate::base::sync::Arc;
 use crate::engine::Engine;
 use crate::engine::frame::{is_tracked, parent, reads_so_far, with_reads};
 use crate::entry::Entry;
+use crate::key::Key;
 use crate::key::tag::{EntryTags, TagVersion};
 use crate::key::without_version;
 use crate::lease::{CopyUse, SeenMarkers};
@@ -98,7 +99,7 @@ impl Engine {
 
     /// Tracks the entry of an already tracked key.
     #[inline]
-    pub(crate) fn track_entry(&self, key: &str, entry: &Entry) {
+    pub(crate) fn track_entry(&self, key: Key<'_>, entry: &Entry) {
         track(|all| {
             self.add_entry(all, entry);
             all.is_incomplete |= self.is_unconfirmed(key, &entry.tags);
@@ -106,9 +107,9 @@ impl Engine {
     }
 
     /// Tracks an entry that the loader stores itself, if it has found the key absent.
-    pub(in crate::engine) fn track_own_entry(&self, key: &str, entry: &Entry) {
+    pub(in crate::engine) fn track_own_entry(&self, key: Key<'_>, entry: &Entry) {
         if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get())
-            && reads.fills_absent(version_table, &without_version(key))
+            && reads.fills_absent(version_table, &without_version(key.as_str()))
         {
             self.track_entry(key, entry);
         }
@@ -134,7 +135,7 @@ impl Engine {
             let here = all.of_cache(self.version_table());
             tags.namespace().inspect(|namespace| here.add(Kind::Namespace, namespace, stamp));
             tags.names().for_each(|tag| here.add(Kind::Tag, &self.validity.tags.version(tag), stamp));
-            all.is_incomplete |= self.is_unconfirmed(key, tags);
+            all.is_incomplete |= self.is_unconfirmed(key.into(), tags);
         });
     }
 

@@ -24,7 +24,7 @@ impl Engine {
         if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get()) {
             reads.record_write();
             if let Written::Value(key) = written
-                && reads.fills_absent(version_table, &without_version(key))
+                && reads.fills_absent(version_table, &without_version(key.as_str()))
             {
                 written = Written::Rewritten(key);
             }

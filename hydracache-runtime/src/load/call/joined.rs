@@ -177,7 +177,7 @@ impl Call {
             }
             Outcome::Failed(_) => Step::Done(Ok(self.stale_fallback()?)),
         };
-        self.own.engine.track_entry(self.own.key.as_str(), record);
+        self.own.engine.track_entry(self.own.key.as_key(), record);
         Some(answer)
     }
 

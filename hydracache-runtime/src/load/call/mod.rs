@@ -76,7 +76,7 @@ impl Call {
             engine.end_other_variants(key.as_str());
         }
         let tagged = tags.add(&options.tags).and_then(|()| tags.add(more_tags));
-        engine.add_zone_tag(key.as_str(), tags);
+        engine.add_zone_tag(key.as_key(), tags);
         match engine.settings(options, request.version).and_then(|settings| tagged.map(|()| settings)) {
             Ok(settings) => (claim.settings, claim.policy) = (settings, *policy),
             Err(error) => return Err(Box::new((own, error))),
@@ -240,7 +240,7 @@ impl Call {
 
     /// If not, the call reads the result of that write back from the source.
     fn survives_own_write(&mut self, entry: &Entry) -> bool {
-        let is_outdated = admit::is_outdated_by_own_write(self.own.key.as_str(), entry);
+        let is_outdated = admit::is_outdated_by_own_write(self.own.key.as_key(), entry);
         if is_outdated {
             self.request.mode = LoadMode::InWrite;
         }
@@ -254,7 +254,7 @@ impl Call {
             }
             Ok(()) => Some(Ok(self.loaded(&entry, Source::Hit))),
             Err(ReadError::Failure(shared)) => error.receive(&shared).then(|| {
-                self.own.engine.track_entry(self.own.key.as_str(), &entry);
+                self.own.engine.track_entry(self.own.key.as_key(), &entry);
                 Err(Failure::Loader)
             }),
             Err(error) => self.count_read_error(&error),
@@ -267,7 +267,7 @@ impl Call {
     }
 
     fn take_absence(&mut self, entry: Arc<Entry>) -> Step {
-        self.own.engine.track_entry(self.own.key.as_str(), &entry);
+        self.own.engine.track_entry(self.own.key.as_key(), &entry);
         self.count_call(Count::Hit, Some(&entry));
         // A single call goes on, and must not find it again.
         self.rejected = Some(entry);
@@ -281,7 +281,7 @@ impl Call {
 
     /// The value of an entry. It must have been [read](Self::read) before.
     pub(in crate::load) fn loaded(&self, entry: &Arc<Entry>, source: Source) -> Loaded {
-        self.own.engine.track_entry(self.own.key.as_str(), entry);
+        self.own.engine.track_entry(self.own.key.as_key(), entry);
         Loaded::new(Arc::clone(entry), source, self.own.engine.now().since(entry.created))
     }
 

@@ -83,7 +83,7 @@ impl Loading {
             // The callers already have a value, so the cache must stop a refresh that hangs.
             leader.claim.detach(&Cancellation::new(false));
         }
-        if self.frame.call(|| loader.poll(leader.claim.key.as_str(), context)).is_ready() {
+        if self.frame.call(|| loader.poll(leader.claim.key.as_key(), context)).is_ready() {
             if !self.blocks {
                 leader.check_context();
             }

@@ -68,7 +68,7 @@ impl OpenClaim {
     pub(in crate::load) fn emit(&self, kind: CacheEventKind, entry: Option<&Entry>) {
         let origin =
             if self.refreshes.is_some() { CacheEventOrigin::Refresh } else { CacheEventOrigin::Local };
-        self.engine.emit(kind, origin, self.key.as_str(), entry);
+        self.engine.emit(kind, origin, self.key.as_key(), entry);
     }
 
     /// Records how long a failed load took.

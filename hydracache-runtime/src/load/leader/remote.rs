@@ -45,7 +45,7 @@ impl Leader {
                 // The waiters look again, and find the entry too.
                 self.claim.abandon(FlightResult::Abandoned);
                 let engine = &self.claim.engine;
-                engine.track_entry(self.claim.key.as_str(), &entry);
+                engine.track_entry(self.claim.key.as_key(), &entry);
                 let age = engine.now().since(entry.created);
                 Some(Loaded::new(entry, Source::Joined, age))
             }
@@ -111,6 +111,6 @@ impl Leader {
         let Claim { engine, key, .. } = &**self.claim;
         let target = write.and_then(|write| write.target.as_ref());
         target.is_some_and(|target| self.user_code(|| target.takes(engine, entry)))
-            && !engine.is_unconfirmed(key.as_str(), &entry.tags)
+            && !engine.is_unconfirmed(key.as_key(), &entry.tags)
     }
 }

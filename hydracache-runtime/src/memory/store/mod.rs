@@ -10,7 +10,7 @@ mod tiny_lfu;
 use std::fmt;
 use std::sync::Arc;
 
-use self::clock::KeyForm;
+use self::clock::{KeyForm, ShortKey};
 use crate::entry::Entry;
 use crate::event::Wakes;
 use crate::key::{KeyRef, StoreKey};
@@ -82,7 +82,7 @@ pub struct Displaced {
 
 #[derive(Debug)]
 struct Evicted {
-    key: StoreKey,
+    key: ShortKey,
     form: KeyForm,
     entry: Arc<Entry>,
 }
@@ -95,7 +95,8 @@ impl Displaced {
 
     /// Adds an entry that was evicted.
     pub fn evict(&mut self, key: StoreKey, entry: Arc<Entry>) {
-        self.evicted.push(Evicted { key, form: KeyForm::Whole, entry });
+        let (form, key) = ShortKey::new(key, &entry);
+        self.evicted.push(Evicted { key, form, entry });
     }
 
     /// The number of evicted entries.
@@ -110,7 +111,7 @@ impl Displaced {
     pub(crate) fn visit_evicted(&self, mut each: impl FnMut(KeyRef<'_>, &Entry)) {
         let mut text = String::new();
         for Evicted { key, form, entry } in &self.evicted {
-            each(form.restore(key, entry, &mut text), entry);
+            each(key.restore(*form, entry, &mut text), entry);
         }
     }
 

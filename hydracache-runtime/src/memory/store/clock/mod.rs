@@ -17,7 +17,7 @@ use crate::base::sync::cores;
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
 
-pub(super) use short_key::KeyForm;
+pub(super) use short_key::{KeyForm, ShortKey};
 
 /// The least number of entries in a shard. Smaller shards fill unevenly, which costs hits.
 const SMALLEST_SHARD: u64 = 256;
@@ -128,7 +128,7 @@ impl Store for ClockStore {
                 );
                 batch
                     .drain(..)
-                    .for_each(|(form, (key, entry))| each(form.restore(&key, &entry, &mut text), &entry));
+                    .for_each(|(form, (key, entry))| each(key.restore(form, &entry, &mut text), &entry));
             }
         }
     }

@@ -1,52 +1,85 @@
-//! Keys without their namespace.
+//! The part of a key that a slot keeps.
 //!
-//! The keys of a function begin with its whole path, so they would be on the heap. That costs memory, and one
-//! more read of it for each hit. The entry knows its namespace, so a slot keeps only the rest, if that fits.
+//! The keys of a function begin with its whole path, so their text would be on the heap. That costs memory, and
+//! one more read of it for each hit. The entry knows its namespace, so a slot keeps only the rest, if that fits.
+
+use smol_str::SmolStr;
 
 use crate::entry::Entry;
-use crate::key::{KeyRef, StoreKey};
+use crate::key::{Key, KeyRef, NumberKey, OwnedKey, StoreKey};
 
-/// The longest text that a [`StoreKey`] keeps without an allocation.
+/// The longest text that needs no allocation.
 const INLINE: usize = 23;
 
-/// How much of its key a slot keeps.
+/// A key with the hash of the whole key.
+#[derive(Debug, Clone)]
+pub(in crate::memory) struct ShortKey {
+    pub(super) hash: u64,
+    rest: Rest,
+}
+
+#[derive(Debug, Clone)]
+enum Rest {
+    Text(SmolStr),
+    Number(NumberKey),
+}
+
+/// How much of its text a [`ShortKey`] has. It is kept apart, where it needs no padding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::memory) enum KeyForm {
     Whole,
     AfterNamespace,
 }
 
-impl KeyForm {
-    /// The part of a key to keep. It has the hash of the whole key.
+impl ShortKey {
     #[inline]
-    pub(super) fn shorten(key: StoreKey, entry: &Entry) -> (Self, StoreKey) {
-        let long = Some(key.as_str()).filter(|text| text.len() > INLINE);
-        match long.and_then(|text| text.strip_prefix(entry.tags.namespace_name())) {
-            Some(rest) if rest.len() <= INLINE => {
-                (Self::AfterNamespace, KeyRef::new(key.hash_value(), rest).to_owned())
-            }
-            _ => (Self::Whole, key),
-        }
+    pub(in crate::memory) fn new(key: StoreKey, entry: &Entry) -> (KeyForm, Self) {
+        let hash = key.hash_value();
+        let (form, rest) = match key.into_key() {
+            OwnedKey::Number(number) => (KeyForm::Whole, Rest::Number(number.key)),
+            OwnedKey::Text(text) => shorten(text, entry),
+        };
+        (form, Self { hash, rest })
     }
 
     #[inline]
-    pub(super) fn is(self, kept: &StoreKey, entry: &Entry, key: KeyRef<'_>) -> bool {
-        kept.hash_value() == key.hash()
-            && key.as_str().strip_prefix(self.omitted(entry)) == Some(kept.as_str())
+    pub(super) fn is(&self, form: KeyForm, entry: &Entry, key: KeyRef<'_>) -> bool {
+        self.hash == key.hash()
+            && match (&self.rest, key.as_key()) {
+                (Rest::Number(kept), Key::Number(number)) => *kept == number.key,
+                (Rest::Text(kept), Key::Text(text)) => text.strip_prefix(form.omitted(entry)) == Some(kept),
+                (Rest::Number(kept), Key::Text(text)) => kept.is("", text),
+                (Rest::Text(kept), Key::Number(number)) => number.key.is(form.omitted(entry), kept),
+            }
     }
 
     /// The whole key, written to `text`.
     pub(in crate::memory) fn restore<'t>(
-        self,
-        kept: &StoreKey,
+        &self,
+        form: KeyForm,
         entry: &Entry,
         text: &'t mut String,
     ) -> KeyRef<'t> {
         text.clear();
-        text.extend([self.omitted(entry), kept.as_str()]);
-        KeyRef::new(kept.hash_value(), text)
+        match &self.rest {
+            Rest::Text(kept) => text.extend([form.omitted(entry), kept]),
+            Rest::Number(kept) => kept.write(text),
+        }
+        KeyRef::new(self.hash, &*text)
     }
+}
 
+fn shorten(text: SmolStr, entry: &Entry) -> (KeyForm, Rest) {
+    let long = Some(text.as_str()).filter(|text| text.len() > INLINE);
+    match long.and_then(|text| text.strip_prefix(entry.tags.namespace_name())) {
+        Some(rest) if rest.len() <= INLINE && rest.starts_with(':') => {
+            (KeyForm::AfterNamespace, Rest::Text(rest.into()))
+        }
+        _ => (KeyForm::Whole, Rest::Text(text)),
+    }
+}
+
+impl KeyForm {
     #[inline]
     fn omitted(self, entry: &Entry) -> &str {
         if self == Self::Whole { "" } else { entry.tags.namespace_name() }

@@ -4,7 +4,7 @@ use std::mem;
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 
-use super::short_key::KeyForm;
+use super::short_key::{KeyForm, ShortKey};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
@@ -23,7 +23,7 @@ pub(super) enum Queue {
 #[repr(align(64))]
 pub(super) struct Slot {
     /// `None` in a free slot.
-    pub(super) held: Option<(StoreKey, Arc<Entry>)>,
+    pub(super) held: Option<(ShortKey, Arc<Entry>)>,
     /// When the entry was inserted, or last found to have been read.
     pub(super) used: u32,
     newer: u32,
@@ -33,10 +33,13 @@ pub(super) struct Slot {
     pub(super) form: KeyForm,
 }
 
+#[cfg(target_pointer_width = "64")]
+const _: () = assert!(size_of::<Slot>() == 64);
+
 impl Slot {
     #[inline]
     pub(super) fn has(&self, key: KeyRef<'_>) -> bool {
-        self.held.as_ref().is_some_and(|(kept, entry)| self.form.is(kept, entry, key))
+        self.held.as_ref().is_some_and(|(kept, entry)| kept.is(self.form, entry, key))
     }
 
     #[inline]
@@ -45,7 +48,7 @@ impl Slot {
     }
 
     pub(super) fn hash(&self) -> u64 {
-        self.held.as_ref().map_or(0, |(key, _)| key.hash_value())
+        self.held.as_ref().map_or(0, |(key, _)| key.hash)
     }
 
     /// The uses of the entry, see [`Entry::record_use`].
@@ -108,7 +111,7 @@ impl Slots {
     #[inline]
     pub(super) fn add(&mut self, queue: Queue, key: StoreKey, entry: Arc<Entry>, now: u32) -> u32 {
         self.queues[queue as usize].weight += u64::from(entry.weight());
-        let (form, key) = KeyForm::shorten(key, &entry);
+        let (form, key) = ShortKey::new(key, &entry);
         let held = Some((key, entry));
         let slot = Slot { held, used: now, newer: NONE, older: NONE, queue, form };
         let mut at = self.free;
@@ -126,7 +129,7 @@ impl Slots {
         let slot = &mut self.all[at as usize];
         let (kept, held) = slot.held.as_mut().expect("a slot in the index has an entry");
         // The new entry may have another namespace.
-        (slot.form, *kept) = KeyForm::shorten(key, &entry);
+        (slot.form, *kept) = ShortKey::new(key, &entry);
         let weight = &mut self.queues[slot.queue as usize].weight;
         *weight = *weight + u64::from(entry.weight()) - u64::from(held.weight());
         entry.set_uses(held.uses());
