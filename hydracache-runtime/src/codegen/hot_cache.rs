@@ -1,4 +1,6 @@
-//! Annotated functions and the thread-local cache (`engine/hot_hit.rs`): a hit without a string key.
+//! Annotated functions and the thread-local cache (`engine/hot_hit.rs`): a hit without the text of its key.
+//!
+//! A number that the thread-local cache lacks is looked up in the store here too, with the same checks.
 
 #![allow(clippy::inline_always, reason = "a call that is not inlined copies the value of a hit once more")]
 #![allow(clippy::question_mark, reason = "`?` would compile more code for each function")]
@@ -15,15 +17,16 @@ use crate::cache::key_ops::KeyOps;
 use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
+use crate::entry::value::Format;
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::CurrentFunction;
-use crate::key::{CallKey, CompactKey, KeyBuf, KeyHead, KeyRef};
+use crate::key::{CallKey, CompactKey, Key, KeyBuf, KeyHead, KeyParts, KeyRef};
 use crate::memory::{HotEntry, HotSlot, KeySpace};
 
 impl<F: CachedFn> Entries<'_, F> {
-    /// The return value of a call, from the thread-local cache. If it is not there, the call must ask the
+    /// The return value of a call, if it is a usual hit. Otherwise the call must ask the
     /// store, which also counts it.
     ///
     /// `write_key` is a closure that nothing else calls, so the compiler always inlines it.
@@ -51,49 +54,73 @@ impl<F: CachedFn> Entries<'_, F> {
         let mut key = KeyBuf::only_compact();
         write_key(&mut key);
         let function = CurrentFunction::of(site);
-        let Some(mut slot) = Slot::find(&function, self.cache, &key) else { return None };
-        let Some(mut hit) = slot.hit(site, WINDOWS) else { return None };
-        // Only types with the same name could fail here, because `offer` has checked it.
-        let Some(value) = hit.found.entry.stored.value_in_entry::<F::Value>(format) else { return None };
+        let Some(mut candidate) = Candidate::find(&function, (site, format), self.cache, &key) else {
+            return None;
+        };
+        let Some(mut hit) = candidate.hit(site, WINDOWS) else { return None };
+        // Only types with the same name could fail here, because `suits` has checked it.
+        let Some(value) = hit.entry.stored.value_in_entry::<F::Value>(format) else { return None };
         let origin = hit.count(self.cache.is_some(), F::Returned::SHOWS_ORIGIN);
         Some(F::Returned::join(Ok(value.clone()), origin))
     }
 }
 
-/// The locked slot of a call.
-struct Slot<'a> {
-    locked: HotSlot<'a>,
+/// The entry of a call, which it may or may not return.
+struct Candidate<'a> {
+    held: Held<'a>,
     state: &'a FunctionState,
     engine: &'a Arc<Engine>,
 }
 
+enum Held<'a> {
+    InSlot(HotSlot<'a>),
+    InStore(Arc<Entry>),
+}
+
 /// An entry that a call may return.
 struct Hit<'a> {
-    found: HotEntry<'a>,
+    entry: &'a Entry,
+    in_slot: Option<HotEntry<'a>>,
     state: &'a FunctionState,
     engine: &'a Arc<Engine>,
 }
 
 // A debug build would compile an inlined method again for each function.
-impl<'a> Slot<'a> {
+impl<'a> Candidate<'a> {
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn find(function: &'a CurrentFunction, cache: Option<&'a HydraCache>, key: &KeyBuf) -> Option<Self> {
+    fn find(
+        function: &'a CurrentFunction,
+        (site, format): (&'static CallSite, &Format),
+        cache: Option<&'a HydraCache>,
+        key: &KeyBuf,
+    ) -> Option<Self> {
         let state = function.state().filter(|state| !state.is_bypassed())?;
         let engine = &cache.or(state.cache.as_ref())?.engine;
-        let locked = match key.compact().short() {
+        let slot = match key.compact().short() {
             Some(key) => engine.memory.hot_caches.find(state.space, KeyHead::parts_of(key)),
             None => find_long(engine, state.space, key.compact()),
-        }?;
-        Some(Self { locked, state, engine })
+        };
+        let held = match slot {
+            Some(slot) => Held::InSlot(slot),
+            None => Held::InStore(find_in_store(engine, state.space, site, format, key.only_number()?)?),
+        };
+        Some(Self { held, state, engine })
     }
 
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn hit(&mut self, site: &'static CallSite, in_windows: bool) -> Option<Hit<'_>> {
-        let (found, state, engine) = (self.locked.entry()?, self.state, self.engine);
-        let is_hit = engine.is_hot_hit(&found, in_windows.then(|| state.load_policy(site)), || site.prefix());
-        is_hit.then_some(Hit { found, state, engine })
+        let (state, engine) = (self.state, self.engine);
+        let (entry, in_slot) = match &mut self.held {
+            Held::InSlot(slot) => slot.entry().map(|found| (found.entry, Some(found)))?,
+            Held::InStore(entry) => (&**entry, None),
+        };
+        let least_hash = || in_slot.as_ref().map_or(u64::MAX, HotEntry::least_hash);
+        let is_hit =
+            engine
+                .is_hot_hit(entry, least_hash, in_windows.then(|| state.load_policy(site)), || site.prefix());
+        is_hit.then_some(Hit { entry, in_slot, state, engine })
     }
 }
 
@@ -101,16 +128,39 @@ impl Hit<'_> {
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn count(&mut self, is_in_other_cache: bool, needs_age: bool) -> Origin {
-        self.found.record_hit();
+        self.entry.record_use();
+        match &mut self.in_slot {
+            Some(found) => found.record_hit(),
+            None => self.entry.record_hits(1),
+        }
         if is_in_other_cache {
             self.engine.count(Some(self.state.counters()), Count::Hit);
         } else {
             // The cache of a function includes its counters.
             self.state.counters().increment(Count::Hit);
         }
-        let age = if needs_age { KeyOps::raw(self.engine).age(self.found.entry) } else { Duration::ZERO };
+        let age = if needs_age { KeyOps::raw(self.engine).age(self.entry) } else { Duration::ZERO };
         Origin { source: Source::Hit, age }
     }
+}
+
+/// The entry of a number that the thread-local cache lacks. It is offered to that cache.
+#[inline(never)]
+fn find_in_store(
+    engine: &Engine,
+    space: KeySpace,
+    site: &'static CallSite,
+    format: &Format,
+    number: u64,
+) -> Option<Arc<Entry>> {
+    let key = site.stem.with(number)?;
+    let key = engine.key(Key::Number(&key));
+    let entry = engine
+        .memory
+        .peek_marking(key)
+        .filter(|entry| suits(entry, format) && !engine.is_watched(key.hash()))?;
+    engine.memory.hot_caches.offer(space, KeyParts::of_number(number), key.hash(), &entry);
+    Some(entry)
 }
 
 /// Not inlined, so that the code of the function stays short.
@@ -119,8 +169,7 @@ fn find_long<'e>(engine: &'e Engine, space: KeySpace, key: &CompactKey) -> Optio
     engine.memory.hot_caches.find(space, key.parts())
 }
 
-/// Offers the entry of a hit to the thread-local cache. Hits there do not ask whether an entry without a
-/// namespace was cleared.
+/// Offers the entry of a hit to the thread-local cache.
 #[inline]
 pub(super) fn offer(
     located: &Located<'_>,
@@ -129,7 +178,18 @@ pub(super) fn offer(
     entry: &Arc<Entry>,
     values: &Values,
 ) {
-    if entry.tags.have_namespace() && entry.stored.has_in_entry(values.format) {
-        located.engine.memory.hot_caches.offer(located.state.space, written.compact(), key, entry);
+    if suits(entry, values.format) {
+        located.engine.memory.hot_caches.offer(
+            located.state.space,
+            written.compact().parts(),
+            key.hash(),
+            entry,
+        );
     }
+}
+
+/// The hits of this file do not ask whether an entry without a namespace was cleared, and decode nothing.
+#[inline]
+fn suits(entry: &Entry, format: &Format) -> bool {
+    entry.tags.have_namespace() && entry.stored.has_in_entry(format)
 }

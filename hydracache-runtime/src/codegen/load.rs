@@ -186,10 +186,10 @@ impl Pending {
         }
     }
 
-    fn begin(self, options: CacheOptions, execution: Execution) -> Run {
+    fn begin(self, mut options: CacheOptions, execution: Execution) -> Run {
         let mode =
             if self.request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared };
-        match self.values.call(self.miss, options, mode) {
+        match self.values.call(self.miss, &mut options, mode) {
             Ok(call) => Run::miss(call, execution),
             Err(bypassed) => Run::bypass(bypassed),
         }
@@ -202,7 +202,7 @@ impl Values {
     pub(super) fn call(
         &self,
         miss: Missed,
-        mut options: CacheOptions,
+        options: &mut CacheOptions,
         mode: LoadMode,
     ) -> Result<Call, Bypassed> {
         before_body(self.site);
@@ -210,21 +210,21 @@ impl Values {
             Ok(miss) => miss,
             Err(None) => return Err(Bypassed(None)),
             Err(bypass) => {
-                self.configure(&mut options);
-                return Err(self.bypassed(bypass, &options));
+                self.configure(options);
+                return Err(self.bypassed(bypass, options));
             }
         };
         if let Some(tag) = miss.case_variants() {
             options.tags.push(Tag::from(tag));
         }
-        let (policy, Self { site, format, compare, .. }) = (self.configure(&mut options), *self);
+        let (policy, Self { site, format, compare, .. }) = (self.configure(options), *self);
         if compare.is_some() && miss.claim.engine.checker().is_some() {
             miss.extras().told.get_or_insert_with(|| Told::for_call(compare, Arguments::default()));
         }
-        let (version, value_hook) = (site.version(), self.value_hook(&options));
+        let (version, value_hook) = (site.version(), self.value_hook(options));
         let request = load::Request { function: Some(site), version, format, value_hook, mode };
-        Call::new(miss, (&options, &[]), &policy, request)
-            .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), &options))
+        Call::new(miss, (options, &[]), &policy, request)
+            .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), options))
     }
 
     #[cold]

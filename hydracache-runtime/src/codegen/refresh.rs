@@ -31,8 +31,8 @@ impl Due {
         clippy::boxed_local,
         reason = "the caller is compiled for each function, and moves only a pointer"
     )]
-    fn prepare(self: Box<Self>, options: CacheOptions) -> Option<Box<background::Refresh>> {
-        let call = self.values.call(Ok(self.miss), options, LoadMode::Shared).ok()?;
+    fn prepare(self: Box<Self>, mut options: CacheOptions) -> Option<Box<background::Refresh>> {
+        let call = self.values.call(Ok(self.miss), &mut options, LoadMode::Shared).ok()?;
         Some(Box::new(background::Refresh { call, entry: self.entry }))
     }
 }

@@ -9,15 +9,15 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::entry::Entry;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::CacheEventKind;
-use crate::memory::HotEntry;
 
 impl Engine {
-    /// Whether a call may return the value in a slot without asking the store. `name` returns the key, or at
-    /// least its first segment.
+    /// Whether a call may return an entry of the default store that it has found earlier. `name` returns the key, or at
+    /// least its first segment. Its hash is `least_hash` or higher.
     #[inline(always)]
     pub(crate) fn is_hot_hit<'n>(
         &self,
-        found: &HotEntry<'_>,
+        entry: &Entry,
+        least_hash: impl FnOnce() -> u64,
         policy: Option<&LoadPolicy>,
         name: impl FnOnce() -> &'n str,
     ) -> bool {
@@ -26,9 +26,9 @@ impl Engine {
             && self.events.watched().is_nothing()
             && self.checker().is_none();
         if is_plain {
-            self.is_current(found.entry, policy)
+            self.is_current(entry, policy)
         } else {
-            self.is_hot_hit_with_more(found.entry, found.least_hash(), policy, name())
+            self.is_hot_hit_with_more(entry, least_hash(), policy, name())
         }
     }
 
@@ -72,7 +72,8 @@ impl Engine {
     }
 
     /// Whether a subscriber or the sample of accesses wants the hit of a key with this hash, or a higher one.
-    fn is_watched(&self, hash: u64) -> bool {
+    #[inline]
+    pub(crate) fn is_watched(&self, hash: u64) -> bool {
         let watched = self.events.watched();
         (watched.wants(CacheEventKind::Hit) || watched.samples(hash))
             && !planted(PlantedBug::HotCacheIgnoresSubscribers)

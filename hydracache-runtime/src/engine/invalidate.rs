@@ -33,6 +33,7 @@ impl Engine {
     }
 
     /// Removes a key of an annotated function in the other versions of the function.
+    #[inline]
     pub(super) fn remove_other_versions(&self, key: Key<'_>, by: Initiator<'_>) {
         for other in key.in_other_versions() {
             self.remove_one(self.key(&other), by);
@@ -57,10 +58,10 @@ impl Engine {
         by: Initiator<'_>,
         displaced: &mut Displaced,
     ) -> Option<Arc<Entry>> {
-        let there = self.memory.store().peek(key);
-        self.memory.remove(key, displaced);
-        if let Some(entry) =
-            there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
+        let there = self.memory.remove(key, displaced);
+        if self.events.wants(CacheEventKind::Removed)
+            && let Some(entry) =
+                there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
         {
             let change = Change { kind: CacheEventKind::Removed, by };
             self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
@@ -252,7 +253,8 @@ impl Engine {
             let Some(stored) = self.memory.store().peek(key) else { return false };
             let same = Arc::ptr_eq(&stored, entry);
             if same {
-                self.memory.remove(key, displaced);
+                // Not the last reference: that is `stored`.
+                drop(self.memory.remove(key, displaced));
                 let change =
                     if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
                 if let Some(change) = change {

@@ -24,7 +24,7 @@ impl Engine {
     pub(super) fn locked<R>(&self, key: KeyRef<'_>, work: impl FnOnce(&mut Shard, &mut Displaced) -> R) -> R {
         let mut displaced = Displaced::default();
         let result = lock(self.flights.shard(key), &mut displaced, work);
-        self.release(displaced);
+        self.record_evictions(&mut displaced);
         result
     }
 
@@ -47,19 +47,25 @@ impl Engine {
     }
 
     /// Counts evictions, and emits their events.
+    #[inline]
     pub(super) fn record_evictions(&self, displaced: &mut Displaced) {
         if displaced.evicted() == 0 {
             return;
         }
         self.count_by(Count::Eviction, displaced.evicted());
         if self.observer().is_some() || self.events.wants(CacheEventKind::Evicted) {
-            let mut later = Displaced::default();
-            mem::swap(later.wakes(), displaced.wakes());
-            displaced.visit_evicted(|key, entry| {
-                self.tell(&Fact::Removal { key, entry, reason: None });
-                self.emit_eviction(key, entry, &mut later);
-            });
+            self.report_evictions(displaced);
         }
+    }
+
+    #[inline(never)]
+    fn report_evictions(&self, displaced: &mut Displaced) {
+        let mut later = Displaced::default();
+        mem::swap(later.wakes(), displaced.wakes());
+        displaced.visit_evicted(|key, entry| {
+            self.tell(&Fact::Removal { key, entry, reason: None });
+            self.emit_eviction(key, entry, &mut later);
+        });
     }
 
     /// Emits the event of an eviction, under the lock of the evicted key.
@@ -139,6 +145,7 @@ impl Engine {
 }
 
 /// Runs `work` under the lock of a shard. The caller must pass `displaced` to [`Engine::release`].
+#[inline]
 pub(super) fn lock<R>(
     shard: &Mutex<Shard>,
     displaced: &mut Displaced,

@@ -42,6 +42,7 @@ impl Engine {
     /// The time to live belongs to the entry, but the stale window belongs to the call: a call gets a stale
     /// value only if it asked for one, no matter who stored it. So entries are kept for the longest stale
     /// window that any call has used.
+    #[inline]
     pub(crate) fn kept_until(&self, entry: &Entry) -> Tick {
         entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed)).min(entry.provisional_until())
     }

@@ -354,7 +354,8 @@ impl Engine {
     }
 
     /// A key in its stored form, with its hash.
-    #[inline]
+    #[allow(clippy::inline_always, reason = "most callers know the form of their key")]
+    #[inline(always)]
     pub(crate) fn key<'a>(&self, key: impl Into<Key<'a>>) -> KeyRef<'a> {
         let key = key.into();
         let hash = match key {

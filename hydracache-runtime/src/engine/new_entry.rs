@@ -141,20 +141,21 @@ impl Engine {
         }
     }
 
-    /// Builds an entry. `Err` contains the entry too, together with the reason why it must not be stored.
+    /// Builds an entry, and empties `spec`. `Err` contains the entry too, together with the reason why it must not be stored.
+    #[inline]
     pub(crate) fn entry(
         &self,
         key: Key<'_>,
         new: Unfinished,
         read_stamp: ReadStamp,
-        spec: EntrySpec,
+        spec: &mut EntrySpec,
     ) -> Result<Arc<Entry>, (Arc<Entry>, Error)> {
-        let weight = self.weigh(key, &new, &spec);
+        let weight = self.weigh(key, &new, spec);
         let ReadStamp { stamp, reading, at } = read_stamp;
         let settings = &spec.settings;
         let limit =
             spec.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
-        let mut near = self.near(read_stamp, &spec.copy_use, spec.markers);
+        let mut near = self.near(read_stamp, &spec.copy_use, spec.markers.take());
         if let Some(end) = spec.provisional_until.filter(|_| !planted(PlantedBug::ProvisionalValueStays)) {
             near.get_or_insert_with(Near::without_tier).limit_to(end);
         }
@@ -169,8 +170,8 @@ impl Engine {
             version: settings.version,
             weight: *weight.as_ref().unwrap_or(&0),
             near,
-            dependencies: spec.dependencies,
-            tags: spec.tags,
+            dependencies: spec.dependencies.take(),
+            tags: std::mem::take(&mut spec.tags),
         };
         // The time to idle starts now and not at the start of the load, which may have taken long.
         let now = if parts.idle == 0 { at } else { self.now() };

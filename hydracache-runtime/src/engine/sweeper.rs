@@ -154,10 +154,15 @@ fn start() -> bool {
 
 /// In the child of a `fork`: starts the thread again, and switches off the caches whose connections stayed in
 /// the parent.
+#[inline]
 fn continue_after_fork() {
-    if [0, process_id()].contains(&RUNS_IN.load(Ordering::Relaxed)) {
-        return;
+    if ![0, process_id()].contains(&RUNS_IN.load(Ordering::Relaxed)) {
+        restart_after_fork();
     }
+}
+
+#[cold]
+fn restart_after_fork() {
     let inherited = all_engines();
     if start() {
         for engine in inherited.filter(|engine| engine.has_bus()) {

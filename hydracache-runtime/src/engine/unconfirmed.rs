@@ -77,10 +77,13 @@ impl Engine {
     }
 
     /// Whether an abandoned write may still change the value of an entry.
+    #[inline]
     pub(crate) fn is_unconfirmed(&self, key: Key<'_>, tags: &EntryTags) -> bool {
-        if !self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire) {
-            return false;
-        }
+        self.has_unconfirmed_writes() && self.is_reached_by_unconfirmed(key, tags)
+    }
+
+    #[cold]
+    fn is_reached_by_unconfirmed(&self, key: Key<'_>, tags: &EntryTags) -> bool {
         let (key, state) = (without_version(key.as_str()), self.unconfirmed_writes.state.lock());
         let mut ends = key.match_indices(':').map(|(at, _)| at).chain([0, key.len()]);
         ends.any(|end| state.prefixes.contains_key(&key[..end]))
@@ -88,6 +91,7 @@ impl Engine {
             || tags.names().any(|tag| state.tags.contains_key(tag))
     }
 
+    #[inline]
     pub(crate) fn has_unconfirmed_writes(&self) -> bool {
         self.unconfirmed_writes.has_abandoned.load(Ordering::Acquire)
     }

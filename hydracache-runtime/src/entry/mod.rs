@@ -402,6 +402,7 @@ impl Entry {
     }
 
     /// When the entry can be removed, if stale values may be served for `keep` nanoseconds after expiry.
+    #[inline]
     pub(crate) fn end(&self, keep: u64) -> Tick {
         let keep = if self.stored.is_failure() { 0 } else { keep };
         let end = self.fresh_until().plus(keep);

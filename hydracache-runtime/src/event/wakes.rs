@@ -2,8 +2,6 @@
 
 use std::task::Waker;
 
-use smallvec::SmallVec;
-
 use crate::base::time::timer::wake_all;
 
 /// The wakers of subscribers that wait for a published event. Dropping this wakes them.
@@ -12,7 +10,7 @@ use crate::base::time::timer::wake_all;
 /// publisher that holds a lock drops this after releasing the lock.
 #[derive(Debug, Default)]
 #[must_use = "drop it after releasing the lock: that wakes the waiting subscribers"]
-pub(crate) struct Wakes(SmallVec<[Waker; 2]>);
+pub(crate) struct Wakes(Vec<Waker>);
 
 impl Wakes {
     pub(super) fn push(&mut self, waker: Waker) {
@@ -21,6 +19,7 @@ impl Wakes {
 }
 
 impl Drop for Wakes {
+    #[inline]
     fn drop(&mut self) {
         // Nearly always empty: each write of the cache has one.
         if !self.0.is_empty() {

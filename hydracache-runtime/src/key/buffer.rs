@@ -132,8 +132,8 @@ impl KeyBuf {
     }
 
     /// The value, if the key has only one, and that is a number.
-    #[inline]
-    pub(super) fn only_number(&self) -> Option<u64> {
+    #[inline(always)]
+    pub(crate) fn only_number(&self) -> Option<u64> {
         self.compact.only_number().filter(|_| self.case == Case::ExactKey)
     }
 

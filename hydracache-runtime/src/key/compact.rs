@@ -24,6 +24,9 @@ const MAX_TEXT: usize = 8 * WORDS;
 /// begin.
 const TOO_LONG: u64 = u64::MAX;
 
+/// The kinds of a key whose only value is a number.
+const ONLY_NUMBER: u64 = Kind::NUMBER.0 as u64 | Kind::LAST;
+
 /// What a value is. Two values of different kinds are different, even if their words are equal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Kind(u8);
@@ -120,6 +123,28 @@ enum Kept {
     /// With the inverted kinds. Those of a complete key are then never 0, so the enum needs no tag.
     Short(NonZeroU64, [u64; HEAD]),
     Long(Box<(KeyHead, KeyRest)>),
+}
+
+impl KeyParts<'_> {
+    /// The key whose only value is this number.
+    #[inline]
+    pub(crate) fn of_number(number: u64) -> Self {
+        KeyHead::parts_of([ONLY_NUMBER, number, 0, 0])
+    }
+
+    /// The key for a slot. `None` if it is not complete.
+    pub(crate) fn kept(self) -> Option<KeptKey> {
+        let (head, kinds) = (self.head, NonZeroU64::new(!self.head.kinds)?);
+        Some(KeptKey(
+            self.rest.map_or(Kept::Short(kinds, head.words), |rest| Kept::Long(Box::new((head, *rest)))),
+        ))
+    }
+
+    /// Whether all values are in the key. If not, it must not be compared.
+    #[inline]
+    pub(crate) fn is_complete(self) -> bool {
+        self.head.kinds != TOO_LONG
+    }
 }
 
 impl KeptKey {
@@ -257,15 +282,9 @@ impl CompactKey {
     }
 
     /// The value, if the key has only one, and that is a number.
-    #[inline]
-    pub(super) fn only_number(&self) -> Option<u64> {
-        (self.kinds == u64::from(Kind::NUMBER.0) | Kind::LAST).then_some(self.words[0])
-    }
-
-    /// Whether all values are in the key. If not, it must not be compared.
-    #[inline]
-    pub(crate) fn is_complete(&self) -> bool {
-        self.kinds != TOO_LONG
+    #[inline(always)]
+    pub(crate) fn only_number(&self) -> Option<u64> {
+        (self.kinds == ONLY_NUMBER).then_some(self.words[0])
     }
 
     /// A hash of the key. Different keys may have the same one.
@@ -294,14 +313,6 @@ impl CompactKey {
     #[inline]
     pub(crate) fn parts(&self) -> KeyParts<'_> {
         KeyParts { hash: self.hash(), head: self.head(), rest: self.rest() }
-    }
-
-    /// The key for a slot. `None` if it is not complete.
-    pub(crate) fn kept(&self) -> Option<KeptKey> {
-        let (head, kinds) = (self.head(), NonZeroU64::new(!self.kinds)?);
-        Some(KeptKey(
-            self.rest().map_or(Kept::Short(kinds, head.words), |rest| Kept::Long(Box::new((head, *rest)))),
-        ))
     }
 
     /// The numbers of a short key, for arguments that fit into registers.
@@ -370,7 +381,7 @@ mod tests {
     /// What decides whether two keys are equal. `None` for a key that does not fit.
     fn compact(key: &KeyBuf) -> Option<(u64, Vec<u64>)> {
         let key = key.compact();
-        key.is_complete().then(|| (key.head().kinds, key.words.to_vec()))
+        key.parts().is_complete().then(|| (key.head().kinds, key.words.to_vec()))
     }
 
     #[test]

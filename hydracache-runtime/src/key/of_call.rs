@@ -21,6 +21,12 @@ impl KnownStem {
         KeyBuf::for_call(matches!(self.0.get(), Some(Some(_))))
     }
 
+    /// The key with this number, if the stem is known.
+    #[inline]
+    pub(crate) fn with(&'static self, number: u64) -> Option<LazyText> {
+        Some(LazyText::new(NumberKey { stem: self.0.get()?.as_ref()?, number }))
+    }
+
     /// The parts of a key besides its values are constant. So one key shows the stem of all.
     #[cold]
     fn learn(&self, written: &KeyBuf, number: u64) -> &Option<Stem> {

@@ -185,7 +185,7 @@ impl Drop for Watched {
         let Some(mut progress) = self.0.take() else { return };
         match Arc::get_mut(&mut progress) {
             Some(alone) => {
-                *alone = Progress::default();
+                alone.reset();
                 let _ = SPARE.try_with(|spare| spare.set(Some(progress)));
             }
             None => progress.release(),

@@ -47,6 +47,12 @@ impl Memory {
         }
     }
 
+    /// The entry of a key, if the store marks the entries that it removes. It does not count as a use.
+    #[inline]
+    pub(crate) fn peek_marking(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        if let AnyStore::Clock(store) = &self.store { store.peek(key) } else { None }
+    }
+
     /// Call it before the look-up in the store.
     #[inline]
     pub(crate) fn count_insertions(&self, key: KeyRef<'_>) -> InsertionCount {
@@ -64,11 +70,19 @@ impl Memory {
         let hash = key.hash_value();
         self.store().insert(key, entry, displaced);
         self.insertions.record(hash);
-        displaced.entries().for_each(|entry| self.hot_caches.release(entry));
+        displaced.visit(|entry| self.hot_caches.release(entry));
     }
 
-    pub(crate) fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) {
-        self.store().remove(key, displaced);
-        displaced.entries().for_each(|entry| self.hot_caches.release(entry));
+    /// Returns the entry that the key had. That may be the last reference.
+    #[inline]
+    pub(crate) fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) -> Option<Arc<Entry>> {
+        match &self.store {
+            AnyStore::Clock(store) => store.take(key).inspect(|entry| self.hot_caches.release(entry)),
+            AnyStore::Other(store) => {
+                let there = store.peek(key);
+                store.remove(key, displaced);
+                there
+            }
+        }
     }
 }

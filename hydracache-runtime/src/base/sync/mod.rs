@@ -76,6 +76,11 @@ impl<T> PlainMutex<T> {
         self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
+    #[inline]
+    pub(crate) fn get_mut(&mut self) -> &mut T {
+        self.0.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner)
+    }
+
     /// Returns `None` if another thread holds the lock.
     pub(crate) fn try_lock(&self) -> Option<std::sync::MutexGuard<'_, T>> {
         match self.0.try_lock() {

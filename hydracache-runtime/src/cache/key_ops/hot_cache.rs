@@ -39,11 +39,12 @@ impl KeyOps<'_> {
         let knows_view = matches!(self.namespace, Namespace::None)
             || found.entry.tags.have_namespace()
             || planted(PlantedBug::HotCacheIgnoresView);
-        if !knows_view || !self.engine.is_hot_hit(&found, policy, || text) {
+        if !knows_view || !self.engine.is_hot_hit(found.entry, || found.least_hash(), policy, || text) {
             return None;
         }
         let taken = take(found.entry, found.entry.stored.value_with_type(format.erased)?)?;
         self.count(Count::Hit);
+        found.entry.record_use();
         found.record_hit();
         Some(taken)
     }
@@ -56,6 +57,7 @@ impl KeyOps<'_> {
     /// Offers the entry of a hit in the store to the thread-local cache.
     #[inline]
     pub(super) fn offer(&self, key: KeyRef<'_>, entry: &Arc<Entry>) {
-        self.engine.memory.hot_caches.offer(KeySpace::TEXTS, &CompactKey::of_text(key.as_str()), key, entry);
+        let compact = CompactKey::of_text(key.as_str());
+        self.engine.memory.hot_caches.offer(KeySpace::TEXTS, compact.parts(), key.hash(), entry);
     }
 }

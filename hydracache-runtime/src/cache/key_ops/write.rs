@@ -205,7 +205,7 @@ impl KeyOps<'_> {
             self.engine.track_key(read_stamp.stamp, key.as_str(), None);
         }
         // An entry that the memory does not accept stays in the tier.
-        match self.engine.entry(key.as_key(), new, read_stamp, spec) {
+        match self.engine.entry(key.as_key(), new, read_stamp, &mut spec) {
             Ok(entry) => _ = self.engine.fill(key, entry),
             Err((entry, _)) => self.engine.track_entry(key.as_key(), &entry),
         }
@@ -271,9 +271,9 @@ impl KeyOps<'_> {
         text: &str,
         new: Unfinished,
         read_stamp: ReadStamp,
-        spec: EntrySpec,
+        mut spec: EntrySpec,
     ) -> CacheResult<Arc<Entry>> {
-        self.engine.entry(text.into(), new, read_stamp, spec).map_err(|(_, error)| error)
+        self.engine.entry(text.into(), new, read_stamp, &mut spec).map_err(|(_, error)| error)
     }
 }
 

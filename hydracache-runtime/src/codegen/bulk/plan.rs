@@ -50,7 +50,7 @@ impl<K: BulkArgument> Plan<K> {
         };
         let (mut due, mut cache) = (Vec::new(), None);
         for key in &keys {
-            let KeyEntry { values, found, at, options } = entry(key, look);
+            let KeyEntry { values, found, at, mut options } = entry(key, look);
             match found {
                 Found::Value(value) => run.add_hit(Some(value)),
                 Found::Due(value) => {
@@ -59,7 +59,7 @@ impl<K: BulkArgument> Plan<K> {
                     cache = at.ok().map(|at| at.claim.engine.clone());
                 }
                 Found::Absence => run.add_hit(None),
-                _ => match values.call(at, options, mode) {
+                _ => match values.call(at, &mut options, mode) {
                     Ok(call) => run.add_miss(call),
                     Err(bypassed) => run.add_bypass(bypassed),
                 },
@@ -74,9 +74,9 @@ impl<K: BulkArgument> Plan<K> {
     /// Loads the keys again that still have an entry.
     fn of_renewal(keys: Vec<K>, mut run: BulkRun, entry: &mut dyn FnMut(&K, Look) -> KeyEntry) -> Self {
         let due = |key: K| {
-            let KeyEntry { values, at, options, .. } = entry(&key, Look::Skip);
+            let KeyEntry { values, at, mut options, .. } = entry(&key, Look::Skip);
             let entry = at.as_ref().ok().and_then(|at| at.claim.engine.peek_valid(at.claim.key.as_ref()))?;
-            Some((key, (values.call(at, options, LoadMode::Shared).ok()?, entry)))
+            Some((key, (values.call(at, &mut options, LoadMode::Shared).ok()?, entry)))
         };
         let (keys, calls): (Vec<_>, Vec<_>) = keys.into_iter().filter_map(due).unzip();
         let wait = calls.iter().map(|(call, entry)| longest_wait(call.claim(), entry)).min();

@@ -57,6 +57,20 @@ struct Wakers {
     round: u64,
 }
 
+impl Wakers {
+    /// Returns the waiters to wake.
+    #[inline]
+    fn end_round(&mut self) -> Vec<Waker> {
+        self.round += 1;
+        std::mem::take(&mut self.waiters)
+    }
+
+    #[inline]
+    fn is_used(&self) -> bool {
+        self.caller.is_some() || !self.waiters.is_empty() || self.has_returned
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Task {
     OfTokio(task::Id),
@@ -105,6 +119,15 @@ impl Progress {
         }
     }
 
+    /// Makes it new again.
+    #[inline]
+    pub(crate) fn reset(&mut self) {
+        if self.wakers.get_mut().is_used() {
+            self.wakers = PlainMutex::default();
+        }
+        (*self.state.get_mut(), *self.is_parked.get_mut()) = (0, false);
+    }
+
     /// Releases all wakers: a socket may keep the waker of a load long after its end.
     pub(crate) fn release(&self) {
         let _wakers =
@@ -122,10 +145,7 @@ impl Progress {
     }
 
     fn tell_waiters(&self) {
-        let mut wakers = self.wakers.lock();
-        let waiters = std::mem::take(&mut wakers.waiters);
-        wakers.round += 1;
-        drop(wakers);
+        let waiters = self.wakers.lock().end_round();
         waiters.into_iter().for_each(Waker::wake);
     }
 
@@ -138,11 +158,16 @@ impl Progress {
 impl ArcWake for Progress {
     fn wake_by_ref(progress: &Arc<Self>) {
         progress.state.fetch_or(WOKEN, Ordering::SeqCst);
-        let caller = progress.wakers.lock().caller.clone();
+        let mut wakers = progress.wakers.lock();
+        let (caller, waiters) = (wakers.caller.clone(), wakers.end_round());
+        drop(wakers);
+        if caller.is_none() && waiters.is_empty() {
+            return;
+        }
         // The caller may be a load too, so this is as deep as the recursion.
         grow_stack(|| {
             caller.into_iter().for_each(Waker::wake);
-            progress.tell_waiters();
+            waiters.into_iter().for_each(Waker::wake);
         });
     }
 }

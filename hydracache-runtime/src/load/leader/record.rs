@@ -56,7 +56,7 @@ pub(in crate::load) fn entry_without_value(
 ) -> Result<Arc<Entry>, Arc<Entry>> {
     spec.markers.get_or_insert_default();
     let content = of_error(error.unwrap_or_else(|| Arc::new(())));
-    engine.entry(key.into(), content, read_stamp, spec).map_err(|(entry, _)| entry)
+    engine.entry(key.into(), content, read_stamp, &mut spec).map_err(|(entry, _)| entry)
 }
 
 /// For an outcome that lacks the value which would have added tags.
@@ -98,7 +98,7 @@ impl Leader {
         // The weight does not see spare capacity, and a clone has none.
         let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();
         let new = if is_weighed { self.user_code(|| self.request.format.copy(value.value())) } else { value };
-        let finish = || engine.entry(claim.key.as_key(), new, claim.read_stamp, spec);
+        let finish = || engine.entry(claim.key.as_key(), new, claim.read_stamp, &mut spec);
         let (entry, wanted) = match if is_weighed { self.user_code(finish) } else { finish() } {
             Ok(entry) => (entry, wanted),
             Err((entry, error)) => (entry, wanted.and(Err(error))),

@@ -1,7 +1,7 @@
 //! Thread-local caches: for each thread, an index from arguments to the entries that it reads most.
 //!
-//! A hit in the store builds a string key, hashes it, takes the lock of a shard and changes a reference
-//! count. All cores write to the lock and the count of a hot key, which limits how fast they can read it
+//! A hit in the store takes the lock of a shard and changes a reference count. Unless its key is a number, it
+//! also writes and hashes a text. All cores write to the lock and the count of a hot key, which limits how fast they can read it
 //! together. A thread-local hit does none of this: it compares the arguments of the call with those of an
 //! earlier call, and writes only to the table of its thread. Manual calls compare their string key instead.
 //!
@@ -34,7 +34,7 @@ use crate::base::sync::{Arc, Ordering, cores};
 use crate::entry::Entry;
 use crate::entry::holders::{Holders, Position};
 use crate::event::known_thread_number;
-use crate::key::{CompactKey, KeyParts, KeyRef};
+use crate::key::KeyParts;
 
 pub(crate) use slot::{HotEntry, HotSlot};
 
@@ -99,14 +99,14 @@ impl HotCaches {
         Some(found)
     }
 
-    /// Puts the entry of a hit in the store into the table of this thread, if its key deserves a slot. Call
-    /// it without a lock.
+    /// Puts the entry of a hit in the store into the table of this thread, if its key deserves a slot. `hash` is
+    /// that in the store. Call it without a lock.
     #[inline]
-    pub(crate) fn offer(&self, space: KeySpace, compact: &CompactKey, key: KeyRef<'_>, entry: &Arc<Entry>) {
+    pub(crate) fn offer(&self, space: KeySpace, key: KeyParts<'_>, hash: u64, entry: &Arc<Entry>) {
         let number = self.own_table();
-        let Some(table) = self.tables.get(number).filter(|_| compact.is_complete()) else { return };
+        let Some(table) = self.tables.get(number).filter(|_| key.is_complete()) else { return };
         let table = table.get().unwrap_or_else(|| self.create(table));
-        let position = self.position(space, compact.hash());
+        let position = self.position(space, key.hash);
         let (set, slots) = table.at(position);
         if let Some(way) = set.way_for(position.print) {
             // The fingerprint is set first, because a removal needs it as soon as the table is a holder.
@@ -114,7 +114,7 @@ impl HotCaches {
                 set.assign(way, position.print);
                 entry.holders.add(number, position)
             };
-            slots[way].fill((space, compact), key, entry, register);
+            slots[way].fill((space, key), hash, entry, register);
         }
     }
 

@@ -7,7 +7,7 @@ use spin::mutex::{SpinMutex, SpinMutexGuard};
 use super::KeySpace;
 use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::key::{CompactKey, KeptKey, KeyParts, KeyRef};
+use crate::key::{KeptKey, KeyParts};
 
 /// The fewest hits that a slot reports to its entry at once.
 const BATCH: u16 = 32;
@@ -57,8 +57,8 @@ impl Slot {
     #[inline(never)]
     pub(super) fn fill(
         &self,
-        (space, compact): (KeySpace, &CompactKey),
-        key: KeyRef<'_>,
+        (space, key): (KeySpace, KeyParts<'_>),
+        hash: u64,
         entry: &Arc<Entry>,
         register: impl FnOnce() -> bool,
     ) {
@@ -66,8 +66,8 @@ impl Slot {
         if locked.as_ref().is_some_and(|held| Arc::ptr_eq(&held.entry, entry)) {
             return;
         }
-        let hash = (key.hash() >> 48) as u16;
-        let new = compact.kept().filter(|_| register()).map(|key| Held {
+        let hash = (hash >> 48) as u16;
+        let new = key.kept().filter(|_| register()).map(|key| Held {
             key,
             entry: Arc::clone(entry),
             space,
@@ -121,7 +121,6 @@ impl HotEntry<'_> {
                 entry.record_hits(std::mem::take(hits).into());
             }
         }
-        self.entry.record_use();
         *self.hits += 1;
         if self.hits.is_multiple_of(BATCH) {
             report(self.entry, self.hits);

@@ -74,10 +74,39 @@ pub trait Store: fmt::Debug + Send + Sync + 'static {
 /// Entries that have left a store. They are dropped after all locks are released.
 #[derive(Debug, Default)]
 pub struct Displaced {
-    taken: smallvec::SmallVec<[Arc<Entry>; 2]>,
-    evicted: smallvec::SmallVec<[Evicted; 1]>,
+    taken: Few<Arc<Entry>>,
+    evicted: Few<Evicted>,
     /// Subscribers to wake. Like the entries, they must wait until the locks are released.
     wakes: Wakes,
+}
+
+/// A list whose first element needs no allocation. Each write drops two, which a `SmallVec` does more slowly.
+#[derive(Debug)]
+struct Few<T> {
+    first: Option<T>,
+    more: Vec<T>,
+}
+
+impl<T> Default for Few<T> {
+    #[inline]
+    fn default() -> Self {
+        Self { first: None, more: Vec::new() }
+    }
+}
+
+impl<T> Few<T> {
+    #[inline]
+    fn push(&mut self, element: T) {
+        if self.first.is_none() { self.first = Some(element) } else { self.more.push(element) }
+    }
+
+    #[inline]
+    fn visit(&self, mut each: impl FnMut(&T)) {
+        if let Some(first) = &self.first {
+            each(first);
+            self.more.iter().for_each(each);
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -89,6 +118,7 @@ struct Evicted {
 
 impl Displaced {
     /// Adds an entry that was replaced or removed.
+    #[inline]
     pub fn take(&mut self, entry: Arc<Entry>) {
         self.taken.push(entry);
     }
@@ -100,8 +130,9 @@ impl Displaced {
     }
 
     /// The number of evicted entries.
+    #[inline]
     pub fn evicted(&self) -> u64 {
-        self.evicted.len() as u64
+        u64::from(self.evicted.first.is_some()) + self.evicted.more.len() as u64
     }
 
     pub(crate) fn wakes(&mut self) -> &mut Wakes {
@@ -110,19 +141,17 @@ impl Displaced {
 
     pub(crate) fn visit_evicted(&self, mut each: impl FnMut(KeyRef<'_>, &Entry)) {
         let mut text = String::new();
-        for Evicted { key, form, entry } in &self.evicted {
-            each(key.restore(*form, entry, &mut text), entry);
-        }
+        self.evicted.visit(|Evicted { key, form, entry }| each(key.restore(*form, entry, &mut text), entry));
     }
 
     #[inline]
-    pub(super) fn entries(&self) -> impl Iterator<Item = &Arc<Entry>> {
-        self.taken.iter().chain(self.evicted.iter().map(|evicted| &evicted.entry))
+    pub(super) fn visit(&self, each: impl Fn(&Entry)) {
+        self.taken.visit(|entry| each(entry));
+        self.evicted.visit(|evicted| each(&evicted.entry));
     }
 
     pub(crate) fn clear_taken(&mut self) {
-        self.taken.clear();
-        self.evicted.clear();
+        (self.taken, self.evicted) = Default::default();
     }
 }
 

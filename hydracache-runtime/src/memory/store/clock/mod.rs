@@ -57,6 +57,12 @@ impl ClockStore {
         Self { shards: (0..count).map(shard).collect(), max_entry_weight: each }
     }
 
+    /// Removes a key, and returns its entry.
+    #[inline]
+    pub(crate) fn take(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        self.shard(key.hash()).write().remove(key)
+    }
+
     /// The tables of a shard use the lowest and the highest bits of the hash, so others select the shard.
     #[inline]
     fn shard(&self, hash: u64) -> &Locked {
@@ -76,7 +82,8 @@ impl Store for ClockStore {
         self.peek(key).inspect(|entry| entry.record_use())
     }
 
-    #[inline]
+    #[allow(clippy::inline_always, reason = "the caller may know the form of its key")]
+    #[inline(always)]
     fn peek(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.shard(key.hash()).read().find(key)?.entry().cloned()
     }
@@ -86,13 +93,13 @@ impl Store for ClockStore {
         if u64::from(entry.weight()) <= self.max_entry_weight {
             shard.insert(key, entry, displaced);
         } else {
-            shard.remove(key.as_ref(), displaced);
+            shard.remove(key.as_ref()).into_iter().for_each(|entry| displaced.take(entry));
             displaced.evict(key, entry);
         }
     }
 
     fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) {
-        self.shard(key.hash()).write().remove(key, displaced);
+        self.take(key).into_iter().for_each(|entry| displaced.take(entry));
     }
 
     fn len(&self) -> usize {

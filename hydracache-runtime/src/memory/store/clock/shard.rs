@@ -91,15 +91,16 @@ impl Shard {
     }
 
     /// Removes a key. It counts as evicted, so a popular key returns to the clock after an invalidation.
-    pub(super) fn remove(&mut self, key: KeyRef<'_>, displaced: &mut Displaced) {
-        let Some(at) = self.position(key) else { return };
+    pub(super) fn remove(&mut self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        let at = self.position(key)?;
         if self.slots[at].uses() > 0 {
             self.slots[at].used = self.now;
         }
-        displaced.take(self.take(at).entry);
+        let entry = self.take(at).entry;
         if self.index.is_empty() && self.slots().len() > SPARE_SLOTS {
             *self = Self::new(self.capacity);
         }
+        Some(entry)
     }
 
     fn returns_in_time(&mut self, hash: u64) -> bool {
