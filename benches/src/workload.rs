@@ -50,9 +50,6 @@ pub(crate) fn capacity_for(entries: u64) -> usize {
     usize::try_from((entries * 3 / 2).max(2_000)).expect("entries fit in memory")
 }
 
-/// The weight of a record in caches with a capacity in encoded bytes.
-pub(crate) const RECORD_BYTES: usize = 64;
-
 /// The capacity of caches for measurements of misses. The caches are full, so each miss evicts an entry.
 pub(crate) const MISS_CAPACITY: usize = 10_000;
 
@@ -112,6 +109,19 @@ impl IdSequence {
     }
 }
 
+/// Is pending once, like the fastest possible query.
+pub(crate) async fn wait_once() {
+    let mut has_waited = false;
+    std::future::poll_fn(|context| {
+        if std::mem::replace(&mut has_waited, true) {
+            return std::task::Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        std::task::Poll::Pending
+    })
+    .await;
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::HashSet;
@@ -120,7 +130,7 @@ mod tests {
 
     #[test]
     fn a_record_takes_64_bytes() {
-        assert_eq!(size_of::<Record>(), RECORD_BYTES);
+        assert_eq!(size_of::<Record>(), 64);
     }
 
     #[test]

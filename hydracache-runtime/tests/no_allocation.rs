@@ -192,6 +192,39 @@ fn a_hit_with_a_very_long_key_allocates_its_text_at_most() {
     });
 }
 
+/// The text of such a key would be on the heap.
+#[test]
+fn a_key_that_is_a_number_is_never_written() {
+    static BY_ID: CallSite = CallSite::new(Facts {
+        name: "a.function.with.a.long.name",
+        ..Facts::of("no-allocation", module_path!())
+    });
+    inventory::submit! { Submitted(&BY_ID) }
+
+    let error_cloner = (&&&&ErrorProbe::<Infallible>::new()).error_cloner();
+    let function =
+        codegen::entries(Description::<Plain<u64>>::new(&BY_ID, ValueFormat::encodable(), error_cloner));
+    let write_key = |id: u64, to: &mut KeyBuf| {
+        BY_ID.begin_key(to);
+        to.push_segment(&id);
+    };
+    let call = |id| match function.look(write_key, id) {
+        Lookup::Hit(found) => found == id,
+        Lookup::Miss(load) => load.run_blocking(CacheOptions::new().tag("one"), || id) == id,
+    };
+    let cache = HydraCache::local().max_capacity(200).build();
+    Runtime::builder().cache(cache).build().unwrap().sync_scope(|| {
+        let (mut some, mut all) = ((0..150).cycle(), 1_000..);
+        assert_eq!(allocations(|| call(some.next().unwrap())), 0, "hits, most of them in the store");
+        let of_misses = allocations(|| call(all.next().unwrap()));
+        assert_eq!(of_misses / HITS, 3, "the claim, the state of the call, and the entry");
+        assert_eq!(
+            allocations(|| function.at(write_key, all.next().unwrap()).invalidate().local().is_ok()),
+            0
+        );
+    });
+}
+
 /// The counter itself must count, else the other tests could not fail.
 #[test]
 fn an_allocation_is_counted() {

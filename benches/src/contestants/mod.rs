@@ -5,38 +5,25 @@
 mod cached;
 pub(crate) mod checked;
 mod foyer;
-mod mini_moka;
 mod moka;
 pub(crate) mod ours;
 pub(crate) mod prepared;
-mod public;
 mod quick_cache;
 
 use crate::contestant::ContestantSpec;
 
 /// Hits of a 64-byte value.
 pub(crate) fn hits() -> Vec<ContestantSpec> {
-    [ours::HITS, quick_cache::HITS, cached::HITS, foyer::HITS, moka::HITS, mini_moka::HITS, public::HITS]
-        .concat()
+    [ours::HITS, quick_cache::HITS, cached::HITS, foyer::HITS, moka::HITS].concat()
 }
 
 /// Misses with a trivial loader, in full caches.
 pub(crate) fn misses() -> Vec<ContestantSpec> {
-    [
-        ours::MISSES,
-        quick_cache::MISSES,
-        cached::MISSES,
-        foyer::MISSES,
-        moka::MISSES,
-        mini_moka::MISSES,
-        public::MISSES,
-    ]
-    .concat()
+    [ours::MISSES, quick_cache::MISSES, cached::MISSES, foyer::MISSES, moka::MISSES].concat()
 }
 
 pub(crate) use self::foyer::MISS as FOYER_MISS;
 pub(crate) use self::moka::MISS as MOKA_MISS;
-pub(crate) use self::public::ATTRIBUTE as PUBLIC_ATTRIBUTE;
 pub(crate) use self::quick_cache::{HIT as QUICK_CACHE_HIT, MISS as QUICK_CACHE_MISS};
 
 #[cfg(test)]

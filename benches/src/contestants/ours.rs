@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use hydracache::{Audit, CacheOptions, HydraCache, Runtime, cached};
 
 use crate::contestant::{Contestant, ContestantSpec, Expected, block_on};
-use crate::workload::{Failure, HIT_CAPACITY, Ids, MISS_CAPACITY, Record, key, load};
+use crate::workload::{Failure, HIT_CAPACITY, Ids, MISS_CAPACITY, Record, key, load, wait_once};
 
 pub(crate) const ASYNC: &str = "`#[cached]` async, two tags";
 pub(crate) const ASYNC_TTL: &str = "`#[cached]` async, two tags, ttl";
@@ -30,8 +30,8 @@ pub(crate) const MISS: &str = "`#[cached]` async, two tags, a miss";
 pub(crate) const MISSES: &[ContestantSpec] = &[
     ContestantSpec { name: MISS, make: |name, _| miss(name, user_miss) },
     ContestantSpec {
-        name: "`#[cached]` async, two tags, ttl, a miss",
-        make: |name, _| miss(name, user_miss_ttl),
+        name: "`#[cached]` async, two tags, ttl, a miss whose loader waits once",
+        make: |name, _| miss(name, user_miss_waiting),
     },
     ContestantSpec {
         name: "`#[cached]` async, no tags, a miss",
@@ -120,7 +120,8 @@ async fn user_miss(id: u64) -> Result<Record, Failure> {
     crate = ::hydracache, name = "users.end", key = "user:{id}", cache = "misses", tags = ["users", "user:{id}"],
     ttl = "1d"
 )]
-async fn user_miss_ttl(id: u64) -> Result<Record, Failure> {
+async fn user_miss_waiting(id: u64) -> Result<Record, Failure> {
+    wait_once().await;
     Ok(load(id))
 }
 

@@ -113,15 +113,6 @@ async fn user_synchronised(stampede: Arc<Stampede>, id: u64) -> Result<Record, F
     Ok(stampede.load(id).await)
 }
 
-#[public_hydracache::cacheable(cache = cache, key_segments = ["user", id], tag = "users")]
-async fn public(
-    cache: public_hydracache::HydraCache,
-    stampede: Arc<Stampede>,
-    id: u64,
-) -> Result<Record, Failure> {
-    Ok(stampede.load(id).await)
-}
-
 fn boxed<F: Future<Output = Record> + Send + 'static>(
     call_cache: impl Fn(Arc<Stampede>, u64) -> F + Send + Sync + 'static,
 ) -> CacheCall {
@@ -137,7 +128,6 @@ fn contestants() -> Vec<(&'static str, CacheCall)> {
         Arc::new(quick_cache::sync::Cache::new(10_000));
     let moka: moka::future::Cache<String, Record> = moka::future::Cache::new(10_000);
     let foyer: Foyer<String, Record> = CacheBuilder::new(10_000).build();
-    let released = public_hydracache::HydraCache::local().max_capacity(1 << 20).build();
     vec![
         (OURS, boxed(async |stampede, id| user(stampede, id).await.expect(NEVER))),
         (
@@ -184,13 +174,6 @@ fn contestants() -> Vec<(&'static str, CacheCall)> {
         (
             "`cached`: `cached(sync_writes = \"by_key\")`",
             boxed(async |stampede, id| user_synchronised(stampede, id).await.expect(NEVER)),
-        ),
-        (
-            "public hydracache `#[cacheable]`",
-            boxed(move |stampede, id| {
-                let cache = released.clone();
-                async move { public(cache, stampede, id).await.expect(NEVER) }
-            }),
         ),
     ]
 }

@@ -12,15 +12,13 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new("A hit by a string key: 64-byte value, two tags, one thread");
     section.note(format!(
         "{} entries, which stay in the caches of the CPU. All calls without an attribute use the same string key, written \
-         to the stack; `cached` converts it to a `String`. Only the two HydraCaches have tags.",
+         to the stack; `cached` converts it to a `String`. Only HydraCache has tags.",
         whole(SMALL_SET)
     ));
     let contestants: Vec<Contestant> = contestants::hits().iter().map(|spec| spec.make(SMALL_SET)).collect();
     let figures = nanos_per_operation(&contestants, effort);
     let quick = named(&figures, contestants::QUICK_CACHE_HIT);
     section.times(&figures, quick);
-    let public = named(&figures, contestants::PUBLIC_ATTRIBUTE).ratio(named(&figures, ours::ASYNC));
-    section.at_least("8 × faster than the attribute of the public hydracache", 8.0, public, "×");
     for (manual, factor) in [(ours::GET, 1.0), (ours::GET_OR_LOAD_WITH, 2.0)] {
         let ratio = named(&figures, manual).ratio(quick);
         section.at_most(format!("{manual}: {factor} × {}", quick.name), factor, ratio, "×");

@@ -7,7 +7,6 @@ use std::env;
 use std::io;
 use std::process::{Command, Stdio};
 
-use super::shared_writes;
 use crate::contestant::ContestantSpec;
 use crate::contestants::{self, checked, ours};
 use crate::number::{as_f64, short};
@@ -80,7 +79,7 @@ fn line(name: &str, counted: &Result<f64, String>, reference: Option<f64>) -> Ve
     }
 }
 
-pub(super) fn has_valgrind() -> bool {
+fn has_valgrind() -> bool {
     let version =
         Command::new("valgrind").arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     version.is_ok_and(|status| status.success())
@@ -119,15 +118,10 @@ fn collected(report: &str) -> Option<u64> {
 /// Runs one contestant in the child process: a warm-up, then the given number of operations.
 pub(crate) fn run_counted(name: &str, operations: u64) -> Result<(), String> {
     let all = [contestants::hits(), contestants::misses()].concat();
-    let traced = name.strip_prefix(shared_writes::TRACED);
-    let spec = all.iter().chain(checked::ALL).find(|spec| spec.name == traced.unwrap_or(name));
+    let spec = all.iter().chain(checked::ALL).find(|spec| spec.name == name);
     let contestant = spec.ok_or_else(|| format!("there is no contestant `{name}`"))?.make(SMALL_SET);
     contestant.run(SMALL_SET);
-    if traced.is_some() {
-        shared_writes::run_on_two_threads(&contestant, operations);
-    } else {
-        contestant.run(operations);
-    }
+    contestant.run(operations);
     Ok(())
 }
 

@@ -10,20 +10,19 @@ use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
-use crate::workload::{RECORD_BYTES, Record, capacity_for, key};
+use crate::workload::{Record, capacity_for, key};
 
 const SHARED: &str = "HydraCache, one shared tag";
+const UNIQUE: &str = "HydraCache, one unique tag per entry";
 const MOKA: &str = "moka (future)";
 const MINI_MOKA: &str = "mini-moka";
 
 /// Fills a cache with this many entries. Returns the cache and the number of entries that it holds.
 type Fill = fn(u64) -> (Box<dyn Send>, u64);
 
-const FILLS: [(&str, Fill); 9] = [
+const FILLS: [(&str, Fill); 8] = [
     (SHARED, |entries| ours(entries, Eviction::Clock, |_| CacheOptions::new().tag("all"))),
-    ("HydraCache, one unique tag per entry", |entries| {
-        ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))
-    }),
+    (UNIQUE, |entries| ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))),
     ("`#[cached]`, one shared tag, the default name", annotated),
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))
@@ -32,7 +31,6 @@ const FILLS: [(&str, Fill); 9] = [
     ("foyer (memory, S3-FIFO)", foyer),
     (MOKA, moka),
     (MINI_MOKA, mini_moka),
-    ("public hydracache, one shared tag", public),
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
@@ -50,7 +48,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
         section.line(vec![name.to_owned(), short(bytes), whole(held)]);
     }
     let of = |name: &str| measured.iter().find(|one| one.0 == name).map_or(f64::NAN, |one| one.1);
-    section.at_most(SHARED, 200.0, of(SHARED), "bytes");
+    section.at_most(UNIQUE, 250.0, of(UNIQUE), "bytes");
     for peer in [MOKA, MINI_MOKA] {
         section.at_most(format!("{SHARED}: below {peer}"), of(peer), of(SHARED), "bytes");
     }
@@ -129,19 +127,6 @@ fn mini_moka(entries: u64) -> (Box<dyn Send>, u64) {
     }
     cache.sync();
     let held = cache.entry_count();
-    (Box::new(cache), held)
-}
-
-fn public(entries: u64) -> (Box<dyn Send>, u64) {
-    let capacity = (capacity_for(entries) * RECORD_BYTES) as u64;
-    let cache = public_hydracache::HydraCache::local().max_capacity(capacity).build();
-    let held = block_on(async {
-        for id in 0..entries {
-            let options = public_hydracache::CacheOptions::new().tag("all");
-            cache.put(&key(id), Record::of(id), options).await.expect("a small value is stored");
-        }
-        cache.diagnostics().await.estimated_entries
-    });
     (Box::new(cache), held)
 }
 

@@ -16,7 +16,6 @@ mod memory;
 mod miss;
 mod overtaken;
 pub(crate) mod service;
-mod shared_writes;
 mod tags;
 mod tier;
 
@@ -30,7 +29,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 18] = [
+pub(crate) const ROWS: [Row; 17] = [
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",
@@ -39,7 +38,6 @@ pub(crate) const ROWS: [Row; 18] = [
     },
     Row { name: "get-put", about: "Caffeine's benchmark, and one hot key", measure: get_put::measure },
     Row { name: "hit", about: "a hit by a string key", measure: hit::measure },
-    Row { name: "shared", about: "writes that threads share", measure: shared_writes::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },
     Row { name: "batch", about: "concurrent misses that share a query", measure: batch::measure },

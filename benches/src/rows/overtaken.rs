@@ -33,7 +33,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let own = ours(races);
     for (name, old) in [
         ("HydraCache `#[cached]`, `invalidate`", own),
-        ("public hydracache `get_or_load`, `invalidate_key`", public(races)),
         ("quick_cache `get_or_insert_async`, `remove`", quick_cache(races)),
         ("moka (future) `get_with`, `invalidate`", moka(races)),
         ("foyer (memory) `get_or_fetch`, `remove`", foyer(races)),
@@ -95,15 +94,6 @@ async fn version(key: u64) -> u64 {
 
 fn ours(races: u64) -> u64 {
     count_old(races, version, async |key| _ = version::invalidate(key).await)
-}
-
-fn public(races: u64) -> u64 {
-    let cache = public_hydracache::HydraCache::local().max_capacity(8 * CAPACITY as u64).build();
-    let read = async |key: u64| {
-        let options = public_hydracache::CacheOptions::new();
-        cache.get_or_load(&key.to_string(), options, try_load).await.expect("the loader does not fail")
-    };
-    count_old(races, read, async |key| _ = cache.invalidate_key(&key.to_string()).await)
 }
 
 fn quick_cache(races: u64) -> u64 {

@@ -9,7 +9,7 @@ use crate::contestant::block_on;
 use crate::number::{as_f64, median, nanos, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
-use crate::workload::{RECORD_BYTES, Record, capacity_for, key};
+use crate::workload::{Record, capacity_for, key};
 
 /// The aim for one call, in nanoseconds.
 const MICROSECOND: f64 = 1_000.0;
@@ -48,17 +48,14 @@ pub(crate) fn measure(effort: Effort) -> Section {
         "{} entries, each with one tag. Times are medians of single calls and include the clock reads.",
         whole(entries)
     ));
-    section.table(&["entries with the tag", "HydraCache, ns", "calls", "public hydracache, ns", "calls"]);
+    section.table(&["entries with the tag", "ns", "calls"]);
     let mut own = Vec::new();
     for size in sizes {
         let outcome = ours(size, effort);
-        let released = public(size);
         section.line(vec![
             whole(size.entries_per_tag),
             short(median(outcome.times.clone())),
             outcome.times.len().to_string(),
-            short(median(released.clone())),
-            released.len().to_string(),
         ]);
         own.push(outcome);
     }
@@ -161,27 +158,6 @@ fn filled(size: Size) -> HydraCache {
     cache
 }
 
-fn public(size: Size) -> Vec<f64> {
-    let cache = public_hydracache::HydraCache::local()
-        .max_capacity((capacity_for(size.entries) * RECORD_BYTES) as u64)
-        .build();
-    block_on(async {
-        for id in 0..size.entries {
-            let options = public_hydracache::CacheOptions::new().tag(tag(size, id / size.entries_per_tag));
-            cache.put(&key(id), Record::of(id), options).await.expect("a small value is stored");
-        }
-        let mut times = Vec::new();
-        for number in 0..(size.entries / size.entries_per_tag).min(20) {
-            let name = tag(size, number);
-            let start = Instant::now();
-            let removed = cache.invalidate_tag(&name).await.expect("there is no bus that could fail");
-            times.push(nanos(start.elapsed()));
-            assert_eq!(removed, size.entries_per_tag, "entries of `{name}`");
-        }
-        times
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -192,6 +168,5 @@ mod tests {
         // `ours` asserts that no entry is left. Bytes are not compared, because other tests use the heap at
         // the same time.
         assert_eq!(ours(size, Effort::QUICK).times.len(), 100);
-        assert_eq!(public(size).len(), 20);
     }
 }

@@ -3,6 +3,7 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Engine, Initiator};
+use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
@@ -23,7 +24,9 @@ impl Zones {
     /// Whether a write that invalidated no tag may have come after the read of this entry, as with a fill.
     #[inline]
     pub(super) fn may_have_missed(&self, entry: &Entry) -> bool {
-        entry.stamp < self.since.load(Ordering::Acquire) && entry.tags.names().any(|tag| tag.starts_with(TAG))
+        !planted(PlantedBug::ZonedFillMissesWrite)
+            && entry.stamp < self.since.load(Ordering::Acquire)
+            && entry.tags.names().any(|tag| tag.starts_with(TAG))
     }
 }
 

@@ -29,12 +29,14 @@ impl KnownStem {
 
     /// The parts of a key besides its values are constant. So one key shows the stem of all.
     #[cold]
-    fn learn(&self, written: &KeyBuf, number: u64) -> &Option<Stem> {
-        self.0.get_or_init(|| {
-            let is_last =
-                |&(stem, last): &(&str, u64)| last == number && stem.len() == written.last_value_at();
-            Stem::new(split_number(written.as_str()).filter(is_last)?.0)
-        })
+    fn learn(&self, written: &KeyBuf, number: u64) -> Option<&Stem> {
+        self.0
+            .get_or_init(|| {
+                let is_last =
+                    |&(stem, last): &(&str, u64)| last == number && stem.len() == written.last_value_at();
+                Stem::new(split_number(written.as_str()).filter(is_last)?.0)
+            })
+            .as_ref()
     }
 }
 
@@ -48,7 +50,7 @@ impl<'k> CallKey<'k> {
     #[inline]
     pub(crate) fn new(written: &'k KeyBuf, stem: &'static KnownStem) -> Self {
         let number = written.only_number().and_then(|number| {
-            let stem = stem.0.get().unwrap_or_else(|| stem.learn(written, number)).as_ref()?;
+            let stem = stem.0.get().map_or_else(|| stem.learn(written, number), Option::as_ref)?;
             Some(LazyText::new(NumberKey { stem, number }))
         });
         Self { written, number }

@@ -75,3 +75,21 @@ impl Filter {
         (&self.0[(hash >> 32) as usize % WORDS], 1 << (hash % 64) | 1 << (hash / 64 % 64))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::observe::observe;
+    use crate::{CacheOptions, HydraCache};
+
+    #[test]
+    fn a_tag_is_lacking_only_if_no_entry_has_had_it() {
+        let cache = HydraCache::local().build();
+        let put = |tag: &str| cache.put("key", 1_u8, CacheOptions::new().tag(tag)).fire();
+        put("early:a%3Ab");
+        let seen = &observe(&cache.engine).seen_tags;
+        put("late:1");
+        assert_eq!(["early:a:b", "late:1", "late:2"].map(|tag| seen.lacks(tag)), [false, false, true]);
+        (0..200_000).for_each(|id| seen.tags.add(&format!("late:{id}")));
+        assert!(seen.lacks("misspelt:1"), "also in a full filter");
+    }
+}

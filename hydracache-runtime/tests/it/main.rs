@@ -93,6 +93,7 @@ mod stats;
 mod stats_of_functions;
 mod stats_of_loads;
 mod stats_under_load;
+mod tag_record;
 mod thread_ends;
 mod time_to_live;
 mod timer_thread;

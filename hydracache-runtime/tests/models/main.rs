@@ -45,3 +45,4 @@ mod refreshes;
 mod sweeps;
 mod timeouts;
 mod world;
+mod zones;

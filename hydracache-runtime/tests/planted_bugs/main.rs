@@ -90,6 +90,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeVersion
+            | PlantedBug::ZonedFillMissesWrite
             | PlantedBug::HotCacheIgnoresSubscribers => true,
             _ => nested::COVERED.contains(&bug),
         };

@@ -32,6 +32,7 @@ mod many_rows;
 mod methods;
 mod name_collisions;
 mod nested;
+mod number_keys;
 mod overtaken;
 mod read_back;
 mod reference;

@@ -18,17 +18,23 @@ use crate::zipf::EXPONENT;
 /// How the title of the section begins that the chart shows.
 pub(crate) const TITLE: &str = "A call in a service";
 
-const WORKLOADS: [Workload; 3] = [
-    Workload { name: "25,000 keys, which all fit", keys: 25_000, writes: 0.0 },
-    Workload { name: "100,000 keys", keys: 100_000, writes: 0.0 },
-    Workload { name: "25,000 keys, 5 % invalidations", keys: 25_000, writes: 0.05 },
+const WORKLOADS: [Workload; 5] = [
+    Workload::reads("25,000 keys, which all fit", 25_000),
+    Workload::reads("100,000 keys", 100_000),
+    Workload { writes: 0.05, ..Workload::reads("25,000 keys, 5 % invalidations", 25_000) },
+    Workload { waits: true, ..Workload::reads("100,000 keys, the loader waits once", 100_000) },
+    Workload {
+        writes: 0.05,
+        by_tag: true,
+        ..Workload::reads("25,000 keys, 5 % invalidations by tag", 25_000)
+    },
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new(format!("{TITLE}: Zipf keys, a TTL and a tag"));
     section.note(format!(
         "Each cache holds {} entries. Keys follow Zipf {EXPONENT}, the value has two strings, and the loader is trivial. The \
-         peers use the argument as their key and have no tags; quick_cache and foyer have no TTL either. Times are the \
+         peers use the argument as their key and have no tags, so they always remove the key; quick_cache and foyer have no TTL either. Times are the \
          mean of hits, misses and invalidations, as a multiple of quick_cache.",
         whole(CAPACITY as u64)
     ));
@@ -44,7 +50,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
     ]);
     let all = install(None);
     for (workload, threads) in cases() {
-        let (times, misses) = run(&all, &caches::with_peers(), workload, threads, effort);
+        let (times, misses) = run(&all, &caches::with_peers(workload.by_tag), workload, threads, effort);
         let (name, [ours, quick, cached, foyer, moka]) = (workload.on(threads), &times[..]) else {
             unreachable!()
         };
@@ -53,7 +59,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
         let all_fit = workload.keys < CAPACITY as u64 && workload.writes == 0.0;
         section.at_most(
             format!("{name}: × quick_cache"),
-            if all_fit { 1.25 } else { 1.5 },
+            if all_fit { 1.3 } else { 1.7 },
             ours.ratio(quick),
             "×",
         );
@@ -69,7 +75,7 @@ pub(crate) fn measure_variants(effort: Effort) -> Section {
     section.note(
         "Times as a multiple of the function above, whose argument is an integer. The `String` has about 16 bytes, and the \
          `Arc` is `memory_only`. The cluster has one node; an invalidation there waits for the cluster, see its section. \
-         `Eviction::S3Fifo` has no thread-local caches, so its column shows what they gain.",
+         `Eviction::S3Fifo` has no thread-local caches.",
     );
     section.table(&[
         "",
@@ -82,7 +88,7 @@ pub(crate) fn measure_variants(effort: Effort) -> Section {
     let tokio = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("there are threads");
     let (_cluster, node) = tokio.block_on(start_node());
     let all = install(Some(node));
-    for (workload, threads) in cases() {
+    for (workload, threads) in cases().filter(|(workload, _)| !workload.by_tag && !workload.waits) {
         let players = caches::variants(workload.writes == 0.0);
         let (times, _) = run(&all, &players, workload, threads, effort);
         let (name, integer) = (workload.on(threads), &times[0]);

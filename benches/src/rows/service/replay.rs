@@ -18,6 +18,7 @@ const WARM_UP: usize = 4;
 
 thread_local! {
     pub(super) static LOADS: Cell<u64> = const { Cell::new(0) };
+    pub(super) static WAITS: Cell<bool> = const { Cell::new(false) };
 }
 
 pub(super) struct Workload {
@@ -25,9 +26,17 @@ pub(super) struct Workload {
     pub(super) keys: u64,
     /// The share of the calls that invalidate their key.
     pub(super) writes: f64,
+    /// They name the tag of the entry instead.
+    pub(super) by_tag: bool,
+    /// The loader is pending once, like a query.
+    pub(super) waits: bool,
 }
 
 impl Workload {
+    pub(super) const fn reads(name: &'static str, keys: u64) -> Self {
+        Self { name, keys, writes: 0.0, by_tag: false, waits: false }
+    }
+
     /// The name of its line in a table.
     pub(super) fn on(&self, threads: usize) -> String {
         if threads == 1 { self.name.to_owned() } else { format!("{}, {threads} threads", self.name) }
@@ -80,6 +89,7 @@ pub(super) fn replay_in_turns(
 ) -> (Vec<Figures>, f64) {
     let start = Barrier::new(threads);
     let play = |seed| {
+        WAITS.set(workload.waits);
         let mut all_calls = workload.calls(seed);
         let round = |_| {
             let calls: Vec<_> = all_calls.by_ref().take(CALLS).collect();
@@ -105,11 +115,12 @@ pub(super) fn replay_in_turns(
 
 #[cfg(test)]
 mod tests {
+    use super::super::caches::{variants, with_peers};
     use super::*;
 
     #[test]
     fn the_calls_have_their_share_of_writes() {
-        let workload = Workload { name: "", keys: 1_000, writes: 0.05 };
+        let workload = Workload { writes: 0.05, ..Workload::reads("", 1_000) };
         assert!(
             (400..600).contains(&workload.calls(0).take(10_000).filter(|(_, is_write)| *is_write).count())
         );
@@ -118,10 +129,10 @@ mod tests {
     #[test]
     fn every_cache_returns_its_rows_and_loads_again_after_an_invalidation() {
         crate::contestants::ours::install();
-        let calls = [(7, false), (7, false), (7, true), (7, false)];
-        for player in
-            super::super::caches::with_peers().iter().chain(&super::super::caches::variants(true)[1..])
-        {
+        let calls = [(7, false), (7, false), (7, true), (7, false), (7, true)];
+        let by_tag = with_peers(true).remove(0);
+        WAITS.set(true);
+        for player in with_peers(false).iter().chain(&variants(true)[1..]).chain([&by_tag]) {
             (player.play)(&Turn { calls: &calls, start: &Barrier::new(1) });
             assert_eq!(LOADS.take(), 2, "{}", player.name);
         }

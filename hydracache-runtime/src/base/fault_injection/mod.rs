@@ -76,6 +76,8 @@ crate::__planted_bugs! {
     HotCacheIgnoresView,
     /// An invalidation takes its number while the entries with its tag are still valid.
     NumberBeforeVersion,
+    /// The first fill of a key with a time zone is stored although a write came before it.
+    ZonedFillMissesWrite,
     /// A write bumps the versions of nested calls before it changes the cache.
     RecordedBeforeChange,
     /// A call inside a loader takes its stamp after it has looked.

@@ -11,7 +11,7 @@ use crate::key::Key;
 use crate::key::tag::{EntryTags, TagVersion};
 use crate::key::without_version;
 use crate::lease::{CopyUse, SeenMarkers};
-use crate::nested::{Dependencies, Kind, Reads};
+use crate::nested::{Dependencies, Kind, OfCache, Reads};
 
 #[inline]
 pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
@@ -62,7 +62,8 @@ impl Engine {
             here.add_flush(stamp);
             here.add(Kind::Key, version, stamp);
             if let Some(entry) = entry {
-                self.add_entry(all, entry);
+                self.add_own_parts(here, entry);
+                self.add_inner_parts(all, entry);
             }
         });
         self.record_nested_read(name);
@@ -101,7 +102,8 @@ impl Engine {
     #[inline]
     pub(crate) fn track_entry(&self, key: Key<'_>, entry: &Entry) {
         track(|all| {
-            self.add_entry(all, entry);
+            self.add_own_parts(all.of_cache(self.version_table()), entry);
+            self.add_inner_parts(all, entry);
             all.is_incomplete |= self.is_unconfirmed(key, &entry.tags);
         });
     }
@@ -149,9 +151,7 @@ impl Engine {
     }
 
     #[inline]
-    fn add_entry(&self, all: &mut Dependencies, entry: &Entry) {
-        let version_table = self.version_table();
-        let here = all.of_cache(version_table);
+    fn add_own_parts(&self, here: &mut OfCache, entry: &Entry) {
         entry.tags.namespace().inspect(|namespace| here.add(Kind::Namespace, namespace, entry.stamp));
         for version in entry.tag_versions(|tag| self.validity.tags.version(tag)) {
             here.add(Kind::Tag, version, entry.valid_until());
@@ -159,7 +159,11 @@ impl Engine {
         if let Some(near) = entry.near() {
             here.add_copy(near);
         }
-        all.add_end(version_table, entry.fresh_until());
+    }
+
+    #[inline]
+    fn add_inner_parts(&self, all: &mut Dependencies, entry: &Entry) {
+        all.add_end(self.version_table(), entry.fresh_until());
         if let Some(inner) = entry.dependencies() {
             all.add_all(inner);
         }
