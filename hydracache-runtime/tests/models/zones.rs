@@ -36,7 +36,3 @@ hold! {
     a_write_in_utc_overtakes_the_first_load_in_a_zone: race(load);
     a_write_in_utc_overtakes_the_first_fill_in_a_zone: race(fill);
 }
-
-notice! {
-    a_fill_that_misses_the_write_is_noticed: ZonedFillMissesWrite, race(fill);
-}

@@ -55,6 +55,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::JoinerChecksArrival
             | PlantedBug::FillWithoutToken
             | PlantedBug::ExpireDoesNotBump
+            | PlantedBug::ZonedFillMissesWrite
             | PlantedBug::OutdatedAbsence => schedules::COVERED.contains(&bug),
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
             PlantedBug::HotCacheKeepsRemoved
@@ -90,7 +91,6 @@ fn every_bug_has_a_test() {
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::NumberBeforeVersion
-            | PlantedBug::ZonedFillMissesWrite
             | PlantedBug::HotCacheIgnoresSubscribers => true,
             _ => nested::COVERED.contains(&bug),
         };

@@ -17,6 +17,7 @@ pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::NoFence,
     PlantedBug::NoStampCheck,
     PlantedBug::NoFloor,
+    PlantedBug::ZonedFillMissesWrite,
     PlantedBug::JoinerChecksArrival,
     PlantedBug::FillWithoutToken,
     PlantedBug::ExpireDoesNotBump,
@@ -169,4 +170,16 @@ fn an_outdated_absence_hides_a_row_that_was_inserted_before_the_call() {
             second.await.unwrap().is_empty()
         })
     });
+}
+
+#[test]
+fn the_first_fill_in_a_time_zone_must_not_miss_a_write_in_utc() {
+    let is_stored = |minute: u32| {
+        let (cache, in_utc) = (HydraCache::local().build(), format!("slots:12%3A{minute}"));
+        let token = cache.fill_token(format!("{in_utc}%zone(3600)")).unwrap();
+        cache.remove(in_utc).fire();
+        cache.fill(&token, 1_u8, CacheOptions::new()).unwrap()
+    };
+    // Several, because a write also refuses the fills of some other keys.
+    must_go_red(PlantedBug::ZonedFillMissesWrite, || (10..20).map(is_stored).map(u64::from).sum());
 }

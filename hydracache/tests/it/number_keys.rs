@@ -39,7 +39,7 @@ fn a_number_and_its_text_are_one_key_in_each_store() {
 fn events_have_the_text() {
     let cache = HydraCache::local().max_capacity(1).build();
     let mut events = cache.subscribe();
-    runtime_over(cache).sync_scope(|| {
+    runtime_over(cache.clone()).sync_scope(|| {
         (1..=2).for_each(|id| _ = plain(id));
         plain::invalidate(2).fire();
     });
