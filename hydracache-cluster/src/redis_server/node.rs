@@ -119,6 +119,8 @@ impl RedisServer {
     }
 
     /// Opens one connection. With TLS, the certificate must be valid for the alias, or else for the host.
+    ///
+    /// Many calls share it. With Nagle's algorithm, a command would wait for the answer to the one before it.
     pub(super) async fn log_in(
         &self,
         to: &ConnectionInfo,
@@ -127,8 +129,8 @@ impl RedisServer {
     ) -> RedisResult<Opened> {
         let (mut task, has_resp3) = (JoinSet::new(), to.redis_settings().protocol().supports_resp3());
         let ConnectionAddr::TcpTls { host, port, insecure: false, .. } = to.addr() else {
-            let connection =
-                Client::open(to.clone())?.get_multiplexed_async_connection_with_config(&config).await?;
+            let to = to.clone().set_tcp_settings(to.tcp_settings().clone().set_nodelay(true));
+            let connection = Client::open(to)?.get_multiplexed_async_connection_with_config(&config).await?;
             return Ok(Opened { connection, task, has_resp3, takes_info: true });
         };
         let stream = self.certificates.connect((host, *port), alias.unwrap_or(host)).await;

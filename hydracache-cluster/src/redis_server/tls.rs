@@ -32,7 +32,11 @@ impl Certificates {
     pub(super) async fn connect(&self, to: (&str, u16), name: &str) -> Result<TlsStream<TcpStream>, String> {
         let name = ServerName::try_from(name.to_owned()).map_err(|error| format!("`{name}`: {error}"))?;
         let connector = TlsConnector::from(Arc::new(self.config()?));
-        let connected = async { connector.connect(name, TcpStream::connect(to).await?).await };
+        let connected = async {
+            let stream = TcpStream::connect(to).await?;
+            stream.set_nodelay(true)?;
+            connector.connect(name, stream).await
+        };
         connected.await.map_err(|error| error.to_string())
     }
 

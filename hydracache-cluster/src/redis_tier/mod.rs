@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use hydracache_runtime::{CacheResult, Error, NearCopies, Tier, TierRead};
+use hydracache_runtime::{CacheResult, Error, Marker, NearCopies, Tier, TierRead};
 
 use commands::Commands;
 use connection::Connector;
@@ -170,6 +170,15 @@ impl Tier for RedisTier {
 
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
         self.session().await?.change(markers, ttl).await.map_err(Error::Backend)
+    }
+
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        self.session().await?.change_from(marker, expected, ttl).await.map_err(Error::Backend)
     }
 
     async fn replace(

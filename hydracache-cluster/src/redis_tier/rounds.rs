@@ -30,6 +30,8 @@ const ROUND: usize = 256;
 pub(super) enum Work {
     Create(Duration),
     Change(Duration),
+    /// The result has the new marker only if that has replaced this one.
+    ChangeFrom(Marker, Duration),
     /// Compares the markers with the server. Returns when the cache knows of all changes from before the
     /// request.
     Check,
@@ -84,7 +86,15 @@ pub(super) async fn run(
             if matches!(request.work, Work::Check) && tracking.reports().has_suspects() {
                 checks.push(request);
             } else {
-                let _ = request.done.send(request.names.iter().map(|name| findings[name].after).collect());
+                let after = |finding: Finding| match request.work {
+                    Work::ChangeFrom(expected, _)
+                        if finding.is_disturbed || finding.before != Some(expected) =>
+                    {
+                        None
+                    }
+                    _ => finding.after,
+                };
+                let _ = request.done.send(request.names.iter().map(|name| after(findings[name])).collect());
             }
         }
     }
@@ -134,7 +144,7 @@ fn commands(tracking: &Tracking, names: &[String], requests: &[Request]) -> (Pip
     for request in requests {
         let (option, ttl, new_marker): (_, _, fn() -> Marker) = match request.work {
             Work::Create(ttl) => ("NX", ttl, Marker::created),
-            Work::Change(ttl) => ("GET", ttl, Marker::changed),
+            Work::Change(ttl) | Work::ChangeFrom(_, ttl) => ("GET", ttl, Marker::changed),
             Work::Check => continue,
         };
         for name in &request.names {

@@ -10,7 +10,7 @@ use hydracache_runtime::{Marker, NearLease, TierRead};
 use redis::{Cmd, Pipeline, Value};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::commands::{Commands, is_moving, markers_of, mixed, value_of};
+use super::commands::{Commands, is_moving, marker_of, markers_of, mixed, value_of};
 use super::limitations::{Limitations, NO_WRITES};
 use super::rounds::{Request, Work};
 use super::tracking::Tracking;
@@ -137,6 +137,27 @@ impl Session {
             answers = self.write_in_order(names, |name| self.commands().on("DEL", name)).await?;
         }
         all_accepted(answers)
+    }
+
+    pub(super) async fn change_from(
+        &self,
+        name: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> Result<Option<Marker>, String> {
+        let (names, data) = ([name.to_owned()], self.link.identity().data);
+        // Mixing twice gives the marker as it is stored.
+        let expected = expected.mixed_with(data);
+        if let Some(changed) = self.in_round(Work::ChangeFrom(expected, ttl), &names).await {
+            return Ok(mixed(changed, data)[0]);
+        }
+        let new = Marker::changed();
+        match self.link.ask(self.commands().set_marker(name, new, ttl).arg("GET").clone()).await? {
+            (replaced, of) if of == data && marker_of(&replaced) == Some(expected) => {
+                Ok(Some(new.mixed_with(data)))
+            }
+            _ => self.change(&names, ttl).await.map(|()| None),
+        }
     }
 
     /// Sends a command for each name.

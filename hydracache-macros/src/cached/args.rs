@@ -61,7 +61,7 @@ pub(crate) struct Args {
     pub(crate) batch: Option<usize>,
     pub(crate) by: Option<ExprClosure>,
     pub(crate) entries: Option<Target>,
-    pub(crate) version: u32,
+    pub(crate) version: Option<u32>,
     pub(crate) returns: Option<Returns>,
     pub(crate) handle: Option<Handle>,
     /// The value of `crate`.

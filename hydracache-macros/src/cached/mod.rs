@@ -3,6 +3,7 @@
 pub(crate) mod args;
 mod boxed;
 mod conditional;
+mod digest;
 pub(crate) mod owner;
 mod parse;
 mod refresh;

@@ -214,7 +214,8 @@ impl Args {
             "version" => {
                 let takes = takes("a whole number from 0 to 4294967295");
                 let number: LitInt = read_literal(input, &takes)?;
-                self.version = number.base10_parse().map_err(|_| syn::Error::new(number.span(), takes))?;
+                self.version =
+                    Some(number.base10_parse().map_err(|_| syn::Error::new(number.span(), takes))?);
             }
             "returns" => self.returns = Some(Returns::read(option, input)?),
             "handle" => {

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
 use foldhash::fast::RandomState;
+use futures_util::future::try_join_all;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
@@ -33,19 +34,25 @@ pub trait BulkKey: AsRef<str> + Eq + Hash + Clone + Send + 'static {}
 impl<K: AsRef<str> + Eq + Hash + Clone + Send + 'static> BulkKey for K {}
 
 /// Returns the cached values. Keys without a value are not in the result.
-pub(crate) fn get_many<K: BulkKey, T, V: CacheView<T>>(
+pub(crate) async fn get_many<K: BulkKey, T, V: CacheView<T>>(
     view: &V,
-    keys: impl IntoIterator<Item = K>,
+    keys: Vec<K>,
 ) -> CacheResult<HashMap<K, T>>
 where
     T: Clone + Send + Sync + 'static,
 {
-    let format = view.format();
-    let read = |key: K| {
-        let found = view.with_key(key.as_ref(), |ops, text| ops.get(text, &format, |_, value| value.clone()));
-        found.map(|found| found.map(|value| (key, value))).transpose()
-    };
-    distinct(keys).into_iter().filter_map(read).collect()
+    let (format, mut values, mut missing) = (view.format(), HashMap::new(), Vec::new());
+    for key in distinct(keys) {
+        match view.with_key(key.as_ref(), |ops, text| ops.get(text, &format, |_, value| value.clone()))? {
+            Some(value) => _ = values.insert(key, value),
+            None if view.key_ops().engine.holds_copies() => missing.push(key),
+            None => {}
+        }
+    }
+    let texts: Vec<String> = missing.iter().map(|key| key.as_ref().to_owned()).collect();
+    let found = try_join_all(texts.iter().map(|text| view::from_tier(view, text))).await?;
+    values.extend(missing.into_iter().zip(found).filter_map(|(key, found)| Some((key, found?.value))));
+    Ok(values)
 }
 
 /// Settings of single entries in a bulk load, in addition to the options for all of them.

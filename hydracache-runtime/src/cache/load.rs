@@ -210,7 +210,8 @@ impl HydraCache {
         &self,
         keys: impl IntoIterator<Item = K>,
     ) -> CacheResult<HashMap<K, T>> {
-        bulk::get_many(self, keys)
+        let keys = Vec::from_iter(keys);
+        bulk::get_many(self, keys).await
     }
 
     /// Returns the cached values of `keys`, and loads the missing ones with one call of `loader`.

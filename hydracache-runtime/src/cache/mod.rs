@@ -100,7 +100,7 @@ impl HydraCache {
         }
         match ops.get_in_store(key.as_ref(), &format, |_, value: &T| value.clone())? {
             Some(value) => Ok(Some(value)),
-            None => ops.get_from_tier(key.as_ref(), &format).await,
+            None => Ok(ops.get_from_tier(key.as_ref(), &format).await?.map(|found| found.value)),
         }
     }
 
@@ -116,7 +116,7 @@ impl HydraCache {
         let (ops, format) = (self.ops(), ValueFormat::shared());
         match ops.get_arc(key.as_ref(), &format)? {
             Some(value) => Ok(Some(value)),
-            None => Ok(ops.get_from_tier(key.as_ref(), &format).await?.map(Arc::new)),
+            None => Ok(ops.get_from_tier(key.as_ref(), &format).await?.map(|found| Arc::new(found.value))),
         }
     }
 
@@ -142,7 +142,7 @@ impl HydraCache {
         let (ops, format) = (self.ops(), ValueFormat::shared());
         match ops.fetch(key.as_ref(), &format)? {
             Some(value) => Ok(Some(value)),
-            None => Ok(ops.get_from_tier(key.as_ref(), &format).await?.map(Cached::from_tier)),
+            None => ops.get_from_tier(key.as_ref(), &format).await,
         }
     }
 
@@ -258,9 +258,9 @@ impl HydraCache {
     }
 
     /// Whether [`get`](Self::get) would return a value. Does not count a hit or a miss. `false` for a key
-    /// that is too long.
+    /// that is too long. Asks the second tier if the memory has no value.
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
-        self.ops().contains(key.as_ref())
+        self.ops().contains(key.as_ref()) || self.ops().is_in_tier(key.as_ref()).await
     }
 
     /// Removes a key. Returns `true` if it held a value that a read would have returned.

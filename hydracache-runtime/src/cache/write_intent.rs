@@ -64,9 +64,9 @@ impl WriteIntent {
         let Some(intent) = &self.intent else { unreachable!("only methods that end it take it") };
         // Building the entry runs user code (`Serialize`). If that panics, the intent is still in `self`, and
         // its drop removes the key.
-        let entry = ops.outcome(intent, value, &ValueFormat::write_only(), &options);
+        let entry = ops.outcome(intent, value, &ValueFormat::write_only(), (&options, None));
         let Some(intent) = self.intent.take() else { unreachable!("it was there just now") };
-        ops.close_intent(&intent, entry)
+        ops.close_intent(&intent, entry, None)
     }
 
     /// Closes the intent without a write. The cached value stays.

@@ -1,12 +1,16 @@
-//! One entry of an annotated function: `key`, `peek`, `put`, `invalidate` and `expire` of its handle, and
+//! One entry of an annotated function: `key`, `peek`, `find`, `put`, `invalidate` and `expire` of its handle, and
 //! what `#[invalidates]` and `#[cache_put]` do with it.
 
+use futures_util::future::BoxFuture;
+
 use super::all_entries::pending_of;
-use super::locate::{no_cache, with};
-use super::write::{Guard, Writing};
+use super::function::Values;
+use super::locate::{no_cache, ops_of_site, with};
+use super::write::Guard;
+use super::writing::Writing;
 use super::{CachedFn, Description, Entries, ValueOf};
 use crate::audit::open_intent;
-use crate::base::sync::Arc;
+use crate::base::sync::{Arc, block_on};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::pending_invalidation::PendingInvalidation;
@@ -16,6 +20,9 @@ use crate::functions::call_site::CallSite;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{CacheKey, CallKey, Key, KeyBuf, OwnedKey, Through};
+
+/// The future of [`EntryRef::find`].
+pub type Finding<V> = BoxFuture<'static, Option<V>>;
 
 /// The entry of one call of an annotated function.
 #[derive(Debug)]
@@ -72,6 +79,25 @@ impl<F: CachedFn> EntryRef<F> {
         let Description { values, format, .. } = self.function.describe();
         let peek = |ops: &KeyOps<'_>| ops.peek(self.key.as_str(), &format).ok().flatten();
         with(values.site, self.cache.as_ref(), |function| peek(&function?.ops()))
+    }
+
+    /// As [`peek`](Self::peek), and then asks the second tier.
+    pub fn find(self) -> Finding<ValueOf<F>> {
+        let Description { values: Values { site, .. }, format, .. } = self.function.describe();
+        let (key, engine) =
+            (self.key, with(site, self.cache.as_ref(), |function| Some(Arc::clone(function?.engine))));
+        Box::pin(async move {
+            let ops = ops_of_site(engine.as_ref()?, site);
+            match ops.peek(key.as_str(), &format).ok()? {
+                None => Some(ops.get_from_tier(key.as_str(), &format).await.ok()??.value),
+                found => found,
+            }
+        })
+    }
+
+    /// The same for a blocking function.
+    pub fn find_blocking(self) -> Option<ValueOf<F>> {
+        block_on(self.find())
     }
 
     /// Stores a value as the result of the call.

@@ -33,6 +33,11 @@ impl Values {
         }
     }
 
+    /// Whether a refresh can run in the background here.
+    pub(super) fn may_refresh(&self) -> bool {
+        !self.site.is_async() || tokio::runtime::Handle::try_current().is_ok()
+    }
+
     /// Adds the defaults of the module and the configuration to `options`. Returns the load policy.
     #[inline]
     pub(super) fn configure(&self, options: &mut CacheOptions) -> LoadPolicy {

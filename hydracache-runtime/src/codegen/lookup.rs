@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use tokio::runtime::Handle;
-
 use super::function::Values;
 use super::hot_cache::offer;
 use super::load::Pending;
@@ -207,7 +205,7 @@ impl<'c> Search<'c> {
         };
         let lookup = look_up(&ops, key, policy);
         let missed = || missed(located, key, written, lookup.absent_since());
-        let background = || !values.site.is_async() || Handle::try_current().is_ok();
+        let background = || values.may_refresh();
         match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
             ReadAction::Value { entry, source, refreshes } => {
                 offer(located, key, written, entry, values);

@@ -50,6 +50,7 @@ mod missing_argument;
 mod named_loader;
 mod only_warned;
 pub mod probes;
+mod published;
 mod refresh;
 mod request;
 mod return_type;
@@ -59,6 +60,7 @@ mod types_in_key;
 mod value_members;
 mod write;
 mod write_body;
+mod writing;
 
 // Names of the standard library, because the user's code may give these names another meaning.
 pub use std::any::type_name;
@@ -89,7 +91,7 @@ pub use self::captures::{Captured, CopyProbe, GivenCapture, capture};
 pub use self::deprecated::{
     Living, Values, ValuesOf, WarmedOf, get_many, get_many_blocking, warm, warm_blocking,
 };
-pub use self::entry_ref::EntryRef;
+pub use self::entry_ref::{EntryRef, Finding};
 pub use self::expressions::{begin_tag, end_tag, facts, of_value, run, run_test, tag};
 pub use self::function::{
     CachedFn, Description, Encodable, Entries, ErrorOf, InMemory, OutputOf, Storage, ValueOf,
@@ -104,7 +106,7 @@ pub use self::named_loader::{
     ArgumentsToSend, SentArguments, begin_blocking_load, begin_load, provided_instance,
 };
 pub use self::only_warned::OnlyWarned;
-pub use self::refresh::Refresh;
+pub use self::refresh::{Refresh, RefreshIfDue, Spare};
 pub use self::request::{refresh, refresh_blocking};
 pub use self::return_type::{
     Fallible, FallibleWithSource, Plain, PlainWithSource, Returned, Returns, ShapeProbe,
@@ -113,7 +115,7 @@ pub use self::shared_connection::{AskShared, Shared, state_by_size};
 pub use self::transaction::{TransactionState, TransactionWatch};
 pub use self::types_in_key::{push_self, push_type, push_type_of, push_type_of_text};
 pub use self::value_members::members_of;
-pub use self::write::{Guard, Published, Writing, pending_tag};
+pub use self::write::{Guard, pending_tag};
 pub use self::write_body::{WriteBody, WriteTargets};
 pub use crate::audit::{Audit, Compare, Comparison, Fingerprint, KeptArguments, Repeating, compare_by};
 pub use crate::base::error::Error;
@@ -144,3 +146,5 @@ pub use crate::key::tag::{Tag, TagSet};
 pub use crate::key::{CacheKey, KeyBuf, KeySegment, SegmentWriter};
 pub use crate::load::error_sharing::{ErrorCloner, ErrorProbe, shared, unshared};
 pub use crate::load::value_hook::EntryOverrides;
+pub use published::Published;
+pub use writing::Writing;

@@ -10,6 +10,7 @@ pub use super::captures::CannotCopy as _;
 pub use super::equality::{HasBoth as _, HasDebug as _, HasNeither as _, HasPartialEq as _};
 pub use super::loader_probe::{CanOutlive as _, StaysInPlace as _};
 pub use super::named_loader::{TellNothing as _, TellSource as _, TellText as _};
+pub use super::refresh::NoSpare as _;
 pub use super::return_type::PlainShape as _;
 pub use crate::load::error_sharing::{
     ConvertLoadError as _, PrintError as _, PrintNothing as _, ShareClone as _, ShareCloneAndConvert as _,

@@ -3,14 +3,14 @@
 use super::function::Values;
 use super::load::returns;
 use super::named_loader::ArgumentsToSend;
-use super::{CachedFn, OutputOf, Returned};
+use super::{CachedFn, Description, OutputOf, Returned};
 use crate::base::sync::Arc;
 use crate::engine::LoadMode;
 use crate::entry::Entry;
 use crate::entry::options::CacheOptions;
 use crate::key::KeyBuf;
 use crate::load::driver::{Awaited, refresh_blocking};
-use crate::load::{Miss, background};
+use crate::load::{DueEntry, Miss, background};
 
 /// A background refresh that has not begun.
 pub struct Refresh<F> {
@@ -24,6 +24,65 @@ pub(super) struct Due {
     pub(super) miss: Miss,
     pub(super) entry: Arc<Entry>,
 }
+
+/// A refresh that follows a miss, if the second tier turns out to have a value that is due.
+pub struct RefreshIfDue<R: Returned> {
+    pub(super) description: Description<R>,
+    pub(super) pending: Box<IfDue>,
+}
+
+/// The same without its types.
+pub(super) struct IfDue {
+    pub(super) values: Values,
+    pub(super) miss: Miss,
+    pub(super) entry: DueEntry,
+}
+
+impl IfDue {
+    #[allow(
+        clippy::boxed_local,
+        reason = "the caller is compiled for each function, and moves only a pointer"
+    )]
+    fn take(self: Box<Self>) -> Option<Box<Due>> {
+        let entry = self.entry.lock().take()?;
+        Some(Box::new(Due { values: self.values, miss: self.miss, entry }))
+    }
+}
+
+impl<R: Returned> RefreshIfDue<R> {
+    /// Call it after the load has returned.
+    #[inline]
+    pub fn take(self) -> Option<Refresh<Description<R>>> {
+        Some(Refresh { due: self.pending.take()?, function: self.description })
+    }
+}
+
+impl<R: Returned> std::fmt::Debug for RefreshIfDue<R> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RefreshIfDue").field("miss", &self.pending.miss).finish_non_exhaustive()
+    }
+}
+
+/// Selects at compile time whether an argument can be kept for such a refresh.
+#[derive(Debug)]
+pub struct Spare<'a, T>(pub &'a T);
+
+impl<T: Clone> Spare<'_, T> {
+    /// A clone of the argument.
+    pub fn spare(&self) -> Option<T> {
+        Some(self.0.clone())
+    }
+}
+
+/// Selected for an argument that is not `Clone`.
+pub trait NoSpare<T> {
+    /// Without it, the caller loads a stale value itself.
+    fn spare(&self) -> Option<T> {
+        None
+    }
+}
+
+impl<T> NoSpare<T> for Spare<'_, T> {}
 
 impl Due {
     /// `None` if the options are invalid.

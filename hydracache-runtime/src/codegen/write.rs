@@ -1,26 +1,20 @@
-//! `#[invalidates]` and `#[cache_put]`: invalidate or store entries after a write.
+//! `#[invalidates]`: invalidates entries after a write.
 
 use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 
-use super::function::Values;
-use super::transaction::{Connections, TransactionState, TransactionWatch};
+use super::published::Published;
+use super::transaction::{Connections, TransactionState};
 use super::write_body::WriteTargets;
 use crate::audit::OpenWrite;
-use crate::audit::process;
-use crate::audit::{replay_after_write, replay_after_write_blocking};
-use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Engine, Intent, UnconfirmedWrite};
-use crate::entry::options::CacheOptions;
-use crate::entry::value::ValueFormat;
+use crate::engine::UnconfirmedWrite;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
-use crate::invalidation::receipt::WriteReceipt;
 use crate::key::tag::Tag;
 
 /// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
@@ -52,7 +46,7 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
 #[must_use = "it invalidates when it is dropped"]
 pub struct Guard {
     pending: Vec<PendingInvalidation>,
-    connections: Connections,
+    pub(super) connections: Connections,
     /// The attribute, for operators.
     place: &'static Location<'static>,
     open: OpenWrite,
@@ -130,158 +124,5 @@ impl Drop for Guard {
                 tracing::error!("the invalidation after a write panicked");
             }
         }
-    }
-}
-
-/// Invalidations that were applied in this process.
-#[derive(Debug)]
-#[must_use = "wait for it"]
-pub struct Published(Vec<WriteReceipt>);
-
-impl Published {
-    /// Waits for other processes. An error is logged and does not change the result of the function.
-    pub async fn wait(self) {
-        self.wait_before_write().await;
-        replay_after_write().await;
-    }
-
-    /// The same for `at = "before"`.
-    pub async fn wait_before_write(self) {
-        for applied in self.0 {
-            log_failure(applied.await);
-        }
-    }
-
-    /// The same in a blocking function.
-    pub fn wait_blocking(self) {
-        self.wait_blocking_before_write();
-        replay_after_write_blocking();
-    }
-
-    /// The same for `at = "before"`.
-    pub fn wait_blocking_before_write(self) {
-        self.0.into_iter().map(WriteReceipt::wait_blocking).for_each(log_failure);
-    }
-
-    /// Returns without waiting.
-    fn fire(self) {
-        self.0.into_iter().for_each(WriteReceipt::fire);
-    }
-}
-
-fn log_failure(published: CacheResult<()>) {
-    if let Err(error) = published {
-        tracing::warn!(%error, "an invalidation after a write is not complete");
-    }
-}
-
-/// A write whose result will be cached. If it is dropped without a result, the key is removed.
-#[derive(Debug)]
-#[must_use = "an entry whose write has no outcome is taken out"]
-pub struct Writing<V> {
-    of: CacheResult<(Arc<Engine>, Option<Intent>)>,
-    values: Values,
-    format: ValueFormat<V>,
-    options: CacheOptions,
-    /// Invalidates instead of storing. Case variants of the key may or may not be the same row, and a value
-    /// that was written in a transaction may never be committed.
-    instead: Option<Guard>,
-    /// The connections that would report a transaction which the write begins.
-    watched: Vec<TransactionWatch>,
-}
-
-impl<V: Clone + Send + Sync + 'static> Writing<V> {
-    pub(super) fn new(
-        of: CacheResult<(Arc<Engine>, Option<Intent>)>,
-        (values, format): (Values, ValueFormat<V>),
-        options: CacheOptions,
-        instead: Option<Guard>,
-    ) -> Self {
-        Self { of, values, format, options, instead, watched: Vec::new() }
-    }
-
-    /// Adds an argument of the write that may be a connection.
-    #[track_caller]
-    pub fn on(mut self, connection: TransactionState) -> Self {
-        if self.instead.is_none()
-            && connection.may_be_in_transaction()
-            && let Ok((engine, Some(intent))) = &self.of
-        {
-            let key = CacheInvalidation::Key(intent.key.as_str().to_owned());
-            self.instead = Some(Guard::new([PendingInvalidation::new(Ok((Arc::clone(engine), key)))]));
-        }
-        match (&mut self.instead, connection) {
-            (Some(guard), connection) => guard.connections.add(connection, Location::caller()),
-            (None, TransactionState::Watched(watch, _)) => self.watched.push(watch),
-            (None, connection) => connection.warn_if_unknown(Location::caller()),
-        }
-        self
-    }
-
-    /// The body has returned. Each connection follows again with `on`.
-    pub fn again(mut self) -> Self {
-        self.instead = self.instead.take().map(Guard::again);
-        self
-    }
-
-    /// Removes the key after an error.
-    pub fn fail(mut self) -> Published {
-        let mut published = Vec::from_iter(self.give_up(UnconfirmedWrite::Failed));
-        published.extend(self.instead.take().into_iter().flat_map(|all| all.fail().0));
-        Published(published)
-    }
-
-    /// Stores the written value. If there was another write in between, removes the key instead.
-    #[track_caller]
-    pub fn put(mut self, value: V) -> Published {
-        for watch in mem::take(&mut self.watched) {
-            self = self.on(watch.state());
-        }
-        let (engine, intent) = match &mut self.of {
-            Err(error) => return Published(vec![WriteReceipt::new(Err(error.clone()))]),
-            Ok((engine, intent)) => (Arc::clone(engine), intent),
-        };
-        if let Some(all) = self.instead.take() {
-            intent.take().inspect(|intent| engine.cancel_intent(intent));
-            return all.apply([]);
-        }
-        // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
-        // key.
-        let options = self.values.with_value(mem::take(&mut self.options), &value);
-        let site = self.values.site;
-        let (namespace, version) = (Namespace::Of(site), site.version());
-        let ops = KeyOps { namespace, version, ..KeyOps::raw(&engine) };
-        let stored = intent.as_ref().zip(options);
-        let entry = stored.map(|(intent, options)| ops.outcome(intent, value, &self.format, &options));
-        let Some(intent) = intent.take() else { return Published(Vec::new()) };
-        Published(vec![match entry {
-            Some(entry) => ops.close_intent(&intent, entry).map(drop),
-            None => engine.give_up(&intent),
-        }])
-    }
-}
-
-impl<V> Writing<V> {
-    /// Its key.
-    #[track_caller]
-    pub fn targets(&self) -> WriteTargets {
-        process::record_write(Location::caller());
-        if let Some(all) = &self.instead {
-            return all.targets(&[], &[]);
-        }
-        let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
-        let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
-        WriteTargets::new(key.iter(), &[], &[])
-    }
-
-    fn give_up(&mut self, unconfirmed: UnconfirmedWrite) -> Option<WriteReceipt> {
-        let (engine, intent) = self.of.as_mut().ok()?;
-        Some(engine.give_up_unconfirmed(&intent.take()?, unconfirmed))
-    }
-}
-
-impl<V> Drop for Writing<V> {
-    fn drop(&mut self) {
-        self.give_up(UnconfirmedWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
     }
 }

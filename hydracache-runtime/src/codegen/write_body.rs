@@ -1,17 +1,28 @@
 //! The body of `#[invalidates]` and `#[cache_put]`. Its cached calls know what the write outdates.
 
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
+
+use futures_util::future::BoxFuture;
 
 use super::CallSite;
-use crate::base::sync::Arc;
+use crate::base::sync::{Arc, PlainMutex, block_on};
 use crate::engine::{Frame, Target, Write};
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
 
 /// What a write is going to invalidate.
-#[derive(Debug)]
-pub struct WriteTargets(Arc<Write>);
+pub struct WriteTargets {
+    write: Arc<Write>,
+    /// It must have ended before the body runs. The lock keeps the future of a write `Sync`.
+    first: Option<PlainMutex<BoxFuture<'static, ()>>>,
+}
+
+impl std::fmt::Debug for WriteTargets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.write.fmt(f)
+    }
+}
 
 impl WriteTargets {
     /// Of targets that depend on the result, only their `functions` and the starts of `tags` are
@@ -24,16 +35,37 @@ impl WriteTargets {
         let keys = |start| Target::Keys(without_version(start).into());
         let known = known.flat_map(Target::all_of);
         let late = functions.iter().map(|site| keys(site.escaped_namespace()));
-        Self(Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))))
+        Self {
+            write: Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))),
+            first: None,
+        }
+    }
+
+    pub(super) fn after(mut self, first: Option<BoxFuture<'static, ()>>) -> Self {
+        self.first = first.map(PlainMutex::new);
+        self
+    }
+
+    fn block_on_first(&mut self) {
+        self.first.take().into_iter().for_each(|first| block_on(&mut *first.lock()));
+    }
+
+    fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(first) = &mut self.first {
+            ready!(first.lock().as_mut().poll(context));
+            self.first = None;
+        }
+        Poll::Ready(())
     }
 
     pub(super) fn write(&self) -> Arc<Write> {
-        Arc::clone(&self.0)
+        Arc::clone(&self.write)
     }
 
     /// Runs a blocking body.
-    pub fn run<R>(self, body: impl FnOnce() -> R) -> R {
-        Frame::current().for_write(&self.0).enter(body)
+    pub fn run<R>(mut self, body: impl FnOnce() -> R) -> R {
+        self.block_on_first();
+        Frame::current().for_write(&self.write).enter(body)
     }
 
     /// Wraps an async body.
@@ -44,7 +76,7 @@ impl WriteTargets {
 
 impl Drop for WriteTargets {
     fn drop(&mut self) {
-        self.0.finish();
+        self.write.finish();
     }
 }
 
@@ -60,6 +92,7 @@ impl<F: Future> Future for WriteBody<F> {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Self { targets, body } = self.get_mut();
-        Frame::current().for_write(&targets.0).enter(|| body.as_mut().poll(context))
+        ready!(targets.poll_first(context));
+        Frame::current().for_write(&targets.write).enter(|| body.as_mut().poll(context))
     }
 }

@@ -6,6 +6,7 @@ use super::{Change, Fact};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, Ordering};
 use crate::engine::flights::{FlightResult, Outcome};
+use crate::entry::validity::ReadStamp;
 use crate::entry::{Entry, StoredBy};
 use crate::memory::store::Displaced;
 
@@ -104,6 +105,31 @@ impl<'a> Completion<'a> {
     pub(crate) fn notify(&mut self) {
         self.wake_waiters();
         self.claim.engine.record_evictions(&mut self.displaced);
+    }
+}
+
+impl Claim {
+    /// The read stamp of a value that the load of this claim is going to replace.
+    pub(crate) fn stamp_of_older_value(&self) -> ReadStamp {
+        ReadStamp { reading: self.id().saturating_sub(1), ..self.read_stamp }
+    }
+
+    /// Stores such a value by the rules of [`Completion::store`], but keeps the claim. Returns whether it was stored.
+    pub(crate) fn store_older_value(&self, entry: &Arc<Entry>) -> bool {
+        let (engine, key) = (&self.engine, self.key.as_ref());
+        let stored = engine.locked(key, |shard, displaced| {
+            let is_allowed = shard.slot(key).is_some_and(|slot| slot.allows(self.epoch, self.id()))
+                && !engine.is_superseded(key, entry, displaced)
+                && engine.may_store(key, entry);
+            if is_allowed {
+                shard.record_load(key);
+                entry.record_stored_by(StoredBy::Load);
+                engine.store_key(self.key.clone(), Arc::clone(entry), Change::STORED, displaced);
+            }
+            is_allowed
+        });
+        self.wake_waiters();
+        stored
     }
 }
 

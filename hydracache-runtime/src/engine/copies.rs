@@ -69,7 +69,7 @@ impl Engine {
         let length = if let CopyUse::NotYet = copy_use { 0 } else { nanos(copies.lease) };
         let mut near = Near::new(read_stamp.at.plus(length), read_stamp.stamp, &copies.caught_up);
         if let CopyUse::Leased(lease) = copy_use {
-            near.lease = lease.end().into();
+            near.begin_lease(lease.end());
         }
         if let Some(markers) = markers {
             near.markers = markers.into();

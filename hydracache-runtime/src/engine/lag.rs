@@ -35,7 +35,7 @@ const PARTS_OF_LAG: u64 = 10;
 /// returned `primary`, the value counts as current.
 ///
 /// It returns `primary` whenever the cache cannot tell: outside such a load, in a call that bypasses the
-/// cache, inside an annotated write, for a `refresh`, during the first `lag` of the process, and while a
+/// cache, inside an annotated write, for a `refresh`, during the first `lag` of a process without a second tier, and while a
 /// second tier does not answer. In a bulk call, one such key is enough.
 ///
 /// ```
@@ -111,7 +111,12 @@ impl Claim {
     /// also have changed at `changed`.
     #[cold]
     pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
-        let latest = self.engine.changes_of(self.key.as_str(), tags).map(|one| one.latest).max().max(changed);
+        let latest = self
+            .engine
+            .changes_of(self.key.as_str(), tags, false)
+            .map(|one| one.latest)
+            .max()
+            .max(changed);
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
         let choice =
             SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);
@@ -149,7 +154,7 @@ impl Claim {
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());
         let ends = [
-            self.engine.provisional_until(self.key.as_str(), spec, window.began),
+            self.engine.end_by_changes(self.key.as_str(), spec, window.began, seen.is_some()),
             Some(choice.unsettled_until()).filter(|end| *end > window.began),
             of_own,
             window.end_by_markers(inner.flat_map(SeenMarkers::markers)),
@@ -162,17 +167,23 @@ impl Engine {
     /// The end of a value whose source was read after `began`, if it is provisional by the changes that have
     /// reached this process.
     pub(crate) fn provisional_until(&self, key: &str, spec: &EntrySpec, began: Tick) -> Option<Tick> {
+        self.end_by_changes(key, spec, began, false)
+    }
+
+    /// `has_markers`: the caller also asks the markers of the second tier, which know the time before this process.
+    fn end_by_changes(&self, key: &str, spec: &EntrySpec, began: Tick, has_markers: bool) -> Option<Tick> {
         let window = (spec.settings.lag != 0).then(|| self.lag_window(spec.settings.lag, began))?;
-        let inner = spec.dependencies.iter().flat_map(|all| all.changes());
-        window.end(self.changes_of(key, &spec.tags).chain(inner))
+        let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));
+        window.end(self.changes_of(key, &spec.tags, has_markers).chain(inner))
     }
 
     fn lag_window(&self, lag: u64, began: Tick) -> LagWindow {
         LagWindow { clock: Arc::clone(&self.config.clock), began, lag }
     }
 
-    fn changes_of(&self, key: &str, tags: &EntryTags) -> impl Iterator<Item = Changed> {
+    fn changes_of(&self, key: &str, tags: &EntryTags, has_markers: bool) -> impl Iterator<Item = Changed> {
         let changes = self.version_table().recent_changes();
-        changes.of(Kind::Key, key).chain(tags.names().flat_map(|tag| changes.of(Kind::Tag, tag)))
+        let of_tags = tags.names().flat_map(|tag| changes.of(Kind::Tag, tag));
+        changes.of(Kind::Key, key).chain(of_tags).chain(changes.start().filter(|_| !has_markers))
     }
 }

@@ -44,7 +44,13 @@ impl Engine {
     /// window that any call has used.
     #[inline]
     pub(crate) fn kept_until(&self, entry: &Entry) -> Tick {
-        entry.end(self.sweep.longest_stale_window.0.load(Ordering::Relaxed)).min(entry.provisional_until())
+        entry.end(self.longest_stale_window()).min(entry.provisional_until())
+    }
+
+    /// In nanoseconds.
+    #[inline]
+    pub(crate) fn longest_stale_window(&self) -> u64 {
+        self.sweep.longest_stale_window.0.load(Ordering::Relaxed)
     }
 
     /// Looks for an entry, if the cache may answer.
@@ -87,7 +93,7 @@ impl Engine {
     /// The entry of `key`, and whether the policy of the call allows it fresh, stale or with a refresh.
     /// `None` if the call must load. Counts as a use.
     pub(crate) fn get_usable(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, Decision)> {
-        if policy.keep() > self.sweep.longest_stale_window.0.load(Ordering::Relaxed) {
+        if policy.keep() > self.longest_stale_window() {
             self.sweep.longest_stale_window.0.fetch_max(policy.keep(), Ordering::Relaxed);
         }
         let entry = self.get_stored(key)?;
@@ -107,14 +113,16 @@ impl Engine {
         Some((entry, decision))
     }
 
-    /// The entry that a call with this policy may return when its load fails.
-    pub(crate) fn stale_fallback(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<Arc<Entry>> {
+    /// The entry that a call with this policy could return when its load fails, and whether it is verified. It is not
+    /// if the second tier has not confirmed it within its lease.
+    pub(crate) fn stale_fallback(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, bool)> {
         if !self.may_answer() {
             return None;
         }
         let now = self.now();
-        self.peek_valid(key)
-            .filter(|entry| entry.is_usable(now) && may_serve_stale(entry.times(), policy, now))
+        let entry = self.peek_valid(key).filter(|entry| may_serve_stale(entry.times(), policy, now))?;
+        let is_verified = entry.is_usable(now);
+        (is_verified || entry.lacks_only_its_lease(now)).then_some((entry, is_verified))
     }
 
     /// The entry of `key` if it is valid, no matter how old. Ignores cached errors. Not for values that are

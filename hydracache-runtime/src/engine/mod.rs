@@ -112,7 +112,7 @@ pub use lag::choose_source;
 pub(crate) use nested::{track_stale, tracked_in};
 pub use nested::{tracked, tracked_sync, untracked, untracked_sync};
 pub(crate) use new_entry::{
-    EntrySettings, EntrySpec, Inherits, check_idle, check_jitter, check_lag, check_ttl,
+    EntrySettings, EntrySpec, Inherits, Life, check_idle, check_jitter, check_lag, check_ttl,
 };
 pub(crate) use observation::{Fact, Observer, Scope};
 pub use put::FillToken;
@@ -159,6 +159,8 @@ pub(crate) struct CacheConfig {
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
     /// The longest time to live of copies whose owner is another node. Zero: none are kept.
     pub(crate) near_ttl: Duration,
+    /// A failed call may return a stale value that the second tier cannot confirm.
+    pub(crate) serves_unverified_stale: bool,
     pub(crate) context_hooks: Vec<ContextHook>,
 }
 

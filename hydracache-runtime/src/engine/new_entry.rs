@@ -7,7 +7,7 @@ use crate::base::error::{Error, ErrorKind, preview};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
-use crate::entry::load_policy::nanos;
+use crate::entry::load_policy::{Pause, Times, nanos};
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::key::Key;
@@ -24,7 +24,7 @@ const TAG_OVERHEAD: usize = 64;
 /// Default weight of an outcome without a value, such as a cached error, in bytes.
 const NO_VALUE_WEIGHT: u32 = 64;
 
-/// The longest time to live: 292 years. The clock of a cache counts twice as far.
+/// The longest time to live: 292 years. The clock of a cache counts almost twice as far.
 const MAX_TTL: Duration = Duration::from_nanos(u64::MAX / 2);
 
 /// The longest lag. The markers of a second tier live twice as long.
@@ -45,6 +45,40 @@ pub(crate) struct EntrySpec {
     pub(crate) dependencies: Option<Arc<Dependencies>>,
     /// Set if a source that lags may have lacked a change of the entry, see `lag.rs`.
     pub(crate) provisional_until: Option<Tick>,
+    /// Set if another process has loaded the value.
+    pub(crate) life: Option<Life>,
+}
+
+/// The times of a value that another process has loaded, on the clock of this cache.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Life {
+    pub(crate) loaded_at: Tick,
+    /// By the settings of that process. Those of the reader may end it earlier.
+    pub(crate) fresh_until: Tick,
+    /// When this process asked for it.
+    pub(crate) read_at: Tick,
+}
+
+impl EntrySpec {
+    /// When the entry was loaded, and when it expires.
+    #[inline]
+    pub(crate) fn times(&self, read_stamp: ReadStamp) -> Times {
+        let settings = &self.settings;
+        // A value of another process got its jitter there.
+        let (created, limit, jitter) =
+            self.life.map_or((read_stamp.at, Tick::NEVER, settings.jitter), |life| {
+                (life.loaded_at, life.fresh_until, 0)
+            });
+        let inherited =
+            self.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
+        let own =
+            settings.ttl.map_or(Tick::NEVER, |ttl| end_of_life(created, ttl, jitter, read_stamp.reading));
+        Times {
+            created,
+            fresh_until: own.min(limit).min(inherited),
+            pause: Pause { until: Tick::ALWAYS, failed: false },
+        }
+    }
 }
 
 /// Validated settings of an entry.
@@ -153,8 +187,7 @@ impl Engine {
         let weight = self.weigh(key, &new, spec);
         let ReadStamp { stamp, reading, at } = read_stamp;
         let settings = &spec.settings;
-        let limit =
-            spec.dependencies.as_ref().map_or(Tick::NEVER, |all| all.end(settings.inherits != Inherits::No));
+        let Times { created, fresh_until, .. } = spec.times(read_stamp);
         let mut near = self.near(read_stamp, &spec.copy_use, spec.markers.take());
         if let Some(end) = spec.provisional_until.filter(|_| !planted(PlantedBug::ProvisionalValueStays)) {
             near.get_or_insert_with(Near::without_tier).limit_to(end);
@@ -162,10 +195,8 @@ impl Engine {
         let parts = EntryParts {
             stamp,
             reading,
-            created: at,
-            fresh_until: settings
-                .ttl
-                .map_or(limit, |ttl| end_of_life(at, ttl, settings.jitter, reading).min(limit)),
+            created,
+            fresh_until,
             idle: settings.idle.map_or(0, nanos),
             version: settings.version,
             weight: *weight.as_ref().unwrap_or(&0),

@@ -6,12 +6,14 @@ use std::any::Any;
 
 use futures_util::future::BoxFuture;
 
-use super::{Claim, Engine, EntrySpec, Writes};
+use super::{Claim, Engine, EntrySpec, Life, Writes};
 use crate::base::sync::Arc;
 use crate::entry::cached::Source;
 use crate::entry::value::Format;
 use crate::entry::{Entry, Unfinished};
+use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::key::StoreKey;
 use crate::lease::{CopyUse, SeenMarkers};
 
 /// The other processes of a cache. No method is called under a lock of the engine.
@@ -21,6 +23,9 @@ pub(crate) trait Remote: Any + Send + Sync {
 
     /// Publishes an invalidation that was applied here. `None` if nobody would get it.
     fn publish(&self, engine: &Engine, what: CacheInvalidation) -> Option<Ticket>;
+
+    /// For the latest invalidation that is not published yet.
+    fn last_ticket(&self) -> Option<Ticket>;
 
     /// `None` if nothing is published.
     fn backlog(&self) -> Option<Backlog>;
@@ -47,10 +52,14 @@ pub(crate) struct Wanted {
     pub(crate) writes: Writes,
     /// In a background refresh: the entry that callers get meanwhile.
     pub(crate) refreshes: Option<Arc<Entry>>,
+    /// A value of the second tier that was not fresh enough for this call.
+    pub(crate) outdated: Option<Arc<Entry>>,
     /// What the caller has prepared for the owner of the key.
     pub(crate) at_owner: Option<Box<dyn Any + Send + Sync>>,
     /// The caller wants a new value.
     pub(crate) reloads: bool,
+    /// Its value outdates all others of the key: it is a `refresh`.
+    pub(crate) overwrites: bool,
     pub(crate) may_add_tags: bool,
     pub(crate) may_wait: bool,
     /// The load serves no other key.
@@ -71,13 +80,15 @@ pub(crate) enum Elsewhere {
 /// Where a value of another process is from.
 pub(crate) struct RemoteValue {
     pub(crate) source: Source,
-    /// Limits the life of its entry, and tracks what it was made of.
+    pub(crate) life: Life,
+    /// Limits the use of its entry, and tracks what it was made of.
     pub(crate) limit: Box<Limit>,
     /// Identifies its record in the second tier.
     pub(crate) record: Option<u64>,
 }
 
-type Limit = dyn FnOnce(&Claim, &mut EntrySpec) + Send;
+/// The `bool` says whether the value is the outcome of the load. Otherwise the loader will still run.
+type Limit = dyn FnOnce(&Claim, &mut EntrySpec, bool) + Send;
 
 /// What a second tier allows a load whose value it does not have.
 #[derive(Default)]
@@ -90,6 +101,10 @@ pub(crate) struct RemoteWrite {
     pub(crate) seen: Option<SeenMarkers>,
     /// Something was invalidated after the read stamp, but before the loader can have read its source.
     pub(crate) began_late: bool,
+    /// The write changes the marker of its key, see [`WriteTarget::overwrite`].
+    pub(crate) overwrites: bool,
+    /// Keeps the stale copy of the key verified during the load.
+    pub(crate) confirms: Option<Box<dyn Send + Sync>>,
 }
 
 /// The right to store the value of one load for other processes. Dropping it lets them load.
@@ -98,6 +113,15 @@ pub(crate) trait WriteTarget: Send + Sync {
     fn takes(&self, engine: &Engine, entry: &Entry) -> bool;
 
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
+
+    /// Announces the key, and stores the value if no other write of the key has overlapped. `claim` is that of its load.
+    fn overwrite(
+        self: Box<Self>,
+        engine: &Arc<Engine>,
+        claim: Option<&Claim>,
+        entry: (&StoreKey, &Arc<Entry>),
+        copy_use: CopyUse,
+    ) -> WriteReceipt;
 
     /// Removes what the tier holds: the load has shown that there is no value to cache.
     fn refuse(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
@@ -110,7 +134,7 @@ impl RemoteWrite {
     pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
         match &self.copy_use {
             CopyUse::Leased(_) if adds_tags => (CopyUse::NotYet, None),
-            copy_use => (copy_use.clone(), self.seen.clone().filter(|_| !adds_tags)),
+            copy_use => (copy_use.clone(), self.seen.clone().filter(|_| !adds_tags && !self.overwrites)),
         }
     }
 }
@@ -119,6 +143,21 @@ impl Engine {
     #[inline]
     pub(crate) fn remote(&self) -> Option<&dyn Remote> {
         self.remote.get().map(|remote| &**remote)
+    }
+
+    /// Tells the other processes that a key has a new value, which is given if they may have it.
+    pub(crate) fn overwritten(
+        self: &Arc<Self>,
+        key: &StoreKey,
+        value: Option<(RemoteWrite, &Arc<Entry>)>,
+        claim: Option<&Claim>,
+    ) -> WriteReceipt {
+        match value {
+            Some((RemoteWrite { target: Some(target), copy_use, .. }, entry)) => {
+                target.overwrite(self, claim, (key, entry), copy_use)
+            }
+            _ => self.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned())),
+        }
     }
 
     /// Only the first call creates it.

@@ -69,10 +69,6 @@ impl<T> Cached<T> {
     pub(crate) fn new(value: T, source: Source, age: Duration) -> Self {
         Self { value, source, age }
     }
-
-    pub(crate) fn from_tier(value: T) -> Self {
-        Self::new(value, Source::Tier, Duration::ZERO)
-    }
 }
 
 /// Marks a value as just loaded. The body of an annotated function that returns `Cached<T>` uses it.

@@ -320,7 +320,7 @@ impl Entry {
     pub(crate) fn begin_lease(&self, lease: Option<LeaseEnd>, markers: SeenMarkers) {
         if let Some(near) = self.near() {
             // An entry is written to the tier once.
-            let _ = (lease.map(|lease| near.lease.set(lease)), near.markers.set(markers));
+            let _ = (lease.map(|lease| near.begin_lease(lease)), near.markers.set(markers));
         }
     }
 
@@ -381,6 +381,13 @@ impl Entry {
             rare.unlimited_until.store(leased.raw(), Ordering::Relaxed);
         }
         now < end
+    }
+
+    /// For an entry that is not [usable](Self::is_usable): whether a word of its own second tier would change that.
+    pub(crate) fn lacks_only_its_lease(&self, now: Tick) -> bool {
+        now < self.provisional_until()
+            && self.idling().is_none_or(|rare| now < rare.idle_from())
+            && self.dependencies().is_none_or(|all| all.hold_under_leases())
     }
 
     /// The copies from the second tier that the entry is, or was made of.

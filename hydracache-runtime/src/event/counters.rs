@@ -40,6 +40,7 @@ counts! {
     Join joins,
     StaleServed stale_served,
     StaleOnError stale_on_error_served,
+    UnverifiedStale unverified_stale,
     Load loads,
     BulkQuery bulk_queries,
     BulkKey bulk_keys,
@@ -101,11 +102,13 @@ impl Count {
             | Obstacle::UnaskedKey => Self::NotStored,
             Obstacle::ExpiresWhileLoading => Self::ExpiredLoad,
             Obstacle::NotDecoded => Self::DecodeFailure,
+            Obstacle::Unverified => Self::UnverifiedStale,
             Obstacle::WaitTimeout => Self::WaitTimeout,
             Obstacle::NotEncoded
             | Obstacle::InnerValues
             | Obstacle::Followed
             | Obstacle::NameCollision
+            | Obstacle::TwoBodies
             | Obstacle::Arguments => Self::NotShared,
         })
     }

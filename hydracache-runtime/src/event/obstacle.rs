@@ -23,6 +23,8 @@ pub(crate) enum Obstacle {
     UnknownCondition,
     UnaskedKey,
     WaitTimeout,
+    TwoBodies,
+    Unverified,
 }
 
 impl Obstacle {
@@ -103,6 +105,18 @@ impl Obstacle {
                 "a bulk load has returned a key that nobody asked for, so the keys that it left out are not cached as absent",
                 "If the source ignores case, add `ignore_case` to the entity, or use `IgnoreCase` in the key. Otherwise return \
                  only the requested keys",
+            ),
+            Self::TwoBodies => (
+                "two_bodies",
+                "two bodies of a function replace each other's values in the second tier",
+                "That is expected while two releases run, and after a rollback. Otherwise state a `version`: the same \
+                 one if both bodies return the same values, and different ones if not",
+            ),
+            Self::Unverified => (
+                "unverified",
+                "a stale value is not served, because another process may have invalidated it",
+                "Bring the second tier back. If an invalidated value is better than an error, set \
+                 `serve_unverified_stale` on the cache",
             ),
             Self::WaitTimeout => (
                 "wait_timeout",

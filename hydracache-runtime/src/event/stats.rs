@@ -17,6 +17,8 @@ pub struct CacheStats {
     pub stale_served: u64,
     /// Stale values returned because a load failed or was too slow, now or during the back-off after it.
     pub stale_on_error_served: u64,
+    /// Failed calls that got no stale value, because the second tier could not confirm it.
+    pub unverified_stale: u64,
     /// Loads started, including background loads. A bulk load counts once per key.
     pub loads: u64,
     /// How often the body of a function with `bulk` has run, also without the cache. Calls that `batch` has

@@ -23,6 +23,8 @@ pub struct Facts {
     pub name: &'static str,
     pub function: &'static str,
     pub version: u32,
+    /// A digest of the body; 0 if the attribute states a `version`.
+    pub body: u64,
     pub cache: CacheChoice,
     pub key: &'static str,
     pub tags: &'static [&'static str],
@@ -61,6 +63,7 @@ impl Facts {
             name: "",
             function: "",
             version: 0,
+            body: 0,
             cache: CacheChoice::Default,
             key: "",
             tags: &[],

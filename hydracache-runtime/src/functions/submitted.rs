@@ -12,7 +12,10 @@ use super::{module_defaults, name_collisions};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::Function;
 use crate::engine::EntityNames;
-use crate::key::{CacheKeyBuilder, KeyBuf, register_type_marks, register_versions};
+use crate::key::{
+    CacheKeyBuilder, KeyBuf, register_definitions, register_memory_only, register_type_marks,
+    register_versions,
+};
 
 /// The registration of one annotated function.
 #[doc(hidden)]
@@ -28,6 +31,10 @@ static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     functions.sort_by_key(|site| (site.name(), site.version(), site.file(), site.line()));
     name_collisions::set_prefixes(&functions);
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
+    register_definitions(functions.iter().map(|site| (site.escaped_namespace(), site.facts.body)));
+    register_memory_only(
+        functions.iter().filter(|site| site.is_memory_only()).map(|site| site.escaped_namespace()),
+    );
     register_type_marks(
         functions.iter().filter(|site| site.facts.has_type_marks).map(|site| site.escaped_namespace()),
     );

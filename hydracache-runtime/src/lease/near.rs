@@ -8,7 +8,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::marker::Marker;
 use super::near_copies::LeaseEnd;
 use crate::base::fault_injection::{PlantedBug, planted};
-use crate::base::sync::Arc;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 
 /// The markers under which a value was read, by the hashes of their names. A value that is made of it needs
@@ -54,13 +54,15 @@ pub(crate) struct Near {
     stamp: AtomicU64,
     /// The sequence number of the cache's latest `catch_up`. An earlier copy needs a lease.
     caught_up: Arc<AtomicU64>,
-    /// Set at the start, or when the value was written to the tier.
-    pub(crate) lease: OnceLock<LeaseEnd>,
+    /// Set at the start, or when the value was written to the tier. A new connection replaces it.
+    lease: OnceLock<PlainMutex<LeaseEnd>>,
     /// Set like the lease. Empty if they will never be known.
     pub(crate) markers: OnceLock<SeenMarkers>,
     /// Identifies the record of the value in the tier, if it has one.
     pub(crate) record: OnceLock<u64>,
     is_being_stored: AtomicBool,
+    /// It stands for several copies, see [`merge`](Self::merge).
+    pub(crate) is_merged: bool,
 }
 
 impl Near {
@@ -75,6 +77,7 @@ impl Near {
             markers: OnceLock::new(),
             record: OnceLock::new(),
             is_being_stored: AtomicBool::new(false),
+            is_merged: false,
         }
     }
 
@@ -91,6 +94,16 @@ impl Near {
     /// [`Tick::NEVER`] if the value is not provisional.
     pub(crate) fn provisional_until(&self) -> Tick {
         Tick::from_raw(self.provisional_until.load(Ordering::Acquire))
+    }
+
+    /// Call it if the tier reports all changes of the markers under this lease, and they are the current ones.
+    pub(crate) fn begin_lease(&self, lease: LeaseEnd) {
+        let current = self.lease.get_or_init(|| PlainMutex::new(lease.clone()));
+        *current.lock() = lease;
+    }
+
+    pub(crate) fn lease(&self) -> Option<LeaseEnd> {
+        self.lease.get().map(|lease| lease.lock().clone())
     }
 
     /// Records that the markers were still the current ones after `stamp`.
@@ -129,7 +142,7 @@ impl Near {
 
     /// The part of [`end`](Self::end) that only moves forward.
     pub(crate) fn leased_until(&self) -> Tick {
-        self.lease.get().map_or(Tick::ALWAYS, LeaseEnd::now).min(self.provisional_until())
+        self.lease.get().map_or(Tick::ALWAYS, |lease| lease.lock().now()).min(self.provisional_until())
     }
 
     pub(crate) fn is_before_catch_up(&self) -> bool {
@@ -141,10 +154,11 @@ impl Near {
     pub(crate) fn merge(copies: &[Arc<Self>]) -> Vec<Arc<Self>> {
         let mut merged: Vec<Self> = Vec::new();
         for copy in copies {
-            let lease = copy.lease.clone();
-            let at = merged.iter().position(|known| known.lease == lease).unwrap_or_else(|| {
+            let lease = copy.lease();
+            let at = merged.iter().position(|known| known.lease() == lease).unwrap_or_else(|| {
                 let all = Self::new(Tick::NEVER, u64::MAX, &copy.caught_up);
-                merged.push(Self { lease, markers: SeenMarkers::default().into(), ..all });
+                lease.iter().for_each(|lease| all.begin_lease(lease.clone()));
+                merged.push(Self { markers: SeenMarkers::default().into(), is_merged: true, ..all });
                 merged.len() - 1
             });
             merged[at].limit_to(copy.provisional_until());

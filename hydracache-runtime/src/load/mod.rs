@@ -13,7 +13,7 @@
 //! | what is compiled for each function? | `driver.rs` |
 //! | may this call take this entry? | `admit.rs` |
 //! | another caller loads the key | `call/joined.rs` |
-//! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs`, `sharing/find.rs` |
+//! | the value may be in a second tier, or at the owner of the key | `leader/remote.rs`, `leader/found.rs`, `sharing/find.rs` |
 //! | where is a loader called? | `leader/loading.rs`, `loader_frame.rs` |
 //! | what does an outcome depend on, and where is it kept? | `leader/record.rs`, `value_hook.rs`, `bypass.rs` |
 //! | the loader waits, fails or panics | `leader/`, `limits.rs`, `error_sharing.rs`, `stale_fallback.rs` |
@@ -35,6 +35,7 @@ mod key_ops;
 mod leader;
 mod limits;
 pub(crate) mod loader_frame;
+mod published;
 mod request;
 mod run;
 pub(crate) mod spawn;
@@ -46,6 +47,7 @@ use std::task::{Context, Poll};
 use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
 use self::leader::{Loading, Place, Record};
+use self::published::Publishing;
 use self::run::{Waiting, Watched};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
@@ -66,7 +68,7 @@ pub use bypass::Bypass;
 pub(crate) use bypass::Bypassed;
 pub(crate) use call::Call;
 pub(crate) use key_ops::{KeyOps, Lookup, Namespace, ReadAction};
-pub(crate) use leader::{Absence, Leader};
+pub(crate) use leader::{Absence, DueEntry, Leader};
 pub(crate) use request::{Miss, Request};
 pub(crate) use run::{Execution, Run};
 
@@ -153,6 +155,8 @@ enum Stage {
     Waiting(Box<Waiting>),
     /// It is a hit that the audit checks.
     Checking(Box<dyn Check>),
+    /// It is a `refresh` that has its value.
+    Publishing(Box<(Publishing, Loaded)>),
     Done,
 }
 
@@ -199,12 +203,31 @@ impl MissRun {
                 Poll::Pending => self.stay_in(Stage::Checking(check)),
                 Poll::Ready(answer) => Poll::Ready(answer),
             },
+            Stage::Publishing(refreshed) => return self.publish(refreshed, context),
             Stage::New | Stage::Done => panic!("a future must not be polled after it returned `Ready`"),
         };
         if polled.is_ready() {
             self.unanswered.end();
+            if Publishing::applies_to(&self.call)
+                && let Some(publishing) = Publishing::begin(&self.call.own.engine)
+                && let Poll::Ready(Ok(loaded)) = polled
+            {
+                return self.publish(Box::new((publishing, loaded)), context);
+            }
         }
         polled
+    }
+
+    #[cold]
+    fn publish(
+        &mut self,
+        mut refreshed: Box<(Publishing, Loaded)>,
+        context: &mut Context<'_>,
+    ) -> Poll<Answer> {
+        match refreshed.0.poll(context) {
+            Poll::Ready(()) => Poll::Ready(Ok(refreshed.1)),
+            Poll::Pending => self.stay_in(Stage::Publishing(refreshed)),
+        }
     }
 
     /// Step 3, single-flight. Returns the answer of another caller's load, or `None` if this call has claimed
@@ -229,6 +252,7 @@ impl MissRun {
     ) -> Poll<Answer> {
         let mut load = Loading::new(self.call.leader(), self.execution == Execution::Blocking);
         if load.is_remote() {
+            load.has_adoptable_caller = self.execution == Execution::Adoptable;
             load.start(loader.body());
         }
         if let Poll::Ready(answer) = load.poll(loader, context) {
@@ -239,9 +263,9 @@ impl MissRun {
         self.wait(Waiting::new(load, &self.call, self.execution), context)
     }
 
-    /// The own load goes on. After the soft timeout it does so without the caller, who gets a stale value.
+    /// The own load goes on. It does so without the caller if that can get a stale value.
     fn wait(&mut self, mut waiting: Box<Waiting>, context: &mut Context<'_>) -> Poll<Answer> {
-        let stale = waiting.poll_soft_timeout(&mut self.call, context);
+        let stale = waiting.poll_stale(&mut self.call, context);
         self.stage = Stage::Waiting(waiting);
         stale.map(Ok)
     }
@@ -262,7 +286,7 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     let (engine, key) = (&claim.engine, claim.key.as_key());
     let refresh = (is_answer && leader.request.mode == LoadMode::ForceReload).then(|| {
         engine.outdate_fills(&claim.key);
-        Box::new(engine.writing(Written::Value(key)))
+        Box::new((engine.begin_invalidation(), engine.writing(Written::Value(key))))
     });
     let is_cacheable =
         has_value || (matches!(outcome, Outcome::Failed(Some(_))) && claim.settings.errors.is_some());
@@ -290,6 +314,12 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     }
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
+        _ if refresh.is_some() && engine.holds_copies() => {
+            if place == Place::Memory && has_value && !stored {
+                claim.record_discard(&entry);
+            }
+            leader.overwrite(write, &entry, has_value && (stored || place == Place::Tier));
+        }
         Place::Memory if has_value && !stored => {
             claim.record_discard(&entry);
             if leader.shares_refused(write.as_deref(), &entry) {

@@ -4,6 +4,7 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use super::leader::Looking;
 use super::value_hook::ValueHook;
 use crate::base::sync::Arc;
 use crate::engine::Function;
@@ -47,6 +48,7 @@ pub(crate) struct Extras {
     pub(crate) case_variants: Option<Box<str>>,
     /// The same call at the owner of the key, if that is another node of the cluster.
     pub(crate) at_owner: Option<Box<dyn Any + Send + Sync>>,
+    pub(crate) looking: Looking,
     /// The entry of a hit that the audit checks.
     pub(crate) checked: Option<Arc<Entry>>,
     /// In a cache with an audit.
@@ -84,6 +86,16 @@ impl Miss {
     pub(crate) fn checking(mut self, hit: &Arc<Entry>) -> Self {
         self.extras().checked = Some(Arc::clone(hit));
         self
+    }
+
+    /// Another miss of the same key, for a refresh that may follow.
+    pub(crate) fn again(&self, ops: &KeyOps<'_>) -> Self {
+        let mut miss = Self::new(ops, self.claim.key.as_ref(), self.claim.tags.namespace().cloned(), None);
+        if let Some(Extras { case_variants, reads_context_of, .. }) = self.extras.as_deref() {
+            let extras = miss.extras();
+            (extras.case_variants, extras.reads_context_of) = (case_variants.clone(), *reads_context_of);
+        }
+        miss
     }
 
     pub(crate) fn case_variants(&self) -> Option<&str> {

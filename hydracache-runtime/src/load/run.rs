@@ -122,10 +122,19 @@ impl Waiting {
         Box::new(Self { load, soft_timeout, background })
     }
 
-    /// Ready with a stale value when the soft timeout expires, if the store has one.
-    pub(super) fn poll_soft_timeout(&mut self, call: &mut Call, context: &mut Context<'_>) -> Poll<Loaded> {
+    /// Ready with a value that the load has found in the second tier and is refreshing. Also with a stale value
+    /// when the soft timeout expires, if the store has one.
+    pub(super) fn poll_stale(&mut self, call: &mut Call, context: &mut Context<'_>) -> Poll<Loaded> {
         let expired = self.soft_timeout.take_if(|timer| Pin::new(timer).poll(context).is_ready()).is_some();
-        let Some(stale) = call.stale_after_soft_timeout(expired) else { return Poll::Pending };
+        let Some(stale) = self.load.take_meanwhile().or_else(|| call.stale_after_soft_timeout(expired))
+        else {
+            if expired && call.lacks_verified_stale() {
+                // The second tier is late. The caller has waited long enough for it.
+                self.load.skip_remote();
+                context.waker().wake_by_ref();
+            }
+            return Poll::Pending;
+        };
         // The caller has a value and does not give up, so others wait for the load as long as usual.
         call.own.detach(&Cancellation::new(false));
         Poll::Ready(stale)
@@ -133,6 +142,7 @@ impl Waiting {
 
     fn leave(self: Box<Self>, call: &Call, body: &mut dyn Cancel) -> Option<Box<Orphan>> {
         let Self { mut load, background, .. } = *self;
+        load.has_adoptable_caller = false;
         if let Some(background) = background {
             if let Some(task) = background.adopt(std::slice::from_ref(&call.own)) {
                 return Some(Box::new(Orphan { load, task }));

@@ -5,7 +5,8 @@ use crate::engine::loader::ErrorSlot;
 use crate::engine::{Claim, track_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
-use crate::event::{CacheEventKind, CacheEventOrigin, Count};
+use crate::entry::load_policy::Decision;
+use crate::event::{CacheEventKind, CacheEventOrigin, Count, Obstacle};
 use crate::load::{Answer, Call, Failure, Loaded, admit};
 
 impl Call {
@@ -19,7 +20,15 @@ impl Call {
     pub(super) fn stale_after(&self, failure: &Failure, error: &dyn ErrorSlot) -> Option<Loaded> {
         match failure {
             Failure::Loader if !error.allows_stale() => None,
-            _ => self.stale_fallback(),
+            _ => self.stale_fallback().or_else(|| {
+                if self.lacks_verified_stale() {
+                    self.own.report_obstacle(
+                        Obstacle::Unverified,
+                        &"the tier has not answered for a whole `near_lease`",
+                    );
+                }
+                None
+            }),
         }
     }
 
@@ -57,10 +66,35 @@ impl Call {
 
     /// The entry that [`stale_fallback`](Self::stale_fallback) would return.
     pub(super) fn stale_entry(&self) -> Option<Arc<Entry>> {
+        let (entry, is_verified) = self.stale_candidate()?;
+        (is_verified || self.own.engine.config().serves_unverified_stale).then_some(entry)
+    }
+
+    /// Whether the call would have a stale value if the second tier answered.
+    pub(super) fn lacks_verified_stale(&self) -> bool {
+        self.stale_candidate().is_some_and(|(_, is_verified)| !is_verified)
+    }
+
+    /// For a call that waits: a value that the load has found in the second tier, and is refreshing.
+    pub(super) fn stale_while_revalidating(&self) -> Option<Loaded> {
+        let Claim { engine, policy, .. } = &*self.own;
+        let applies = policy.stale_while_revalidate != 0 && engine.holds_copies() && !self.wants_new_value();
+        let (entry, _) = applies.then(|| self.stale_candidate())??;
+        let is_stale =
+            matches!(entry.decide(policy, || engine.now()), Decision::Stale | Decision::StaleAndRefresh);
+        is_stale.then(|| {
+            track_stale(&entry);
+            self.count(Count::StaleServed);
+            self.loaded(&entry, Source::Stale)
+        })
+    }
+
+    fn stale_candidate(&self) -> Option<(Arc<Entry>, bool)> {
         let Claim { engine, key, policy, tags, .. } = &*self.own;
-        let entry = (policy.keep() > 0).then(|| engine.stale_fallback(key.as_ref(), policy))??;
+        let (entry, is_verified) =
+            (policy.keep() > 0).then(|| engine.stale_fallback(key.as_ref(), policy))??;
         let may_take =
             engine.validity.hold_for(tags, &entry) && admit::may_take(engine, key.as_key(), &entry, false);
-        (may_take && self.read(&entry).is_ok()).then_some(entry)
+        (may_take && self.read(&entry).is_ok()).then_some((entry, is_verified))
     }
 }

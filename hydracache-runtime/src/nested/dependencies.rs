@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::names::{Kind, Name};
-use super::of_cache::{Dependency, MAX_DEPENDENCIES, OfCache};
+use super::of_cache::{Dependency, MAX_DEPENDENCIES, MAX_REPLACED, OfCache};
 use super::recent_changes::Changed;
 use super::version_table::KeyVersionTable;
 use crate::base::fault_injection::{PlantedBug, planted};
@@ -13,6 +13,9 @@ use crate::lease::Near;
 
 /// How long a value is fresh that was made of a stale one, in nanoseconds.
 const AFTER_STALE: u64 = 1_000_000_000;
+
+/// The most replaced dependencies in all records of one bulk load together.
+const MAX_IN_RECORDS: usize = 1 << 19;
 
 /// The most caches that an entry depends on.
 const MAX_CACHES: usize = 64;
@@ -85,7 +88,10 @@ impl Dependencies {
 
     /// Reduces them to the share of one of several entries.
     pub(crate) fn divide_limit(&mut self, entries: usize) {
-        self.caches.iter_mut().for_each(|cache| cache.reduce_to(MAX_DEPENDENCIES / entries));
+        for cache in &mut self.caches {
+            cache.reduce_to(MAX_DEPENDENCIES / entries);
+            cache.limit_exact(MAX_REPLACED.min(MAX_IN_RECORDS / entries));
+        }
     }
 
     /// Tracks when a value of that cache expires.
@@ -127,8 +133,9 @@ impl Dependencies {
         self.first_end <= self.home().version_table.now()
     }
 
-    /// When something that was read may have changed.
-    pub(crate) fn changes(&self) -> impl Iterator<Item = Changed> {
+    /// When something that was read may have changed. `has_markers`: the caller also asks the markers of the
+    /// second tier.
+    pub(crate) fn changes(&self, has_markers: bool) -> impl Iterator<Item = Changed> {
         self.caches.iter().flat_map(move |cache| {
             let (home, table) = (&self.home().version_table, &cache.version_table);
             let (changes, there, here) = (table.recent_changes(), table.now(), home.now());
@@ -136,6 +143,9 @@ impl Dependencies {
                 if Arc::ptr_eq(home, table) { time } else { here.minus(there.nanos_since(time)) }
             };
             let all = cache.all().flat_map(move |one| changes.of(one.kind, one.version.text()));
+            let is_known = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
+            let is_told = has_markers && Arc::ptr_eq(home, table) && cache.copies().all(is_known);
+            let all = all.chain(changes.start().filter(|_| !is_told && cache.all().next().is_some()));
             all.map(move |one| Changed { latest: at_home(one.latest), previous: one.previous.map(at_home) })
         })
     }
@@ -172,6 +182,25 @@ impl Dependencies {
     /// The names, for another process. `None` if they do not say everything.
     pub(crate) fn names(&self) -> Option<Vec<Name>> {
         (self.caches.len() == 1 && !self.is_incomplete).then(|| self.all().map(Dependency::name).collect())
+    }
+
+    /// The names for a second tier: the exact ones in place of coarse ones. `Err` says why they are not known.
+    pub(crate) fn exact_names(&self) -> Result<Vec<Name>, &'static str> {
+        let exact = self.home().exact.as_deref();
+        if self.caches.len() != 1 || self.is_incomplete {
+            return Err("its loader reads another cache");
+        }
+        if exact.is_some_and(|exact| exact.versions.is_lost || exact.copies.is_lost) {
+            return Err("its loader reads too many keys and tags");
+        }
+        let replaced = exact.into_iter().flat_map(|exact| exact.versions.all());
+        Ok(self.all().filter(|one| !one.is_wide()).chain(replaced).map(Dependency::name).collect())
+    }
+
+    /// The copies that have the markers of those names.
+    pub(crate) fn exact_copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        let replaced = self.home().exact.iter().flat_map(|exact| exact.copies.all());
+        self.copies().filter(|near| !near.is_merged).chain(replaced)
     }
 
     /// The copies from the second tier of the entry's own cache that were read.

@@ -24,6 +24,7 @@ mod of_cache;
 mod reads;
 mod recent_changes;
 mod recursion;
+mod replaced;
 mod version_table;
 
 pub(crate) use dependencies::Dependencies;

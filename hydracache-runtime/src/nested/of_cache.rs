@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::names::{Kind, Name, name_prefix};
+use super::replaced::Replaced;
 use super::version_table::KeyVersionTable;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
@@ -22,6 +23,9 @@ const FEW: usize = 256;
 
 /// The most levels of loaders below an entry with more than [`FEW`] dependencies.
 const MAX_DEPTH: u8 = 8;
+
+/// The most replaced dependencies that are kept for the second tier. A chain of calls writes their square.
+pub(super) const MAX_REPLACED: usize = 2_048;
 
 #[derive(Debug, Clone)]
 pub(super) struct Dependency {
@@ -44,6 +48,10 @@ impl Dependency {
 
     pub(super) fn name(&self) -> Name {
         Name { kind: self.kind, text: self.version.text().to_owned() }
+    }
+
+    pub(super) fn is_wide(&self) -> bool {
+        matches!(self.kind, Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything)
     }
 
     fn name_prefix(&self) -> Option<(Kind, &str)> {
@@ -80,12 +88,20 @@ pub(crate) struct OfCache {
     shared: Vec<Arc<Shared>>,
     /// The levels of loaders below this one that have read the cache.
     depth: u8,
+    pub(super) exact: Option<Box<Exact>>,
+}
+
+/// What coarser versions and merged copies have replaced.
+#[derive(Debug, Default)]
+pub(super) struct Exact {
+    pub(super) versions: Replaced<Dependency>,
+    pub(super) copies: Replaced<Arc<Near>>,
 }
 
 impl OfCache {
     pub(super) fn new(version_table: &Arc<KeyVersionTable>) -> Self {
         let (version_table, versions) = (Arc::clone(version_table), Vec::with_capacity(8));
-        Self { version_table, versions, copies: Vec::new(), shared: Vec::new(), depth: 0 }
+        Self { version_table, versions, copies: Vec::new(), shared: Vec::new(), depth: 0, exact: None }
     }
 
     fn parts(&self) -> impl Iterator<Item = &Self> {
@@ -109,6 +125,12 @@ impl OfCache {
         self.depth = self.depth.max(inner.depth.saturating_add(1));
         inner.versions.iter().for_each(|one| self.add(one.kind, &one.version, one.stamp));
         inner.copies.iter().for_each(|near| self.add_copy(near));
+        if let Some(theirs) = &inner.exact {
+            let own = self.exact.get_or_insert_default();
+            own.versions.add_all(&theirs.versions);
+            own.copies.add_all(&theirs.copies);
+            self.limit_exact(2 * MAX_REPLACED);
+        }
         for shared in &inner.shared {
             if !self.shared.iter().any(|known| Arc::ptr_eq(known, shared)) {
                 self.shared.push(Arc::clone(shared));
@@ -170,6 +192,7 @@ impl OfCache {
     /// Call it when the loader has returned.
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
+        self.limit_exact(MAX_REPLACED);
         if self.versions.len().max(self.copies.len()) > FEW {
             let mut exact = Self::new(&self.version_table);
             (exact.versions, exact.copies) =
@@ -195,6 +218,7 @@ impl OfCache {
                 reduced.clone_from(&all.versions);
             }
             self.versions.extend_from_slice(&reduced);
+            self.keep_exact(shared.exact.versions.iter().cloned());
             self.copies.extend_from_slice(&shared.exact.copies);
         }
         self.remove_duplicates();
@@ -203,7 +227,28 @@ impl OfCache {
             self.widen(Dependency::from_now(&self.version_table, kind, text));
         }
         if self.copies.len() > FEW {
-            self.copies = Near::merge(&self.copies);
+            let merged = Near::merge(&self.copies);
+            let copies = std::mem::replace(&mut self.copies, merged);
+            if self.version_table.keeps_exact_names() {
+                self.exact
+                    .get_or_insert_default()
+                    .copies
+                    .extend(copies.into_iter().filter(|near| !near.is_merged));
+            }
+        }
+        self.limit_exact(2 * MAX_REPLACED);
+    }
+
+    fn keep_exact(&mut self, replaced: impl Iterator<Item = Dependency>) {
+        if self.version_table.keeps_exact_names() {
+            self.exact.get_or_insert_default().versions.extend(replaced.filter(|one| !one.is_wide()));
+        }
+    }
+
+    pub(super) fn limit_exact(&mut self, limit: usize) {
+        if let Some(exact) = &mut self.exact {
+            exact.versions.limit_to(limit, |one| Arc::as_ptr(&one.version).addr());
+            exact.copies.limit_to(limit, |near| Arc::as_ptr(near).addr());
         }
     }
 
@@ -240,9 +285,11 @@ impl OfCache {
     /// stays.
     fn widen(&mut self, wider: Dependency) {
         let mut has_broken = planted(PlantedBug::PrefixForgetsChanges);
-        self.versions.retain(|one| {
-            !one.is_part_of(&wider) || !(one.holds() || std::mem::replace(&mut has_broken, true))
-        });
+        let is_replaced = |one: &mut Dependency| {
+            one.is_part_of(&wider) && (one.holds() || std::mem::replace(&mut has_broken, true))
+        };
+        let replaced: Vec<_> = self.versions.extract_if(.., is_replaced).collect();
+        self.keep_exact(replaced.into_iter());
         self.versions.push(wider);
     }
 }

@@ -116,7 +116,13 @@ impl RecentChanges {
             Kind::Tag | Kind::TagPrefix => [get(kind, text), None],
             Kind::Flush | Kind::AnyTag | Kind::Anything => [get(kind, ""), None],
         };
-        own.into_iter().chain([get(Kind::Flush, ""), self.since.get().copied().map(Changed::once)]).flatten()
+        own.into_iter().chain([get(Kind::Flush, "")]).flatten()
+    }
+
+    /// When the recording began. Any name may have changed just before, unless the markers of a second tier tell
+    /// otherwise.
+    pub(crate) fn start(&self) -> Option<Changed> {
+        self.since.get().copied().map(Changed::once)
     }
 
     fn slot(&self, kind: Kind, text: &str) -> &Slot {

@@ -41,6 +41,8 @@ pub(crate) struct KeyVersionTable {
     /// lowest bits.
     self_invalidated: [AtomicU64; 32],
     is_closed: AtomicBool,
+    /// The cache has a second tier, see `replaced.rs`.
+    keeps_exact_names: AtomicBool,
     /// Created by the first load with a `lag`.
     recent_changes: OnceLock<RecentChanges>,
 }
@@ -60,8 +62,17 @@ impl KeyVersionTable {
             last_dependent: AtomicU64::new(u64::MAX),
             self_invalidated: Default::default(),
             is_closed: AtomicBool::new(false),
+            keeps_exact_names: AtomicBool::new(false),
             recent_changes: OnceLock::new(),
         }
+    }
+
+    pub(crate) fn keep_exact_names(&self) {
+        self.keeps_exact_names.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn keeps_exact_names(&self) -> bool {
+        self.keeps_exact_names.load(Ordering::Relaxed)
     }
 
     pub(super) fn now(&self) -> Tick {

@@ -1,6 +1,7 @@
 //! [`Absences`]: remembers why keys are not in the cache, so that the next miss can name its reason.
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use crate::base::time::clock::Tick;
 use crate::event::MissReason;
@@ -13,8 +14,6 @@ const MAX_SLOTS: usize = 1 << 19;
 
 /// The slots of a group. With one slot for each key, even a few keys would often displace each other.
 const WAYS: usize = 4;
-
-const SECOND: u64 = 1_000_000_000;
 
 /// Seconds are stored in 28 bits, enough for eight years.
 const SECOND_BITS: u32 = 28;
@@ -47,7 +46,7 @@ impl Absences {
     }
 
     pub(crate) fn record(&self, hash: u64, absence: Absence) {
-        let seconds = absence.at.raw() / SECOND % (1 << SECOND_BITS);
+        let seconds = absence.at.on_clock().as_secs() % (1 << SECOND_BITS);
         let reason = absence.reason as u64 + 1;
         let slot = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
         let group = self.group(hash);
@@ -64,7 +63,7 @@ impl Absences {
         }
         let reason = (slot >> SECOND_BITS) as usize % 16;
         let reason = *MissReason::ALL.get(reason.checked_sub(1)?)?;
-        Some(Absence { reason, at: Tick::from_raw(slot % (1 << SECOND_BITS) * SECOND) })
+        Some(Absence { reason, at: Tick::at(Duration::from_secs(slot % (1 << SECOND_BITS))) })
     }
 
     /// Records that the key is in the cache again.
@@ -90,7 +89,7 @@ mod tests {
     use super::*;
 
     fn absence(reason: MissReason, seconds: u64) -> Absence {
-        Absence { reason, at: Tick::from_raw(seconds * SECOND) }
+        Absence { reason, at: Tick::at(Duration::from_secs(seconds)) }
     }
 
     #[test]

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use super::cluster::{PeerCall, PeerValue, Session};
-use super::dependencies::{add_names, add_sent};
-use super::second_tier::{FoundInTier, Refreshed, SecondTier, TierAnswer, TierLookup, second_tier};
+use super::dependencies::{add_names, add_sent, dependencies_by_name};
+use super::second_tier::{FoundInTier, Outdated, Reader, SecondTier, TierAnswer, TierLookup, second_tier};
 use super::{has_follower, session};
 use crate::base::sync::Arc;
-use crate::engine::{Claim, Elsewhere, EntrySpec, RemoteValue, Wanted};
+use crate::base::time::clock::{Tick, nanos};
+use crate::engine::{Claim, Elsewhere, EntrySpec, Life, RemoteValue, Wanted};
 use crate::entry::cached::Source;
 use crate::entry::encoding::PostcardCodec;
 use crate::entry::{Entry, Unfinished};
@@ -16,9 +17,6 @@ use crate::key::is_private;
 
 /// How long a load waits for another process that may be waiting for it.
 const SHORT_WAIT: Duration = Duration::from_secs(1);
-
-/// The time to live of a value that has expired on its way from another node.
-const SHORTEST_TTL: Duration = Duration::from_millis(1);
 
 pub(super) async fn find(mut wanted: Wanted) -> Elsewhere {
     let at_owner = wanted.at_owner.take().and_then(|call| call.downcast::<PeerCall>().ok());
@@ -51,6 +49,9 @@ async fn look_in_tier(wanted: &Wanted, tier: &Arc<SecondTier>) -> Elsewhere {
             claim.record_markers(write.seen.as_ref());
             // Another loader has created its future before the look-up, and may have read the source then.
             write.began_late = wanted.is_lazy && claim.engine.validity.seq() > claim.read_stamp.stamp;
+            if claim.policy.stale_on_error != 0 && claim.engine.peek_valid(claim.key.as_ref()).is_some() {
+                write.confirms = Some(Box::new(tier.keep_confirmed(&claim.engine, claim.key.clone())));
+            }
             Elsewhere::Missing(Some(Box::new(write)))
         }
         // What it was made of may still change.
@@ -58,9 +59,6 @@ async fn look_in_tier(wanted: &Wanted, tier: &Arc<SecondTier>) -> Elsewhere {
             Elsewhere::Missing(None)
         }
         TierAnswer::Found(found) => {
-            if wanted.refreshes.is_none() {
-                claim.count(Count::TierHit);
-            }
             Elsewhere::Found(value.expect("the tier finds only values that were decoded"), of_tier(found))
         }
     }
@@ -68,7 +66,7 @@ async fn look_in_tier(wanted: &Wanted, tier: &Arc<SecondTier>) -> Elsewhere {
 
 /// The entry in memory, if all that it lacks is a word of the tier about its markers.
 async fn own_copy(wanted: &Wanted, tier: &SecondTier) -> Option<Arc<Entry>> {
-    if wanted.refreshes.is_some() || needs_source(wanted, true) {
+    if wanted.refreshes.is_some() || wanted.outdated.is_some() || needs_source(wanted, true) {
         return None;
     }
     let (claim, engine, key) = (&wanted.claim, &wanted.claim.engine, wanted.claim.key.as_ref());
@@ -77,10 +75,34 @@ async fn own_copy(wanted: &Wanted, tier: &SecondTier) -> Option<Arc<Entry>> {
         // The tier is confirming the tags of its value. A new load would begin that wait again, so a busy
         // key would never be cached.
         Some(near) if wanted.may_wait => tier.wait_for_markers(near).await,
-        _ => tier.confirm(engine, key.as_str(), &present, claim.read_stamp).await,
+        // Without a lease, the tier is asked each time anyway. Its record may be newer.
+        _ if is_read_again(&present, engine.now()) => {}
+        _ => tier.confirm(engine, key.as_str(), &present, engine.now()).await,
     }
     let entry = engine.peek_valid(key).filter(|entry| engine.serves(claim, entry, engine.now()))?;
     (entry.stored.decoded(wanted.format).is_some() && !needs_source(wanted, true)).then_some(entry)
+}
+
+fn is_read_again(copy: &Entry, now: Tick) -> bool {
+    now < copy.fresh_until()
+        && copy.near().is_some_and(|near| near.record.get().is_some() && near.lease().is_none())
+}
+
+/// The copy that the load replaces. While the tier has the same value, that stays there for other processes.
+fn outdated_copy(wanted: &Wanted) -> Option<Outdated> {
+    let (engine, now) = (&wanted.claim.engine, wanted.claim.engine.now());
+    let expired = || {
+        engine
+            .peek_valid(wanted.claim.key.as_ref())
+            .filter(|copy| copy.fresh_until() <= now && copy.is_usable(now))
+    };
+    wanted
+        .outdated
+        .clone()
+        .or_else(|| wanted.refreshes.clone())
+        .or_else(expired)
+        .as_deref()
+        .map(Outdated::new)
 }
 
 /// A value that is found is decoded into `value`.
@@ -104,7 +126,13 @@ async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Un
         tags: &tags,
         may_add_tags: wanted.may_add_tags,
         reloads: needs_source(wanted, false),
-        refreshes: wanted.refreshes.as_ref().map(|entry| Refreshed::new(entry, engine.now())),
+        overwrites: wanted.overwrites,
+        outdated: outdated_copy(wanted),
+        reader: Reader { namespace: claim.tags.namespace_name(), stale_window: claim.policy.keep() },
+        is_alone: wanted.is_alone,
+        on_two_bodies: &|| {
+            claim.report_obstacle(Obstacle::TwoBodies, &"each takes the values of the other for outdated")
+        },
         wait_limit: &|| if waits { wait_limit(claim) } else { Duration::ZERO },
     };
     tier.look(engine, lookup, &mut decodes).await
@@ -117,12 +145,17 @@ fn wait_limit(claim: &Claim) -> Duration {
 }
 
 fn of_tier(found: FoundInTier) -> RemoteValue {
-    let record = Some(found.record);
-    let limit = move |claim: &Claim, spec: &mut EntrySpec| {
-        add_names(claim, &found.inner, &spec.tags);
+    let (record, life) = (Some(found.record), found.life);
+    let limit = move |claim: &Claim, spec: &mut EntrySpec, is_outcome| {
+        if is_outcome {
+            add_names(claim, &found.inner, &spec.tags);
+        } else if !claim.settings.independent {
+            let (key, stamp) = (claim.key.as_str(), claim.read_stamp.stamp);
+            spec.dependencies = dependencies_by_name(&claim.engine, &found.inner, key, &spec.tags, stamp);
+        }
         found.limit(spec);
     };
-    RemoteValue { source: Source::Tier, limit: Box::new(limit), record }
+    RemoteValue { source: Source::Tier, life, limit: Box::new(limit), record }
 }
 
 /// Asks the owner of the key for the value. `None`: the loader must run.
@@ -144,7 +177,7 @@ async fn ask_owner(wanted: &Wanted, mut call: PeerCall) -> Option<Elsewhere> {
     let sent = sent.ok()?;
     let value = read_answer(wanted, &sent)?;
     claim.count(Count::OwnerLoad);
-    Some(Elsewhere::Found(value, of_owner(sent)))
+    Some(Elsewhere::Found(value, of_owner(claim, sent)))
 }
 
 /// The value that the owner has sent, if it is that of this key and of this type.
@@ -158,13 +191,14 @@ fn read_answer(Wanted { claim, format, .. }: &Wanted, sent: &PeerValue) -> Optio
     decoded.inspect_err(|error| claim.report_obstacle(Obstacle::NotDecoded, error)).ok()
 }
 
-fn of_owner(sent: PeerValue) -> RemoteValue {
-    let limit = move |claim: &Claim, spec: &mut EntrySpec| {
-        let own = spec.settings.ttl.map(|ttl| ttl.saturating_sub(sent.age()));
-        let left = own.into_iter().chain(add_sent(claim, sent.dependencies(), &spec.tags)).min();
-        let left = left.map_or(Duration::MAX, |left| left.max(SHORTEST_TTL));
-        spec.settings.ttl =
-            Some(left.min(claim.engine.config().near_ttl)).filter(|ttl| *ttl != Duration::MAX);
+fn of_owner(claim: &Claim, sent: PeerValue) -> RemoteValue {
+    let read_at = claim.read_stamp.at;
+    let fresh_until = read_at.plus(nanos(claim.engine.config().near_ttl));
+    let life = Life { loaded_at: read_at.minus(nanos(sent.age())), fresh_until, read_at };
+    let limit = move |claim: &Claim, spec: &mut EntrySpec, _| {
+        if let Some(left) = add_sent(claim, sent.dependencies(), &spec.tags) {
+            spec.life = Some(Life { fresh_until: fresh_until.min(read_at.plus(nanos(left))), ..life });
+        }
     };
-    RemoteValue { source: Source::Owner, limit: Box::new(limit), record: None }
+    RemoteValue { source: Source::Owner, life, limit: Box::new(limit), record: None }
 }

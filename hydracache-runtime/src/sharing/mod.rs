@@ -73,6 +73,10 @@ impl Remote for Sharing {
         Some(link.announce(what))
     }
 
+    fn last_ticket(&self) -> Option<Ticket> {
+        self.link.get()?.last_ticket()
+    }
+
     fn backlog(&self) -> Option<Backlog> {
         self.link.get().map(|link| Backlog { waiting: link.waiting(), replaced: link.replaced() })
     }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use crate::base::error::{CacheResult, Error};
 use crate::lease::{Marker, NearCopies, NearLease};
-use crate::sharing::tier::{Tier, TierRead};
+use crate::sharing::tier::{Names, Tier, TierRead};
 
 /// A [`Tier`] for tests of several caches in one process.
 ///
@@ -118,7 +118,7 @@ impl InMemoryTier {
 
     /// The number of values, claims of running loads included.
     pub fn values(&self) -> usize {
-        lock(&self.data).values.len()
+        lock(&self.data).values.keys().filter(|name| !Names::is_types(name)).count()
     }
 
     /// Loses one random value or marker, as a server without enough memory. `random` selects it.
@@ -142,6 +142,40 @@ impl InMemoryTier {
             State::Closed => Err(Error::Backend("the connection of the test is closed")),
             State::Frozen => pending().await,
         }
+    }
+
+    /// Returns each marker before and after its change.
+    async fn change_all(
+        &self,
+        markers: &[String],
+        ttl: Duration,
+    ) -> CacheResult<Vec<(Option<Marker>, Marker)>> {
+        self.connected().await?;
+        let mut changes = Vec::new();
+        let connections = {
+            let mut data = lock(&self.data);
+            for name in markers {
+                let after = Marker::changed();
+                let before = data.markers.insert(name.clone(), (after, Instant::now() + ttl));
+                changes.push((before.as_ref().and_then(unexpired).map(|(marker, _)| *marker), after));
+            }
+            let others = data.connections.iter().filter(|other| !Arc::ptr_eq(other, &self.connection));
+            others.cloned().collect::<Vec<_>>()
+        };
+        // Without the lock, because an invalidation drops values, and that may run any code.
+        for connection in connections {
+            let near = {
+                let connection = lock(&connection);
+                let reports = connection.state == State::Connected;
+                connection.near.as_ref().filter(|_| reports).map(|(near, _)| near.clone())
+            };
+            if let Some(near) = near {
+                for marker in markers {
+                    near.changed(marker);
+                }
+            }
+        }
+        Ok(changes)
     }
 
     fn read_markers(data: &Data, names: &[String]) -> Vec<Option<Marker>> {
@@ -193,29 +227,17 @@ impl Tier for InMemoryTier {
     }
 
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
-        self.connected().await?;
-        let connections = {
-            let mut data = lock(&self.data);
-            for name in markers {
-                data.markers.insert(name.clone(), (Marker::changed(), Instant::now() + ttl));
-            }
-            let others = data.connections.iter().filter(|other| !Arc::ptr_eq(other, &self.connection));
-            others.cloned().collect::<Vec<_>>()
-        };
-        // Without the lock, because an invalidation drops values, and that may run any code.
-        for connection in connections {
-            let near = {
-                let connection = lock(&connection);
-                let reports = connection.state == State::Connected;
-                connection.near.as_ref().filter(|_| reports).map(|(near, _)| near.clone())
-            };
-            if let Some(near) = near {
-                for marker in markers {
-                    near.changed(marker);
-                }
-            }
-        }
-        Ok(())
+        self.change_all(markers, ttl).await.map(drop)
+    }
+
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        let (before, after) = self.change_all(&[marker.to_owned()], ttl).await?[0];
+        Ok((before == Some(expected)).then_some(after))
     }
 
     async fn replace(

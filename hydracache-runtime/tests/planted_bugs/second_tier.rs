@@ -19,6 +19,7 @@ pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::NoMarkerCheck,
     PlantedBug::MarkersAfterLoad,
     PlantedBug::NoEpochCheck,
+    PlantedBug::OverwriteIgnoresOthers,
 ];
 
 const KEY: u64 = 7;
@@ -162,4 +163,25 @@ fn markers_from_after_the_load() {
 #[test]
 fn late_tags_without_their_epochs() {
     must_go_red(PlantedBug::NoEpochCheck, || run(|all| write_during_a_load(all, late_tag(KEY))));
+}
+
+#[test]
+fn a_refresh_that_ignores_an_overlapping_write() {
+    must_go_red(PlantedBug::OverwriteIgnoresOthers, || {
+        run(async |all: Processes| {
+            let (gate, load) = all.source.gated();
+            let writing = async {
+                while all.source.loads() == 0 {
+                    tokio::task::yield_now().await;
+                }
+                let version = all.source.bump();
+                all.there.invalidate(KEY).await.expect("the tier accepts it");
+                gate.open();
+                version
+            };
+            let (_, version) = tokio::join!(all.here.refresh(KEY, || load), writing);
+            all.settle(&all.here, 1).await;
+            u64::from(all.read(&all.there).await < version)
+        })
+    });
 }

@@ -5,6 +5,7 @@ use quote::{quote, quote_spanned};
 
 use super::{Expansion, runtime_at};
 use crate::cached::args::Adopt;
+use crate::cached::signature::Argument;
 use crate::parsing::types::is_clone;
 
 impl Expansion<'_> {
@@ -92,7 +93,7 @@ impl Expansion<'_> {
         let span = self.output_span();
         let (runtime, options, body) = (runtime_at(span), self.options(), self.call_of_body());
         if !self.signature.is_async() {
-            return quote_spanned!(span=> __load.run_blocking(#options, move || #body));
+            return self.or_refresh(quote_spanned!(span=> __load.run_blocking(#options, move || #body)));
         }
         if self.args.adopt == Some(Adopt::WithClones) {
             let (keyed, (owning, call)) = (self.keyed_load(), self.owned_call());
@@ -102,7 +103,7 @@ impl Expansion<'_> {
             && !self.signature.calls_itself()
             && !self.may_copy_borrowed();
         if !can_outlive || self.args.adopt == Some(Adopt::Never) {
-            return quote_spanned!(span=> __load.run(#options, move || #body).await);
+            return self.or_refresh(quote_spanned!(span=> __load.run(#options, move || #body).await));
         }
         let keyed = self.keyed_load();
         quote_spanned! {span=>
@@ -115,6 +116,34 @@ impl Expansion<'_> {
                 (&&#runtime::probe(&__loader)).mode().run(__load, __options, __loader)
             };
             __loading.await
+        }
+    }
+
+    /// Wraps a load that cannot go on without its caller. If that finds a value in the second tier that is due, the
+    /// call returns it, and then begins a refresh with the arguments that it has kept.
+    fn or_refresh(&self, load: TokenStream) -> TokenStream {
+        let is_moved = |receiver: &syn::Receiver| !matches!(receiver.kind, syn::ReceiverKind::Reference(..));
+        if self.args.refresh.in_background().is_none()
+            || self.signature.item.sig.receiver().is_some_and(is_moved)
+        {
+            return load;
+        }
+        let span = self.output_span();
+        let (runtime, refresh) = (runtime_at(span), self.refresh_in_background());
+        let is_owned = |argument: &&Argument| !matches!(argument.ty, syn::Type::Reference(_));
+        let owned: Vec<_> =
+            self.signature.arguments.iter().filter(is_owned).map(|argument| &argument.name).collect();
+        quote_spanned! {span=>
+            let mut __load = __load;
+            let __kept = __load.or_refresh(|| {
+                use #runtime::probes::*;
+                #runtime::Some((#(#runtime::Spare(&#owned).spare()?,)*))
+            });
+            let __found = #load;
+            if let #runtime::Some((__due, (#(#owned,)*))) = __kept {
+                if let #runtime::Some(__refresh) = __due.take() { #refresh }
+            }
+            __found
         }
     }
 

@@ -173,6 +173,15 @@ impl Expansion<'_> {
         };
         let key_of_call = one("key", quote_spanned!(at=> #runtime::CacheKey));
         let peek = one("peek", quote_spanned!(at=> #runtime::Option<#value>));
+        let find = if self.signature.is_async() {
+            one("find", quote_spanned!(at=> #runtime::Finding<#value>))
+        } else {
+            let (returned, call) = (
+                quote_spanned!(at=> #runtime::Option<#value>),
+                quote_spanned!(at=> #this_entry.find_blocking()),
+            );
+            self.handle_function("find", &of_entry, none(), returned, call)
+        };
         let invalidate = one("invalidate", quote_spanned!(at=> __WriteReceipt<bool>));
         let expire = one("expire", quote_spanned!(at=> __WriteReceipt<bool>));
         let options = self.options();
@@ -209,8 +218,10 @@ impl Expansion<'_> {
             #in_bulk
             /// The key of a call.
             #key_of_call
-            /// The cached value of a call. Does not load it.
+            /// The value of a call in memory. Does not load it.
             #peek
+            /// The same in memory or in the second tier.
+            #find
             /// Stores a value as the result of a call.
             #put
             /// Removes the entry of a call.

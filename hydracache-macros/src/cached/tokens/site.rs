@@ -7,6 +7,7 @@ use syn::ext::IdentExt;
 
 use super::{Expansion, runtime_at};
 use crate::cached::args::Cache;
+use crate::cached::digest;
 use crate::diagnostics::generated;
 use crate::parsing::target::Target;
 
@@ -86,8 +87,9 @@ impl Expansion<'_> {
         if let Some(line) = line {
             fact("line", line.to_token_stream());
         }
-        if args.version != 0 {
-            fact("version", args.version.to_token_stream());
+        match args.version {
+            Some(version) => fact("version", version.to_token_stream()),
+            None => fact("body", digest::of_body(&self.signature.item.block).to_token_stream()),
         }
         match &args.cache {
             None => {}

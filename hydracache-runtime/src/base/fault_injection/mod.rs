@@ -94,6 +94,8 @@ crate::__planted_bugs! {
     OutlastsInnerLease,
     /// A value enters the second tier without the markers of what it was made of.
     RecordWithoutDependencies,
+    /// A `refresh` or `#[cache_put]` shares its value although another write of the key has overlapped it.
+    OverwriteIgnoresOthers,
     /// The copy of a value from another process has no dependencies.
     CopyWithoutDependencies,
     /// The targets of one write are invalidated one after the other, and a load in between is stored.

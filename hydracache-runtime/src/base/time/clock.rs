@@ -76,13 +76,13 @@ impl SystemClock {
 
     #[inline]
     pub(crate) fn tick(&self) -> Tick {
-        Tick(self.origin.elapsed() + self.suspended())
+        Tick(ORIGIN + self.origin.elapsed() + self.suspended())
     }
 
     /// See [`Clock::coarse_now`].
     #[inline]
     pub(crate) fn coarse_tick(&self) -> Tick {
-        Tick(self.origin.coarse_elapsed() + self.suspended())
+        Tick(ORIGIN + self.origin.coarse_elapsed() + self.suspended())
     }
 
     #[inline]
@@ -99,11 +99,11 @@ impl Default for SystemClock {
 
 impl Clock for SystemClock {
     fn now(&self) -> Duration {
-        Duration::from_nanos(self.tick().0)
+        self.tick().on_clock()
     }
 
     fn coarse_now(&self) -> Duration {
-        Duration::from_nanos(self.coarse_tick().0)
+        self.coarse_tick().on_clock()
     }
 }
 
@@ -118,7 +118,10 @@ pub(crate) const fn nanos(span: Duration) -> u64 {
     nanos
 }
 
-/// A point in time: nanoseconds since the origin of the clock, enough for 584 years.
+/// The origin of a clock, as a [`Tick`]. The 36 years before it are for values that an earlier process has loaded.
+const ORIGIN: u64 = 1 << 60;
+
+/// A point in time, in nanoseconds. It reaches 548 years beyond the origin of the clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Tick(u64);
 
@@ -130,13 +133,23 @@ impl Tick {
     pub(crate) const ALWAYS: Self = Self(0);
 
     pub(crate) fn of(clock: &dyn Clock) -> Self {
-        Self(u64::try_from(clock.now().as_nanos()).unwrap_or(u64::MAX - 1))
+        Self::at(clock.now())
     }
 
     /// See [`Clock::coarse_now`].
     #[inline(never)]
     pub(crate) fn of_coarse(clock: &dyn Clock) -> Self {
-        Self(u64::try_from(clock.coarse_now().as_nanos()).unwrap_or(u64::MAX - 1))
+        Self::at(clock.coarse_now())
+    }
+
+    /// The moment at which the clock shows this time.
+    pub(crate) fn at(time: Duration) -> Self {
+        Self(nanos(time).saturating_add(ORIGIN).min(u64::MAX - 1))
+    }
+
+    /// What the clock shows at this moment; zero before its origin.
+    pub(crate) fn on_clock(self) -> Duration {
+        Duration::from_nanos(self.0.saturating_sub(ORIGIN))
     }
 
     pub(crate) fn from_raw(raw: u64) -> Self {
@@ -152,7 +165,7 @@ impl Tick {
         Self(self.0.saturating_add(nanos))
     }
 
-    /// `nanos` earlier, or the origin of the clock.
+    /// `nanos` earlier, or [`ALWAYS`](Self::ALWAYS).
     pub(crate) fn minus(self, nanos: u64) -> Self {
         Self(self.0.saturating_sub(nanos))
     }

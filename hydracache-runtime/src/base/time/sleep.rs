@@ -18,7 +18,7 @@ pub(crate) struct Sleep {
 
 impl Sleep {
     pub(crate) fn until(clock: Arc<dyn Clock>, tick: Tick) -> Self {
-        Self { clock, until: Duration::from_nanos(tick.raw()), alarm: None }
+        Self { clock, until: tick.on_clock(), alarm: None }
     }
 
     /// Polls it for another time than before.
@@ -27,12 +27,12 @@ impl Sleep {
             self.alarm = None;
             return Poll::Pending;
         }
-        self.until = Duration::from_nanos(tick.raw());
+        self.until = tick.on_clock();
         Pin::new(self).poll(context)
     }
 
     pub(crate) fn ends_before(&self, tick: Tick) -> bool {
-        self.until < Duration::from_nanos(tick.raw())
+        self.until < tick.on_clock()
     }
 }
 

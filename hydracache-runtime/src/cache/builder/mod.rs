@@ -80,6 +80,7 @@ pub struct LocalBuilder {
     tier_timeout: Option<Duration>,
     tier_max_ttl: Option<Duration>,
     near_lease: Duration,
+    serves_unverified_stale: bool,
     compress_from: usize,
     near_ttl: Duration,
 }
@@ -115,6 +116,7 @@ impl LocalBuilder {
             tier_timeout: None,
             tier_max_ttl: None,
             near_lease: DEFAULT_NEAR_LEASE,
+            serves_unverified_stale: false,
             compress_from: DEFAULT_COMPRESS_FROM,
             near_ttl: Duration::MAX,
         }
@@ -378,6 +380,21 @@ impl LocalBuilder {
     /// interrupted. A tier that does not report changes is asked again after each lease.
     pub fn near_lease(mut self, lease: Duration) -> Self {
         self.near_lease = lease;
+        self
+    }
+
+    /// Lets `stale_on_error` and `soft_timeout` return a value while the second tier does not answer (default
+    /// `false`).
+    ///
+    /// **Another process may have invalidated that value meanwhile.** Invalidations that have reached this process
+    /// stay final, and the stale window still applies. Without this setting, such a call returns the error of its
+    /// loader.
+    ///
+    /// ```
+    /// let cache = hydracache_runtime::HydraCache::local().serve_unverified_stale(true);
+    /// ```
+    pub fn serve_unverified_stale(mut self, serves: bool) -> Self {
+        self.serves_unverified_stale = serves;
         self
     }
 

@@ -95,6 +95,7 @@ impl LocalBuilder {
             codec: self.codec.unwrap_or_else(|| Arc::new(PostcardCodec)),
             lease: self.lease,
             near_ttl: self.near_ttl,
+            serves_unverified_stale: self.serves_unverified_stale,
             context_hooks: self.context_hooks,
         };
         let engine = Engine::start(config, store, entries);

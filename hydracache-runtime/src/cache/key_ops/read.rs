@@ -99,7 +99,7 @@ impl KeyOps<'_> {
         &self,
         text: &str,
         format: &ValueFormat<T>,
-    ) -> CacheResult<Option<T>> {
+    ) -> CacheResult<Option<Cached<T>>> {
         let (Some(tier), Some(fingerprint)) =
             (second_tier(self.engine), format.erased.fingerprint(self.version))
         else {
@@ -118,9 +118,10 @@ impl KeyOps<'_> {
             }
         };
         let own = value_as::<T>(value.value()).clone();
+        let age = self.engine.now().since(found.life.loaded_at);
         self.keep_copy(&token, value, found)?;
         self.count(Count::TierHit);
-        Ok(Some(own))
+        Ok(Some(Cached::new(own, Source::Tier, age)))
     }
 
     /// Finds the entry and calls `read` with it. Counts a hit if that returns a value, and a miss otherwise.
@@ -213,6 +214,20 @@ impl KeyOps<'_> {
             }
             encoded.map(Some).map_err(|error| error.about(text))
         })
+    }
+
+    /// Whether the second tier has a fresh value of any type.
+    pub(crate) async fn is_in_tier(&self, text: &str) -> bool {
+        let (Some(tier), Ok(key)) = (second_tier(self.engine), self.owned_key(text)) else { return false };
+        let find = async {
+            for fingerprint in tier.types_of(key.as_str()).await {
+                if tier.find(self.engine, key.as_str(), fingerprint).await.is_some() {
+                    return true;
+                }
+            }
+            false
+        };
+        Box::pin(find).await
     }
 
     pub(crate) fn contains(&self, text: &str) -> bool {

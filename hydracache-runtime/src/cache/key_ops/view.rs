@@ -6,6 +6,7 @@ use std::pin::Pin;
 use crate::base::error::{CacheResult, LoadError};
 use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, LoadRequest, ReadThrough};
+use crate::entry::cached::Cached;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::value::{CacheValue, ValueFormat};
 
@@ -16,6 +17,9 @@ pub(crate) trait CacheView<T>: Clone + Send + Sync + 'static {
 
     /// Calls `work` with the whole key, including the namespace.
     fn with_key<R>(&self, key: &str, work: impl FnOnce(KeyOps<'_>, &str) -> R) -> R;
+
+    /// The operations for keys that `with_key` has completed.
+    fn key_ops(&self) -> KeyOps<'_>;
 }
 
 impl<T: CacheValue> CacheView<T> for HydraCache {
@@ -26,6 +30,21 @@ impl<T: CacheValue> CacheView<T> for HydraCache {
     fn with_key<R>(&self, key: &str, work: impl FnOnce(KeyOps<'_>, &str) -> R) -> R {
         work(self.ops(), key)
     }
+
+    fn key_ops(&self) -> KeyOps<'_> {
+        self.ops()
+    }
+}
+
+/// Looks for a value in the second tier, if there is one.
+pub(crate) async fn from_tier<T: Clone + Send + Sync + 'static>(
+    view: &impl CacheView<T>,
+    key: &str,
+) -> CacheResult<Option<Cached<T>>> {
+    let Some(key) = view.with_key(key, |ops, key| ops.engine.holds_copies().then(|| key.to_owned())) else {
+        return Ok(None);
+    };
+    view.key_ops().get_from_tier(&key, &view.format()).await
 }
 
 /// The fresh value of a key. Counts a hit, but no miss.

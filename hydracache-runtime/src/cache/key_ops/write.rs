@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::KeyOps;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
-use crate::engine::{EntrySpec, FillToken, Initiator, Intent, frame};
+use crate::engine::{EntrySpec, FillToken, Initiator, Intent, RemoteWrite, frame};
 use crate::entry::content::of_bytes;
 use crate::entry::encoding::Envelope;
 use crate::entry::options::CacheOptions;
@@ -60,7 +60,7 @@ impl KeyOps<'_> {
     }
 
     /// `key` is in its stored form.
-    pub(super) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
+    pub(crate) fn spec(&self, key: &str, options: &CacheOptions) -> CacheResult<EntrySpec> {
         let spec = self.engine.spec(options, self.namespace_version(), self.version);
         let mut spec = spec.map_err(|error| error.about(key))?;
         self.engine.add_zone_tag(key.into(), &mut spec.tags);
@@ -135,30 +135,39 @@ impl KeyOps<'_> {
         }
     }
 
-    /// Builds the entry of a value that was written to the source.
+    /// Builds the entry of a value that was written to the source. `in_tier` is what the second tier has said before the
+    /// write, and for how many tags.
     pub(crate) fn outcome<T: Send + Sync + 'static>(
         &self,
         intent: &Intent,
         value: T,
         format: &ValueFormat<T>,
-        options: &CacheOptions,
+        (options, in_tier): (&CacheOptions, Option<&(RemoteWrite, usize)>),
     ) -> CacheResult<Arc<Entry>> {
         let text = intent.key.as_str();
-        let spec = self.spec(text, options)?;
+        let mut spec = self.spec(text, options)?;
+        if let Some((write, tags)) = in_tier {
+            (spec.copy_use, spec.markers) = write.of_copy(spec.tags.count() > *tags);
+        }
         self.entry(text, format.enter(value), intent.written(), spec)
     }
 
     /// Closes a write intent. The other caches are told to remove the key in any case, even if `entry` is an
     /// error.
-    pub(crate) fn close_intent(&self, intent: &Intent, entry: CacheResult<Arc<Entry>>) -> WriteReceipt<bool> {
+    pub(crate) fn close_intent(
+        &self,
+        intent: &Intent,
+        entry: CacheResult<Arc<Entry>>,
+        in_tier: Option<RemoteWrite>,
+    ) -> WriteReceipt<bool> {
         let (entry, refused) = match entry {
             Ok(entry) => (Some(entry), None),
             Err(error) => (None, Some(error)),
         };
         let _unqueued = self.engine.begin_invalidation();
-        let stored = self.engine.close_intent(intent, entry);
-        let key = || CacheInvalidation::Key(intent.key.as_str().to_owned());
-        let announced = self.engine.announced(Ok(stored), key);
+        let stored = self.engine.close_intent(intent, entry.clone());
+        let shared = in_tier.zip(entry.as_ref().filter(|_| stored));
+        let announced = self.engine.overwritten(&intent.key, shared, None).map(|()| stored);
         match refused {
             None => announced,
             Some(error) => announced.refused(error),
@@ -196,7 +205,7 @@ impl KeyOps<'_> {
         found: FoundInTier,
     ) -> CacheResult<()> {
         let (key, read_stamp) = self.engine.check_token(token)?;
-        let options = CacheOptions::new().tags(found.tags.iter().map(String::as_str));
+        let options = CacheOptions::new().no_ttl().tags(found.tags.iter().map(String::as_str));
         let mut spec = self.spec(key.as_str(), &options)?;
         spec.dependencies =
             dependencies_by_name(self.engine, &found.inner, key.as_str(), &spec.tags, read_stamp.stamp);

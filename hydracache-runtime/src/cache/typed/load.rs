@@ -124,7 +124,8 @@ impl<T: MemoryValue> TypedCache<T> {
         &self,
         keys: impl IntoIterator<Item = K>,
     ) -> CacheResult<HashMap<K, T>> {
-        bulk::get_many(self, keys)
+        let keys = Vec::from_iter(keys);
+        bulk::get_many(self, keys).await
     }
 
     /// As [`HydraCache::get_many_or_load`](crate::HydraCache::get_many_or_load).

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::cache::key_ops::view::CacheView;
+use crate::cache::key_ops::view::{self, CacheView};
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::engine::{FillToken, Initiator};
 use crate::entry::cached::Cached;
@@ -134,15 +134,11 @@ impl<T: MemoryValue> TypedCache<T> {
     pub async fn get(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         let found =
             self.with_key(key.as_ref(), |ops, key| ops.get(key, &self.format, |_, value| value.clone()))?;
-        if found.is_some() { Ok(found) } else { self.get_from_tier(key.as_ref()).await }
-    }
-
-    async fn get_from_tier(&self, key: &str) -> CacheResult<Option<T>> {
-        if !self.cache.engine.holds_copies() {
-            return Ok(None);
+        if found.is_some() {
+            Ok(found)
+        } else {
+            Ok(view::from_tier(self, key.as_ref()).await?.map(|found| found.value))
         }
-        let key = self.with_key(key, |_, key| key.to_owned());
-        self.ops().get_from_tier(&key, &self.format).await
     }
 
     /// As [`HydraCache::get_arc`].
@@ -152,7 +148,11 @@ impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::get`].
     pub async fn get_arc(&self, key: impl AsRef<str>) -> CacheResult<Option<Arc<T>>> {
         let found = self.with_key(key.as_ref(), |ops, key| ops.get_arc(key, &self.format))?;
-        if found.is_some() { Ok(found) } else { Ok(self.get_from_tier(key.as_ref()).await?.map(Arc::new)) }
+        if found.is_some() {
+            Ok(found)
+        } else {
+            Ok(view::from_tier(self, key.as_ref()).await?.map(|found| Arc::new(found.value)))
+        }
     }
 
     /// As [`HydraCache::peek`].
@@ -174,7 +174,7 @@ impl<T: MemoryValue> TypedCache<T> {
         if found.is_some() {
             return Ok(found);
         }
-        Ok(self.get_from_tier(key.as_ref()).await?.map(Cached::from_tier))
+        view::from_tier(self, key.as_ref()).await
     }
 
     /// As [`HydraCache::put`].
@@ -236,6 +236,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::contains_key`].
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
         self.with_key(key.as_ref(), |ops, key| ops.contains(key))
+            || view::from_tier(self, key.as_ref()).await.is_ok_and(|found| found.is_some())
     }
 
     /// As [`HydraCache::remove`].
@@ -292,6 +293,10 @@ impl<T: MemoryValue> TypedCache<T> {
 impl<T: MemoryValue> CacheView<T> for TypedCache<T> {
     fn format(&self) -> ValueFormat<T> {
         self.format
+    }
+
+    fn key_ops(&self) -> KeyOps<'_> {
+        self.ops()
     }
 
     fn with_key<R>(&self, key: &str, work: impl FnOnce(KeyOps<'_>, &str) -> R) -> R {

@@ -2,8 +2,6 @@
 
 use std::marker::PhantomData;
 
-use tokio::runtime::Handle;
-
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
@@ -207,7 +205,7 @@ fn ask_store(
     let (ops, policy) = (function.ops(), in_windows.then(|| function.state.load_policy(values.site)));
     let lookup = look_up(&ops, key, policy);
     let missed = || missed(function, key, written, lookup.absent_since());
-    let background = || !values.site.is_async() || Handle::try_current().is_ok();
+    let background = || values.may_refresh();
     match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
         ReadAction::Value { entry, refreshes: true, .. } => (Found::Due(entry.clone()), Ok(missed())),
         ReadAction::Value { .. } => (lookup.into_entry().map_or(Found::Nothing, Found::Value), Err(None)),

@@ -21,6 +21,8 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use self::query::{Leaders, Query};
 use super::background::{Background, NewTask};
 use super::call::{Step, Unanswered};
+use super::leader::Taken;
+use super::published::Publishing;
 use super::run::Watched;
 use super::{Bypassed, Call, Failure, Leader, Loaded};
 use crate::base::error::SharedError;
@@ -28,7 +30,7 @@ use crate::base::sync::Arc;
 use crate::engine::answer::ByPosition;
 use crate::engine::loader::ErrorSlot;
 use crate::engine::loader::{BulkLoader, Cancel};
-use crate::engine::{BulkCheck, Checked};
+use crate::engine::{BulkCheck, Checked, Engine};
 use crate::entry::{Entry, Unfinished};
 use crate::load::loader_frame::LoaderFrame;
 
@@ -70,6 +72,8 @@ pub(crate) struct BulkRun {
     /// `None` if no key has missed.
     watched: Option<Watched>,
     unanswered: Unanswered,
+    /// For a `refresh`: the cache whose second tier must know of it before it returns.
+    refreshes_in: Option<Arc<Engine>>,
 }
 
 /// A value with its check, or the leader of a key that the second tier does not have.
@@ -85,6 +89,7 @@ enum Stage {
     /// With what an adoptable load takes along.
     Loading(Box<Query>, Option<Box<Background>>),
     Bypassing(Box<LoaderFrame>),
+    Publishing(Publishing),
 }
 
 /// Each `add` method adds the next key.
@@ -102,6 +107,9 @@ impl BulkRun {
         let at = self.add_position();
         self.unanswered.begin(&call.own);
         self.watched.get_or_insert_with(Watched::new);
+        if Publishing::applies_to(&call) {
+            self.refreshes_in = Some(Arc::clone(&call.own.engine));
+        }
         if let Some(check) = call.take_check() {
             return self.checks.push((at, check));
         }
@@ -165,6 +173,7 @@ impl BulkRun {
                 Stage::Loading(query, _) => query
                     .poll(loader, context)
                     .map(|loaded| self.or_stale(loaded, loader.error()).map(|found| self.next_round(found))),
+                Stage::Publishing(publishing) => publishing.poll(context).map(|()| Ok(Some(Stage::Claiming))),
                 Stage::Bypassing(frame) => {
                     frame.call(|| loader.poll(context)).map(|has_rows| self.after_bypass(has_rows, loader))
                 }
@@ -194,6 +203,10 @@ impl BulkRun {
             let leaders = ready!(self.poll_leaders(loader.error(), context));
             watched.inspect(|watched| leaders.iter().for_each(|(_, leader)| watched.show_in(&leader.claim)));
             self.lead(leaders, loader)?
+        } else if let Some(publishing) =
+            self.refreshes_in.take().and_then(|engine| Publishing::begin(&engine))
+        {
+            Stage::Publishing(publishing)
         } else if let Some((failure, shared)) = self.failure.take() {
             let has_error = shared.is_some_and(|shared| loader.error().receive(&shared));
             assert!(has_error || matches!(failure, Failure::Cache(_)), "the error was copied before");
@@ -271,8 +284,14 @@ impl BulkRun {
             return self.load(leaders, loader);
         }
         let look = |(order, (at, mut leader)): (usize, (usize, Leader))| async move {
-            let found = leader.look_remotely(false).await;
-            let found = leader.take_found(found);
+            let found = loop {
+                let found = leader.look_remotely(false).await;
+                match leader.take_found(found, false) {
+                    Taken::Value(found) | Taken::Due(found) => break Some(found),
+                    Taken::Missing => break None,
+                    Taken::Outdated => {}
+                }
+            };
             // Nobody gets the outcome of a refresh.
             let check = |found: &Loaded| leader.claim.refreshes.is_none().then(|| leader.check_of(found))?;
             (order, (at, found.map(|found| (check(&found), found)).ok_or(leader)))
@@ -358,7 +377,7 @@ impl BulkRun {
             }
             Stage::Checking(mut check) => check.cancel(body),
             Stage::Bypassing(mut frame) => frame.cancel(body),
-            Stage::Claiming | Stage::InTier(_) => {}
+            Stage::Claiming | Stage::InTier(_) | Stage::Publishing(_) => {}
         }
         None
     }

@@ -113,7 +113,7 @@ impl Query {
         let (mut found, mut absent) = (Vec::with_capacity(self.leaders.len()), Vec::new());
         for (at, mut leader) in self.leaders.drain(..) {
             match loader.take_row(at) {
-                Some(value) => found.push((at, leader.commit_value(value, None).entry)),
+                Some(value) => found.push((at, leader.commit_value(value).entry)),
                 None => absent.push(leader),
             }
         }

@@ -71,6 +71,10 @@ impl Call {
         while let Some(joined) = &mut self.joined {
             std::task::ready!(joined.poll(context));
             let claim = Arc::clone(&joined.claim);
+            if let Some(stale) = self.stale_while_revalidating() {
+                self.end_wait();
+                return Poll::Ready(Some(Step::Done(Ok(stale))));
+            }
             let step = match claim.flight().result_or_wait() {
                 Ok(result) => self.on_result(&claim, result, error),
                 Err(news) => {

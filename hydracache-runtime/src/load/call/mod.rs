@@ -154,8 +154,18 @@ impl Call {
 
     #[inline]
     pub(in crate::load) fn leader(&mut self) -> Leader {
-        let reloads = self.rejected.is_some() || self.request.mode.reloads();
+        let reloads = self.wants_new_value();
         Leader::new(Arc::clone(&self.own), (self.request.take(), self.extras.take()), None, reloads)
+    }
+
+    #[inline]
+    pub(in crate::load) fn mode(&self) -> LoadMode {
+        self.request.mode
+    }
+
+    #[inline]
+    pub(in crate::load) fn wants_new_value(&self) -> bool {
+        self.rejected.is_some() || self.request.mode.reloads()
     }
 
     /// Call it before the [`leader`](Self::leader) of a key that has other loads too. If these show that the

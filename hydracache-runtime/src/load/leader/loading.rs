@@ -4,14 +4,15 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
-use super::Leader;
+use super::{Leader, Taken};
+use crate::base::sync::Handle;
 use crate::engine::Check;
 use crate::engine::Elsewhere;
 use crate::engine::flights::Cancellation;
 use crate::engine::loader::{Body, Cancel, Loader};
 use crate::load::limits::{Limits, Stopped};
 use crate::load::loader_frame::LoaderFrame;
-use crate::load::{Answer, Failure};
+use crate::load::{Answer, Failure, Loaded};
 
 /// Call [`cancel`](Self::cancel) before dropping one that is not ready.
 pub(in crate::load) struct Loading {
@@ -22,6 +23,8 @@ pub(in crate::load) struct Loading {
     limits: Limits,
     /// The loader stays on its thread, and cannot be stopped.
     blocks: bool,
+    /// The caller is still there, and the load could go on without it.
+    pub(in crate::load) has_adoptable_caller: bool,
 }
 
 enum Remote {
@@ -44,6 +47,7 @@ impl Loading {
             leader,
             limits: Limits::default(),
             blocks,
+            has_adoptable_caller: false,
         }
     }
 
@@ -105,13 +109,36 @@ impl Loading {
                 Some(Remote::Checking(check)) => return check.poll(loader, context).map(Some),
                 Some(Remote::Looking(looking)) => ready!(looking.as_mut().poll(context)),
             };
-            self.remote = if let Some(found) = self.leader.take_found(found) {
-                let Some(check) = self.leader.check_of(&found) else { return Poll::Ready(Some(Ok(found))) };
-                Some(Remote::Checking(check.check()))
-            } else {
-                self.frame.open_span(&self.leader.claim);
-                None
+            let may_continue = self.has_adoptable_caller && Handle::try_current().is_ok();
+            self.remote = match self.leader.take_found(found, may_continue) {
+                Taken::Value(found) => match self.leader.check_of(&found) {
+                    Some(check) => Some(Remote::Checking(check.check())),
+                    None => return Poll::Ready(Some(Ok(found))),
+                },
+                Taken::Due(found) => return Poll::Ready(Some(Ok(found))),
+                Taken::Outdated => Some(Remote::Looking(self.leader.look_remotely(true))),
+                Taken::Missing => {
+                    self.frame.open_span(&self.leader.claim);
+                    None
+                }
             };
+            if self.leader.extras.as_ref().is_some_and(|extras| extras.looking.meanwhile.is_some()) {
+                return Poll::Pending;
+            }
+        }
+    }
+
+    /// Call it after each pending poll for a caller. Returns a value that the caller gets at once, while the load
+    /// goes on.
+    #[inline]
+    pub(in crate::load) fn take_meanwhile(&mut self) -> Option<Loaded> {
+        self.leader.extras.as_mut()?.looking.meanwhile.take()
+    }
+
+    /// Stops waiting for other processes. The next poll runs the loader.
+    pub(in crate::load) fn skip_remote(&mut self) {
+        if let Some(Remote::Looking(looking)) = &mut self.remote {
+            *looking = Box::pin(std::future::ready(Elsewhere::Missing(None)));
         }
     }
 

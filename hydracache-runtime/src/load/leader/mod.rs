@@ -1,5 +1,6 @@
 //! The leader of a load: runs its loader, and commits each kind of outcome.
 
+mod found;
 mod loading;
 mod open_claim;
 mod record;
@@ -10,6 +11,8 @@ use std::time::Duration;
 use tokio::task;
 use tracing::Span;
 
+pub(super) use self::found::Taken;
+pub(crate) use self::found::{DueEntry, Looking};
 pub(super) use self::loading::Loading;
 use self::open_claim::OpenClaim;
 pub(crate) use self::record::Absence;
@@ -21,7 +24,7 @@ use crate::base::sync::Arc;
 use crate::engine::flights::Outcome;
 use crate::engine::loader::ErrorSlot;
 use crate::engine::loader::Loader;
-use crate::engine::{Claim, Frame, LoadMode, RemoteValue, RemoteWrite, Writes, frame};
+use crate::engine::{Claim, Frame, LoadMode, RemoteWrite, Writes, frame};
 use crate::entry::{Entry, Unfinished};
 use crate::event::{CacheEventKind, Count};
 
@@ -94,12 +97,13 @@ impl Leader {
             self.commit_failure(failed);
             return Err(Failure::Loader);
         };
-        Ok(self.commit_value(value, None))
+        Ok(self.commit_value(value))
     }
 
     #[inline]
-    pub(super) fn commit_value(&mut self, value: Unfinished, found: Option<RemoteValue>) -> Loaded {
-        let (record, source) = self.record_of_value(value, found);
+    pub(super) fn commit_value(&mut self, value: Unfinished) -> Loaded {
+        let described = &mut self.describe(&value);
+        let (record, source) = self.record_of_value(value, described, None);
         Loaded::new(commit(self, record), source, Duration::ZERO)
     }
 

@@ -20,6 +20,15 @@ use crate::load::value_hook::EntryOverrides;
 /// What the entry of a key holds that a bulk function has left out. It is stored like an error.
 pub(crate) struct Absence;
 
+/// The entry of a value, by the settings of the call and of the value.
+pub(super) struct Described {
+    pub(super) spec: EntrySpec,
+    /// Whether the value may be stored.
+    pub(super) wanted: Result<bool, Error>,
+    /// It is a `None` that lacks the tags of a value.
+    pub(super) lacks_tags: bool,
+}
+
 /// An outcome that nobody else knows yet.
 pub(in crate::load) struct Record {
     pub(in crate::load) outcome: Outcome,
@@ -72,33 +81,40 @@ pub(in crate::load) fn depend_on_every_tag(engine: &Engine, spec: &mut EntrySpec
 
 impl Leader {
     #[inline]
-    pub(in crate::load) fn record_of_value(
-        &self,
-        value: Unfinished,
-        found: Option<RemoteValue>,
-    ) -> (Record, Source) {
+    pub(super) fn describe(&self, value: &Unfinished) -> Described {
         let claim: &Arc<Claim> = &self.claim;
-        let (engine, now) = (&claim.engine, claim.engine.now());
         let mut spec =
             EntrySpec { tags: claim.tags.clone(), settings: claim.settings, ..EntrySpec::default() };
         let overrides =
             self.request.value_hook.as_ref().map(|hook| self.user_code(|| hook.call(value.value())));
         let lacks_tags = overrides.as_ref().is_some_and(EntryOverrides::is_untagged_none)
             && self.request.has_tags_of_value();
-        let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(engine, &mut spec));
-        let source = self.limit(&mut spec, found, now);
+        let wanted = overrides.map_or(Ok(true), |overrides| overrides.apply(&claim.engine, &mut spec));
+        Described { spec, wanted, lacks_tags }
+    }
+
+    #[inline]
+    pub(super) fn record_of_value(
+        &self,
+        value: Unfinished,
+        Described { spec, wanted, lacks_tags }: &mut Described,
+        found: Option<RemoteValue>,
+    ) -> (Record, Source) {
+        let claim: &Arc<Claim> = &self.claim;
+        let (engine, now) = (&claim.engine, claim.engine.now());
+        let (wanted, source) = (std::mem::replace(wanted, Ok(false)), self.limit(spec, found, now));
         spec.dependencies = claim.dependencies();
-        if lacks_tags {
-            depend_on_every_tag(engine, &mut spec, claim.read_stamp);
+        if *lacks_tags {
+            depend_on_every_tag(engine, spec, claim.read_stamp);
         }
         if source == Source::Loaded {
-            self.limit_by_lag(&mut spec);
+            self.limit_by_lag(spec);
         }
         let tier_only = spec.settings.tier_only;
         // The weight does not see spare capacity, and a clone has none.
         let is_weighed = engine.config().in_bytes && spec.settings.weight.is_none();
         let new = if is_weighed { self.user_code(|| self.request.format.copy(value.value())) } else { value };
-        let finish = || engine.entry(claim.key.as_key(), new, claim.read_stamp, &mut spec);
+        let finish = || engine.entry(claim.key.as_key(), new, claim.read_stamp, spec);
         let (entry, wanted) = match if is_weighed { self.user_code(finish) } else { finish() } {
             Ok(entry) => (entry, wanted),
             Err((entry, error)) => (entry, wanted.and(Err(error))),
@@ -190,7 +206,7 @@ impl Leader {
     #[inline]
     fn limit(&self, spec: &mut EntrySpec, found: Option<RemoteValue>, now: Tick) -> Source {
         if let Some(found) = found {
-            (found.limit)(&self.claim, spec);
+            (found.limit)(&self.claim, spec, true);
             return found.source;
         }
         let Claim { engine, counters, tags, read_stamp, .. } = &**self.claim;

@@ -6,10 +6,10 @@ use super::Leader;
 use crate::base::sync::Arc;
 use crate::engine::Checked;
 use crate::engine::Function;
-use crate::engine::flights::FlightResult;
 use crate::engine::{Claim, Elsewhere, LoadMode, RemoteWrite, Wanted};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
+use crate::lease::SeenMarkers;
 use crate::load::Loaded;
 use crate::load::checks::is_due;
 use crate::load::request::may_look_remotely;
@@ -23,43 +23,24 @@ impl Leader {
     /// Pass the result to [`take_found`](Self::take_found). `is_alone`: the load serves no other key.
     pub(in crate::load) fn look_remotely(&mut self, is_alone: bool) -> BoxFuture<'static, Elsewhere> {
         let (claim, request) = (&self.claim, &self.request);
+        let looking = self.extras.as_ref().map(|extras| &extras.looking);
+        let (outdated, has_given_up) =
+            looking.map_or((None, false), |it| (it.outdated.clone(), it.has_given_up()));
         claim.engine.remote().expect("the leader may look remotely").find(Wanted {
             claim: Arc::clone(claim),
             format: request.format,
             writes: self.writes.clone(),
             refreshes: claim.refreshes.clone(),
             at_owner: self.extras.as_mut().and_then(|extras| extras.at_owner.take()),
-            reloads: self.reloads,
+            outdated,
+            reloads: self.reloads || has_given_up,
+            overwrites: request.mode == LoadMode::ForceReload,
             may_add_tags: request.value_hook.is_some(),
             // A hedged load would wait for the claim of the load that it has left.
             may_wait: request.mode != LoadMode::WithoutWaiting && !claim.is_hedge && !claim.policy.alone,
             is_alone,
             is_lazy: request.function.is_some_and(Function::is_lazy),
         })
-    }
-
-    /// Commits a value of another process. `None`: the loader must run.
-    pub(in crate::load) fn take_found(&mut self, found: Elsewhere) -> Option<Loaded> {
-        match found {
-            Elsewhere::InMemory(entry) => {
-                // The waiters look again, and find the entry too.
-                self.claim.abandon(FlightResult::Abandoned);
-                let engine = &self.claim.engine;
-                engine.track_entry(self.claim.key.as_key(), &entry);
-                let age = engine.now().since(entry.created);
-                Some(Loaded::new(entry, Source::Joined, age))
-            }
-            Elsewhere::Found(value, found) => {
-                let (record, loaded) = (found.record, self.commit_value(value, Some(found)));
-                loaded.entry.as_ref().zip(record).inspect(|(entry, record)| entry.set_record(*record));
-                Some(loaded)
-            }
-            Elsewhere::Missing(write) => {
-                self.remote_write = write;
-                self.claim.begin_load();
-                None
-            }
-        }
     }
 
     /// The audit checks a value of another process like a hit.
@@ -93,6 +74,22 @@ impl Leader {
                 target.refuse(&self.claim, entry, write.copy_use);
             }
         }
+    }
+
+    /// After a `refresh`: outdates all other values of the key in the second tier, and shares the new one, if any.
+    #[cold]
+    pub(in crate::load) fn overwrite(
+        &self,
+        write: Option<Box<RemoteWrite>>,
+        entry: &Arc<Entry>,
+        is_shared: bool,
+    ) {
+        let claim: &Claim = &self.claim;
+        if !is_shared {
+            entry.begin_lease(None, SeenMarkers::default());
+        }
+        let write = write.filter(|_| is_shared).map(|write| (*write, entry));
+        claim.engine.overwritten(&claim.key, write, Some(claim)).fire();
     }
 
     /// Whether the tier gets a value that the memory has refused. The memory counts invalidations from before

@@ -72,7 +72,7 @@ impl Checkpoint {
     ///
     /// If the tier does not answer.
     pub async fn take_turn(&self) -> CacheResult<Turn> {
-        let claim = self.tier.claim_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT)).await;
+        let claim = self.tier.claim_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT), true).await;
         self.read(claim).await
     }
 

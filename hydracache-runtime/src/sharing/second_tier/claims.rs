@@ -2,7 +2,11 @@
 //!
 //! The holder renews the time to live of its claim. So the time that is left shows when it last did, without
 //! a clock that processes share. A claim outlives a pause of its holder, unless somebody has taken it over.
+//!
+//! The claims of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead: one
+//! claim that their process renews for all of them.
 
+use std::sync::Weak;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,10 +17,14 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::system_sleep;
+use crate::lease::random_number;
 use crate::sharing::tier::{Claim, Record, Token};
 
 /// The time to live of a claim. Earlier releases have the same, and never renew it.
 const CLAIM_TTL: Duration = Duration::from_secs(10);
+
+/// The same for a claim with a heartbeat. After that, other processes no longer wait for its load.
+const LONG_CLAIM_TTL: Duration = Duration::from_mins(30);
 
 const RENEW_EVERY: Duration = Duration::from_millis(250);
 
@@ -37,9 +45,27 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 /// In a long wait, a pause may also be this fraction of the time so far.
 const PAUSES_PER_WAIT: u32 = 32;
 
-/// Whether the holder of a claim with this remaining time to live still renews it.
-pub(super) fn is_alive(remaining: Duration) -> bool {
-    remaining.saturating_add(DEAD_AFTER) > CLAIM_TTL
+/// Whether a claim with this time to live was written a moment ago.
+fn is_recent(remaining: Duration, ttl: Duration) -> bool {
+    remaining.saturating_add(DEAD_AFTER) > ttl
+}
+
+/// A task of the tier that ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Task(pub(super) AbortHandle);
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Keeps claims alive until it is dropped.
+#[derive(Debug)]
+pub(super) struct Renewal {
+    /// Set if the claims name a heartbeat.
+    heartbeat: Option<u64>,
+    _task: Task,
 }
 
 /// A claim of this process. Dropping it gives it back.
@@ -49,7 +75,7 @@ pub(super) struct HeldClaim {
     name: String,
     /// `None` after another record has replaced the claim.
     token: Option<Token>,
-    renewal: AbortHandle,
+    renewal: Option<Arc<Renewal>>,
 }
 
 impl HeldClaim {
@@ -65,7 +91,7 @@ impl HeldClaim {
 
 impl Drop for HeldClaim {
     fn drop(&mut self) {
-        self.renewal.abort();
+        self.renewal = None;
         let Some(token) = self.token.take() else { return };
         let (tier, name) = (Arc::clone(&self.tier), std::mem::take(&mut self.name));
         self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
@@ -109,20 +135,65 @@ impl<'a> Wait<'a> {
 }
 
 impl SecondTier {
-    /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
+    /// Puts a claim in the place of a record. `None` if another process has replaced that one first. `is_alone`:
+    /// its load serves no other key.
     pub(super) async fn claim(
         self: &Arc<Self>,
-        name: &str,
-        replaces: &Token,
-        claim: Claim,
+        (name, replaces): (&str, &Token),
+        mut claim: Claim,
+        is_alone: bool,
     ) -> CacheResult<Option<HeldClaim>> {
-        let record = claim.write();
-        if !self.replace(name, replaces, Some((record.clone(), CLAIM_TTL))).await? {
+        let shared = (!is_alone).then(|| self.heartbeat());
+        claim.heartbeat = shared.as_ref().and_then(|renewal| renewal.heartbeat);
+        let (record, ttl) = (claim.write(), if is_alone { CLAIM_TTL } else { LONG_CLAIM_TTL });
+        if !self.replace(name, replaces, Some((record.clone(), ttl))).await? {
             return Ok(None);
         }
         let token = Some(Token::of(&record));
-        let renewal = self.worker.spawn(Arc::clone(self).renew(name.to_owned(), record)).abort_handle();
-        Ok(Some(HeldClaim { tier: Arc::clone(self), name: name.to_owned(), token, renewal }))
+        let renewal =
+            shared.unwrap_or_else(|| self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)));
+        Ok(Some(HeldClaim { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
+    }
+
+    /// Whether the holder of a claim with this remaining time to live still runs.
+    pub(super) async fn is_alive(&self, claim: Claim, remaining: Duration) -> bool {
+        let Some(heartbeat) = claim.heartbeat else { return is_recent(remaining, CLAIM_TTL) };
+        if is_recent(remaining, LONG_CLAIM_TTL) {
+            return true;
+        }
+        let read = self.call(self.config.tier.read(Some(&self.names.heartbeat(heartbeat)), &[])).await;
+        read.ok().and_then(|read| read.value).is_some_and(|(_, remaining)| is_recent(remaining, CLAIM_TTL))
+    }
+
+    /// The heartbeat of this process. It runs while a claim has it.
+    fn heartbeat(self: &Arc<Self>) -> Arc<Renewal> {
+        let mut current = self.heartbeat.lock();
+        Weak::upgrade(&current).unwrap_or_else(|| {
+            let id = random_number();
+            let renewal = self.renew_with(Some(id), Arc::clone(self).beat(self.names.heartbeat(id)));
+            *current = Arc::downgrade(&renewal);
+            renewal
+        })
+    }
+
+    fn renew_with(
+        &self,
+        heartbeat: Option<u64>,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) -> Arc<Renewal> {
+        Arc::new(Renewal { heartbeat, _task: Task(self.worker.spawn(task).abort_handle()) })
+    }
+
+    /// A quick load ends before the first write. Nobody else writes this name, but the tier may lose it.
+    async fn beat(self: Arc<Self>, name: String) {
+        let record = Claim::new(&[]).write();
+        loop {
+            system_sleep(RENEW_EVERY).await;
+            let new = || Some((record.clone(), CLAIM_TTL));
+            if let Ok(false) = self.replace(&name, &Token::of(&record), new()).await {
+                let _ = self.replace(&name, &Token::ABSENT, new()).await;
+            }
+        }
     }
 
     async fn renew(self: Arc<Self>, name: String, record: Bytes) {
@@ -141,16 +212,18 @@ impl SecondTier {
         self: &Arc<Self>,
         record: &str,
         wait: &mut Wait<'_>,
+        is_alone: bool,
     ) -> Option<HeldClaim> {
         let (name, mut attempts) = (self.names.claim_beside(record), 0);
         while attempts < CLAIM_ATTEMPTS {
             let present = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value;
             let token = Token::of_present(present.as_ref());
-            if present.is_some_and(|(stored, remaining)| {
-                matches!(Record::read(&stored), Some(Record::Claim(_))) && is_alive(remaining)
-            }) {
+            if let Some((stored, remaining)) = present
+                && let Some(Record::Claim(claim)) = Record::read(&stored)
+                && self.is_alive(claim, remaining).await
+            {
                 wait.pause(self, &token).await.then_some(())?;
-            } else if let Some(held) = self.claim(&name, &token, Claim::new(&[])).await.ok()? {
+            } else if let Some(held) = self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
                 return Some(held);
             } else {
                 attempts += 1;

@@ -2,12 +2,14 @@
 
 use std::collections::HashSet;
 
+use super::claims::Task;
 use super::{SecondTier, second_tier};
 use crate::base::sync::{Arc, Ordering};
-use crate::base::time::clock::nanos;
+use crate::base::time::clock::{Tick, nanos};
+use crate::base::time::sleep::system_sleep;
 use crate::engine::{Engine, Initiator};
 use crate::entry::Entry;
-use crate::entry::validity::ReadStamp;
+use crate::key::StoreKey;
 use crate::lease::{Near, SeenMarkers};
 
 /// Makes every invalidation final here that the tier has accepted before this call.
@@ -23,28 +25,57 @@ pub(crate) async fn catch_up(engine: &Engine) {
 }
 
 impl SecondTier {
-    /// Lets a value that only this process has be used for another lease, if none of its markers has changed.
-    /// Otherwise a tier that reports no changes would cost a load for each lease.
-    pub(crate) async fn confirm(&self, engine: &Engine, key: &str, entry: &Entry, since: ReadStamp) {
-        let is_own =
-            entry.near().is_some_and(|near| near.record.get().is_none() && near.lease.get().is_none());
+    /// Lets a copy whose lease ends before `needed_until` be used again, if none of its markers has changed.
+    /// Otherwise a new connection, or a tier that reports no changes, would cost a load.
+    pub(crate) async fn confirm(&self, engine: &Engine, key: &str, entry: &Entry, needed_until: Tick) {
+        let since = engine.read_stamp();
+        let ends_early = entry.copies().any(|near| near.end() <= needed_until);
         let knows_markers = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
-        if !is_own || !entry.copies().all(knows_markers) || !self.is_up_to_date(engine).await {
+        let exact = || {
+            entry
+                .near()
+                .into_iter()
+                .chain(entry.dependencies().into_iter().flat_map(|all| all.exact_copies()))
+        };
+        if !ends_early || !exact().all(knows_markers) || !self.is_up_to_date(engine).await {
             return;
         }
         let Ok(mut names) = self.inner_names(entry) else { return };
         names.extend(self.names.of_entry(key, entry.tags.names()));
         let names: Vec<String> = names.into_iter().collect();
         let Ok(read) = self.call(self.config.tier.read(None, &names)).await else { return };
-        // With a lease, one more load is cheaper than asking again and again.
-        if read.lease.is_some() {
-            return;
-        }
         let current: HashSet<_> = SeenMarkers::of_read(&names, &read.markers).all().iter().copied().collect();
-        let seen = entry.copies().filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
+        let seen = exact().filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
         if seen.copied().collect::<HashSet<_>>() == current {
-            let until = since.at.plus(nanos(self.config.near_lease));
-            entry.copies().for_each(|near| near.confirm(until, since.stamp));
+            for near in entry.copies() {
+                near.confirm(since.at.plus(nanos(self.config.near_lease)), since.stamp);
+                read.lease.as_ref().inspect(|lease| near.begin_lease(lease.end()));
+            }
         }
+    }
+
+    /// Confirms the copy of a key again and again, until the result is dropped. So it can still be served when a
+    /// slow load fails.
+    pub(crate) fn keep_confirmed(
+        self: &Arc<Self>,
+        engine: &Arc<Engine>,
+        key: StoreKey,
+    ) -> impl Send + Sync + use<> {
+        let (tier, engine) = (Arc::clone(self), Arc::downgrade(engine));
+        let confirm = async move {
+            loop {
+                system_sleep(tier.config.near_lease / 4).await;
+                let Some(engine) = engine.upgrade() else { return };
+                let Some(entry) = engine.peek_valid(key.as_ref()) else { return };
+                tier.confirm(
+                    &engine,
+                    key.as_str(),
+                    &entry,
+                    engine.now().plus(nanos(tier.config.near_lease / 2)),
+                )
+                .await;
+            }
+        };
+        Task(self.worker.spawn(confirm).abort_handle())
     }
 }

@@ -8,7 +8,8 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::time::sleep::system_sleep;
 use crate::entry::Entry;
 use crate::lease::{Marker, Near, SeenMarkers};
-use crate::nested::{Dependencies, Kind, Name};
+use crate::nested::{Dependencies, Kind, Name, name_prefix};
+use crate::sharing::tier::Names;
 
 impl SecondTier {
     /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the
@@ -19,7 +20,7 @@ impl SecondTier {
         else {
             return Ok(markers);
         };
-        let names = all.names().ok_or("its loader reads another cache")?;
+        let names = all.exact_names()?;
         for Name { kind, text } in &names {
             match kind {
                 Kind::Key | Kind::RewrittenKey => {
@@ -29,12 +30,10 @@ impl SecondTier {
                 // Each key has their markers.
                 Kind::Flush | Kind::Namespace => {}
                 Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
-                Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => {
-                    return Err("its loader reads too many keys and tags");
-                }
+                Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => unreachable!("the names are exact"),
             }
         }
-        if all.copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
+        if all.exact_copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
             return Err("its loader makes a call that the tier does not see, such as a bypassed one");
         }
         Ok(markers)
@@ -49,7 +48,7 @@ impl SecondTier {
         all: &Dependencies,
     ) -> Option<()> {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
-        for near in all.copies().collect::<Vec<_>>() {
+        for near in all.exact_copies().collect::<Vec<_>>() {
             self.wait_for_markers(near).await;
             for (name, marker) in near.markers.get()?.all() {
                 (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;
@@ -75,13 +74,16 @@ impl SecondTier {
     }
 
     /// What a marker of a record stands for.
-    pub(super) fn name_of(&self, marker: &str) -> Option<Name> {
-        let (kind, text) = match self.names.parts_of(marker)? {
-            ("k", key) => (Kind::Key, key),
-            ("t", tag) => (Kind::Tag, tag),
-            ("n", segment) => (Kind::Namespace, segment),
-            _ => return None,
+    pub(super) fn names_of<'a>(&self, marker: &'a str) -> impl Iterator<Item = Name> + use<'a> {
+        let exact = match self.names.parts_of(marker) {
+            Some(("k", key)) => Some((Kind::Key, key)),
+            Some(("t", tag)) => Some((Kind::Tag, tag)),
+            Some(("n", segment)) => Some((Kind::Namespace, segment)),
+            _ => None,
         };
-        Some(Name { kind, text: text.to_owned() })
+        // A concealed key may be any key of its function.
+        let wide =
+            Names::number_of_concealed(marker).and(exact).map(|(_, key)| (Kind::KeyPrefix, name_prefix(key)));
+        exact.into_iter().chain(wide).map(|(kind, text)| Name { kind, text: text.to_owned() })
     }
 }

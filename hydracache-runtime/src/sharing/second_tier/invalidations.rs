@@ -12,6 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use async_trait::async_trait;
 
+use super::overwrite::Overwrites;
 use super::{SecondTier, TierConfig};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, AtomicU64, PlainMutex, block_on};
@@ -29,7 +30,7 @@ pub(super) const TIER: &str = "second tier";
 
 /// Connects the cache to its second tier and starts the thread that sends invalidations.
 pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), Error> {
-    engine.version_table();
+    engine.version_table().keep_exact_names();
     let names = Names::new(&engine.config().name);
     let near = near_copies(engine, &config);
     join_tier_bus(engine, |worker| {
@@ -44,6 +45,9 @@ pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), 
             pauses: AtomicU64::new(0),
             near: near.clone(),
             worker,
+            overwrites: Overwrites::default(),
+            listed_types: PlainMutex::default(),
+            heartbeat: PlainMutex::default(),
             unsent: Arc::clone(unsent(engine)),
         });
         let _ = Sharing::start(engine).tier.set(Arc::clone(&tier));
@@ -82,6 +86,7 @@ fn on_report(engine: &Engine, marker: Option<&str>) {
 impl SecondTier {
     /// Changes the markers before it returns, if the tier is local. Returns whether it has.
     pub(in crate::sharing) fn change_now(&self, what: &CacheInvalidation) -> bool {
+        self.count_for_overwrites(what);
         self.config.tier.is_local() && block_on(self.change(what)).is_ok()
     }
 
@@ -91,7 +96,7 @@ impl SecondTier {
             return Ok(());
         }
         // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
-        self.observe(Tick::of(&self.clock), self.config.tier.change(&markers, self.config.marker_ttl())).await
+        self.observe(Tick::of(&self.clock), self.change_markers(markers, self.config.marker_ttl())).await
     }
 }
 

@@ -2,22 +2,19 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
-use foldhash::HashMap;
-
-use super::SecondTier;
-use super::claims::{CLAIM_ATTEMPTS, HeldClaim, Wait, is_alive};
+use super::claims::{CLAIM_ATTEMPTS, HeldClaim, Wait};
+use super::found::{FoundInTier, Outdated, Reader};
+use super::overwrite::Overwrite;
 use super::store::Target;
-use crate::base::fault_injection::{PlantedBug, planted};
+use super::types::group_of;
+use super::{SecondTier, second_tier};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
-use crate::engine::{Engine, EntrySettings, EntrySpec, RemoteWrite};
-use crate::entry::Entry;
+use crate::engine::{Engine, RemoteWrite};
 use crate::key::is_private;
-use crate::key::tag::MAX_TAGS;
+use crate::key::tag::EntryTags;
 use crate::lease::{CopyUse, Marker, SeenMarkers};
-use crate::nested::Name;
-use crate::sharing::tier::{Claim, Counts, Record, TierRead, Token, Value};
+use crate::sharing::tier::{Claim, Counts, Record, TierRead, Token};
 
 /// What to look for.
 #[derive(Clone, Copy)]
@@ -31,38 +28,38 @@ pub(crate) struct TierLookup<'a> {
     pub(crate) may_add_tags: bool,
     /// The caller wants a new value, whatever the tier has.
     pub(crate) reloads: bool,
-    /// The caller refreshes a copy in the background, and wants a newer value.
-    pub(crate) refreshes: Option<Refreshed>,
+    /// Its value outdates all others of the key, see `overwrite.rs`.
+    pub(crate) overwrites: bool,
+    /// The caller has a copy, and wants a newer value.
+    pub(crate) outdated: Option<Outdated>,
+    pub(crate) reader: Reader<'a>,
+    /// The load serves no other key.
+    pub(crate) is_alone: bool,
+    /// Called if two bodies of the function replace each other's values.
+    pub(crate) on_two_bodies: &'a (dyn Fn() + Sync),
     /// How long the caller may wait for the loads of other processes.
     pub(crate) wait_limit: &'a (dyn Fn() -> Duration + Sync),
-}
-
-/// The copy that a background refresh replaces.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Refreshed {
-    record: Option<u64>,
-    remaining: Duration,
-}
-
-impl Refreshed {
-    pub(crate) fn new(entry: &Entry, now: Tick) -> Self {
-        let record = entry.near().and_then(|near| near.record.get().copied());
-        Self { record, remaining: entry.fresh_until().since(now) }
-    }
-
-    fn is_renewed_by(self, found: &FoundInTier) -> bool {
-        self.record != Some(found.record) && self.remaining < found.remaining
-    }
 }
 
 /// What the name of a value holds for a caller.
 enum Present {
     Value(FoundInTier),
-    /// The valid value that the caller wants to refresh.
+    /// The valid value that the caller has too. It stays in use until a new one replaces it.
     SameValue,
     /// The claim of a living process.
     Claim,
+    /// A value that another body of the function has made, with the id of that body.
+    OtherBody(u64),
     NothingOfUse,
+}
+
+/// The fields of a [`Target`] that a look-up has found out.
+struct Place {
+    name: Option<String>,
+    replaces: Token,
+    claims: Vec<HeldClaim>,
+    replaced_body: u64,
+    overwrite: Option<Overwrite>,
 }
 
 /// Decodes the envelope of a value, and returns whether that has worked.
@@ -75,28 +72,30 @@ pub(crate) enum TierAnswer {
     Load(RemoteWrite),
 }
 
-/// A valid value.
-#[derive(Debug)]
-pub(crate) struct FoundInTier {
-    /// The value in its envelope.
-    pub(crate) payload: Bytes,
-    pub(crate) remaining: Duration,
-    pub(crate) copy_use: CopyUse,
-    pub(crate) tags: Vec<String>,
-    /// What the record depends on, besides what the caller has declared.
-    pub(crate) inner: Vec<Name>,
-    /// Identifies the record.
-    pub(crate) record: u64,
-    markers: SeenMarkers,
-}
-
-impl FoundInTier {
-    /// Limits the entry of the copy in memory: it does not live longer than the value in the tier.
-    pub(crate) fn limit(self, spec: &mut EntrySpec) {
-        let ttl = spec.settings.ttl.map_or(self.remaining, |ttl| ttl.min(self.remaining));
-        // Values of the tier were given their jitter when they were loaded.
-        spec.settings = EntrySettings { ttl: Some(ttl), jitter: 0, ..spec.settings };
-        (spec.copy_use, spec.markers) = (self.copy_use, Some(self.markers));
+/// Step 1 of `overwrite.rs`, for a write whose result is going to be cached.
+pub(crate) async fn before_write(
+    engine: &Engine,
+    (key, tags): (&str, &EntryTags),
+    fingerprint: Option<u64>,
+    may_add_tags: bool,
+) -> Option<RemoteWrite> {
+    let tags: Vec<&str> = tags.names().collect();
+    let lookup = TierLookup {
+        key,
+        fingerprint,
+        tags: &tags,
+        may_add_tags,
+        reloads: true,
+        overwrites: true,
+        outdated: None,
+        reader: Reader::default(),
+        is_alone: true,
+        on_two_bodies: &|| (),
+        wait_limit: &|| Duration::ZERO,
+    };
+    match second_tier(engine)?.try_look(engine, lookup, &mut |_| false).await? {
+        TierAnswer::Load(write) => Some(write),
+        TierAnswer::Found(_) => None,
     }
 }
 
@@ -120,6 +119,7 @@ impl SecondTier {
         lookup: TierLookup<'_>,
         decodes: Decodes<'_>,
     ) -> Option<TierAnswer> {
+        let overwrite = lookup.overwrites.then(|| Overwrite::begin(self, lookup.key));
         if !self.is_up_to_date(engine).await {
             return None;
         }
@@ -128,17 +128,18 @@ impl SecondTier {
         let name = fingerprint.map(|fingerprint| self.names.value(fingerprint, codec, lookup.key));
         let markers = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
         let (mut wait, mut claims) = (Wait::new(lookup.wait_limit), Vec::new());
-        let (mut attempts, mut has_turn) = (0, false);
+        let (mut attempts, mut has_turn, mut replaced_body) = (0, false, 0);
         loop {
-            let waited = wait.so_far(self);
-            let mut read = self.call(self.config.tier.read(name.as_deref(), &markers)).await.ok()?;
+            let read_at = engine.now();
+            let mut read = self
+                .call(self.config.tier.read(name.as_deref().filter(|_| !lookup.overwrites), &markers))
+                .await
+                .ok()?;
             let replaces = Token::of_present(read.value.as_ref());
             // Without a claim of its own, the first load that returns replaces what is there.
-            let needs_claim = match self.examine(&mut read, &markers, lookup).await {
-                Present::Value(mut found) if decodes(&found.payload) => {
+            let needs_claim = match self.examine((&mut read, read_at), &markers, lookup).await {
+                Present::Value(found) if decodes(&found.payload) => {
                     Counts::increment(&self.counts.hits);
-                    // The life of the copy counts from before the wait.
-                    found.remaining = found.remaining.saturating_add(waited);
                     return Some(TierAnswer::Found(found));
                 }
                 Present::Value(_) => {
@@ -146,12 +147,16 @@ impl SecondTier {
                     true
                 }
                 Present::SameValue if !has_turn => {
-                    claims.extend(self.claim_beside(name.as_ref()?, &mut wait).await);
+                    claims.extend(self.claim_beside(name.as_ref()?, &mut wait, lookup.is_alone).await);
                     has_turn = true;
                     continue;
                 }
                 Present::Claim if self.pause_for(&replaces, &mut wait).await => continue,
                 Present::SameValue | Present::Claim => false,
+                Present::OtherBody(id) => {
+                    replaced_body = id;
+                    true
+                }
                 Present::NothingOfUse => !lookup.reloads,
             };
             attempts += 1;
@@ -159,33 +164,49 @@ impl SecondTier {
             let read = self.complete(read, &markers, lookup).await?;
             if let Some(name) = claim_at.filter(|_| !read.markers.contains(&None)) {
                 let claim = Claim::new(&read.markers[..markers.len()]);
-                let Some(held) = self.claim(name, &replaces, claim).await.ok()? else { continue };
+                let Some(held) = self.claim((name, &replaces), claim, lookup.is_alone).await.ok()? else {
+                    continue;
+                };
                 claims.push(held);
             }
             let replaces =
                 claims.last().filter(|_| claim_at.is_some()).and_then(HeldClaim::token).unwrap_or(&replaces);
             Counts::increment(&self.counts.misses);
-            let place = (name, replaces.clone(), claims);
+            let place = Place { name, replaces: replaces.clone(), claims, replaced_body, overwrite };
             return Some(TierAnswer::Load(self.begin_load(place, &markers, read, lookup)));
         }
     }
 
-    async fn examine(&self, read: &mut TierRead, markers: &[String], lookup: TierLookup<'_>) -> Present {
+    async fn examine(
+        &self,
+        (read, read_at): (&mut TierRead, Tick),
+        markers: &[String],
+        lookup: TierLookup<'_>,
+    ) -> Present {
         let Some((stored, remaining)) = read.value.take() else { return Present::NothingOfUse };
         match Record::read(&stored) {
             None => self.record_unreadable(),
             Some(_) if lookup.reloads => {}
             Some(Record::Value(value)) => {
-                if let Some(found) = self.check(value, (&stored, remaining), markers, read).await {
-                    let is_new = lookup.refreshes.is_none_or(|own| own.is_renewed_by(&found));
+                if let Some((id, has_replaced_ours)) =
+                    value.history.as_ref().and_then(|all| lookup.reader.other_body(all))
+                {
+                    has_replaced_ours.then(lookup.on_two_bodies);
+                    return Present::OtherBody(id);
+                }
+                if let Some(life) = lookup.reader.life_of(&value, remaining, read_at)
+                    && let Some(found) = self.check(value, (&stored, life), markers, read).await
+                {
+                    let is_new = lookup.outdated.is_none_or(|own| own.is_renewed_by(&found));
                     return if is_new { Present::Value(found) } else { Present::SameValue };
                 }
             }
             // A load that began before the latest invalidation is of no use to this caller.
-            Some(Record::Claim(claim)) if claim == Claim::new(&read.markers) && is_alive(remaining) => {
-                return Present::Claim;
+            Some(Record::Claim(claim)) => {
+                if claim.has(&read.markers) && self.is_alive(claim, remaining).await {
+                    return Present::Claim;
+                }
             }
-            Some(Record::Claim(_)) => {}
         }
         Present::NothingOfUse
     }
@@ -214,13 +235,13 @@ impl SecondTier {
 
     fn begin_load(
         self: &Arc<Self>,
-        (name, replaces, claims): (Option<String>, Token, Vec<HeldClaim>),
+        Place { name, replaces, claims, replaced_body, overwrite }: Place,
         markers: &[String],
         read: TierRead,
         lookup: TierLookup<'_>,
     ) -> RemoteWrite {
         // A value that stays in memory needs the tier only for the markers of the tags that it adds.
-        if name.is_none() && !lookup.may_add_tags {
+        if name.is_none() && !lookup.may_add_tags && overwrite.is_none() {
             let seen = Some(SeenMarkers::of_read(markers, &read.markers));
             return RemoteWrite { copy_use: CopyUse::under(read.lease), seen, ..RemoteWrite::default() };
         }
@@ -233,10 +254,13 @@ impl SecondTier {
         let target = Target {
             tier: Arc::clone(self),
             name,
+            group: group_of(lookup.key),
             markers,
             epochs: epochs.to_vec(),
             replaces,
             claims,
+            replaced_body,
+            overwrite,
             lag: None,
         };
         let seen = Some(SeenMarkers::new(&target.markers));
@@ -244,77 +268,26 @@ impl SecondTier {
             target: Some(Box::new(target)),
             copy_use: CopyUse::under(read.lease),
             seen,
-            began_late: false,
+            overwrites: lookup.overwrites,
+            ..RemoteWrite::default()
         }
     }
 
-    /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
-    /// current state. `None` if the value is not valid.
-    async fn check(
-        &self,
-        value: Value,
-        (stored, remaining): (&Bytes, Duration),
-        declared: &[String],
-        read: &TierRead,
-    ) -> Option<FoundInTier> {
-        let (Value { markers, payload, has_many_tags }, record) = (value, Token::of(stored).id());
-        let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
-        let in_record: HashMap<&String, Marker> =
-            markers.iter().map(|(name, marker)| (name, *marker)).collect();
-        let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
-        let stored = |name: &String| in_record.get(name).copied();
-        let mut copy_use = CopyUse::under(read.lease.clone());
-        // As they were just read. Those of the record are equal, but may not tell their time.
-        let mut seen: Vec<_> =
-            declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
-        if !planted(PlantedBug::NoMarkerCheck) {
-            // Also if the value has no such marker: it was stored by a version of the program with other
-            // tags.
-            if !declared.iter().all(|name| stored(name).is_some_and(|marker| current(name) == Some(marker))) {
-                return None;
-            }
-            let (names, expected): (Vec<_>, Vec<_>) =
-                markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
-            if !names.is_empty() {
-                let added = self.call(self.config.tier.read(None, &names)).await.ok()?;
-                let same = added.markers.iter().copied().eq(expected.into_iter().map(Some));
-                if !same {
-                    return None;
-                }
-                copy_use = copy_use.and(added.lease.as_ref());
-                seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
-            }
-        }
-        // The entry's own tags come first. Those that do not fit remain dependencies.
-        let tags = markers.iter().filter_map(|(name, _)| self.names.tag_of(name)).map(str::to_owned);
-        let tags = tags.take(if has_many_tags { MAX_TAGS } else { usize::MAX }).collect();
-        let inner = markers
-            .iter()
-            .filter(|(name, _)| !positions.contains_key(name))
-            .filter_map(|(name, _)| self.name_of(name))
-            .collect();
-        Some(FoundInTier {
-            payload,
-            remaining,
-            copy_use,
-            tags,
-            inner,
-            record,
-            markers: SeenMarkers::new(&seen),
-        })
-    }
-
-    /// The valid value of a key, for a caller that will not load it.
+    /// The valid and fresh value of a key, for a caller that will not load it.
     pub(crate) async fn find(&self, engine: &Engine, key: &str, fingerprint: u64) -> Option<FoundInTier> {
         if !self.is_up_to_date(engine).await {
             return None;
         }
         let name = self.names.value(fingerprint, engine.codec().id(), key);
         let markers = self.names.of_entry(key, std::iter::empty());
+        let read_at = engine.now();
         let mut read = self.call(self.config.tier.read(Some(&name), &markers)).await.ok()?;
         let found = match read.value.take() {
             Some((stored, remaining)) => match Record::read(&stored) {
-                Some(Record::Value(value)) => self.check(value, (&stored, remaining), &markers, &read).await,
+                Some(Record::Value(value)) => match Reader::default().life_of(&value, remaining, read_at) {
+                    Some(life) => self.check(value, (&stored, life), &markers, &read).await,
+                    None => None,
+                },
                 Some(Record::Claim(_)) => None,
                 None => {
                     Counts::increment(&self.counts.unreadable);

@@ -8,11 +8,16 @@
 //! | file | contains |
 //! |---|---|
 //! | `look.rs` | finds a valid value in the tier, or claims the load of the key |
+//! | `found.rs` | whether a record is valid for a reader, and how old its value is |
 //! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
 //! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
+//! | `overwrite.rs` | `refresh` and `#[cache_put]` outdate all other values of their key |
+//! | `put.rs` | stores the value of a `put` |
+//! | `record_of.rs` | what the record of an entry consists of |
+//! | `types.rs` | finds a value without knowing its type |
 //! | `inner.rs` | the markers of the values that a value was made of |
 //! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
-//! | `copies.rs` | compares copies in memory with the tier: one that has no lease, or all of them |
+//! | `copies.rs` | compares copies in memory with the tier: one whose lease has expired, or all of them |
 //! | `checkpoint.rs` | lets followers of an outbox apply each row to the tier once |
 //!
 //! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see
@@ -24,10 +29,15 @@
 mod checkpoint;
 mod claims;
 mod copies;
+mod found;
 mod inner;
 mod invalidations;
 mod look;
+mod overwrite;
+mod put;
+mod record_of;
 mod store;
+mod types;
 
 use std::error::Error as _;
 use std::fmt;
@@ -51,10 +61,12 @@ use crate::sharing::tier::{Breaker, Counts, Names, Tier, TierRead, TierStatus};
 pub(crate) use checkpoint::checkpoint;
 pub use checkpoint::{Checkpoint, TierPause, Turn};
 pub(crate) use copies::catch_up;
+pub(crate) use found::FoundInTier;
+pub(super) use found::{Outdated, Reader};
 pub(crate) use invalidations::join_tier;
-pub(crate) use look::FoundInTier;
-pub(super) use look::{Refreshed, TierAnswer, TierLookup};
-pub(crate) use store::put_in_tier;
+pub(crate) use look::before_write;
+pub(super) use look::{TierAnswer, TierLookup};
+pub(crate) use put::put_in_tier;
 
 /// How long markers live at least. The tier may keep those longer on which many values depend.
 const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
@@ -103,6 +115,9 @@ pub(crate) struct SecondTier {
     /// The runtime of the thread that sends invalidations. It also stores loaded values.
     worker: Handle,
     unsent: Arc<Unsent>,
+    overwrites: overwrite::Overwrites,
+    listed_types: PlainMutex<types::Listed>,
+    heartbeat: PlainMutex<std::sync::Weak<claims::Renewal>>,
 }
 
 impl fmt::Debug for SecondTier {

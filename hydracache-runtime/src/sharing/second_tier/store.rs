@@ -3,30 +3,29 @@
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Weak;
 use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::SecondTier;
 use super::claims::HeldClaim;
-use super::{SecondTier, second_tier};
-use crate::base::error::{CacheResult, Error, ErrorKind};
+use super::overwrite::Overwrite;
+use super::record_of::{Encoder, Kept};
+use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::stack::grow_stack;
 use crate::base::sync::{Arc, block_on};
-use crate::base::time::clock::Tick;
+use crate::base::time::clock::{Tick, nanos};
 use crate::engine::frame::{Frame, is_tracked};
 use crate::engine::{Claim, Engine, LagWindow, WriteTarget};
 use crate::entry::Entry;
-use crate::entry::encoding::{CacheCodec, Envelope};
-use crate::event::{Counters, Obstacle};
-use crate::invalidation::{Resolver, Ticket, ticket};
-use crate::key::tag::{MAX_TAGS, counted};
-use crate::key::{KeyRef, StoreKey, is_private};
+use crate::entry::encoding::Envelope;
+use crate::event::Obstacle;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::key::StoreKey;
 use crate::lease::{CopyUse, Marker, Near, SeenMarkers};
-use crate::sharing::bus_worker::Link;
-use crate::sharing::link;
-use crate::sharing::tier::{Counts, Names, Token, Value};
+use crate::sharing::tier::{Counts, Names, Token};
 
 /// Where the value of a load is stored.
 #[derive(Debug)]
@@ -34,6 +33,8 @@ pub(super) struct Target {
     pub(super) tier: Arc<SecondTier>,
     /// `None` for a value that is kept in memory only.
     pub(super) name: Option<String>,
+    /// The group of its key in the list of types.
+    pub(super) group: u8,
     /// The markers as they were before the load.
     pub(super) markers: Vec<(String, Marker)>,
     /// The epochs before the load; empty if the value cannot add tags.
@@ -42,6 +43,9 @@ pub(super) struct Target {
     pub(super) replaces: Token,
     /// Other processes wait until they are dropped.
     pub(super) claims: Vec<HeldClaim>,
+    /// See [`History::replaced_body`].
+    pub(super) replaced_body: u64,
+    pub(super) overwrite: Option<Overwrite>,
     /// Set if the load has read a source that lags.
     pub(super) lag: Option<LagWindow>,
 }
@@ -56,20 +60,35 @@ impl WriteTarget for Target {
 
     /// See [`SecondTier::dispatch`].
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse) {
-        let stays_out = |why: &&str| claim.report_obstacle(Obstacle::InnerValues, why);
-        let inner = self
-            .name
-            .as_ref()
-            .filter(|_| !stays_here(entry))
-            .and_then(|_| self.tier.inner_names(entry).inspect_err(stays_out).ok());
-        let shared = inner.map(|inner| (inner, Encoder::new(&claim.engine, claim.counters.clone())));
-        self.dispatch(claim, Arc::clone(entry), shared, copy_use);
+        let shared = self.shared(&claim.engine, Some(claim), entry);
+        self.dispatch(Writer::new(&claim.engine, Some(claim), None), Arc::clone(entry), shared, copy_use);
+    }
+
+    fn overwrite(
+        self: Box<Self>,
+        engine: &Arc<Engine>,
+        claim: Option<&Claim>,
+        (key, entry): (&StoreKey, &Arc<Entry>),
+        copy_use: CopyUse,
+    ) -> WriteReceipt {
+        if let Some(overwrite) = &self.overwrite {
+            self.markers
+                .iter()
+                .filter(|(name, _)| *name == overwrite.marker)
+                .for_each(|(_, before)| overwrite.expect(*before));
+        }
+        let receipt = engine.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned()));
+        // A local tier has changed the marker already, and the ticket waits only for the sync.
+        let invalidated = receipt.ticket().filter(|_| !self.tier.config.tier.is_local());
+        let shared = self.shared(engine, claim, entry);
+        self.dispatch(Writer::new(engine, claim, invalidated), Arc::clone(entry), shared, copy_use);
+        receipt
     }
 
     /// A loader that has read the refused entry still needs its lease.
     fn refuse(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse) {
         if is_tracked() && entry.near().is_some_and(|near| near.markers.get().is_none()) {
-            self.dispatch(claim, Arc::clone(entry), None, copy_use);
+            self.dispatch(Writer::new(&claim.engine, Some(claim), None), Arc::clone(entry), None, copy_use);
         } else {
             self.remove();
         }
@@ -81,28 +100,78 @@ fn stays_here(entry: &Entry) -> bool {
     entry.is_provisional() && !planted(PlantedBug::ProvisionalValueIsShared)
 }
 
+/// What a write needs to know of its caller.
+struct Writer {
+    now: Tick,
+    lag: Option<LagWindow>,
+    stale_window: u64,
+    /// The invalidation of the key, which must reach the tier first.
+    invalidated: Option<Ticket>,
+}
+
+impl Writer {
+    fn new(engine: &Engine, claim: Option<&Claim>, invalidated: Option<Ticket>) -> Self {
+        let stale_window = claim.map_or_else(|| engine.longest_stale_window(), |claim| claim.policy.keep());
+        Self { now: engine.now(), lag: claim.and_then(Claim::lag_window), stale_window, invalidated }
+    }
+}
+
 impl Target {
+    /// `None` if the value stays in this process.
+    fn shared(
+        &self,
+        engine: &Arc<Engine>,
+        claim: Option<&Claim>,
+        entry: &Entry,
+    ) -> Option<(BTreeSet<String>, Encoder)> {
+        (self.name.is_some() && !stays_here(entry)).then_some(())?;
+        let stays_out =
+            |why: &&str| _ = claim.inspect(|claim| claim.report_obstacle(Obstacle::InnerValues, why));
+        let inner = self.tier.inner_names(entry).inspect_err(stays_out).ok()?;
+        Some((inner, Encoder::new(engine, claim.and_then(|claim| claim.counters.clone()))))
+    }
+
     fn dispatch(
         mut self,
-        claim: &Claim,
+        by: Writer,
         entry: Arc<Entry>,
         shared: Option<(BTreeSet<String>, Encoder)>,
         copy_use: CopyUse,
     ) {
-        self.lag = claim.lag_window();
-        let ttl = self.tier.remaining(&entry, claim.engine.now());
-        if ttl.is_zero() {
+        self.lag = by.lag;
+        let kept = self.tier.keep(&entry, by.now, by.stale_window, self.replaced_body);
+        if kept.ttl.is_zero() {
             return self.remove();
         }
         Arc::clone(&self.tier).dispatch(Near::storing(entry.near().cloned(), async move {
-            let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
-            let stored = self.write(&entry, shared, copy_use, ttl).await;
+            let stored = if self.follow_overwrite(by.invalidated).await.is_some() {
+                let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
+                self.write(&entry, shared, copy_use, kept).await
+            } else {
+                // Nothing can be made of a value without markers, so the next load should come soon.
+                entry.near().inspect(|near| near.limit_to(by.now.plus(nanos(self.tier.config.near_lease))));
+                Ok(false)
+            };
             match stored {
                 _ if self.name.is_none() => {}
                 Ok(true) => Counts::increment(&self.tier.counts.stores),
                 Ok(false) | Err(_) => Counts::increment(&self.tier.counts.refused_stores),
             }
         }));
+    }
+
+    /// Takes the new marker of an overwrite, and the record that is there now. `None` if the value must not be stored.
+    async fn follow_overwrite(&mut self, invalidated: Option<Ticket>) -> Option<()> {
+        let Some(overwrite) = self.overwrite.take() else { return Some(()) };
+        if let Some(invalidated) = invalidated {
+            invalidated.await.ok()?;
+        }
+        self.markers.iter_mut().find(|(name, _)| *name == overwrite.marker)?.1 = overwrite.new_marker()?;
+        if let Some(name) = &self.name {
+            let present = self.tier.call(self.tier.config.tier.read(Some(name), &[])).await.ok()?.value;
+            self.replaces = Token::of_present(present.as_ref());
+        }
+        Some(())
     }
 
     /// `shared` has the names of the markers of what the value was made of, and its bytes. Without them, only
@@ -112,7 +181,7 @@ impl Target {
         entry: &Entry,
         shared: Option<(BTreeSet<String>, Bytes)>,
         copy_use: CopyUse,
-        ttl: Duration,
+        kept: Kept,
     ) -> CacheResult<bool> {
         let mut markers = self.markers.clone();
         if planted(PlantedBug::MarkersAfterLoad) {
@@ -153,6 +222,8 @@ impl Target {
             if added_markers.contains(&None) {
                 return Ok(false);
             }
+        } else if entry.near().is_some_and(|near| near.markers.get().is_none()) {
+            entry.begin_lease(None, SeenMarkers::new(&markers));
         }
         let Some((inner, payload)) = shared.filter(|_| self.name.is_some()) else {
             return self.give_back().await.map(|_| false);
@@ -166,10 +237,17 @@ impl Target {
         if stays_here(entry) {
             return self.give_back().await.map(|_| false);
         }
-        let has_many_tags = counted(markers.iter().filter_map(|(name, _)| names.tag_of(name))) > MAX_TAGS;
-        let record = Value { markers, payload, has_many_tags }.write(tier.config.compress_from);
+        let Some((record, ttl)) = kept.write(&tier, &markers, &payload) else {
+            return self.give_back().await.map(|_| false);
+        };
+        tier.list_type(self.group, Envelope::open(&payload)?.fingerprint).await;
         let id = Token::of(&record).id();
-        let stored = self.replace(Some((record, ttl))).await?;
+        let mut stored = self.replace(Some((record.clone(), ttl))).await?;
+        if !stored && self.replaces != Token::ABSENT {
+            // The old value or the claim may have expired during the load.
+            self.replaces = Token::ABSENT;
+            stored = self.replace(Some((record, ttl))).await?;
+        }
         if stored {
             entry.set_record(id);
         }
@@ -206,120 +284,7 @@ impl Target {
     }
 }
 
-/// Stores the value of a `put` in the second tier, after the tier has accepted the invalidation of its
-/// key. The ticket completes when every later invalidation is sure to find the value.
-///
-/// The value counts as written at that moment, so an invalidation by another process during the put may
-/// come first.
-pub(crate) fn put_in_tier(
-    engine: &Arc<Engine>,
-    key: KeyRef<'_>,
-    entry: Arc<Entry>,
-    invalidated: Ticket,
-) -> Ticket {
-    let Some(tier) = second_tier(engine).cloned() else { return invalidated };
-    let (ticket, resolver) = ticket(invalidated.position().clone());
-    let put = Put {
-        key: key.to_owned(),
-        ttl: tier.remaining(&entry, engine.now()),
-        encoder: Encoder::new(engine, None),
-        entry,
-    };
-    if tier.config.tier.is_local() {
-        // The marker is changed already, and `invalidated` waits only for the sync.
-        if !link(engine).is_some_and(Link::has_unpublished) {
-            Arc::clone(&tier).dispatch(async move { drop(tier.put(put, &resolver).await) });
-        }
-        return invalidated;
-    }
-    Arc::clone(&tier).dispatch(async move {
-        let written = match invalidated.await {
-            Ok(()) => tier.put(put, &resolver).await,
-            Err(error) => Err(error),
-        };
-        if let Err(error) = written {
-            resolver.failed(&error);
-        }
-    });
-    ticket
-}
-
-/// Whether the memory still has this entry, and nothing has invalidated it.
-fn holds(engine: &Engine, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
-    engine.peek_valid(key).is_some_and(|stored| Arc::ptr_eq(&stored, entry))
-}
-
-/// A value that a caller has put into the cache.
-struct Put {
-    key: StoreKey,
-    entry: Arc<Entry>,
-    ttl: Duration,
-    encoder: Encoder,
-}
-
-/// Encodes a value, and reports one that must stay in this process.
-struct Encoder {
-    codec: Arc<dyn CacheCodec>,
-    engine: Weak<Engine>,
-    function: Option<Arc<Counters>>,
-}
-
-impl Encoder {
-    fn new(engine: &Arc<Engine>, function: Option<Arc<Counters>>) -> Self {
-        Self { codec: Arc::clone(&engine.config().codec), engine: Arc::downgrade(engine), function }
-    }
-
-    fn encode(&self, entry: &Entry) -> Option<Bytes> {
-        let report = |error: &Error| {
-            // A memory-only value is deliberately not encoded.
-            if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
-                let namespace = entry.tags.namespace_name();
-                engine.report_obstacle(self.function.as_ref(), namespace, Obstacle::NotEncoded, error);
-            }
-        };
-        entry.encode_once(&*self.codec).inspect_err(report).ok()
-    }
-}
-
 impl SecondTier {
-    /// How long the tier keeps the value of an entry.
-    fn remaining(&self, entry: &Entry, now: Tick) -> Duration {
-        entry.end(0).since(now).min(self.config.max_ttl)
-    }
-
-    async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
-        let Put { key, entry, ttl, encoder } = put;
-        let names = self.names.of_entry(key.as_str(), entry.tags.names());
-        let created = self.create(&names).await?;
-        // In this order: an invalidation in this process comes to the memory first and then changes the
-        // markers.
-        if !encoder.engine.upgrade().is_some_and(|engine| holds(&engine, key.as_ref(), &entry)) {
-            done.published();
-            return Ok(());
-        }
-        entry.begin_lease(
-            created.lease.map(|lease| lease.end()),
-            SeenMarkers::of_read(&names, &created.markers),
-        );
-        done.published();
-        let Some(markers) = created.markers.into_iter().collect::<Option<Vec<_>>>() else { return Ok(()) };
-        if is_private(key.as_str()) {
-            return Ok(());
-        }
-        let Some(payload) = encoder.encode(&entry) else { return Ok(()) };
-        let fingerprint = Envelope::open(&payload)?.fingerprint;
-        let name = self.names.value(fingerprint, encoder.codec.id(), key.as_str());
-        let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
-        let replaces = Token::of_present(present.as_ref());
-        let value =
-            Value { markers: names.into_iter().zip(markers).collect(), payload, has_many_tags: false };
-        let record = value.write(self.config.compress_from);
-        entry.set_record(Token::of(&record).id());
-        let stored = self.replace(&name, &replaces, Some((record, ttl))).await?;
-        Counts::increment(if stored { &self.counts.stores } else { &self.counts.refused_stores });
-        Ok(())
-    }
-
     /// Runs a write on the thread of the tier. That of a local tier is done when this returns, so that it
     /// survives a kill.
     pub(super) fn dispatch(&self, write: impl Future<Output = ()> + Send + 'static) {

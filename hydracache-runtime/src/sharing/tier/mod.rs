@@ -6,7 +6,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `names.rs` | the names of values and markers |
-//! | `record.rs` | the bytes stored under the name of a value |
+//! | `record/` | the bytes stored under the name of a value |
 //! | `breaker.rs` | the circuit breaker |
 //! | `disk/` | a tier in a folder (feature `disk`) |
 //! | `service.rs` | services of tower as tiers, and middleware around a tier (feature `tower`) |
@@ -39,7 +39,7 @@ pub use status::{TierSize, TierStatus};
 
 pub(crate) use breaker::Breaker;
 pub(crate) use names::Names;
-pub(crate) use record::{Claim, Record, Token, Value, read_checkpoint, write_checkpoint};
+pub(crate) use record::{Claim, History, Record, Token, Types, Value, read_checkpoint, write_checkpoint};
 pub(crate) use status::Counts;
 
 const DEFAULT_MAX_TTL: Duration = Duration::from_hours(24);
@@ -131,6 +131,27 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
     /// Gives each marker a new random value that lives for `ttl`, in this order. Use [`Marker::changed`].
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
 
+    /// As [`change`](Self::change) for one marker. Returns the new marker if it has replaced `expected`, with no other
+    /// change in between.
+    ///
+    /// The default returns `None`. The value of a `refresh` or a `#[cache_put]` is then not shared, so the next
+    /// reader loads it.
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        let _ = expected;
+        self.change(&[marker.to_owned()], ttl).await.map(|()| None)
+    }
+
+    /// Another name and value of a marker, which do not show its key. `None` if the tier needs the key.
+    #[doc(hidden)]
+    fn concealed(&self, _name: &str, _marker: Marker) -> Option<(String, Marker)> {
+        None
+    }
+
     /// Makes all changes that have returned survive a power cut (default: does nothing). An awaited
     /// invalidation returns after it. The cache sets it no time limit.
     async fn sync(&self) -> CacheResult<()> {
@@ -147,7 +168,8 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
 /// The result of [`Tier::read`].
 #[derive(Debug, Clone, Default)]
 pub struct TierRead {
-    /// The value and its remaining time to live. `None` if there is none.
+    /// The value and its remaining time to live. `None` if there is none. The cache computes the age of the value
+    /// from that time.
     pub value: Option<(Bytes, Duration)>,
     /// The markers in the order of their names; `None` for a missing one.
     pub markers: Vec<Option<Marker>>,

@@ -8,9 +8,12 @@
 //! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values |
 //! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
 //! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
+//! | `cache:c:h:<number>` | the claim that stands for all keys of the bulk loads of one process |
 //! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
+//! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
+//! | `cache:y` | the types of the stored values, for a reader that names no type |
 //! | `cache:a` | the marker of all values |
 //! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
 
@@ -25,6 +28,9 @@ use crate::lease::NearCopies;
 
 /// The number of epochs.
 const EPOCHS: u64 = 16;
+
+/// No key of a function has it, because a `%` in an argument is escaped.
+const CONCEALED: &str = ":%#";
 
 /// Creates the names of one cache.
 #[derive(Debug)]
@@ -58,11 +64,25 @@ impl Names {
         self.name('c', record.strip_prefix(&self.prefix).unwrap_or(record))
     }
 
+    /// The name of the claim that a process renews for all keys of its bulk loads.
+    pub(crate) fn heartbeat(&self, id: u64) -> String {
+        self.name('c', &format!("h:{id:016x}"))
+    }
+
+    pub(crate) fn types(&self) -> String {
+        [&self.prefix, "y"].concat()
+    }
+
+    #[cfg(feature = "test-util")]
+    pub(crate) fn is_types(name: &str) -> bool {
+        name.split_once(':').is_some_and(|(_, name)| name == "y")
+    }
+
     pub(crate) fn all(&self) -> String {
         [&self.prefix, "a"].concat()
     }
 
-    fn key(&self, key: &str) -> String {
+    pub(crate) fn key(&self, key: &str) -> String {
         self.name('k', &without_version(key))
     }
 
@@ -144,6 +164,32 @@ impl Names {
         marker
             .split_once(':')
             .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
+    }
+
+    /// The cache and the function in the marker of a key, if its arguments may be secrets.
+    #[cfg(feature = "disk")]
+    fn parts_of_secret(marker: &str) -> Option<(&str, &str)> {
+        let (cache, name) = marker.split_once(':')?;
+        let (function, _) = name.strip_prefix("k:")?.split_once(':')?;
+        (crate::key::is_memory_only(function) && Self::number_of_concealed(marker).is_none())
+            .then_some((cache, function))
+    }
+
+    /// For such a marker: that of its function.
+    #[cfg(feature = "disk")]
+    pub(crate) fn function_of_secret(marker: &str) -> Option<String> {
+        Self::parts_of_secret(marker).map(|(cache, function)| format!("{cache}:n:{function}"))
+    }
+
+    /// For such a marker: a name with a number in place of the arguments.
+    #[cfg(feature = "disk")]
+    pub(crate) fn concealed(marker: &str, number: u32) -> Option<String> {
+        Self::parts_of_secret(marker)
+            .map(|(cache, function)| format!("{cache}:k:{function}{CONCEALED}{number:x}"))
+    }
+
+    pub(crate) fn number_of_concealed(marker: &str) -> Option<u32> {
+        u32::from_str_radix(marker.rsplit_once(CONCEALED)?.1, 16).ok()
     }
 
     /// The letter of a marker of any cache.

@@ -14,6 +14,7 @@ use tower_service::Service;
 use super::{DEFAULT_MAX_TTL, NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
+use crate::lease::Marker;
 
 /// A call of a [`Tier`], as a service receives it. The variants are the methods of the trait.
 #[derive(Debug, Clone)]
@@ -28,6 +29,8 @@ pub enum TierRequest {
     Change { markers: Vec<String>, ttl: Duration },
     /// [`Tier::replace`]. The answer is [`TierResponse::Replaced`].
     Replace { name: String, expected: Bytes, new: Option<(Bytes, Duration)> },
+    /// [`Tier::change_from`]. Only [`ServiceTier::layered`] sends it.
+    ChangeFrom { marker: String, expected: Marker, ttl: Duration },
 }
 
 /// The answer to a [`TierRequest`].
@@ -40,6 +43,8 @@ pub enum TierResponse {
     Changed,
     /// Whether the value was replaced.
     Replaced(bool),
+    /// The answer to [`TierRequest::ChangeFrom`].
+    ChangedFrom(Option<Marker>),
 }
 
 /// A tier as a service, which layers wrap. See [`ServiceTier::layered`].
@@ -66,6 +71,9 @@ impl Service<TierRequest> for TierService {
                 TierRequest::Change { markers, ttl } => {
                     tier.change(&markers, ttl).await?;
                     TierResponse::Changed
+                }
+                TierRequest::ChangeFrom { marker, expected, ttl } => {
+                    TierResponse::ChangedFrom(tier.change_from(&marker, expected, ttl).await?)
                 }
                 TierRequest::Replace { name, expected, new } => {
                     TierResponse::Replaced(tier.replace(&name, &expected, new).await?)
@@ -198,6 +206,27 @@ where
             TierResponse::Changed => Ok(()),
             _ => Err(other_answer("Changed")),
         }
+    }
+
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        let marker = marker.to_owned();
+        if self.tier.is_none() {
+            // A service that was written for an earlier release does not know the request.
+            return self.change(&[marker], ttl).await.map(|()| None);
+        }
+        match self.ask(TierRequest::ChangeFrom { marker, expected, ttl }).await? {
+            TierResponse::ChangedFrom(changed) => Ok(changed),
+            _ => Err(other_answer("ChangedFrom")),
+        }
+    }
+
+    fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {
+        self.tier.as_ref()?.concealed(name, marker)
     }
 
     async fn replace(

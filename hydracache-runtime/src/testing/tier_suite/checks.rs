@@ -125,6 +125,26 @@ pub fn missing_markers_are_created_and_present_ones_kept(make: Make<'_>) {
     assert_eq!(run(tier.read(None, &names)).markers, all);
 }
 
+/// A tier may always answer `None`. A marker that it returns must not be the current one after another change.
+pub fn a_change_from_a_marker_notices_every_other_change(make: Make<'_>) {
+    let (tier, other, names) = (connect(make), connect(make), names(1));
+    let current = || run(other.create(&names, TTL)).markers[0].expect("it was created");
+    let first = current();
+    let second = run(tier.change_from(&names[0], first, TTL));
+    assert!(current() != first && second.is_none_or(|second| second == current()));
+    let before = current();
+    assert_eq!(run(tier.change_from(&names[0], first, TTL)), None, "it is outdated");
+    assert_ne!(current(), before, "it is changed all the same");
+    for _ in 0..200 {
+        let before = current();
+        let changed = thread::scope(|scope| {
+            scope.spawn(|| run(other.change(&names, TTL)));
+            run(tier.change_from(&names[0], before, TTL))
+        });
+        assert_ne!(changed, Some(current()), "the other change is lost");
+    }
+}
+
 pub fn callers_that_create_a_marker_agree_on_it(make: Make<'_>) {
     let tiers = [(); 4].map(|()| connect(make));
     for _ in 0..50 {

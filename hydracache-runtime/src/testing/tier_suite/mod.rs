@@ -38,6 +38,7 @@ macro_rules! tier_suite {
             missing_markers_are_created_and_present_ones_kept,
             callers_that_create_a_marker_agree_on_it,
             a_change_gives_each_marker_a_new_value,
+            a_change_from_a_marker_notices_every_other_change,
             values_and_markers_expire,
             a_changed_marker_is_reported_to_other_connections,
             a_read_with_a_lease_follows_the_reports_of_earlier_changes,

@@ -3,6 +3,8 @@
 //! Each record is appended with one write, so writers need no lock. The file is never synced.
 //! A process removes the file if it is full or damaged. Each process then opens a new one, under a new lease.
 //!
+//! The keys of `memory_only` functions may be secrets. Their records name the whole function instead.
+//!
 //! A record has the length of the name (4 bytes), its writer (8), a random number (8), the name, and a
 //! checksum of all that (8). So no two end alike, and a reader notices a file that was cut and has grown
 //! again.
@@ -16,6 +18,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::system::{NamedFile, read_at, read_write, remove};
 use crate::base::sync::PlainMutex;
 use crate::lease::random_number;
+use crate::sharing::tier::Names;
 
 pub(super) const FILE: &str = "changes";
 
@@ -63,7 +66,7 @@ impl Changes {
     pub(super) fn append(&self, writer: u64, names: &[String]) -> io::Result<bool> {
         let mut records = Vec::new();
         for name in names {
-            write_record(&mut records, writer, name);
+            write_record(&mut records, writer, Names::function_of_secret(name).as_ref().unwrap_or(name));
         }
         (&self.named.file).write_all(&records)?;
         let length = self.named.length_in_place();

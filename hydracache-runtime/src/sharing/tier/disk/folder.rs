@@ -133,6 +133,19 @@ impl Folder {
         Ok(())
     }
 
+    /// As [`Tier::change_from`](crate::Tier::change_from). Whatever is unusual takes the way of a plain change.
+    pub(super) async fn change_from(&self, name: &str, expected: Marker) -> io::Result<Option<Marker>> {
+        let names = [name.to_owned()];
+        if let Ok((files, _)) = self.files().await
+            && let Some(Ok(Some(new))) =
+                files.values.lock.lock_soon().map(|_locked| files.markers.advance(name, expected))
+            && files.changes.append(self.writer(), &names).unwrap_or(false)
+        {
+            return Ok(Some(new));
+        }
+        self.change(&names).await.map(|()| None)
+    }
+
     /// Changes the markers, and then notifies the other processes, so that they read the new markers.
     /// Returns whether they were notified.
     async fn change_once(&self, names: &[String]) -> io::Result<bool> {

@@ -37,6 +37,13 @@ pub(super) fn bytes_for(max_bytes: u64) -> u64 {
     1 << (max_bytes / 64).clamp(SMALLEST, LARGEST).ilog2()
 }
 
+/// For a secret name: one that tells only its slot, and the marker as it is read under that name.
+pub(super) fn concealed(name: &str, marker: Marker) -> Option<(String, Marker)> {
+    let hash = xxh3_128(name.as_bytes());
+    let number = u32::try_from(hash % u128::from(LARGEST / SLOT)).expect("the table is small");
+    Some((Names::concealed(name, number)?, marker.mixed_with(hash ^ u128::from(number))))
+}
+
 fn header(bytes: u64) -> [u8; 16] {
     let checksum = xxh3_64(&bytes.to_le_bytes()).to_le_bytes();
     std::array::from_fn(|at| if at < 8 { MAGIC[at] } else { checksum[at - 8] })
@@ -77,7 +84,8 @@ impl Markers {
     }
 
     pub(super) fn read(&self, name: &str) -> io::Result<Option<Marker>> {
-        let (hash, mut slot) = (xxh3_128(name.as_bytes()), [0; 16]);
+        let (concealed, mut slot) = (Names::number_of_concealed(name), [0; 16]);
+        let hash = concealed.map_or_else(|| xxh3_128(name.as_bytes()), u128::from);
         read_at(&self.named.file, &mut slot, self.offset(name, hash))?;
         // Zeros and other bytes that are no marker have no time.
         let marker = Marker::from_bytes(slot);
@@ -86,6 +94,23 @@ impl Markers {
 
     pub(super) fn write(&self, name: &str, marker: Marker) -> io::Result<()> {
         write_at(&self.named.file, marker.as_bytes(), self.offset(name, xxh3_128(name.as_bytes())))
+    }
+
+    /// Changes a marker if it is `expected`, and returns the new one. Hold the lock.
+    ///
+    /// An invalidation takes no lock, and may come between the read and the write. So the last six bytes are not
+    /// written: if an invalidation has replaced them, the slot does not hold the returned marker.
+    pub(super) fn advance(&self, name: &str, expected: Marker) -> io::Result<Option<Marker>> {
+        if self.read(name)? != Some(expected) {
+            return Ok(None);
+        }
+        let hash = xxh3_128(name.as_bytes());
+        let mut new = *expected.mixed_with(hash).as_bytes();
+        let count = u16::from_le_bytes([new[8], new[9]]).wrapping_add(1);
+        new[..8].copy_from_slice(&Marker::changed().as_bytes()[..8]);
+        new[8..10].copy_from_slice(&count.to_le_bytes());
+        write_at(&self.named.file, &new[..10], self.offset(name, hash))?;
+        Ok(Some(Marker::from_bytes(new).mixed_with(hash)))
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {

@@ -35,6 +35,7 @@ use self::folder::Folder;
 use super::{NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
+use crate::lease::Marker;
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 
@@ -188,6 +189,15 @@ impl Tier for DiskTier {
     async fn change(&self, markers: &[String], _: Duration) -> CacheResult<()> {
         let folder = self.folder()?;
         folder.reported(folder.change(markers).await)
+    }
+
+    async fn change_from(&self, marker: &str, expected: Marker, _: Duration) -> CacheResult<Option<Marker>> {
+        let folder = self.folder()?;
+        folder.reported(folder.change_from(marker, expected).await)
+    }
+
+    fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {
+        markers::concealed(name, marker)
     }
 
     async fn sync(&self) -> CacheResult<()> {

@@ -19,6 +19,8 @@ pub(super) const SUBFOLDERS: usize = 64;
 /// How often a caller finds the lock with another process until it gives up. That takes about two seconds.
 const MAX_REFUSALS: u32 = 1_000;
 
+const QUICK_ATTEMPTS: u32 = 1_000;
+
 /// The counts, and their checksum.
 const BYTES: usize = 8 * SUBFOLDERS + 8;
 
@@ -86,6 +88,16 @@ impl FolderLock {
             result => Some(result.map_err(io::Error::from)),
         })
         .await
+    }
+
+    /// The lock, unless somebody else keeps it for longer than a write takes.
+    pub(super) fn lock_soon(&self) -> Option<Locked<'_>> {
+        (0..QUICK_ATTEMPTS).find_map(|_| {
+            self.try_lock().and_then(Result::ok).or_else(|| {
+                std::thread::yield_now();
+                None
+            })
+        })
     }
 
     /// `None` if another thread of this process has it.

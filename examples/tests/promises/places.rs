@@ -7,15 +7,16 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use hydracache::DiskTier;
 use hydracache::bus::CacheInvalidationBus;
 use hydracache::cluster::{
     ClusterCandidate, ClusterControlPlane, ClusterGeneration, ClusterLoads, ClusterMembership, ClusterNode,
     InMemoryCluster, PeerCall, PeerFunctions, PeerValue,
 };
-use hydracache::tier::{NearCopies, Tier, TierRead};
+use hydracache::testing::{InMemoryTier, ManualClock};
+use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, HydraCache, LocalBuilder, Runtime};
-use hydracache_runtime::DiskTier;
-use hydracache_runtime::testing::{InMemoryTier, ManualClock};
+use hydracache_cluster::RedisTier;
 use tempfile::TempDir;
 
 use crate::entrances::{Source, runtime_of};
@@ -37,8 +38,28 @@ pub(crate) enum Place {
     Memory,
     Tier,
     Disk,
+    Redis,
     Owner,
 }
+
+impl Place {
+    /// All of them, without Redis if there is no server.
+    pub(crate) fn all() -> impl Iterator<Item = Self> {
+        [Self::Memory, Self::Tier, Self::Disk, Self::Owner].into_iter().chain(redis().map(|_| Self::Redis))
+    }
+}
+
+fn redis() -> Option<String> {
+    let url = std::env::var("HYDRACACHE_TEST_REDIS").ok().filter(|url| !url.is_empty());
+    let is_required = std::env::var("HYDRACACHE_TEST_SERVERS").is_ok_and(|servers| servers == "required");
+    assert!(
+        url.is_some() || !is_required,
+        "HYDRACACHE_TEST_REDIS is not set: run the tests with `cargo xtask test`"
+    );
+    url
+}
+
+type NewNode = dyn Fn(&'static str, LocalBuilder) -> (Runtime, Option<Arc<dyn Tier>>) + Send + Sync;
 
 pub(crate) struct Nodes {
     pub(crate) near: Runtime,
@@ -47,7 +68,8 @@ pub(crate) struct Nodes {
     bus: Arc<WatchedBus>,
     clock: ManualClock,
     lifetimes: Lifetimes,
-    disks: Vec<Arc<DiskTier>>,
+    tiers: [Option<Arc<dyn Tier>>; 2],
+    node: Box<NewNode>,
     _folder: Option<TempDir>,
 }
 
@@ -57,16 +79,29 @@ impl Nodes {
         let (cluster, owner) = (Arc::new(InMemoryCluster::new("promises")), Arc::default());
         let bus = Arc::new(WatchedBus::new(cluster.invalidation_bus()));
         let folder = (place == Place::Disk).then(|| tempfile::tempdir().unwrap());
-        let mut disks = Vec::new();
-        let mut node = |id: &'static str, settings: LocalBuilder| {
+        let (path, prefix) = (
+            folder.as_ref().map(|folder| folder.path().to_owned()),
+            format!("promises-{:?}", Marker::random()),
+        );
+        let (shared, source) = ((clock.clone(), lifetimes.clone(), bus.clone()), source.clone());
+        let node = move |id: &'static str, settings: LocalBuilder| {
+            let ((clock, lifetimes, bus), mut real_tier) = (&shared, None);
             let local = settings.clock(clock.clone());
             let cache = match place {
                 Place::Memory => local.build(),
                 Place::Tier => local.tier(TimedTier(Arc::new(tier.clone()), lifetimes.clone())).build(),
-                Place::Disk => {
-                    let disk = Arc::new(DiskTier::open(folder.as_ref().unwrap()));
-                    disks.push(Arc::clone(&disk));
-                    local.tier(TimedTier(disk, lifetimes.clone())).build()
+                Place::Disk | Place::Redis => {
+                    let real: Arc<dyn Tier> = match &path {
+                        Some(folder) => Arc::new(DiskTier::open(folder)),
+                        None => Arc::new(RedisTier::connect(redis().unwrap()).prefix(&prefix)),
+                    };
+                    real_tier = Some(Arc::clone(&real));
+                    let cache = local
+                        .tier(TimedTier(Arc::clone(&real), lifetimes.clone()))
+                        .tier_timeout(HUNG)
+                        .build();
+                    until("the tier answers", || block_on(real.read(None, &[])).is_ok());
+                    cache
                 }
                 Place::Owner => {
                     let member =
@@ -78,21 +113,36 @@ impl Nodes {
             };
             let runtime = runtime_of(cache, source.clone()).build().unwrap();
             runtime.serve_peers();
-            runtime
+            (runtime, real_tier)
         };
-        let near = node("near", near);
-        let far = if place == Place::Memory { near.clone() } else { node("far", far) };
-        Self { near, far, bus, clock, lifetimes, disks, _folder: folder }
+        let (near, of_near) = node("near", near);
+        let (far, of_far) = if place == Place::Memory { (near.clone(), None) } else { node("far", far) };
+        Self {
+            near,
+            far,
+            bus,
+            clock,
+            lifetimes,
+            tiers: [of_near, of_far],
+            node: Box::new(node),
+            _folder: folder,
+        }
+    }
+
+    /// Replaces `near` by a node with nothing in its memory.
+    pub(crate) fn restart_near(&mut self, settings: LocalBuilder) {
+        self.deliver();
+        (self.near, self.tiers[0]) = (self.node)("near", settings);
     }
 
     /// Waits until each node has what the other one has sent.
     pub(crate) fn deliver(&self) {
-        for disk in &self.disks {
-            // A read reports the changes of others. `catch_up` would also end the copies without a lease.
-            block_on(disk.read(None, &[])).unwrap();
-        }
         for node in [&self.near, &self.far] {
             block_on(node.default_cache().drain(HUNG)).unwrap();
+        }
+        for tier in self.tiers.iter().flatten() {
+            // A read reports the changes of others. `catch_up` would also end the copies without a lease.
+            block_on(tier.read(None, &[])).unwrap();
         }
         until("the bus has delivered", || self.bus.is_applied());
     }
@@ -104,8 +154,8 @@ impl Nodes {
     }
 }
 
-/// The time that each value in the tier has left.
-type Lifetimes = Arc<Mutex<HashMap<String, Duration>>>;
+/// The time that each record in the tier has left. No two have the same bytes.
+type Lifetimes = Arc<Mutex<HashMap<Bytes, Duration>>>;
 
 /// A tier whose values expire by the clock of the test instead of the real one.
 #[derive(Debug)]
@@ -124,7 +174,7 @@ impl Tier for TimedTier {
     async fn read(&self, name: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
         let mut read = self.0.read(name, markers).await?;
         if let Some((name, (bytes, _))) = name.zip(read.value.take()) {
-            let left = self.1.lock().unwrap()[name];
+            let left = self.1.lock().unwrap()[&bytes];
             if left.is_zero() {
                 self.0.replace(name, &bytes, None).await?;
             } else {
@@ -142,11 +192,18 @@ impl Tier for TimedTier {
         self.0.change(markers, ttl).await
     }
 
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        self.0.change_from(marker, expected, ttl).await
+    }
+
     async fn replace(&self, name: &str, old: &[u8], new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
-        let (mut lifetimes, ttl) = (self.1.lock().unwrap(), new.as_ref().map(|(_, ttl)| *ttl));
-        let replaced = block_on(self.0.replace(name, old, new))?;
-        lifetimes.extend(ttl.filter(|_| replaced).map(|ttl| (name.to_owned(), ttl)));
-        Ok(replaced)
+        self.1.lock().unwrap().extend(new.clone());
+        self.0.replace(name, old, new).await
     }
 }
 

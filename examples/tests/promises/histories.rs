@@ -130,6 +130,10 @@ impl Program {
                 (ENTRANCES[usize::try_from(row).unwrap()].invalidate)(row).await.unwrap();
                 self.forbid_older(row, position);
             }
+            4 if row < ROWS / 2 => {
+                let Some(refresh) = ENTRANCES[usize::try_from(row).unwrap()].refresh else { return };
+                refresh(row).await;
+            }
             // A caller that gives up.
             3 => tokio::select! { biased; () = self.compare(node, None) => {}, () = self.pause() => {} },
             _ => self.compare(node, None).await,
@@ -218,11 +222,15 @@ async fn play(seed: u64, place: Place, fault: Option<Fault>) -> Vec<String> {
         oldest: (0..ROWS).map(|row| (row, 0)).collect(),
         wrong: Vec::new(),
     })));
-    let cache = HydraCache::local().max_capacity(if seed.is_multiple_of(3) { 12 } else { 1_000 });
-    let nodes = Nodes::new(place, cache, HydraCache::local(), &(program.clone() as _));
-    let runtime = runtime_of(nodes.near.default_cache().clone(), program.clone());
-    let runtime = runtime.provide(program.clone()).build().unwrap();
+    let cache = || HydraCache::local().max_capacity(if seed.is_multiple_of(3) { 12 } else { 1_000 });
+    let mut nodes = Nodes::new(place, cache(), HydraCache::local(), &(program.clone() as _));
     for _ in 0..ROUNDS {
+        if place != Place::Memory && program.random(8) == 0 {
+            settle().await;
+            nodes.restart_near(cache());
+        }
+        let runtime = runtime_of(nodes.near.default_cache().clone(), program.clone());
+        let runtime = runtime.provide(program.clone()).build().unwrap();
         let steps = (0..=program.random(6)).map(|_| tokio::spawn(runtime.scope(program.clone().step(fault))));
         let mut round = join_all(steps);
         tokio::time::timeout(HUNG, &mut round).await.unwrap().into_iter().for_each(Result::unwrap);

@@ -36,6 +36,9 @@ rules![
     read_back,
     nothing_survives_a_rollback,
     refresh_fences_a_slower_load,
+    refresh_reaches_outer,
+    refresh_beats_an_older_load_elsewhere,
+    lifetime_counts_from_the_load,
     load_has_a_span,
     deep_recursion_runs,
     deep_recursion_is_dropped,
@@ -48,13 +51,28 @@ rules![
     failed_hedge_fails_only_its_caller,
 ];
 
+/// The rules about lifetimes, refreshes and dependencies also run on a real server.
+const ON_REDIS: &[&str] = &[
+    "key_reaches_outer",
+    "argument_tag_reaches_outer",
+    "value_tag_reaches_outer",
+    "lifetime_is_passed_on",
+    "lifetime_counts_from_the_load",
+    "refresh_fences_a_slower_load",
+    "refresh_reaches_outer",
+    "refresh_beats_an_older_load_elsewhere",
+];
+
 /// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.
 const IMPOSSIBLE: &[(&str, &str)] = &[
     ("*/bulk|batch/Bypass/*", "a bulk function takes no `when`"),
     ("*/manual/Bypass/*", "a call by hand has no condition, and fails where an attribute would bypass"),
     ("*/database/Bypass/*", "a query bypasses the cache only in the transaction of a driver"),
     ("value_tag_reaches_outer/manual/*/*", "`CacheOptions` takes no closure of the value"),
-    ("refresh_fences_a_slower_load/manual|database/*/*", "only a handle has `refresh`"),
+    (
+        "refresh_fences_a_slower_load|refresh_reaches_outer|refresh_beats_an_older_load_elsewhere/manual|database/*/*",
+        "only a handle has `refresh`",
+    ),
     ("failed_hedge_fails_only_its_caller/*/Bypass/*", "bypassed calls do not wait for each other"),
     ("failed_hedge_fails_only_its_caller/batch/*/*", "a merged query that fails is repeated"),
     ("load_has_a_span/*/Bypass/*", "a bypassed call is not a load"),
@@ -68,7 +86,7 @@ fn cells(rule: &str) -> Vec<(String, Cell)> {
     let mut cells = Vec::new();
     for (entrance, name) in ENTRANCES.iter().map(|entrance| entrance.name).enumerate() {
         for outcome in [Outcome::Value, Outcome::Error, Outcome::Absence, Outcome::Bypass] {
-            for place in [Place::Memory, Place::Tier, Place::Disk, Place::Owner] {
+            for place in Place::all().filter(|place| *place != Place::Redis || ON_REDIS.contains(&rule)) {
                 cells.push((
                     format!("{rule}/{name}/{outcome:?}/{place:?}"),
                     Cell { entrance, outcome, place },

@@ -1,4 +1,4 @@
-//! Every way into a cached call keeps every promise. Public API only; no server.
+//! Every way into a cached call keeps every promise. Public API only; no database server.
 //!
 //! `table.rs` runs each rule of `rules.rs` for each entrance, outcome and place. A new promise is one
 //! function in `rules.rs` or `loaders.rs`, and one line in `table.rs`. A new way to call the cache is one

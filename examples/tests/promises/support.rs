@@ -6,8 +6,8 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
+use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, LocalBuilder, Runtime};
-use hydracache_runtime::testing::ManualClock;
 
 /// Real time after which a test counts as hung. A test that passes never waits for it.
 pub(crate) const HUNG: Duration = Duration::from_secs(30);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use hydracache::audit::Audit;
-use hydracache::{CacheOptions, HydraCache, cached, invalidates};
+use hydracache::{CacheOptions, HydraCache, Runtime, cached, invalidates};
 
 use crate::entrances::{ENTRANCES, LAG, Seen, TTL};
 use crate::places::Place;
@@ -98,8 +98,9 @@ fn reaches_outer(cell: Cell, by_value: bool, invalidation: impl Future<Output = 
     let new = world.row.set(Outcome::Value, 2);
     world.near(invalidation);
     world.near(expect(cell, by_value, new, "on the node that wrote"));
-    // The tier has not seen a bypassed call, so it cannot report its invalidation.
-    if cell.outcome == Outcome::Bypass {
+    // The tier has not seen a bypassed call, so it cannot report its invalidation. Redis reports only the markers that
+    // were read, and an outcome without a value has no tags of its value.
+    if cell.outcome == Outcome::Bypass || (cell.place == Place::Redis && by_value && cell.outcome != Outcome::Value) {
         world.nodes.advance(2 * LEASE);
     }
     world.far(expect(cell, by_value, new, "on the other node"));
@@ -195,7 +196,56 @@ pub(crate) fn nothing_survives_a_rollback(cell: Cell) {
     }
 }
 
-/// It all happens on the node that has the value, because `refresh` tells no other process.
+/// The node that reads has never had the value in its memory, like a new process.
+pub(crate) fn lifetime_counts_from_the_load(cell: Cell) {
+    let world = World::new(cell);
+    let both = async || [outer(cell.entrance, false).await, inner(cell.entrance, false).await];
+    assert_eq!(world.far(outer(cell.entrance, false)), world.old);
+    world.nodes.advance(TTL.saturating_sub(LEASE));
+    assert_eq!(world.near(both()), [world.old; 2], "just before its end");
+    let new = world.row.set(Outcome::Value, 2);
+    world.nodes.advance(if cell.outcome == Outcome::Value { 2 * LEASE } else { TTL + LEASE });
+    if cell.place == Place::Owner && !cell.entrance().has_owner {
+        // Each node has loaded the value for itself.
+        world.nodes.advance(TTL);
+    }
+    assert_eq!(world.near(both()), [new; 2], "after the ttl of the first load");
+}
+
+/// In a cluster, a `refresh` is about its own node.
+fn nodes_that_a_refresh_reaches(cell: Cell, world: &World) -> Vec<&Runtime> {
+    [&world.nodes.far].into_iter().chain((cell.place != Place::Owner).then_some(&world.nodes.near)).collect()
+}
+
+pub(crate) fn refresh_reaches_outer(cell: Cell) {
+    let (world, refresh) = (filled(cell, false), cell.entrance().refresh.expect(MISSING));
+    let new = world.row.set(Outcome::Value, 2);
+    assert_eq!(world.far(async { refresh(0).await }), new);
+    let queries = world.row.queries.load(SeqCst);
+    if cell.outcome == Outcome::Bypass {
+        world.nodes.advance(2 * LEASE);
+    }
+    for node in nodes_that_a_refresh_reaches(cell, &world) {
+        world.on(node, expect(cell, false, new, "after the refresh"));
+    }
+    assert_eq!(world.row.queries.load(SeqCst), queries, "the nodes share the new value");
+}
+
+pub(crate) fn refresh_beats_an_older_load_elsewhere(cell: Cell) {
+    let (world, refresh) = (World::new(cell), cell.entrance().refresh.expect(MISSING));
+    let nodes = nodes_that_a_refresh_reaches(cell, &world);
+    let slow = world.start_slow(nodes[nodes.len() - 1], outer(cell.entrance, false).boxed());
+    let new = world.row.set(Outcome::Value, 2);
+    assert_eq!(world.far(async { refresh(0).await }), new);
+    world.row.release.notify_one();
+    slow.join().unwrap();
+    world.nodes.advance(2 * LEASE);
+    for node in nodes {
+        world.on(node, expect(cell, false, new, "after the older load"));
+    }
+}
+
+/// It all happens on the node that has the value.
 pub(crate) fn refresh_fences_a_slower_load(cell: Cell) {
     let (refresh, is_cached) = cell.entrance().refresh.zip(cell.entrance().is_cached).expect(MISSING);
     let small = || HydraCache::local().max_capacity(32);

@@ -1,0 +1,155 @@
+//! The digest of the body of a function. A second tier uses a stored value only for the same body.
+//!
+//! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users all
+//! their stored values.
+
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use quote::ToTokens;
+use syn::visit_mut::{self, VisitMut};
+use syn::{Arm, Block, Expr, ExprClosure, Lit, ReturnType, Stmt};
+
+/// Never 0, which stands for a function with a `version`.
+pub(super) fn of_body(body: &Block) -> u64 {
+    let (mut body, mut digest) = (body.clone(), Fnv(0xcbf2_9ce4_8422_2325));
+    Unformat.visit_block_mut(&mut body);
+    digest.add_tokens(body.into_token_stream());
+    digest.0.max(1)
+}
+
+/// Removes the braces and semicolons that rustfmt adds or removes, depending on the length of a line.
+struct Unformat;
+
+impl VisitMut for Unformat {
+    fn visit_arm_mut(&mut self, arm: &mut Arm) {
+        visit_mut::visit_arm_mut(self, arm);
+        remove_braces(&mut arm.body);
+        arm.comma = Some(syn::token::Comma::default());
+    }
+
+    fn visit_expr_closure_mut(&mut self, closure: &mut ExprClosure) {
+        visit_mut::visit_expr_closure_mut(self, closure);
+        if matches!(closure.output, ReturnType::Default) {
+            remove_braces(&mut closure.body);
+        }
+    }
+
+    fn visit_stmt_mut(&mut self, statement: &mut Stmt) {
+        visit_mut::visit_stmt_mut(self, statement);
+        if let Stmt::Expr(Expr::Return(_) | Expr::Break(_) | Expr::Continue(_), semicolon) = statement {
+            *semicolon = None;
+        }
+    }
+}
+
+fn remove_braces(body: &mut Expr) {
+    if let Expr::Block(block) = body
+        && block.label.is_none()
+        && let [Stmt::Expr(only, None)] = &block.block.stmts[..]
+    {
+        *body = only.clone();
+    }
+}
+
+/// FNV-1a with 64 bits.
+struct Fnv(u64);
+
+impl Fnv {
+    fn add_tokens(&mut self, tokens: TokenStream) {
+        let mut rest = &*tokens.into_iter().collect::<Vec<_>>();
+        while let [first, after @ ..] = rest {
+            rest = match (first, after) {
+                (TokenTree::Punct(hash), [TokenTree::Group(attribute), after @ ..])
+                    if hash.as_char() == '#' && is_doc_comment(attribute.stream()) =>
+                {
+                    after
+                }
+                _ if is_punct(first, ',') && after.first().is_none_or(|next| is_punct(next, '>')) => after,
+                _ => {
+                    self.add_token(first);
+                    after
+                }
+            };
+        }
+    }
+
+    fn add_token(&mut self, token: &TokenTree) {
+        match token {
+            TokenTree::Group(group) => {
+                let (open, close) = match group.delimiter() {
+                    Delimiter::Parenthesis => ("(", ")"),
+                    Delimiter::Brace => ("{", "}"),
+                    Delimiter::Bracket => ("[", "]"),
+                    Delimiter::None => return self.add_tokens(group.stream()),
+                };
+                self.add(open);
+                self.add_tokens(group.stream());
+                self.add(close);
+            }
+            // By its value, because a long string may be continued on the next line.
+            TokenTree::Literal(literal) => match Lit::new(literal.clone()) {
+                Lit::Str(text) => self.add(&format!("\"{}", text.value())),
+                _ => self.add(&literal.to_string()),
+            },
+            TokenTree::Ident(_) | TokenTree::Punct(_) => self.add(&token.to_string()),
+        }
+    }
+
+    /// No text has the byte that ends it.
+    fn add(&mut self, text: &str) {
+        for byte in text.bytes().chain([0xff]) {
+            self.0 = (self.0 ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+        }
+    }
+}
+
+fn is_punct(token: &TokenTree, character: char) -> bool {
+    matches!(token, TokenTree::Punct(punct) if punct.as_char() == character)
+}
+
+fn is_doc_comment(attribute: TokenStream) -> bool {
+    matches!(attribute.into_iter().next(), Some(TokenTree::Ident(name)) if name == "doc")
+}
+
+#[cfg(test)]
+mod tests {
+    fn digest(body: &str) -> u64 {
+        super::of_body(&syn::parse_str(&format!("{{ {body} }}")).unwrap())
+    }
+
+    #[test]
+    fn it_stays_the_same_in_all_releases() {
+        assert_eq!(digest("rate(\"de\", [1.5]) + 1"), 0xcb2f_d49f_3355_1207);
+    }
+
+    #[test]
+    fn comments_and_formatting_do_not_count() {
+        for (one, other) in [
+            ("let a=1;a", "/// One.\nlet a = 1; // Only one.\n a /* itself */"),
+            ("f::<A, B>(a, vec![b])", "f::<A, B,>(a, vec![b,],)"),
+            ("match a { 1 => b, _ => c() }", "match a { 1 => { b } _ => { c() }, }"),
+            ("match a { _ => return b }", "match a { _ => { return b; } }"),
+            ("all.map(|one| one + 1)", "all.map(|one| { one + 1 })"),
+            ("\"a b\"", "\"a \\\n      b\""),
+        ] {
+            assert_eq!(digest(one), digest(other), "{other}");
+        }
+    }
+
+    #[test]
+    fn each_other_change_counts() {
+        let bodies = [
+            "f(a, -b)",
+            "f(a - b)",
+            "f(ab)",
+            "f(a)(b)",
+            "f([a, b])",
+            "f(\"a\")",
+            "f(a)",
+            "f(a);",
+            "19",
+            "16",
+        ];
+        let digests: std::collections::HashSet<_> = bodies.map(digest).into();
+        assert_eq!(digests.len(), bodies.len());
+    }
+}

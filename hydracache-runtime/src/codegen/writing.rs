@@ -1,0 +1,191 @@
+//! `#[cache_put]`: stores the result of a write.
+
+use std::mem;
+use std::panic::Location;
+
+use futures_util::future::BoxFuture;
+
+use super::function::Values;
+use super::locate::ops_of_site;
+use super::published::Published;
+use super::transaction::{TransactionState, TransactionWatch};
+use super::write::Guard;
+use super::write_body::WriteTargets;
+use crate::audit::process;
+use crate::base::error::CacheResult;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::engine::{Engine, Intent, RemoteWrite, UnconfirmedWrite};
+use crate::entry::options::CacheOptions;
+use crate::entry::value::ValueFormat;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::key::StoreKey;
+use crate::key::tag::EntryTags;
+use crate::sharing::second_tier::before_write;
+
+/// What a write needs from the second tier to share its result.
+#[derive(Clone)]
+struct InTier {
+    engine: Arc<Engine>,
+    key: StoreKey,
+    values: Values,
+    /// Those that are known before the write.
+    tags: EntryTags,
+    answer: Arc<PlainMutex<Option<RemoteWrite>>>,
+}
+
+impl InTier {
+    /// `None` without a second tier.
+    fn new(engine: &Arc<Engine>, intent: &Intent, values: Values, options: &CacheOptions) -> Option<Self> {
+        let mut options = engine.holds_copies().then(|| options.clone())?;
+        values.configure(&mut options);
+        let tags = ops_of_site(engine, values.site).spec(intent.key.as_str(), &options).ok()?.tags;
+        Some(Self {
+            engine: Arc::clone(engine),
+            key: intent.key.clone(),
+            values,
+            tags,
+            answer: Arc::default(),
+        })
+    }
+
+    fn ask(&self) -> BoxFuture<'static, ()> {
+        let Self { engine, key, values: Values { site, format, .. }, tags, answer } = self.clone();
+        Box::pin(async move {
+            let fingerprint = format.fingerprint(site.version());
+            let write =
+                before_write(&engine, (key.as_str(), &tags), fingerprint, site.has_tags_of_value()).await;
+            *answer.lock() = write;
+        })
+    }
+
+    /// The answer, and the number of tags that it covers.
+    fn take(self) -> Option<(RemoteWrite, usize)> {
+        let write = self.answer.lock().take()?;
+        Some((write, self.tags.count()))
+    }
+}
+
+impl std::fmt::Debug for InTier {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("InTier").finish_non_exhaustive()
+    }
+}
+
+/// A write whose result will be cached. If it is dropped without a result, the key is removed.
+#[derive(Debug)]
+#[must_use = "an entry whose write has no outcome is taken out"]
+pub struct Writing<V> {
+    of: CacheResult<(Arc<Engine>, Option<Intent>)>,
+    values: Values,
+    format: ValueFormat<V>,
+    options: CacheOptions,
+    /// Invalidates instead of storing. Case variants of the key may or may not be the same row, and a value
+    /// that was written in a transaction may never be committed.
+    instead: Option<Guard>,
+    /// The connections that would report a transaction which the write begins.
+    watched: Vec<TransactionWatch>,
+    /// What the second tier has said before the body ran.
+    in_tier: Option<InTier>,
+}
+
+impl<V: Clone + Send + Sync + 'static> Writing<V> {
+    pub(super) fn new(
+        of: CacheResult<(Arc<Engine>, Option<Intent>)>,
+        (values, format): (Values, ValueFormat<V>),
+        options: CacheOptions,
+        instead: Option<Guard>,
+    ) -> Self {
+        let in_tier = of
+            .as_ref()
+            .ok()
+            .and_then(|(engine, intent)| InTier::new(engine, intent.as_ref()?, values, &options));
+        Self { of, values, format, options, instead, watched: Vec::new(), in_tier }
+    }
+
+    /// Adds an argument of the write that may be a connection.
+    #[track_caller]
+    pub fn on(mut self, connection: TransactionState) -> Self {
+        if self.instead.is_none()
+            && connection.may_be_in_transaction()
+            && let Ok((engine, Some(intent))) = &self.of
+        {
+            let key = CacheInvalidation::Key(intent.key.as_str().to_owned());
+            self.instead = Some(Guard::new([PendingInvalidation::new(Ok((Arc::clone(engine), key)))]));
+        }
+        match (&mut self.instead, connection) {
+            (Some(guard), connection) => guard.connections.add(connection, Location::caller()),
+            (None, TransactionState::Watched(watch, _)) => self.watched.push(watch),
+            (None, connection) => connection.warn_if_unknown(Location::caller()),
+        }
+        self
+    }
+
+    /// The body has returned. Each connection follows again with `on`.
+    pub fn again(mut self) -> Self {
+        self.instead = self.instead.take().map(Guard::again);
+        self
+    }
+
+    /// Removes the key after an error.
+    pub fn fail(mut self) -> Published {
+        let mut published = Vec::from_iter(self.give_up(UnconfirmedWrite::Failed));
+        published.extend(self.instead.take().into_iter().flat_map(|all| all.fail().0));
+        Published(published)
+    }
+
+    /// Stores the written value. If there was another write in between, removes the key instead.
+    #[track_caller]
+    pub fn put(mut self, value: V) -> Published {
+        for watch in mem::take(&mut self.watched) {
+            self = self.on(watch.state());
+        }
+        let (engine, intent) = match &mut self.of {
+            Err(error) => return Published(vec![WriteReceipt::new(Err(error.clone()))]),
+            Ok((engine, intent)) => (Arc::clone(engine), intent),
+        };
+        if let Some(all) = self.instead.take() {
+            intent.take().inspect(|intent| engine.cancel_intent(intent));
+            return all.apply([]);
+        }
+        // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
+        // key.
+        let options = self.values.with_value(mem::take(&mut self.options), &value);
+        let ops = ops_of_site(&engine, self.values.site);
+        let stored = intent.as_ref().zip(options);
+        let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
+        let entry = stored
+            .map(|(intent, options)| ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())));
+        let Some(intent) = intent.take() else { return Published(Vec::new()) };
+        Published(vec![match entry {
+            Some(entry) => ops.close_intent(&intent, entry, in_tier.map(|(write, _)| write)).map(drop),
+            None => engine.give_up(&intent),
+        }])
+    }
+}
+
+impl<V> Writing<V> {
+    /// Its key.
+    #[track_caller]
+    pub fn targets(&self) -> WriteTargets {
+        process::record_write(Location::caller());
+        if let Some(all) = &self.instead {
+            return all.targets(&[], &[]);
+        }
+        let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
+        let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
+        WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
+    }
+
+    fn give_up(&mut self, unconfirmed: UnconfirmedWrite) -> Option<WriteReceipt> {
+        let (engine, intent) = self.of.as_mut().ok()?;
+        Some(engine.give_up_unconfirmed(&intent.take()?, unconfirmed))
+    }
+}
+
+impl<V> Drop for Writing<V> {
+    fn drop(&mut self) {
+        self.give_up(UnconfirmedWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
+    }
+}

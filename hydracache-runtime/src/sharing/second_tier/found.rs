@@ -1,0 +1,159 @@
+//! A value in the tier, as one reader sees it: whether it is valid, and how old it is.
+//!
+//! Whether the value is fresh is not decided here, but by the load policy of the call, as for an entry in memory.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use foldhash::HashMap;
+
+use super::SecondTier;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::time::clock::{Tick, nanos};
+use crate::engine::{EntrySpec, Life};
+use crate::entry::Entry;
+use crate::key::Definition;
+use crate::key::tag::{MAX_TAGS, counted};
+use crate::lease::{CopyUse, Marker, SeenMarkers};
+use crate::nested::Name;
+use crate::sharing::tier::{History, TierRead, Token, Value};
+
+/// A valid value.
+#[derive(Debug)]
+pub(crate) struct FoundInTier {
+    /// The value in its envelope.
+    pub(crate) payload: Bytes,
+    pub(crate) life: Life,
+    pub(crate) copy_use: CopyUse,
+    pub(crate) tags: Vec<String>,
+    /// What the record depends on, besides what the caller has declared.
+    pub(crate) inner: Vec<Name>,
+    /// Identifies the record.
+    pub(crate) record: u64,
+    markers: SeenMarkers,
+}
+
+impl FoundInTier {
+    /// Limits the entry of the copy in memory.
+    pub(crate) fn limit(self, spec: &mut EntrySpec) {
+        (spec.life, spec.copy_use, spec.markers) = (Some(self.life), self.copy_use, Some(self.markers));
+    }
+}
+
+/// Who asks for a value.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Reader<'a> {
+    /// The escaped namespace of its entries; empty without one.
+    pub(crate) namespace: &'a str,
+    /// How long after its expiry a value may still be of use, in nanoseconds.
+    pub(crate) stale_window: u64,
+}
+
+impl Reader<'_> {
+    /// The life of a value that the tier still keeps for `remaining`, as of `read_at`. `None` if the value is of no
+    /// use: too old, or made by other code.
+    pub(super) fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
+        let Some(history) = &value.history else {
+            // An earlier release keeps a value only while it is fresh.
+            return Some(Life { loaded_at: read_at, fresh_until: read_at.plus(nanos(remaining)), read_at });
+        };
+        let loaded_at = read_at.minus(history.kept_for.saturating_sub(nanos(remaining)));
+        let fresh_until = loaded_at.plus(history.fresh_for.min(history.kept_for));
+        (read_at < fresh_until.plus(self.stale_window) && self.has_code_of(history)).then_some(Life {
+            loaded_at,
+            fresh_until,
+            read_at,
+        })
+    }
+
+    /// A function that no longer calls an inner function has changed. A program that only reads the value need
+    /// not have its functions.
+    fn has_code_of(self, history: &History) -> bool {
+        let is_function = Definition::all_of(self.namespace).next().is_some();
+        let matters = |one: &&Definition| is_function || one.is_of_known_function();
+        history.definitions.iter().filter(matters).all(|one| one.is_current())
+    }
+
+    /// If another body of the reader's function has made the value: the id of that body, and whether its record has
+    /// replaced one of this body.
+    pub(super) fn other_body(self, history: &History) -> Option<(u64, bool)> {
+        let own = Definition::all_of(self.namespace).next()?;
+        let other = history
+            .definitions
+            .first()
+            .filter(|first| first.function == own.function && !first.is_current())?;
+        Some((other.id, history.replaced_body == own.id))
+    }
+}
+
+/// A copy in memory that is due for its refresh, or has expired.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Outdated {
+    record: Option<u64>,
+    loaded_at: Tick,
+    fresh_until: Tick,
+}
+
+impl Outdated {
+    pub(crate) fn new(entry: &Entry) -> Self {
+        let record = entry.near().and_then(|near| near.record.get().copied());
+        Self { record, loaded_at: entry.created, fresh_until: entry.fresh_until() }
+    }
+
+    pub(super) fn is_renewed_by(self, found: &FoundInTier) -> bool {
+        self.record != Some(found.record)
+            && self.loaded_at <= found.life.loaded_at
+            && self.fresh_until < found.life.fresh_until
+    }
+}
+
+impl SecondTier {
+    /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
+    /// current state. `None` if the value is not valid.
+    pub(super) async fn check(
+        &self,
+        Value { markers, payload, .. }: Value,
+        (stored, life): (&Bytes, Life),
+        declared: &[String],
+        read: &TierRead,
+    ) -> Option<FoundInTier> {
+        let record = Token::of(stored).id();
+        let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
+        let in_record: HashMap<&String, Marker> =
+            markers.iter().map(|(name, marker)| (name, *marker)).collect();
+        let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
+        let stored = |name: &String| in_record.get(name).copied();
+        let mut copy_use = CopyUse::under(read.lease.clone());
+        // As they were just read. Those of the record are equal, but may not tell their time.
+        let mut seen: Vec<_> =
+            declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
+        if !planted(PlantedBug::NoMarkerCheck) {
+            // Also if the value has no such marker: it was stored by a version of the program with other
+            // tags.
+            if !declared.iter().all(|name| stored(name).is_some_and(|marker| current(name) == Some(marker))) {
+                return None;
+            }
+            let (names, expected): (Vec<_>, Vec<_>) =
+                markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
+            if !names.is_empty() {
+                let added = self.call(self.config.tier.read(None, &names)).await.ok()?;
+                let same = added.markers.iter().copied().eq(expected.into_iter().map(Some));
+                if !same {
+                    return None;
+                }
+                copy_use = copy_use.and(added.lease.as_ref());
+                seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
+            }
+        }
+        // The entry's own tags come first. Those that do not fit remain dependencies.
+        let tags = || markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
+        let most = if counted(tags()) > MAX_TAGS { MAX_TAGS } else { usize::MAX };
+        let tags = tags().take(most).map(str::to_owned).collect();
+        let inner = markers
+            .iter()
+            .filter(|(name, _)| !positions.contains_key(name))
+            .flat_map(|(name, _)| self.names_of(name))
+            .collect();
+        Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: SeenMarkers::new(&seen) })
+    }
+}

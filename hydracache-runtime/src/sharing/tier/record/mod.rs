@@ -1,0 +1,287 @@
+//! The bytes under the name of a value: the value with its markers, or the claim of a process that is loading
+//! it.
+//!
+//! Both begin with a [`Token`], a letter and a random number. It names this record among all that the name
+//! ever had, so a process can replace exactly the record that it has seen.
+//!
+//! A value continues with its [`History`], its markers and its payload. Numbers are little-endian, and a list
+//! begins with its length in 16 bits.
+//!
+//! Large payloads are compressed with LZ4. It is faster than a network, also for data that does not become
+//! much smaller.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use lz4_flex::block::{compress_prepend_size, decompress, uncompressed_size};
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
+
+use crate::key::Definition;
+use crate::lease::Marker;
+
+/// The length of a token.
+const TOKEN: usize = 17;
+
+const CLAIM: u8 = b'L';
+const CHECKPOINT: u8 = b'P';
+/// A claim that is not renewed itself, see [`Claim::heartbeat`].
+const CLAIM_WITH_HEARTBEAT: u8 = b'H';
+
+// Format 4. Earlier releases replace a record with an unknown letter after one load, and both then use theirs.
+const ENTRY: u8 = b'E';
+const ENTRY_COMPRESSED: u8 = b'F';
+
+// Formats 1 to 3 are only read. They lack the `History`. Format 3 has more tags than an entry may have.
+const VALUE_2: u8 = b'W';
+const COMPRESSED_2: u8 = b'Y';
+const VALUE_3: u8 = b'T';
+const COMPRESSED_3: u8 = b'U';
+const VALUE_1: u8 = b'V';
+const COMPRESSED_1: u8 = b'Z';
+
+/// The unique prefix of a record. Empty if there is no record.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Token(Bytes);
+
+impl Token {
+    /// Stands for a name without a record.
+    pub(crate) const ABSENT: Self = Self(Bytes::new());
+
+    /// The token of what is stored. Bytes that are no record have one as well.
+    pub(crate) fn of(stored: &Bytes) -> Self {
+        Self(stored.slice(..stored.len().min(TOKEN)))
+    }
+
+    /// The token of what a read has found.
+    pub(crate) fn of_present(present: Option<&(Bytes, Duration)>) -> Self {
+        present.map_or(Self::ABSENT, |(stored, _)| Self::of(stored))
+    }
+
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    /// A short form that keeps no record in memory.
+    pub(crate) fn id(&self) -> u64 {
+        xxh3_64(&self.0)
+    }
+}
+
+/// What is stored under the name of a value.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Record {
+    Value(Value),
+    Claim(Claim),
+}
+
+/// A value and the markers that it depends on, with their names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Value {
+    /// `None` in a record of an earlier release.
+    pub(crate) history: Option<History>,
+    pub(crate) markers: Vec<(String, Marker)>,
+    pub(crate) payload: Bytes,
+}
+
+/// When a value was loaded, and by which code.
+///
+/// It has no time of day. The age of the value is `kept_for` minus the time that the tier has left for it, so
+/// the clocks of the processes need not agree.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct History {
+    /// From the start of the load until the value expires, in nanoseconds.
+    pub(crate) fresh_for: u64,
+    /// The same until the tier removes it.
+    pub(crate) kept_for: u64,
+    /// The id of another body of the same function, whose record this one has replaced; 0 for none.
+    pub(crate) replaced_body: u64,
+    /// That of its own function, and those of the functions that its loader has called, at any depth.
+    pub(crate) definitions: Vec<Definition>,
+}
+
+/// Says that a process is loading the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Claim {
+    /// A hash of the markers before the load. If they have changed since, nobody needs to wait for this load.
+    digest: u64,
+    /// Names the one claim that its holder renews for all keys of its bulk loads.
+    pub(crate) heartbeat: Option<u64>,
+}
+
+impl Record {
+    /// Reads a record. `None` if the bytes are none.
+    pub(crate) fn read(stored: &Bytes) -> Option<Self> {
+        let (letter, rest) = (*stored.first()?, &mut stored.slice(TOKEN.min(stored.len())..));
+        let history = match letter {
+            CLAIM | CLAIM_WITH_HEARTBEAT => {
+                let digest = take_word(rest)?;
+                let heartbeat = if letter == CLAIM { None } else { Some(take_word(rest)?) };
+                return rest.is_empty().then_some(Self::Claim(Claim { digest, heartbeat }));
+            }
+            ENTRY | ENTRY_COMPRESSED => Some(History::take(rest)?),
+            VALUE_1 | VALUE_2 | VALUE_3 | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3 => None,
+            _ => return None,
+        };
+        let markers = take_list(rest, |rest| {
+            let length = take_number(rest)?;
+            let name = String::from_utf8(take(rest, length)?.to_vec()).ok()?;
+            Some((name, Marker::from_bytes(take(rest, 16)?[..].try_into().ok()?)))
+        })?;
+        let is_compressed = matches!(letter, ENTRY_COMPRESSED | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3);
+        let payload = if is_compressed { decompressed(rest)? } else { rest.clone() };
+        Some(Self::Value(Value { history, markers, payload }))
+    }
+}
+
+impl History {
+    fn take(from: &mut Bytes) -> Option<Self> {
+        Some(Self {
+            fresh_for: take_word(from)?,
+            kept_for: take_word(from)?,
+            replaced_body: take_word(from)?,
+            definitions: take_list(from, |from| {
+                Some(Definition { function: take_word(from)?, id: take_word(from)? })
+            })?,
+        })
+    }
+
+    /// A new record of a value. A payload of at least `compress_from` bytes is compressed, if that saves an
+    /// eighth of it.
+    pub(crate) fn write(&self, markers: &[(String, Marker)], payload: &[u8], compress_from: usize) -> Bytes {
+        let length = payload.len();
+        let compressed = (length >= compress_from).then(|| compress_prepend_size(payload));
+        let compressed = compressed.filter(|compressed| compressed.len() <= length - length / 8);
+        let (letter, payload) =
+            compressed.as_ref().map_or((ENTRY, payload), |bytes| (ENTRY_COMPRESSED, bytes));
+        let names: usize = markers.iter().map(|(name, _)| name.len() + 18).sum();
+        let mut out = begin(letter, 28 + 16 * self.definitions.len() + names + payload.len());
+        put_words(&mut out, &[self.fresh_for, self.kept_for, self.replaced_body]);
+        put_number(&mut out, self.definitions.len());
+        self.definitions.iter().for_each(|one| put_words(&mut out, &[one.function, one.id]));
+        put_number(&mut out, markers.len());
+        for (name, marker) in markers {
+            put_number(&mut out, name.len());
+            out.extend_from_slice(name.as_bytes());
+            out.extend_from_slice(marker.as_bytes());
+        }
+        out.extend_from_slice(payload);
+        out.into()
+    }
+}
+
+fn decompressed(payload: &[u8]) -> Option<Bytes> {
+    let (length, compressed) = uncompressed_size(payload).ok()?;
+    // LZ4 makes nothing smaller than a 255th. So a wrong length does not reserve much memory.
+    if length / 255 > compressed.len() {
+        return None;
+    }
+    decompress(compressed, length).ok().map(Bytes::from)
+}
+
+fn take(from: &mut Bytes, length: usize) -> Option<Bytes> {
+    (length <= from.len()).then(|| from.split_to(length))
+}
+
+fn take_number(from: &mut Bytes) -> Option<usize> {
+    Some(usize::from(u16::from_le_bytes(take(from, 2)?[..].try_into().ok()?)))
+}
+
+fn take_word(from: &mut Bytes) -> Option<u64> {
+    Some(u64::from_le_bytes(take(from, 8)?[..].try_into().ok()?))
+}
+
+fn take_list<T>(from: &mut Bytes, element: impl Fn(&mut Bytes) -> Option<T>) -> Option<Vec<T>> {
+    (0..take_number(from)?).map(|_| element(from)).collect()
+}
+
+fn put_number(out: &mut Vec<u8>, number: usize) {
+    let number = u16::try_from(number).expect("dependencies are limited, and names are short");
+    out.extend_from_slice(&number.to_le_bytes());
+}
+
+fn put_words(out: &mut Vec<u8>, words: &[u64]) {
+    out.extend(words.iter().flat_map(|word| word.to_le_bytes()));
+}
+
+fn begin(letter: u8, capacity: usize) -> Vec<u8> {
+    let mut out = Vec::with_capacity(TOKEN + capacity);
+    out.push(letter);
+    out.extend_from_slice(Marker::random().as_bytes());
+    out
+}
+
+impl Claim {
+    /// The claim of a load that begins with these markers.
+    pub(crate) fn new(markers: &[Option<Marker>]) -> Self {
+        let mut hash = Xxh3::new();
+        markers.iter().flatten().for_each(|marker| hash.update(marker.as_bytes()));
+        Self { digest: hash.digest(), heartbeat: None }
+    }
+
+    /// Whether its load has begun with these markers.
+    pub(crate) fn has(self, markers: &[Option<Marker>]) -> bool {
+        self.digest == Self::new(markers).digest
+    }
+
+    /// A new record of the claim.
+    pub(crate) fn write(self) -> Bytes {
+        let mut out = begin(if self.heartbeat.is_some() { CLAIM_WITH_HEARTBEAT } else { CLAIM }, 16);
+        put_words(&mut out, &[self.digest]);
+        put_words(&mut out, self.heartbeat.as_slice());
+        out.into()
+    }
+}
+
+/// The fingerprints of the stored types, each with the group of its keys; the oldest first.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Types(Vec<(u8, u64)>);
+
+impl Types {
+    const LETTER: u8 = b'L';
+    const MOST: usize = 2_048;
+
+    /// Empty if the bytes are no such record.
+    pub(crate) fn read(stored: &Bytes) -> Self {
+        let rest = &mut stored.slice(TOKEN.min(stored.len())..);
+        let all = take_list(rest, |rest| Some((take(rest, 1)?[0], take_word(rest)?)));
+        Self(all.filter(|_| stored.first() == Some(&Self::LETTER)).unwrap_or_default())
+    }
+
+    /// Returns whether it is new.
+    pub(crate) fn add(&mut self, group: u8, fingerprint: u64) -> bool {
+        let is_new = !self.0.contains(&(group, fingerprint));
+        self.0.extend(is_new.then_some((group, fingerprint)));
+        self.0.drain(..self.0.len().saturating_sub(Self::MOST));
+        is_new
+    }
+
+    /// The newest first.
+    pub(crate) fn of(&self, group: u8) -> impl Iterator<Item = u64> {
+        self.0.iter().rev().filter(move |(known, _)| *known == group).map(|(_, fingerprint)| *fingerprint)
+    }
+
+    pub(crate) fn write(&self) -> Bytes {
+        let mut out = begin(Self::LETTER, 2 + 9 * self.0.len());
+        put_number(&mut out, self.0.len());
+        for (group, fingerprint) in &self.0 {
+            out.push(*group);
+            put_words(&mut out, &[*fingerprint]);
+        }
+        out.into()
+    }
+}
+
+/// A new record of a checkpoint.
+pub(crate) fn write_checkpoint(position: &str) -> Bytes {
+    let mut out = begin(CHECKPOINT, position.len());
+    out.extend_from_slice(position.as_bytes());
+    out.into()
+}
+
+/// The position in the record of a checkpoint. `None` if the bytes are none.
+pub(crate) fn read_checkpoint(stored: &[u8]) -> Option<&str> {
+    std::str::from_utf8(stored.strip_prefix(&[CHECKPOINT])?.get(TOKEN - 1..)?).ok()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,123 @@
+//! The policy of the reader decides on a value of the tier, by its age.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use hydracache::{Cached, Source, cached};
+
+use crate::support::{cache, load, on, on_both, until};
+
+type Row = Result<u64, &'static str>;
+
+#[cached(skip(seconds), ttl = Duration::from_secs(seconds))]
+async fn by_flag(seconds: u64) -> Row {
+    load()
+}
+
+#[test]
+fn the_age_and_the_ttl_of_the_reader_count_from_the_load() {
+    on_both(async |shared| {
+        shared.run(by_flag(3_600)).await.unwrap();
+        shared.advance(600);
+        shared.set(2);
+        let by_hand =
+            shared.run(async { cache().fetch::<u64>(by_flag::key()).await.unwrap().unwrap() }).await;
+        for Cached { value, source, age, .. } in
+            [shared.run(async { by_flag::fetch(3_600).await }).await.unwrap(), by_hand]
+        {
+            assert_eq!((value, source, age.as_secs() / 60), (1, Source::Tier, 10));
+        }
+        let process = shared.process();
+        assert_eq!(on(&process, by_flag(700)).await, Ok(1));
+        shared.advance(101);
+        assert_eq!(on(&process, by_flag(700)).await, Ok(2), "its copy ends 700 s after the load");
+        shared.advance(10);
+        shared.set(3);
+        assert_eq!(shared.run(by_flag(5)).await, Ok(3));
+    });
+}
+
+#[cached(ttl = "1m", stale_on_error = "1h", tags = ["offline"])]
+fn offline() -> Row {
+    load()
+}
+
+#[cached(bulk = ids, ttl = "1m", stale_on_error = "1h", tags = ["offline"])]
+async fn offline_rows(ids: &[u8]) -> Result<HashMap<u8, u64>, &'static str> {
+    load().map(|version| ids.iter().map(|id| (*id, version)).collect())
+}
+
+#[test]
+fn a_new_process_has_the_stale_value_unless_it_is_invalidated_or_too_old() {
+    let both = async || [offline(), offline_rows(&[1, 2]).await.map(|rows| rows[&2])];
+    on_both(async |shared| {
+        for is_invalidated in [true, false] {
+            shared.set(1);
+            assert_eq!(shared.run(both()).await, [Ok(1); 2]);
+            shared.advance(120);
+            shared.set(0);
+            assert_eq!(shared.run(both()).await, [Ok(1); 2]);
+            assert_eq!(shared.run(both()).await, [Ok(1); 2], "a failed load leaves it in the tier");
+            if is_invalidated {
+                shared.run(async { cache().invalidate_tag("offline").await }).await.unwrap();
+            } else {
+                shared.advance(3_600);
+            }
+            assert_eq!(shared.run(both()).await, [Err("the source is down"); 2]);
+        }
+    });
+}
+
+#[cached(ttl = "1m", stale_while_revalidate = "1h")]
+async fn revalidated(id: u8) -> Row {
+    load()
+}
+
+#[cached(ttl = "1m", stale_while_revalidate = "1h")]
+async fn borrows(name: &str) -> Row {
+    load()
+}
+
+#[cached(ttl = "1m", stale_while_revalidate = "1h")]
+fn blocks(name: String) -> Row {
+    load()
+}
+
+#[cached(ttl = "200s", refresh_ahead = "100s")]
+async fn ahead() -> Row {
+    load()
+}
+
+#[test]
+fn a_new_process_returns_a_due_value_and_refreshes_it_for_all() {
+    let all = async || [revalidated(1).await, borrows("a").await, blocks("a".into()), ahead().await];
+    let stored = async || {
+        [revalidated::find(1).await, borrows::find("a").await, blocks::find("a".into()), ahead::find().await]
+    };
+    on_both(async |shared| {
+        assert_eq!(shared.run(all()).await, [Ok(1); 4]);
+        shared.advance(120);
+        shared.set(2);
+        let process = shared.process();
+        assert_eq!(on(&process, all()).await, [Ok(1); 4]);
+        until(async || shared.run(stored()).await == [Some(2); 4]).await;
+        assert_eq!(shared.loads(), 8);
+    });
+}
+
+#[cached(lag = "50ms")]
+fn lags() -> Row {
+    load()
+}
+
+#[test]
+fn short_processes_store_a_value_once_its_markers_are_older_than_the_lag() {
+    on_both(async |shared| {
+        until(async || {
+            let before = shared.loads();
+            shared.run(async { lags() }).await.unwrap();
+            shared.loads() == before
+        })
+        .await;
+    });
+}

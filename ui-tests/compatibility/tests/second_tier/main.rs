@@ -1,0 +1,12 @@
+//! A value in a second tier is a whole entry. Most tests run on the disk and on a real Redis.
+//!
+//! A new cache with the same tier stands for a new process. `shop/` has two real releases of one program.
+#![allow(clippy::unwrap_used, reason = "a test that panics fails")]
+
+mod ages;
+mod dependencies;
+mod outages;
+mod reads;
+mod releases;
+mod support;
+mod writes;

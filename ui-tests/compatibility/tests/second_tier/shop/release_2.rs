@@ -1,0 +1,36 @@
+//! Release 2 of a program. Each function returns the `source` of the run that has loaded it.
+
+mod run;
+
+use hydracache::cached;
+
+#[cached(name = "rate", skip(source), version = 2)]
+fn rate(source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "changed", skip(source))]
+fn changed(source: u64) -> u64 {
+    source.max(2)
+}
+
+#[cached(name = "stated", skip(source), version = 1)]
+fn stated(source: u64) -> u64 {
+    source.max(2)
+}
+
+#[cached(name = "formatted", skip(source))]
+#[rustfmt::skip]
+fn formatted(source: u64) -> u64 {
+    // The same as before.
+    [source,].map(|one| { one.max(1) })[0]
+}
+
+#[cached(name = "lowered", skip(source), ttl = "1ms")]
+fn lowered(source: u64) -> u64 {
+    source
+}
+
+fn main() {
+    run::run();
+}

@@ -1,0 +1,34 @@
+//! What both releases have in common. The arguments are the tier and the source.
+
+use std::time::Duration;
+
+use hydracache::{DiskTier, HydraCache, Runtime, cached};
+use hydracache_cluster::RedisTier;
+
+use crate::{changed, formatted, lowered, rate, stated};
+
+#[cached(name = "invoice", skip(source), version = 1)]
+fn invoice(depth: u8, by_body: bool, source: u64) -> u64 {
+    match depth {
+        0 if by_body => changed(source),
+        0 => rate(source),
+        _ => invoice(depth - 1, by_body, source),
+    }
+}
+
+pub(crate) fn run() {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let cache = HydraCache::local().tier_timeout(Duration::from_mins(1));
+    let cache = match &arguments[..] {
+        [folder, _] => cache.tier(DiskTier::open(folder)),
+        [url, prefix, _] => cache.tier(RedisTier::connect(url.as_str()).prefix(prefix)),
+        _ => panic!("name a folder, or a URL and a prefix; and then a number"),
+    };
+    Runtime::builder().cache(cache).install().expect("the settings are valid");
+    let source = arguments[arguments.len() - 1].parse().expect("it is a number");
+    let (of_version, of_body) = (invoice(3, false, source), invoice(3, true, source));
+    print!(
+        "{:?}",
+        [of_version, of_body, changed(source), stated(source), formatted(source), lowered(source)]
+    );
+}

@@ -1,0 +1,174 @@
+//! Processes that share a tier, and a tier whose time the test controls.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use hydracache::testing::ManualClock;
+use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
+use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime};
+use hydracache_cluster::RedisTier;
+use hydracache_compatibility::unique_name;
+use tempfile::TempDir;
+
+pub(crate) const HUNG: Duration = Duration::from_mins(1);
+
+/// What the functions of the tests read. 0 is an outage.
+#[derive(Debug, Default)]
+pub(crate) struct Source {
+    pub(crate) version: AtomicU64,
+    pub(crate) loads: AtomicU64,
+}
+
+pub(crate) fn load() -> Result<u64, &'static str> {
+    let source: Arc<Source> = Runtime::current().provided().unwrap();
+    source.loads.fetch_add(1, SeqCst);
+    Some(source.version.load(SeqCst)).filter(|version| *version != 0).ok_or("the source is down")
+}
+
+pub(crate) struct Shared {
+    /// The arguments of the programs in `shop/`.
+    pub(crate) place: Vec<String>,
+    pub(crate) source: Arc<Source>,
+    pub(crate) control: Arc<Control>,
+    clock: ManualClock,
+    _folder: Option<TempDir>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Control {
+    /// How much time the test has added since each value was written.
+    added: Mutex<HashMap<String, Duration>>,
+    pub(crate) writes: AtomicU64,
+}
+
+/// Runs a test with each tier.
+pub(crate) fn on_both(test: impl AsyncFn(Shared)) {
+    let folder = tempfile::tempdir().unwrap();
+    let on_disk = (vec![folder.path().to_str().unwrap().to_owned()], Some(folder));
+    let url = std::env::var("HYDRACACHE_TEST_REDIS").expect("`cargo xtask servers` starts Redis");
+    for (place, _folder) in [on_disk, (vec![url, unique_name()], None)] {
+        println!("in {place:?}");
+        let source = Arc::new(Source { version: 1.into(), ..Source::default() });
+        let shared = Shared { place, source, control: Arc::default(), clock: ManualClock::new(), _folder };
+        let tokio = tokio::runtime::Runtime::new().unwrap();
+        tokio.block_on(async { tokio::time::timeout(HUNG, test(shared)).await.unwrap() });
+    }
+}
+
+impl Shared {
+    pub(crate) fn is_disk(&self) -> bool {
+        self.place.len() == 1
+    }
+
+    /// A process with nothing in its memory.
+    pub(crate) fn process(&self) -> Runtime {
+        self.process_with(HydraCache::local().clock(self.clock.clone()))
+    }
+
+    pub(crate) fn process_with(&self, settings: LocalBuilder) -> Runtime {
+        let tier: Box<dyn Tier> = match &self.place[..] {
+            [url, prefix] => Box::new(RedisTier::connect(url.as_str()).prefix(prefix)),
+            folder => Box::new(DiskTier::open(&folder[0])),
+        };
+        let cache = settings.tier(Controlled(tier, Arc::clone(&self.control))).tier_timeout(HUNG);
+        Runtime::builder().cache(cache).provide(Arc::clone(&self.source)).build().unwrap()
+    }
+
+    /// Runs a call in a new process, which ends afterwards.
+    pub(crate) async fn run<T>(&self, call: impl Future<Output = T>) -> T {
+        on(&self.process(), call).await
+    }
+
+    pub(crate) fn set(&self, version: u64) {
+        self.source.version.store(version, SeqCst);
+    }
+
+    pub(crate) fn loads(&self) -> u64 {
+        self.source.loads.load(SeqCst)
+    }
+
+    pub(crate) fn advance(&self, seconds: u64) {
+        let time = Duration::from_secs(seconds);
+        self.control.added.lock().unwrap().values_mut().for_each(|added| *added += time);
+        self.clock.advance(time);
+    }
+}
+
+/// Runs a call in a process, and waits until the tier has what it has written.
+pub(crate) async fn on<T>(process: &Runtime, call: impl Future<Output = T>) -> T {
+    let output = process.scope(call).await;
+    process.default_cache().drain(HUNG).await.unwrap();
+    output
+}
+
+pub(crate) fn cache() -> HydraCache {
+    Runtime::current().default_cache().clone()
+}
+
+pub(crate) async fn until(mut is_so: impl AsyncFnMut() -> bool) {
+    let began = Instant::now();
+    while !is_so().await {
+        assert!(began.elapsed() < HUNG / 2, "it has not happened");
+        tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+}
+
+#[derive(Debug)]
+struct Controlled(Box<dyn Tier>, Arc<Control>);
+
+#[async_trait]
+impl Tier for Controlled {
+    fn is_local(&self) -> bool {
+        self.0.is_local()
+    }
+
+    fn start(&self, near: NearCopies) -> CacheResult<()> {
+        self.0.start(near)
+    }
+
+    async fn read(&self, name: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
+        let mut read = self.0.read(name, markers).await?;
+        if let Some((name, (bytes, left))) = name.zip(read.value.take()) {
+            let added = self.1.added.lock().unwrap().get(name).copied().unwrap_or_default();
+            match left.checked_sub(added) {
+                Some(left) => read.value = Some((bytes, left)),
+                None => _ = self.0.replace(name, &bytes, None).await?,
+            }
+        }
+        Ok(read)
+    }
+
+    async fn create(&self, markers: &[String], ttl: Duration) -> CacheResult<TierRead> {
+        self.0.create(markers, ttl).await
+    }
+
+    async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        self.0.change(markers, ttl).await
+    }
+
+    async fn change_from(
+        &self,
+        marker: &str,
+        expected: Marker,
+        ttl: Duration,
+    ) -> CacheResult<Option<Marker>> {
+        self.0.change_from(marker, expected, ttl).await
+    }
+
+    fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {
+        self.0.concealed(name, marker)
+    }
+
+    async fn replace(&self, name: &str, old: &[u8], new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
+        self.1.writes.fetch_add(1, SeqCst);
+        let replaced = self.0.replace(name, old, new).await?;
+        if replaced {
+            self.1.added.lock().unwrap().insert(name.to_owned(), Duration::ZERO);
+        }
+        Ok(replaced)
+    }
+}
