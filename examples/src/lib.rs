@@ -24,3 +24,7 @@ mod actix_diesel {}
 
 #[doc = include_str!("../../hydracache/src/guide/disk.md")]
 mod disk {}
+
+#[cfg(all(feature = "graphql", feature = "sea-orm"))]
+#[doc = include_str!("../../hydracache/src/guide/graphql.md")]
+mod graphql {}

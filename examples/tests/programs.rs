@@ -77,10 +77,14 @@ fn duplicates_reads_a_file_again_only_after_a_change() {
 
 #[cfg(feature = "graphql")]
 #[test]
-fn graphql_makes_one_query_for_a_page_also_without_the_cache() {
+fn graphql_makes_one_query_for_a_page_also_without_the_cache_on_request() {
     let program = env!("CARGO_BIN_EXE_graphql");
     assert_last_line(program, "graphql: 300 posts, 2 queries for 42 users");
-    let printed = Command::new(program).env("HYDRACACHE_ENABLED", "false").output().unwrap().stdout;
+    let printed = Command::new(program)
+        .envs([("HYDRACACHE_ENABLED", "false"), ("HYDRACACHE_FUNCTIONS__USERS__BATCH_WHEN_OFF", "true")])
+        .output()
+        .unwrap()
+        .stdout;
     let expected = "3 posts by Ada\ngraphql: 300 posts, 3 queries for 123 users\n";
     assert!(String::from_utf8(printed).unwrap().ends_with(expected));
 }

@@ -20,7 +20,7 @@ struct User {
 }
 
 /// Each user has its own entry and tag. `none` also caches that a user does not exist.
-#[cached(bulk = ids, batch, by = |user| user.id, skip(db), tags = ["user:{ids}"], ttl = "5m", none = "30s")]
+#[cached(name = "users", bulk = ids, batch, by = |user| user.id, skip(db), tags = ["user:{ids}"], ttl = "5m", none = "30s")]
 async fn users(db: &SqlitePool, ids: &[i64]) -> sqlx::Result<Vec<User>> {
     // SQLite has no arrays. With PostgreSQL, it is `where id = any($1)`.
     let query = sqlx::query_as("select id, name from users where id in (select value from json_each($1))");

@@ -59,6 +59,7 @@ pub(crate) struct Args {
     pub(crate) bulk: Option<Ident>,
     /// The most keys of a merged call.
     pub(crate) batch: Option<usize>,
+    pub(crate) batch_window: Option<std::time::Duration>,
     pub(crate) by: Option<ExprClosure>,
     pub(crate) entries: Option<Target>,
     pub(crate) version: Option<u32>,

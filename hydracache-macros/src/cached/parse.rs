@@ -59,6 +59,7 @@ const ACCEPTED: Accepted = Accepted {
         ("audit_by", "audit_by = |user| user.version"),
         ("bulk", "bulk = ids"),
         ("batch", "batch = 500"),
+        ("batch_window", "batch_window = \"10ms\""),
         ("by", "by = |user| user.id"),
         ("entries", "entries = get_user(*ids)"),
         ("loader", "loader"),
@@ -72,7 +73,7 @@ const ACCEPTED: Accepted = Accepted {
 const DEFAULT_BATCH: usize = 1_000;
 
 /// Options that the registry shows as written. It has fields of their own for the others.
-const SHOWN: [&str; 27] = [
+const SHOWN: [&str; 28] = [
     "idle",
     "jitter",
     "lag",
@@ -94,6 +95,7 @@ const SHOWN: [&str; 27] = [
     "share_error",
     "bulk",
     "batch",
+    "batch_window",
     "by",
     "entries",
     "tier_only",
@@ -229,6 +231,7 @@ impl Args {
                 let keys = number.base10_parse::<u32>().ok().filter(|keys| *keys >= 2);
                 self.batch = Some(keys.ok_or_else(|| syn::Error::new(number.span(), takes))? as usize);
             }
+            "batch_window" => self.batch_window = Some(read_duration(option, input)?.value),
             "entries" => {
                 let function = read_expression(input, &takes("a cached function of one key"))?;
                 self.entries = Some(Target::read(function, "`entries = get_user(*ids)`")?);

@@ -165,7 +165,12 @@ impl Signature {
     /// Whether a load can continue after its caller has gone: the signature shows no borrowed argument, no
     /// generic type, and no receiver that may borrow.
     pub(crate) fn owns_its_arguments(&self) -> bool {
-        let borrows = |argument: &Argument| borrowed(&argument.ty).is_some();
+        self.owns_its_arguments_besides(None)
+    }
+
+    /// The same without the keys of a bulk function.
+    pub(crate) fn owns_its_arguments_besides(&self, keys: Option<&syn::Ident>) -> bool {
+        let borrows = |argument: &Argument| Some(&argument.name) != keys && borrowed(&argument.ty).is_some();
         self.owns_its_receiver() && !self.is_generic() && !self.arguments.iter().any(borrows)
     }
 

@@ -83,9 +83,9 @@ pub use self::at_commit::{CommitGuard, commit_list};
 pub use self::audit::{Again, Once, Runs};
 pub use self::audit_arguments::{AuditedCall, Keeping, Printed, repeated, repeating};
 pub use self::bulk::{
-    Awaited, BatchArgument, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form, List, Look,
-    Map, MapOf, OneOf, OptionProbe, Renewal, keys_of, list, load_in_batch, load_many, load_many_blocking,
-    map, no_renewal, one, option_probe,
+    Awaited, BatchArgument, Batching, Blocking, Bulk, BulkArgument, BulkEntry, CanBlock, Collection, Form,
+    List, Look, Map, MapOf, MovableQuery, OneOf, OptionProbe, Renewal, keys_of, list, load_in_batch,
+    load_many, load_many_blocking, map, no_renewal, one, option_probe, stays,
 };
 pub use self::captures::{Captured, CopyProbe, GivenCapture, capture};
 pub use self::deprecated::{

@@ -4,7 +4,7 @@
 
 use std::any::TypeId;
 use std::fmt;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{OnceLock, Weak};
 
 use once_cell::race::OnceBox;
@@ -86,6 +86,10 @@ pub(crate) struct Claim {
     /// This and the next exist only for nested calls.
     pub(super) reads: OnceLock<Arc<Reads>>,
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
+    /// The id of the claim that stands for its bulk loader; 0 if that is its own.
+    pub(super) loader: AtomicU64,
+    /// How many keys its query has loaded.
+    share: AtomicU32,
     rare: OnceBox<Rare>,
 }
 
@@ -102,8 +106,10 @@ pub(super) struct Rare {
     pub(super) awaited_for: AtomicU64,
     /// Set when the load no longer has a caller.
     pub(super) cancellation: OnceLock<Arc<Cancellation>>,
-    /// In the youngest claim of a bulk load, which stands for its loader: the ids and keys of the others.
-    batch: OnceLock<Vec<(u64, StoreKey)>>,
+    /// In the youngest claim of a bulk load, which stands for its loader: the keys of the others.
+    batch: OnceLock<Vec<StoreKey>>,
+    /// The ids of those that somebody had joined before the bulk load began.
+    pub(super) joined_early: OnceLock<Vec<u64>>,
     /// Set when a load with a lag begins.
     pub(super) choice: OnceLock<Arc<SourceChoice>>,
     /// How many queries of each function the loader has caused, while the cache is observed.
@@ -145,6 +151,8 @@ impl Claim {
             is_queued: AtomicBool::new(false),
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
+            loader: AtomicU64::new(0),
+            share: AtomicU32::new(1),
             rare: OnceBox::new(),
         })
     }
@@ -263,6 +271,20 @@ impl Claim {
             self.reads.get_or_init(|| Arc::clone(reads));
         }
         self.choice().zip(loader.choice()).inspect(|(own, of_loader)| own.follow(of_loader));
+        self.share.store(loader.share.load(Ordering::Relaxed), Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_share(&self, keys: usize) {
+        self.share.store(u32::try_from(keys).unwrap_or(u32::MAX), Ordering::Relaxed);
+    }
+
+    /// Records the time of the load for the reports. Each key of a query has its share of it.
+    #[inline]
+    pub(crate) fn record_time(&self, nanos: u64, is_awaited: bool) {
+        if self.engine.observer().is_some() {
+            let share = nanos / u64::from(self.share.load(Ordering::Relaxed));
+            self.engine.record_load(self.counters.as_ref(), share, is_awaited);
+        }
     }
 
     pub(crate) fn has_parent(&self) -> bool {
@@ -302,18 +324,20 @@ impl Claim {
 
     /// Makes this claim stand for a loader that also serves `others`.
     pub(crate) fn lead_batch(&self, others: &[Arc<Self>]) {
-        let others = others.iter().map(|claim| (claim.id(), claim.key.clone()));
-        let _ = self.rare_or_new().batch.set(others.collect());
+        let _ = self.rare_or_new().batch.set(others.iter().map(|claim| claim.key.clone()).collect());
+        self.set_share(1 + others.len());
+        if !others.is_empty() {
+            self.stand_for(others);
+        }
     }
 
-    fn batch(&self) -> Option<&Vec<(u64, StoreKey)>> {
+    fn batch(&self) -> Option<&Vec<StoreKey>> {
         self.rare()?.batch.get()
     }
 
-    /// The ids and keys of all claims that its loader serves.
-    pub(super) fn served(&self) -> impl Iterator<Item = (u64, &StoreKey)> {
-        let others = self.batch().into_iter().flatten().map(|(id, key)| (*id, key));
-        std::iter::once((self.id(), &self.key)).chain(others)
+    /// The keys of all claims that its loader serves.
+    pub(super) fn served(&self) -> impl Iterator<Item = &StoreKey> {
+        std::iter::once(&self.key).chain(self.batch().into_iter().flatten())
     }
 
     /// Lets the waiters see whether the caller still polls the load.

@@ -44,7 +44,7 @@ fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     }
     let keys: HashSet<_> = claims.iter().map(|claim| claim.key.as_str()).collect();
     let is_repeated = |load: &Claim| {
-        Arc::ptr_eq(&load.engine, &first.engine) && load.served().all(|(_, key)| keys.contains(key.as_str()))
+        Arc::ptr_eq(&load.engine, &first.engine) && load.served().all(|key| keys.contains(key.as_str()))
     };
     let ancestors = || std::iter::successors(first.parent(), |load| load.parent());
     let mut repeated = ancestors().filter(|load| is_repeated(load));
@@ -66,7 +66,7 @@ fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
 /// `chain` begins with the innermost load.
 fn error_of(chain: &[Arc<Claim>]) -> Error {
     let name = |load: &Arc<Claim>| {
-        let keys = load.served().take(LISTED_KEYS).map(|(_, key)| format!("`{}`", preview(key.as_str())));
+        let keys = load.served().take(LISTED_KEYS).map(|key| format!("`{}`", preview(key.as_str())));
         keys.collect::<Vec<_>>().join(", ")
     };
     let message = format!(

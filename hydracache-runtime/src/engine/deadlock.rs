@@ -14,12 +14,12 @@ use foldhash::fast::RandomState;
 
 use super::claim::Claim;
 use super::frame::{parent, spawner};
-use crate::base::sync::{Arc, PlainMutex};
+use crate::base::sync::{Arc, Ordering, PlainMutex};
 
 static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: BTreeMap::new(), added: 0, backward: 0 });
 
 struct Graph {
-    /// The loaders that have joined a claim, by the id of that claim and a running number.
+    /// The loaders that have joined a claim, by the id of its loader and a running number.
     edges: BTreeMap<(u64, u64), Weak<Claim>>,
     added: u64,
     /// How many edges lead to an older claim. A load is younger than its parent, so each cycle has one.
@@ -46,14 +46,30 @@ impl Edge {
         // values run user code when they are dropped.
         let mut waiting = vec![Arc::clone(&caller)];
         let mut graph = GRAPH.lock();
-        if (is_backward || graph.backward > 0) && graph.includes(claim.id(), &mut waiting) {
+        if (is_backward || graph.backward > 0) && graph.includes(claim.loader_id(), &mut waiting) {
             return Err(WouldDeadlock);
         }
         graph.added += 1;
         graph.backward += usize::from(is_backward);
-        let key = (claim.id(), graph.added);
+        let key = (claim.loader_id(), graph.added);
         graph.edges.insert(key, Arc::downgrade(&caller));
         Ok(Some(Self { key, is_backward }))
+    }
+}
+
+impl Claim {
+    /// Whoever joins one of `others` from now on waits for this claim. So a search need not look at each key of a
+    /// bulk load.
+    pub(super) fn stand_for(&self, others: &[Arc<Self>]) {
+        let graph = GRAPH.lock();
+        others.iter().for_each(|other| other.loader.store(self.id(), Ordering::Relaxed));
+        let joined = others.iter().map(|other| other.id()).filter(|id| graph.joiners(*id).next().is_some());
+        let _ = self.rare_or_new().joined_early.set(joined.collect());
+    }
+
+    /// Call it under the lock of the graph.
+    fn loader_id(&self) -> u64 {
+        Some(self.loader.load(Ordering::Relaxed)).filter(|id| *id != 0).unwrap_or(self.id())
     }
 }
 
@@ -66,8 +82,8 @@ impl Drop for Edge {
 }
 
 impl Graph {
-    /// Adds all loaders that wait for those in `waiting`. Returns whether one of them serves `claim`.
-    fn includes(&self, claim: u64, waiting: &mut Vec<Arc<Claim>>) -> bool {
+    /// Adds all loaders that wait for those in `waiting`. Returns whether one of them has the id `wanted`.
+    fn includes(&self, wanted: u64, waiting: &mut Vec<Arc<Claim>>) -> bool {
         let (mut seen, mut next) = (HashSet::with_hasher(RandomState::default()), 0);
         while let Some(loader) = waiting.get(next).cloned() {
             next += 1;
@@ -75,14 +91,18 @@ impl Graph {
                 continue;
             }
             waiting.extend(loader.waiting_load());
-            for (id, _) in loader.served() {
-                if id == claim {
-                    return true;
-                }
-                waiting
-                    .extend(self.edges.range((id, 0)..(id + 1, 0)).filter_map(|(_, other)| other.upgrade()));
+            if loader.id() == wanted {
+                return true;
+            }
+            let joined_early = loader.rare().and_then(|rare| rare.joined_early.get()).into_iter().flatten();
+            for id in joined_early.copied().chain([loader.id()]) {
+                waiting.extend(self.joiners(id).filter_map(Weak::upgrade));
             }
         }
         false
+    }
+
+    fn joiners(&self, id: u64) -> impl Iterator<Item = &Weak<Claim>> {
+        self.edges.range((id, 0)..(id + 1, 0)).map(|(_, joiner)| joiner)
     }
 }

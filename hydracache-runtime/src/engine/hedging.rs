@@ -53,6 +53,10 @@ impl HedgeDelay {
         Self { usual: long.min(wait_timeout), caller_left: short.min(wait_timeout) }
     }
 
+    pub(crate) fn usual(self) -> u64 {
+        self.usual
+    }
+
     /// For a background refresh. Nobody waits for it, so it starts only if the running load probably hangs.
     pub(crate) fn of_refresh(wait_timeout: u64) -> Self {
         Self { usual: wait_timeout, caller_left: wait_timeout }

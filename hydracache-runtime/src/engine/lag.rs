@@ -111,12 +111,8 @@ impl Claim {
     /// also have changed at `changed`.
     #[cold]
     pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
-        let latest = self
-            .engine
-            .changes_of(self.key.as_str(), tags, false)
-            .map(|one| one.latest)
-            .max()
-            .max(changed);
+        let latest =
+            self.engine.changes_of(self.key.as_str(), tags, false).map(|one| one.latest).max().max(changed);
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
         let choice =
             SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);

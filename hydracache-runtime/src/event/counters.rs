@@ -43,6 +43,8 @@ counts! {
     UnverifiedStale unverified_stale,
     Load loads,
     BulkQuery bulk_queries,
+    OversizedBatch oversized_batches,
+    UnmergedQuery unmerged_queries,
     BulkKey bulk_keys,
     Refresh refreshes,
     LoadFailure load_failures,
@@ -103,6 +105,7 @@ impl Count {
             Obstacle::ExpiresWhileLoading => Self::ExpiredLoad,
             Obstacle::NotDecoded => Self::DecodeFailure,
             Obstacle::Unverified => Self::UnverifiedStale,
+            Obstacle::OversizedBatch => Self::OversizedBatch,
             Obstacle::WaitTimeout => Self::WaitTimeout,
             Obstacle::NotEncoded
             | Obstacle::InnerValues

@@ -25,6 +25,7 @@ pub(crate) enum Obstacle {
     WaitTimeout,
     TwoBodies,
     Unverified,
+    OversizedBatch,
 }
 
 impl Obstacle {
@@ -111,6 +112,11 @@ impl Obstacle {
                 "two bodies of a function replace each other's values in the second tier",
                 "That is expected while two releases run, and after a rollback. Otherwise state a `version`: the same \
                  one if both bodies return the same values, and different ones if not",
+            ),
+            Self::OversizedBatch => (
+                "oversized_batch",
+                "a merged query fails, and its keys are loaded in further queries",
+                "If that happens again and again, the source limits the size of a query: lower `batch`",
             ),
             Self::Unverified => (
                 "unverified",

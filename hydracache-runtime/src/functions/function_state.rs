@@ -34,6 +34,7 @@ pub(in crate::functions) struct Configured {
     pub(in crate::functions) ttl: Option<Duration>,
     pub(in crate::functions) lag: Option<Duration>,
     pub(in crate::functions) independent: Option<bool>,
+    pub(in crate::functions) batches_when_off: bool,
     pub(in crate::functions) policy: Option<Box<LoadPolicy>>,
 }
 
@@ -79,6 +80,10 @@ impl FunctionState {
     /// The time to live from the configuration.
     pub(crate) fn configured_ttl(&self) -> Option<Duration> {
         self.configured.ttl
+    }
+
+    pub(crate) fn batches_when_off(&self) -> bool {
+        self.configured.batches_when_off
     }
 
     pub(crate) fn configured_lag(&self) -> Option<Duration> {

@@ -14,7 +14,7 @@ use super::functions::FunctionReport;
 use super::numbers::{float, spell, unix_millis};
 use super::subject::Subject;
 use super::totals::Totals;
-use crate::event::{LoadFailure, MissReason};
+use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::variable_of_function;
 use crate::functions::submitted::functions;
@@ -78,7 +78,7 @@ pub(super) struct Facts<'a> {
 pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
     let waste =
         [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];
-    let others = [loads_fail, never_called, many_queries];
+    let others = [loads_fail, never_called, many_queries, misses_arrive_apart];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
     others.iter().filter_map(|rule| rule(facts)).chain(obstacles(facts)).chain(wasteful).collect()
 }
@@ -145,6 +145,16 @@ fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
         _ => "`batch` merges only calls that wait at the same time. Await them together, with `join_all`",
     };
     Some(facts.warning(Severity::Warning, "many_queries_in_one_load", text, cure.to_owned()))
+}
+
+fn misses_arrive_apart(facts: &Facts<'_>) -> Option<Warning> {
+    facts.subject.site().filter(|site| option(site, "batch_window").is_none())?;
+    let counters = facts.subject.counters()?;
+    let (unmerged, all) = (counters.sum(Count::UnmergedQuery), counters.sum(Count::BulkQuery));
+    let text = format!("{unmerged} of {all} queries served one call each, while another query was running");
+    let cure = "With `batch_window = \"10ms\"`, a miss waits that long for others".to_owned();
+    (unmerged >= FEWEST_CALLS && 2 * unmerged > all)
+        .then(|| facts.warning(Severity::Hint, "misses_arrive_apart", text, cure))
 }
 
 /// The name of the function with this namespace.

@@ -58,8 +58,13 @@ impl Table {
             yield_now().await;
             ids.into_iter().map(|id| (id, version)).collect()
         };
-        let call =
-            codegen::load_in_batch::<Plain<HashMap<u64, u64>>, _, _, _, _>(10, bulk, codegen::map(), query);
+        let call = codegen::load_in_batch::<Plain<HashMap<u64, u64>>, _, _, _, _>(
+            codegen::Batching { max_keys: 10, window: std::time::Duration::ZERO },
+            bulk,
+            codegen::map(),
+            query,
+            codegen::stays,
+        );
         let found = self.runtime.scope(call).await.get(&id).copied();
         assert!(found >= Some(least), "row {id} is {found:?} after the invalidation of version {least}");
     }

@@ -10,6 +10,7 @@
 //! 8. [In production](production)
 //! 9. [actix-web with Diesel](actix_diesel)
 //! 10. [Values for the next run](disk)
+//! 11. [GraphQL without a data loader](graphql)
 
 // Pages with `not(doctest)` need extra crates or features. The package of the examples runs them.
 
@@ -81,3 +82,9 @@ pub mod actix_diesel {}
 ///
 #[doc = include_str!("disk.md")]
 pub mod disk {}
+
+#[cfg(not(doctest))]
+/// [Batches]: macro@crate::cached#batches
+///
+#[doc = include_str!("graphql.md")]
+pub mod graphql {}

@@ -2,7 +2,7 @@
 
 use syn::Type;
 
-use crate::cached::args::{Args, Handle};
+use crate::cached::args::{Adopt, Args, Handle};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::bulk::Bulk;
 use crate::cached::tokens::return_type::{is_plain, last_segment, value_part};
@@ -10,7 +10,7 @@ use crate::diagnostics::{Errors, spelled};
 use crate::parsing::types::{borrowed, type_argument};
 
 /// Options for the load of a single key.
-const OF_SINGLE_LOADS: [&str; 6] = ["soft_timeout", "single_flight", "when", "enabled", "errors", "adopt"];
+const OF_SINGLE_LOADS: [&str; 5] = ["soft_timeout", "single_flight", "when", "enabled", "errors"];
 
 /// Options for the load of entries that the function owns.
 const OF_OWN_LOADS: [&str; 7] = [
@@ -47,7 +47,7 @@ const OF_ENTRIES: [&str; 18] = [
 
 pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     let Some(span) = args.span_of("bulk") else {
-        for option in ["batch", "by", "entries"] {
+        for option in ["batch", "batch_window", "by", "entries"] {
             if let Some(span) = args.span_of(option) {
                 let message = format!(
                     "`{option}` needs `bulk`: add `bulk = ids`, where `ids` is the argument with the keys"
@@ -74,7 +74,19 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
 }
 
 fn check_batch(args: &Args, signature: &Signature, errors: &mut Errors) {
-    let Some(span) = args.span_of("batch") else { return };
+    let Some(span) = args.span_of("batch") else {
+        for (option, span) in
+            ["adopt", "batch_window"].into_iter().filter_map(|option| Some((option, args.span_of(option)?)))
+        {
+            errors.at(
+                span,
+                format!(
+                    "`{option}` on a bulk function is about merged queries: add `batch`, or remove `{option}`"
+                ),
+            );
+        }
+        return;
+    };
     if !signature.is_async() {
         return errors.at(
             span,
@@ -95,11 +107,10 @@ fn check_batch(args: &Args, signature: &Signature, errors: &mut Errors) {
     }
 }
 
-/// A background refresh is a helper function beside the function.
+/// A background refresh, or a query on clones, is a helper function beside the function.
 fn check_background(args: &Args, signature: &Signature, errors: &mut Errors) {
-    let Some((option, span)) =
-        args.refresh.in_background().and_then(|name| Some((name, args.span_of(name)?)))
-    else {
+    let option = args.refresh.in_background().or((args.adopt == Some(Adopt::WithClones)).then_some("adopt"));
+    let Some((option, span)) = option.and_then(|name| Some((name, args.span_of(name)?))) else {
         return;
     };
     if signature.owner.is_none() && signature.has_receiver() {

@@ -62,7 +62,11 @@ impl Expansion<'_> {
         let body = self.body_path();
         let held = borrowed.then(|| quote_spanned!(span=> let #name = &#name;));
         let call = self.trusted(quote_spanned!(span=> #body(#this #(#names),*)));
-        let max_keys = self.args.batch.into_iter();
+        let limits = self.args.batch.map(|max_keys| {
+            let window = u64::try_from(self.args.batch_window.unwrap_or_default().as_nanos()).unwrap_or(u64::MAX);
+            quote_spanned!(span=> #runtime::Batching { max_keys: #max_keys, window: #runtime::Duration::from_nanos(#window) },)
+        });
+        let movable = self.args.batch.map(|_| self.movable(bulk)).into_iter();
         let (function, called) = if self.signature.is_async() {
             (
                 if self.args.batch.is_some() { quote!(load_in_batch) } else { quote!(load_many) },
@@ -93,10 +97,10 @@ impl Expansion<'_> {
             };
         };
         let loading = quote_spanned! {span=>
-            #runtime::#function::<#returned, _, _, _ #(, #loading)*>(#(#max_keys,)* __bulk, #form, |#name: #runtime::Vec<#key>| {
+            #runtime::#function::<#returned, _, _, _ #(, #loading)*>(#limits __bulk, #form, |#name: #runtime::Vec<#key>| {
                 #for_each_load
                 #called
-            })
+            } #(, #movable)*)
         };
         let loaded = if self.signature.is_async() { quote_spanned!(span=> #loading.await) } else { loading };
         if before.is_empty() {

@@ -39,9 +39,7 @@ impl Expansion<'_> {
                 #import
                 #description
                 impl #name {
-                    /// The descriptor of the function.
                     pub const SITE: &__CallSite = #site;
-                    /// The name of the function.
                     pub const NAME: &str = #function_name;
 
                     #parts
@@ -211,23 +209,19 @@ impl Expansion<'_> {
             quote_spanned!(at=> #before #this_entry.writing(#options)),
         );
         let on_all = self.on_all();
-        // The first three are for other attributes. The handle is hidden, so they need no documentation.
+        // The first three are for other attributes. The handle is hidden, so only what a name does not say is documented.
         quote_spanned! {at=>
             #entry
             #writing
             #in_bulk
-            /// The key of a call.
             #key_of_call
             /// The value of a call in memory. Does not load it.
             #peek
             /// The same in memory or in the second tier.
             #find
-            /// Stores a value as the result of a call.
             #put
-            /// Removes the entry of a call.
             #[track_caller]
             #invalidate
-            /// Expires the entry of a call.
             #expire
             #on_all
         }
@@ -309,7 +303,6 @@ impl Expansion<'_> {
         });
         quote_spanned! {at=>
             #of_method
-            /// Invalidates every entry of the function.
             #[inline]
             pub fn clear #generics(#lead #arguments) -> __WriteReceipt #bounds { #clear }
             #pending_all
@@ -321,7 +314,6 @@ impl Expansion<'_> {
         let at = generated(self.signature.span());
         let (runtime, lead, site) = (runtime_at(at), self.handle_receiver(), self.outside(self.site()));
         quote_spanned! {at=>
-            /// The counters of the function in the current runtime.
             #[inline]
             pub fn stats(#lead) -> #runtime::CacheStats { #runtime::stats(#site) }
         }

@@ -28,7 +28,7 @@ impl Expansion<'_> {
         }
         let (entries, key) = (self.entries_part(), self.key_part());
         let options = (!self.settings.options.is_empty()).then(|| self.options_part());
-        let (repeat, renew) = (self.repeat_part(), self.renew_part());
+        let (repeat, renew) = (self.repeat_part(), self.owned_bulk_parts());
         quote!(#entries #key #options #repeat #renew)
     }
 

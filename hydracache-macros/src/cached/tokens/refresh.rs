@@ -5,9 +5,7 @@ use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{FnArg, Ident, ReceiverKind, Type};
 
-use super::bulk::Bulk;
 use super::{Expansion, runtime_at};
-use crate::cached::owner::this;
 use crate::cached::signature::Argument;
 use crate::diagnostics::generated;
 
@@ -25,73 +23,6 @@ impl Expansion<'_> {
         } else {
             quote_spanned!(span=> #at_owner #keyed let __options = #options; #owning __refresh.begin_blocking(__options, move || #call);)
         }
-    }
-
-    /// The function that prepares the background refresh of the due keys of a bulk call.
-    pub(super) fn renewal(&self, bulk: &Bulk) -> TokenStream {
-        let span = generated(self.signature.span());
-        let runtime = runtime_at(span);
-        if self.args.refresh.in_background().is_none() || !self.has_parts_beside() {
-            return quote_spanned!(span=> #runtime::no_renewal);
-        }
-        let this = self.signature.item.sig.receiver().map(|receiver| &receiver.self_token).into_iter();
-        let others = self.signature.arguments.iter().map(|it| &it.name).filter(|name| **name != bulk.name);
-        let (part, generics) = (self.part("renew"), self.turbofish());
-        quote_spanned! {span=>
-            |__keys| #runtime::Some(#part #generics(#(&#this,)* #(&#others,)* __keys))
-        }
-    }
-
-    /// The helper function behind that. Inside the function it would be a recursion, whose future cannot be
-    /// proven `Send`.
-    pub(super) fn renew_part(&self) -> Option<TokenStream> {
-        let bulk = self.bulk.as_ref().filter(|_| self.args.refresh.in_background().is_some())?;
-        let span = generated(self.signature.span());
-        let (runtime, key) = (runtime_at(span), &bulk.key);
-        let (mut parameters, mut owning, mut passed) = (Vec::new(), TokenStream::new(), Vec::new());
-        let receiver = self.signature.item.sig.receiver().map(|receiver| match &receiver.kind {
-            ReceiverKind::Typed(_, ty) => (this(span), (**ty).clone(), false),
-            ReceiverKind::Reference(..) => (this(span), syn::parse_quote!(&Self), false),
-            _ => (this(span), syn::parse_quote!(Self), false),
-        });
-        let arguments =
-            self.signature.arguments.iter().map(|it| (self.passing(it), it.ty.clone(), it.name == bulk.name));
-        for (name, ty, is_keys) in receiver.into_iter().chain(arguments) {
-            if is_keys {
-                passed.push(if bulk.borrowed {
-                    quote_spanned!(span=> &__keys)
-                } else {
-                    quote_spanned!(span=> __keys)
-                });
-                continue;
-            }
-            parameters.push(if let Type::ImplTrait(_) = ty {
-                quote!(#name: &(#ty))
-            } else {
-                quote!(#name: &#ty)
-            });
-            let (copy, given) = owned(&name, &ty).unwrap_or_else(|| {
-                (quote_spanned!(span=> let #name = #runtime::again(#name);), quote!(#name))
-            });
-            owning.extend(copy);
-            passed.push(given);
-        }
-        let (function, site, allowed) = (self.function_path(), self.site(), self.allows_deprecated());
-        let call = self.trusted(quote_spanned!(span=> #function(#(#passed),*)));
-        let renewal = if self.signature.is_async() {
-            quote_spanned!(span=> awaited(#site, async move { #call.await }))
-        } else {
-            quote_spanned!(span=> blocking(#site, move || #call))
-        };
-        let (name, generics) = (self.part_name("renew"), self.own_generics());
-        let bounds = &generics.where_clause;
-        Some(quote_spanned! {span=>
-            #allowed
-            fn #name #generics(#(#parameters,)* __keys: #runtime::Vec<#key>) -> #runtime::Renewal #bounds {
-                #owning
-                #runtime::Renewal::#renewal
-            }
-        })
     }
 
     /// Statements that make owned copies of the arguments, and the call of the body with them.
@@ -126,7 +57,7 @@ impl Expansion<'_> {
 }
 
 /// For a reference: a statement that makes an owned copy, and an expression that borrows it again.
-fn owned(name: &Ident, ty: &Type) -> Option<(TokenStream, TokenStream)> {
+pub(super) fn owned(name: &Ident, ty: &Type) -> Option<(TokenStream, TokenStream)> {
     let Type::Reference(reference) = ty else { return None };
     let mut borrowed = &*reference.elem;
     // The compiler warns about parentheses around a type argument.

@@ -2,6 +2,7 @@
 
 mod entry;
 mod forms;
+mod movable;
 mod plan;
 mod renewal;
 
@@ -9,27 +10,30 @@ use std::future::{Future, ready};
 
 use futures_util::future::Either;
 
-use self::plan::{Plan, Reasons};
+use self::movable::Movable;
+use self::plan::{Plan, Reasons, count_query};
 use super::return_type::Returned;
+use crate::base::error::CacheResult;
 use crate::base::sync::block_on;
 use crate::cache::bulk::cloned;
-use crate::engine::frame;
+use crate::entry::Unfinished;
 use crate::entry::load_policy::LoadPolicy;
-use crate::event::Count;
+use crate::entry::validity::ReadStamp;
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::load::batching::{Caller, Reason};
 use crate::load::bulk::Values;
 use crate::load::bulk::driver::{BulkBody, BulkDriver, Found, Keys};
-use crate::load::checks::is_extra_run;
 use crate::load::error_sharing::ErrorCloner;
 
+pub use crate::load::batching::{Batching, MovableQuery};
 pub use entry::{Awaited, Blocking, BulkEntry, CanBlock, Look};
 pub use forms::{
     BatchArgument, BulkArgument, Collection, Form, List, Map, MapOf, OneOf, OptionProbe, keys_of, list, map,
     one, option_probe,
 };
 pub use forms::{IsNoOption, IsOption};
+pub use movable::stays;
 pub use renewal::{Renewal, no_renewal};
 
 /// One call of a bulk function.
@@ -63,38 +67,47 @@ where
 {
     let (keys, site) = (std::mem::take(&mut bulk.keys), bulk.site);
     let source = |keys, reason| pairs_of::<R, K, V>(&form, loader(counted(site, keys, reason)));
-    output::<R, K, V>(&form, bulk.call(keys, source).await)
+    let Some(found) = bulk.call(keys, source) else { return output::<R, K, V>(&form, Ok(Vec::new())) };
+    output::<R, K, V>(&form, found.await)
 }
 
-/// Like [`load_many`], for a function with `batch`: concurrent calls share one of up to `max_keys` keys.
+/// Like [`load_many`], for a function with `batch`: concurrent calls share one query. `movable` starts a query that
+/// another call can go on with.
 pub async fn load_in_batch<R, K, V, Mode, Fut>(
-    max_keys: usize,
+    limits: Batching,
     mut bulk: Bulk<K, impl Fn(&K, Look) -> BulkEntry<V, Mode>, impl Fn(Vec<K>) -> Option<Renewal>, R::Error>,
     form: impl Form<K, V, All = R::Value>,
     loader: impl Fn(Vec<K>) -> Fut,
+    movable: impl Fn(&[K]) -> Option<MovableQuery>,
 ) -> R::Output
 where
-    R: Returned,
+    R: Returned<Value: 'static>,
     K: BatchArgument,
     V: Clone + Send + Sync + 'static,
     Fut: Future<Output = R::Output>,
 {
     let (keys, site, bulk) = (std::mem::take(&mut bulk.keys), bulk.site, &bulk);
-    let (form, loader) = (&form, &loader);
+    let (form, loader, movable) = (&form, &loader, &movable);
     let source = move |keys, reason| {
         let source = move |keys| values_of::<R, K, V>(form, loader(counted(site, keys, reason)));
         let caller = with_function(site, |state| {
             let address = move |key: &K| (bulk.entry)(key, Look::Address).key.into_address();
-            let (batcher, policy) = state.map(|state| (state.batchers.get(), state.load_policy(site)))?;
-            let LoadPolicy { wait_timeout, load_timeout, .. } = *policy;
-            Some(Caller { batcher, max_keys, wait_timeout, load_timeout, address })
+            let (batcher, merges_bypassed) = (state?.batchers.get(), state?.batches_when_off());
+            let LoadPolicy { wait_timeout, load_timeout, .. } = *state?.load_policy(site);
+            Some(Caller { batcher, limits, wait_timeout, load_timeout, merges_bypassed, address })
         });
         match caller {
-            Some(caller) => Either::Left(caller.load(keys, reason, source)),
+            Some(caller) => Either::Left(caller.load(
+                keys,
+                reason,
+                source,
+                Movable { site, reason, form, start: movable },
+            )),
             None => Either::Right(source(keys)),
         }
     };
-    output::<R, K, V>(form, bulk.call(keys, source).await)
+    let Some(found) = bulk.call(keys, source) else { return output::<R, K, V>(form, Ok(Vec::new())) };
+    output::<R, K, V>(form, found.await)
 }
 
 /// Like [`load_many`], on a thread that may block.
@@ -119,48 +132,43 @@ where
     Entry: Fn(&K, Look) -> BulkEntry<V, Mode>,
     Renew: Fn(Vec<K>) -> Option<Renewal>,
 {
-    /// The keys that have a value, with their entries.
-    async fn call<M: IntoIterator<Item = (K, V)>, F: Future<Output = Result<M, E>>>(
+    /// The future of the keys that have a value, with their entries. `None` for a call without keys.
+    ///
+    /// It is no `async fn`: each of those uses up levels of the recursion limit of the user's crate.
+    #[allow(clippy::type_complexity, reason = "an `impl Future` would be another level")]
+    fn call<M: IntoIterator<Item = (K, V)>, F: Future<Output = Result<M, E>>>(
         &self,
         keys: Vec<K>,
         mut source: impl FnMut(Vec<K>, Reason) -> F,
-    ) -> Result<Found<K>, E> {
-        let driver = {
-            let mut format = None;
-            let mut entry = |key: &K, look| {
-                let entry = (self.entry)(key, look);
-                format = Some(entry.format);
-                entry.key
-            };
-            let Plan { keys, run, reasons } =
-                Plan::new(self.site, self.caches_absence, keys, &mut entry, &self.renew);
-            let Some(format) = format else { return Ok(Vec::new()) };
-            let load = move |_: &str, keys, bypasses| source(keys, Reasons::of(reasons, bypasses));
-            let store =
-                |key: K, value, read_stamp| (self.entry)(&key, Look::Skip).key.fill(value, read_stamp);
-            BulkDriver::in_place(
-                Keys { run, all: keys, errors: self.error_cloner },
-                BulkBody::new(format, load, store),
-            )
+    ) -> Option<
+        BulkDriver<
+            K,
+            E,
+            impl FnMut(&str, Vec<K>, bool) -> F,
+            F,
+            impl FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool>,
+            V,
+        >,
+    > {
+        let mut format = None;
+        let mut entry = |key: &K, look| {
+            let entry = (self.entry)(key, look);
+            format = Some(entry.format);
+            entry.key
         };
-        driver.await
+        let Plan { keys, run, reasons } =
+            Plan::new(self.site, self.caches_absence, keys, &mut entry, &self.renew);
+        let load = move |_: &str, keys, bypasses| source(keys, Reasons::of(reasons, bypasses));
+        let store = |key: K, value, read_stamp| (self.entry)(&key, Look::Skip).key.fill(value, read_stamp);
+        Some(BulkDriver::in_place(
+            Keys { run, all: keys, errors: self.error_cloner },
+            BulkBody::new(format?, load, store),
+        ))
     }
 }
 
-/// Counts a run of the body with these keys.
 fn counted<K>(site: &'static CallSite, keys: Vec<K>, reason: Reason) -> Vec<K> {
-    if is_extra_run() {
-        return keys;
-    }
-    with_function(site, |state| {
-        if let Some(counters) = state.map(|state| state.counters()) {
-            counters.increment(Count::BulkQuery);
-            counters.increment_by(Count::BulkKey, keys.len() as u64);
-        }
-    });
-    if reason == Reason::Miss {
-        frame::parent().inspect(|claim| claim.count_query());
-    }
+    count_query(site, keys.len(), reason);
     keys
 }
 

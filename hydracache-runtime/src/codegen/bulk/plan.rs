@@ -5,10 +5,13 @@ use super::renewal::longest_wait;
 use super::{BulkArgument, Look, Renewal};
 use crate::cache::bulk::distinct;
 use crate::codegen::request::Request;
-use crate::engine::LoadMode;
+use crate::engine::{LoadMode, frame};
+use crate::event::Count;
 use crate::functions::call_site::CallSite;
+use crate::functions::runtime::with_function;
 use crate::load::batching::Reason;
 use crate::load::bulk::{BulkOptions, BulkRun};
+use crate::load::checks::is_extra_run;
 
 /// A call whose keys were looked up.
 pub(super) struct Plan<K> {
@@ -84,5 +87,21 @@ impl<K: BulkArgument> Plan<K> {
             run.add_refresh(call, entry);
         }
         Self { keys, run, reasons: Reasons(Reason::Renewal(wait.unwrap_or_default())) }
+    }
+}
+
+/// Counts a run of the body with this many keys.
+pub(super) fn count_query(site: &'static CallSite, keys: usize, reason: Reason) {
+    if is_extra_run() {
+        return;
+    }
+    with_function(site, |state| {
+        if let Some(counters) = state.map(|state| state.counters()) {
+            counters.increment(Count::BulkQuery);
+            counters.increment_by(Count::BulkKey, keys as u64);
+        }
+    });
+    if reason == Reason::Miss {
+        frame::parent().inspect(|claim| claim.count_query());
     }
 }

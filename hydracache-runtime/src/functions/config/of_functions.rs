@@ -10,8 +10,16 @@ use crate::functions::call_site::CallSite;
 use crate::functions::function_state::Configured;
 use crate::functions::suggestion::did_you_mean;
 
-const SETTINGS: [&str; 7] =
-    ["enabled", "ttl", "refresh_ahead", "stale_while_revalidate", "stale_on_error", "independent", "lag"];
+const SETTINGS: [&str; 8] = [
+    "enabled",
+    "ttl",
+    "refresh_ahead",
+    "stale_while_revalidate",
+    "stale_on_error",
+    "independent",
+    "lag",
+    "batch_when_off",
+];
 
 /// The configuration of one function.
 #[derive(Debug, Default)]
@@ -57,6 +65,10 @@ impl HydraCacheConfig {
             match key {
                 "enabled" => function.is_disabled = !setting.is_on(problems),
                 "independent" => function.configured.independent = setting.read(Value::boolean, problems),
+                "batch_when_off" if !site.settings().iter().any(|(name, _)| *name == "batch") => {
+                    problems.push(format!("{setting}: {site} has no `batch`; remove the setting"));
+                }
+                "batch_when_off" => function.configured.batches_when_off = setting.read(Value::boolean, problems) == Some(true),
                 "lag" => function.configured.lag = setting.read(Value::lag, problems),
                 "ttl" if site.ttl().is_some_and(|written| written.starts_with('|')) => problems.push(format!(
                     "{setting}: the attribute computes the `ttl` of {site} from each value, so it cannot be replaced"

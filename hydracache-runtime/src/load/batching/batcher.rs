@@ -4,16 +4,21 @@
 
 use std::any::Any;
 use std::collections::HashMap;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 use foldhash::fast::RandomState;
+use futures_util::future::BoxFuture;
 use smol_str::SmolStr;
 use tokio::sync::Semaphore;
 
+use super::retry::{Part, TURNS};
 use super::{Address, Reason};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, Event, Mutex, Ordering, PlainMutex};
+use crate::base::time::clock::Tick;
 use crate::engine::flights::Progress;
 use crate::engine::{Claim, Engine};
 use crate::load::bulk::Values;
@@ -41,12 +46,18 @@ pub(super) struct Group {
     key_of_probe: SmolStr,
     reason: std::mem::Discriminant<Reason>,
     answers_peer: bool,
+    /// The address of a part of a failed query, whose callers stay among themselves; otherwise 0.
+    part: usize,
 }
 
 impl Group {
     pub(super) fn new(of_probe: &Address, reason: Reason, answers_peer: bool) -> Self {
         let (cache, key_of_probe) = (Arc::as_ptr(&of_probe.engine).addr(), of_probe.key.as_str().into());
-        Self { cache, key_of_probe, reason: std::mem::discriminant(&reason), answers_peer }
+        Self { cache, key_of_probe, reason: std::mem::discriminant(&reason), answers_peer, part: 0 }
+    }
+
+    pub(super) fn of_part(self, part: &Arc<Part>) -> Self {
+        Self { part: Arc::as_ptr(part).addr(), ..self }
     }
 }
 
@@ -61,6 +72,16 @@ struct Batches<K, V> {
     open: Option<Arc<Batch<K, V>>>,
     /// The runners that are collecting keys or running their query.
     runners: usize,
+    /// With this many other queries running, the source is busy, and a runner collects for a while.
+    busy_from: usize,
+}
+
+const BUSY_FROM: usize = 4;
+
+impl<K, V> Default for Batches<K, V> {
+    fn default() -> Self {
+        Self { open: None, runners: 0, busy_from: BUSY_FROM }
+    }
 }
 
 /// The keys of one caller, with their addresses.
@@ -69,6 +90,8 @@ pub(super) struct Member<K> {
     /// The one that stands for its loader. `None` if it bypasses the cache.
     pub(super) claim: Option<Arc<Claim>>,
     is_refused: AtomicBool,
+    /// Set if the query has failed.
+    pub(super) part: OnceLock<Arc<Part>>,
 }
 
 pub(super) struct Batch<K, V> {
@@ -84,18 +107,68 @@ pub(super) struct Batch<K, V> {
     pub(super) changed: Event,
     outcome: Mutex<Option<Outcome<K, V>>>,
     ended: Event,
+    /// The turns of the members that no longer wait for the query.
+    pub(super) hedges: Semaphore,
 }
 
 pub(super) enum Role<K, V> {
-    Runner(Arc<Batch<K, V>>),
+    /// With the query that it has taken over, if any.
+    Runner(Arc<Batch<K, V>>, Option<Running<K>>),
     Member(Arc<Batch<K, V>>),
 }
 
 pub(super) enum Outcome<K, V> {
     Rows(Arc<Rows<K, V>>),
-    /// Each caller repeats the query alone, when it has one of these turns.
-    Failed(Arc<Semaphore>),
+    /// Each member has its [`part`](Member::part).
+    Failed,
+    /// No query is running that a member could wait for.
     Abandoned,
+    /// The runner was dropped during the query. With a [`Handover`], whose type would use up levels of the recursion limit
+    /// of the user's crate.
+    Cancelled(Option<Arc<dyn Any + Send + Sync>>),
+}
+
+/// A query that owns its arguments. It returns what the function returns, or `None` after an error.
+#[allow(missing_debug_implementations, reason = "it is only a future")]
+pub struct MovableQuery(PlainMutex<BoxFuture<'static, Option<Box<dyn Any>>>>);
+
+impl MovableQuery {
+    /// The lock keeps the future of a call `Sync`.
+    pub(crate) fn new(query: BoxFuture<'static, Option<Box<dyn Any>>>) -> Self {
+        Self(PlainMutex::new(query))
+    }
+
+    pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<Option<Box<dyn Any>>> {
+        self.0.lock().as_mut().poll(context)
+    }
+}
+
+/// A query that has begun, without its runner.
+pub(super) struct Running<K> {
+    pub(super) query: MovableQuery,
+    pub(super) facts: QueryFacts<K>,
+}
+
+pub(super) struct QueryFacts<K> {
+    /// Those that it had when it began.
+    pub(super) members: Vec<Arc<Member<K>>>,
+    pub(super) keys: usize,
+    pub(super) began: Tick,
+    pub(super) is_taken_over: bool,
+}
+
+/// The first member that learns of a dropped runner takes its query. The others wait for that member.
+pub(super) struct Handover<K, V>(PlainMutex<Taker<K, V>>);
+
+enum Taker<K, V> {
+    Wanted(Running<K>),
+    Found(Arc<Batch<K, V>>),
+}
+
+impl<K, V> Handover<K, V> {
+    pub(super) fn new(running: Running<K>) -> Arc<Self> {
+        Arc::new(Self(PlainMutex::new(Taker::Wanted(running))))
+    }
 }
 
 pub(super) struct Rows<K, V> {
@@ -121,7 +194,7 @@ impl<K, V> Batcher<K, V> {
     /// Adds a caller to the open batch of its group, or opens one. A runner must [`leave`](Self::leave).
     pub(super) fn enter(&self, group: &Group, member: &Arc<Member<K>>, max_keys: usize) -> Role<K, V> {
         let mut groups = self.groups.lock();
-        let batches = groups.entry(group.clone()).or_insert(Batches { open: None, runners: 0 });
+        let batches = groups.entry(group.clone()).or_default();
         let mut full = batches.open.take_if(|open| open.keys() + member.keys.len() > max_keys);
         let role = if let Some(open) = batches.open.clone() {
             open.members.lock().push(Arc::clone(member));
@@ -131,7 +204,7 @@ impl<K, V> Batcher<K, V> {
             Role::Member(open)
         } else {
             batches.runners += 1;
-            Role::Runner(Arc::clone(batches.open.insert(Arc::new(Batch::new(member)))))
+            Role::Runner(Arc::clone(batches.open.insert(Arc::new(Batch::new(member)))), None)
         };
         drop(groups);
         if let Some(full) = full {
@@ -141,9 +214,42 @@ impl<K, V> Batcher<K, V> {
         role
     }
 
+    /// As [`enter`](Self::enter), for the members of a query whose runner was dropped. No other caller gets in.
+    pub(super) fn take_over(
+        &self,
+        group: &Group,
+        member: &Arc<Member<K>>,
+        handover: &Handover<K, V>,
+    ) -> Role<K, V> {
+        let mut taker = handover.0.lock();
+        if let Taker::Found(batch) = &*taker {
+            batch.members.lock().push(Arc::clone(member));
+            return Role::Member(Arc::clone(batch));
+        }
+        let batch = Arc::new(Batch::new(member));
+        let Taker::Wanted(running) = std::mem::replace(&mut *taker, Taker::Found(Arc::clone(&batch))) else {
+            unreachable!("nobody has taken it")
+        };
+        drop(taker);
+        self.groups.lock().entry(group.clone()).or_default().runners += 1;
+        Role::Runner(batch, Some(running))
+    }
+
     /// The other runners of the group.
     pub(super) fn others_running(&self, group: &Group) -> usize {
         self.groups.lock().get(group).map_or(0, |batches| batches.runners - 1)
+    }
+
+    pub(super) fn is_busy(&self, group: &Group) -> bool {
+        self.groups.lock().get(group).is_some_and(|batches| batches.runners > batches.busy_from)
+    }
+
+    /// Records whether a wait has merged anything. If not, the calls probably come one after the other, so the next
+    /// runner waits only beside twice as many queries.
+    pub(super) fn record_wait(&self, group: &Group, has_merged: bool) {
+        if let Some(batches) = self.groups.lock().get_mut(group) {
+            batches.busy_from = if has_merged { BUSY_FROM } else { 2 * batches.runners };
+        }
     }
 
     /// Returns the members that still wait. No key is added afterwards: the query may begin before that key's
@@ -152,9 +258,7 @@ impl<K, V> Batcher<K, V> {
         if !planted(PlantedBug::KeyJoinsStartedBatch) {
             self.take_out(group, batch);
         }
-        let mut members = std::mem::take(&mut *batch.members.lock());
-        members.retain(|member| Arc::strong_count(member) > 1);
-        members
+        batch.take_members()
     }
 
     /// Sends the members to another batch, unless this one has an outcome.
@@ -191,11 +295,16 @@ impl<K, V> Batcher<K, V> {
 impl<K> Member<K> {
     /// `keys` is not empty.
     pub(super) fn new(keys: Arc<[(K, Address)]>, claim: Option<Arc<Claim>>) -> Self {
-        Self { keys, claim, is_refused: AtomicBool::new(false) }
+        Self { keys, claim, is_refused: AtomicBool::new(false), part: OnceLock::new() }
     }
 
     pub(super) fn engine(&self) -> &Engine {
         &self.keys[0].1.engine
+    }
+
+    /// Whether its loader has called a cache.
+    pub(super) fn has_read(&self) -> bool {
+        self.claim.as_ref().is_some_and(|claim| claim.has_read())
     }
 
     pub(super) fn is_refused(&self) -> bool {
@@ -221,11 +330,19 @@ impl<K, V> Batch<K, V> {
             changed: Event::new(),
             outcome: Mutex::new(None),
             ended: Event::new(),
+            hedges: Semaphore::new(TURNS),
         }
     }
 
     pub(super) fn keys(&self) -> usize {
         self.keys.load(Ordering::Relaxed)
+    }
+
+    /// Those that have come since the last call, and still wait.
+    pub(super) fn take_members(&self) -> Vec<Arc<Member<K>>> {
+        let mut members = std::mem::take(&mut *self.members.lock());
+        members.retain(|member| Arc::strong_count(member) > 1);
+        members
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -259,7 +376,8 @@ impl<K, V> Batch<K, V> {
             match &*self.outcome.lock() {
                 _ if member.is_refused() => return Outcome::Abandoned,
                 Some(Outcome::Rows(rows)) => return Outcome::Rows(Arc::clone(rows)),
-                Some(Outcome::Failed(turns)) => return Outcome::Failed(Arc::clone(turns)),
+                Some(Outcome::Failed) => return Outcome::Failed,
+                Some(Outcome::Cancelled(handover)) => return Outcome::Cancelled(handover.clone()),
                 Some(Outcome::Abandoned) => return Outcome::Abandoned,
                 None => {}
             }

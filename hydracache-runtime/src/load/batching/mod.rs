@@ -1,8 +1,7 @@
 //! Batching: concurrent calls of a bulk function share one query.
 //!
 //! It is a step inside the loader. Each caller has claimed its keys before, and commits their outcomes
-//! afterwards, as without it. So an invalidation discards only the key that it names, and calls that bypass
-//! the cache are merged by the same code.
+//! afterwards, as without it. So an invalidation discards only the key that it names.
 //!
 //! The first caller of a group opens a batch and becomes its runner. Later ones are its members. The runner
 //! closes the batch, and only then reads the source, with its own arguments. Whatever goes wrong after that,
@@ -15,36 +14,44 @@
 //! |---|---|
 //! | `batcher.rs` | the open batches of a function, and what a runner shares with its members |
 //! | `runner.rs` | collects keys, runs the query, and publishes its outcome |
+//! | `retry.rs` | halves a query that has failed |
 
 mod batcher;
+mod retry;
 mod runner;
 
-use std::future::{Future, poll_fn};
+use std::any::Any;
+use std::future::{Future, pending, poll_fn};
 use std::hash::Hash;
 use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::Duration;
 
 use smallvec::SmallVec;
-use tokio::sync::Semaphore;
 
-use self::batcher::{Batch, Group, Member, Outcome, Role, Rows};
+use self::batcher::{Batch, Group, Handover, Member, Outcome, Role, Rows};
+use self::retry::Part;
 use self::runner::Runner;
 use super::bulk::Values;
 use crate::base::sync::Arc;
-use crate::base::time::clock::Tick;
+use crate::base::time::clock::{Tick, nanos};
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::engine::flights::{Watcher, poll_delay};
-use crate::engine::{Claim, Edge, Engine, TaskScope, frame};
+use crate::engine::{Claim, Edge, Engine, HedgeDelay, TaskScope, frame};
 use crate::entry::load_policy::leaves_at;
 use crate::event::Count;
 use crate::key::StoreKey;
 
+pub use batcher::MovableQuery;
 pub(crate) use batcher::{Batcher, Batchers};
+pub(crate) use runner::MovableSource;
 
 /// After a merged query has failed, a caller waits this long for its turn to repeat it. Without a limit, the
 /// callers of a source that fails slowly would wait for each other.
 const LONGEST_WAIT_FOR_A_TURN: Duration = Duration::from_secs(1);
+
+/// How long a member waits for a query while the usual time of one is not known, in nanoseconds.
+const FIRST_HEDGE_DELAY: u64 = 1_500_000_000;
 
 /// A caller loads alone after more runners than this have given its keys other addresses.
 const MAX_REFUSALS: usize = 3;
@@ -78,27 +85,44 @@ impl PartialEq for Address {
 /// One call of a function with `batch`.
 pub(crate) struct Caller<K, V, A> {
     pub(crate) batcher: Arc<Batcher<K, V>>,
-    pub(crate) max_keys: usize,
+    pub(crate) limits: Batching,
     /// In nanoseconds.
     pub(crate) wait_timeout: u64,
     /// In nanoseconds; 0 for none.
     pub(crate) load_timeout: u64,
+    /// Calls are merged although caching is switched off.
+    pub(crate) merges_bypassed: bool,
     /// The address that this call gives any key. `None` if the call must not use a cache.
     pub(crate) address: A,
+}
+
+/// When a batch is closed.
+#[derive(Debug, Clone, Copy)]
+pub struct Batching {
+    /// The value of `batch`.
+    pub max_keys: usize,
+    /// The value of `batch_window`; zero without one.
+    pub window: Duration,
 }
 
 /// How a batch has ended for one caller.
 enum Next<K, V> {
     Return(Values<K, V>),
-    /// With the turns of a batch that has failed.
-    Alone(Option<Arc<Semaphore>>),
+    /// At once.
+    Alone,
+    /// Its query has failed, and this call belongs to one part of it.
+    Retry(Arc<Part>),
+    /// Its query takes too long.
+    Hedge(Arc<Batch<K, V>>),
     AnotherBatch,
+    /// Its runner was dropped, but its query can go on.
+    TakeOver(Arc<dyn Any + Send + Sync>),
 }
 
 impl<K, V, A> Caller<K, V, A>
 where
-    K: Eq + Hash + Clone,
-    V: Clone,
+    K: Eq + Hash + Clone + Send + Sync + 'static,
+    V: Clone + Send + Sync + 'static,
     A: Fn(&K) -> Option<Address>,
 {
     /// The values of `keys`, from a query of `source` in this call or in another one. An error is always that
@@ -108,40 +132,94 @@ where
         keys: Vec<K>,
         reason: Reason,
         source: impl Fn(Vec<K>) -> F,
+        movable: impl MovableSource<K, V>,
     ) -> Result<Values<K, V>, E> {
         // Most callers only wait. The future of a query is large, so they must not carry it.
         let source = |keys| Box::pin(source(keys));
-        let Some((group, member)) = self.application(&keys, reason) else { return source(keys).await };
-        let deadline = self.wait_deadline(member.engine().now());
-        let mut refusals = 0;
-        member.claim.iter().for_each(|claim| claim.suspend_timeout());
-        let turns = loop {
-            let member = Arc::new(member.clone());
-            let next = match self.batcher.enter(&group, &member, self.max_keys) {
-                Role::Member(batch) => self.wait(&group, &batch, &member, deadline).await,
-                Role::Runner(batch) => {
-                    let runner = Runner::new(&self.batcher, &group, batch);
-                    let members = runner.watched(pin!(runner.collect(reason, &self.address))).await;
-                    if members.is_empty() {
-                        return alone(&member, || source(keys)).await;
-                    }
-                    let run = runner.run(&member, members, self.load_timeout, &self.address, &source);
-                    runner.watched(Box::pin(run)).await
+        let Some((mut group, caller)) = self.application(&keys, reason) else { return source(keys).await };
+        let mut deadline = self.wait_deadline(caller.engine().now());
+        caller.claim.iter().for_each(|claim| claim.suspend_timeout());
+        let (mut refusals, mut part, mut handover) =
+            (0, None::<Arc<Part>>, None::<Arc<dyn Any + Send + Sync>>);
+        loop {
+            let member = Arc::new(caller.clone());
+            let max_keys = part.as_ref().map_or(self.limits.max_keys, |part| part.keys);
+            let role = match handover.take().and_then(|handover| handover.downcast::<Handover<K, V>>().ok()) {
+                Some(handover) => self.batcher.take_over(&group, &member, &handover),
+                None => self.batcher.enter(&group, &member, max_keys),
+            };
+            let next = match role {
+                Role::Member(batch) => self.wait(&group, batch, &member, deadline).await,
+                Role::Runner(batch, running) => {
+                    let progress = Arc::clone(&batch.progress);
+                    let mut runner = Runner::new(&self.batcher, &group, batch, part.clone());
+                    let mut run = Box::pin(runner.run(&self, (&member, reason), running, &source, &movable));
+                    // The members see whether it is polled.
+                    let next =
+                        poll_fn(|context| progress.poll(context, |context| run.as_mut().poll(context))).await;
+                    drop(run);
+                    let Some(next) = next else {
+                        // The others of the group must know of this query until it ends.
+                        return counted(part.as_deref(), &caller, alone(&caller, || source(keys))).await;
+                    };
+                    next
                 }
             };
             refusals += usize::from(member.is_refused());
             match next {
                 Next::Return(values) => return Ok(values),
-                Next::Alone(turns) => break turns,
-                Next::AnotherBatch if refusals > MAX_REFUSALS => break None,
-                Next::AnotherBatch => {}
+                Next::TakeOver(running) => handover = Some(running),
+                Next::AnotherBatch if refusals <= MAX_REFUSALS => {}
+                Next::Retry(half) if half.is_merged => {
+                    (group, deadline) = (group.of_part(&half), self.wait_deadline(caller.engine().now()));
+                    part = Some(half);
+                }
+                Next::Retry(own) => {
+                    let _turn = first_of(own.turn(), system_sleep(self.wait_for_a_turn())).await;
+                    return counted(Some(&own), &caller, alone(&caller, || source(keys))).await;
+                }
+                Next::Hedge(batch) => return Box::pin(self.hedge(&batch, &member, || source(keys))).await,
+                Next::Alone | Next::AnotherBatch => return alone(&caller, || source(keys)).await,
             }
-        };
-        let _turn = match turns {
-            Some(turns) => first_of(turns.acquire_owned(), system_sleep(self.wait_for_a_turn())).await,
-            None => None,
-        };
-        alone(&member, || source(keys)).await
+        }
+    }
+
+    /// Loads alone beside a merged query that takes too long. That may need a lock or a connection of this caller. Its
+    /// rows are still taken if they come first.
+    async fn hedge<E, F: Future<Output = Result<Values<K, V>, E>>>(
+        &self,
+        batch: &Batch<K, V>,
+        own: &Member<K>,
+        query: impl FnOnce() -> F,
+    ) -> Result<Values<K, V>, E> {
+        let mut merged = pin!(async {
+            if let Outcome::Rows(rows) = batch.outcome(own).await
+                && let Next::Return(values) = take(&rows, own, batch.claim.as_deref())
+            {
+                return values;
+            }
+            pending().await
+        });
+        let mut query = pin!(async {
+            let _turn = first_of(batch.hedges.acquire(), system_sleep(self.wait_for_a_turn())).await;
+            alone(own, query).await
+        });
+        poll_fn(|context| match merged.as_mut().poll(context) {
+            Poll::Ready(values) => Poll::Ready(Ok(values)),
+            Poll::Pending => query.as_mut().poll(context),
+        })
+        .await
+    }
+
+    /// When a member begins a query of its own beside the merged one, which began at `began`.
+    fn hedges_at(&self, own: &Member<K>, began: Tick) -> Tick {
+        let usual =
+            own.claim.as_ref().and_then(|claim| claim.engine.load_times(claim.counters.as_ref()).usual());
+        match usual {
+            Some(_) => began.plus(HedgeDelay::new(usual, u64::MAX).usual()),
+            None if self.load_timeout == 0 => began.plus(FIRST_HEDGE_DELAY),
+            None => Tick::NEVER,
+        }
     }
 
     /// As for the load of a key: if the query times out first, its members wait for that. So they take turns
@@ -164,8 +242,8 @@ where
     /// The key of a call is any expression, so its other arguments cannot be taken out of it. Instead, all
     /// calls of a function compute their key for the same probe, and those with the same result form a group.
     fn application(&self, keys: &[K], reason: Reason) -> Option<(Group, Member<K>)> {
-        let claim = frame::parent();
-        if keys.len() >= self.max_keys || !may_merge(reason, claim.as_deref()) {
+        let (claim, is_allowed) = (frame::parent(), reason != Reason::Bypass || self.merges_bypassed);
+        if keys.len() >= self.limits.max_keys || !is_allowed || !may_merge(reason, claim.as_deref()) {
             return None;
         }
         let own = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?)));
@@ -182,14 +260,15 @@ where
     async fn wait(
         &self,
         group: &Group,
-        batch: &Arc<Batch<K, V>>,
+        batch: Arc<Batch<K, V>>,
         own: &Member<K>,
         deadline: Tick,
     ) -> Next<K, V> {
         // The query may need a key that this call has claimed.
-        let Ok(_edge) = batch.claim.as_deref().map(Edge::join).transpose() else { return Next::Alone(None) };
+        let Ok(_edge) = batch.claim.as_deref().map(Edge::join).transpose() else { return Next::Alone };
         let (engine, mut watcher) = (own.engine(), Watcher::default());
-        let (mut outcome, mut timeout) = (pin!(batch.outcome(own)), engine.sleep_until(deadline));
+        let leaves_at = deadline.min(self.hedges_at(own, engine.now().plus(nanos(self.limits.window))));
+        let (mut outcome, mut timeout) = (pin!(batch.outcome(own)), engine.sleep_until(leaves_at));
         let outcome = poll_fn(|context| {
             if let Poll::Ready(outcome) = outcome.as_mut().poll(context) {
                 return Poll::Ready(Some(outcome));
@@ -197,19 +276,24 @@ where
             let pause = || engine.sleep_until(engine.now().plus(poll_delay(batch.keys() as u64)));
             if watcher.poll(&batch.progress, pause, context).is_ready() {
                 // Its caller no longer polls the runner.
-                self.batcher.abandon(group, batch);
-            } else if watcher.wakes_before(deadline) {
+                self.batcher.abandon(group, &batch);
+            } else if watcher.wakes_before(leaves_at) {
                 return Poll::Pending;
             }
             Pin::new(&mut timeout).poll(context).map(|()| None)
         });
         match outcome.await {
             Some(Outcome::Rows(rows)) => take(&rows, own, batch.claim.as_deref()),
-            Some(Outcome::Failed(turns)) => Next::Alone(Some(turns)),
+            Some(Outcome::Failed) => own.part.get().cloned().map_or(Next::Alone, Next::Retry),
             Some(Outcome::Abandoned) => Next::AnotherBatch,
+            // Another merged query would be dropped with the next caller that runs out of time.
+            Some(Outcome::Cancelled(handover)) => {
+                handover.filter(|_| !own.has_read()).map_or(Next::Alone, Next::TakeOver)
+            }
+            None if leaves_at < deadline => Next::Hedge(Arc::clone(&batch)),
             None => {
                 own.claim.iter().for_each(|claim| claim.count(Count::WaitTimeout));
-                Next::Alone(None)
+                Next::Alone
             }
         }
     }
@@ -219,6 +303,17 @@ where
 fn alone<K, F>(caller: &Member<K>, query: impl FnOnce() -> F) -> F {
     caller.claim.iter().for_each(|claim| claim.restart_timeout());
     query()
+}
+
+/// Tells the failed query that a caller belongs to whether its own one has succeeded.
+async fn counted<K, T, E>(
+    part: Option<&Part>,
+    caller: &Member<K>,
+    query: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    query
+        .await
+        .inspect(|_| _ = part.inspect(|part| part.succeeded(caller.keys.len(), caller.claim.as_deref())))
 }
 
 /// Whether a query in the frame of another call is as good as one in this frame. `claim` is the innermost
@@ -241,8 +336,8 @@ fn take<K: Eq + Hash + Clone, V: Clone>(
     own: &Member<K>,
     runner: Option<&Claim>,
 ) -> Next<K, V> {
-    if rows.are_private || own.claim.as_ref().is_some_and(|claim| claim.has_read()) {
-        return Next::Alone(None);
+    if rows.are_private || own.has_read() {
+        return Next::Alone;
     }
     if let Some((own, runner)) = own.claim.as_ref().zip(runner) {
         own.follow_loader(runner);

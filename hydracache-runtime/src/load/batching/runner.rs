@@ -1,39 +1,55 @@
 //! The runner of a batch: collects keys, runs the query, and publishes its outcome.
 
+use std::any::Any;
 use std::collections::HashSet;
 use std::future::{Future, poll_fn};
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
-use std::task::Poll;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
 use futures_util::FutureExt as _;
-use tokio::sync::Semaphore;
 use tokio::task;
 
-use super::batcher::{Batch, Batcher, Group, Member, Outcome, Rows};
-use super::{Address, Next, Reason};
+use super::batcher::{
+    Batch, Batcher, Group, Handover, Member, MovableQuery, Outcome, QueryFacts, Rows, Running,
+};
+use super::retry::Part;
+use super::{Address, Caller, Next, Reason};
 use crate::base::sync::Arc;
 use crate::base::time::sleep::{Sleep, first_of, system_sleep};
+use crate::engine::Claim;
+use crate::event::Count;
 use crate::load::bulk::Values;
 
 /// How often a runner yields while its batch grows.
 const MAX_YIELDS: usize = 8;
 
-/// With this many other queries running, the source is busy, and a runner collects for up to [`WHILE_BUSY`].
-const BUSY_FROM: usize = 4;
+/// How long a runner collects while the source is busy, or waits for the other callers of its part.
 const WHILE_BUSY: Duration = Duration::from_millis(50);
 
-/// How many callers repeat a failed query at a time.
-const TURNS: usize = 16;
+/// A query that has taken longer to fail is not halved, in nanoseconds.
+const QUICK: u64 = 1_000_000_000;
 
-/// Dropping it sends the members to another batch, unless they have their outcome.
-pub(super) struct Runner<'a, K, V> {
+/// The source of a function whose query may go on in another call.
+pub(crate) trait MovableSource<K, V> {
+    /// `None` if the query borrows from its call, or is not `Send`.
+    fn start(&self, keys: &[K]) -> Option<MovableQuery>;
+
+    fn rows(&self, returned: Box<dyn Any>) -> Option<Values<K, V>>;
+}
+
+/// Dropping it lets the members go on, unless they have their outcome.
+pub(super) struct Runner<'a, K: Send + Sync + 'static, V: Send + Sync + 'static> {
     batcher: &'a Batcher<K, V>,
     group: &'a Group,
     batch: Arc<Batch<K, V>>,
+    /// Set if it repeats a part of a failed query.
+    part: Option<Arc<Part>>,
+    /// Set while its query runs.
+    query: Option<(QueryFacts<K>, Option<MovableQuery>)>,
 }
 
 /// The address that a call gives the key of another one. Its key expression may panic for that.
@@ -41,44 +57,74 @@ pub(super) fn address_of<K>(address: impl Fn(&K) -> Option<Address>, foreign: &K
     catch_unwind(AssertUnwindSafe(|| address(foreign))).ok()?
 }
 
-impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
-    pub(super) fn new(batcher: &'a Batcher<K, V>, group: &'a Group, batch: Arc<Batch<K, V>>) -> Self {
-        Self { batcher, group, batch }
+impl<'a, K: Eq + Hash + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 'static> Runner<'a, K, V> {
+    pub(super) fn new(
+        batcher: &'a Batcher<K, V>,
+        group: &'a Group,
+        batch: Arc<Batch<K, V>>,
+        part: Option<Arc<Part>>,
+    ) -> Self {
+        Self { batcher, group, batch, part, query: None }
     }
 
-    /// Lets the members see whether `step` is polled.
-    pub(super) fn watched<F: Future + Unpin>(&self, mut step: F) -> impl Future<Output = F::Output> {
-        poll_fn(move |context| self.batch.progress.poll(context, |context| step.poll_unpin(context)))
-    }
-
-    /// Waits for members, and closes the batch. Returns those whose keys mean the same to this call.
-    pub(super) async fn collect(
-        &self,
-        reason: Reason,
-        address: impl Fn(&K) -> Option<Address>,
-    ) -> Vec<Arc<Member<K>>> {
-        match reason {
-            Reason::Renewal(longest) => self.wait_until(|| false, longest).await,
-            _ => self.collect_misses().await,
+    /// Runs one query for this call and its members, or goes on with the one that is `running`. `None` if nobody has
+    /// joined.
+    pub(super) async fn run<E, F: Future<Output = Result<Values<K, V>, E>>>(
+        &mut self,
+        caller: &Caller<K, V, impl Fn(&K) -> Option<Address>>,
+        (own, reason): (&Member<K>, Reason),
+        running: Option<Running<K>>,
+        source: impl Fn(Vec<K>) -> F,
+        movable: &impl MovableSource<K, V>,
+    ) -> Option<Next<K, V>> {
+        let mut keys = Vec::new();
+        if let Some(Running { query, facts }) = running {
+            self.query = Some((facts, Some(query)));
+        } else {
+            self.collect(reason, caller.limits.window).await;
+            let members = self.verified(self.batcher.close(self.group, &self.batch), &caller.address);
+            if members.is_empty() {
+                self.count_if_it_overlaps(own);
+                return None;
+            }
+            keys = keys_of_all(own, &members);
+            let query = catch_unwind(AssertUnwindSafe(|| movable.start(&keys))).ok().flatten();
+            let (keys, began) = (keys.len(), own.engine().now());
+            self.query = Some((QueryFacts { members, keys, began, is_taken_over: false }, query));
         }
-        self.verified(self.batcher.close(self.group, &self.batch), address)
+        let began_in = task::try_id();
+        let values = self.query(own, caller.load_timeout, || source(keys), movable).await;
+        let (mut facts, _) = self.query.take()?;
+        if facts.is_taken_over {
+            // The query has seen the task-locals of this call, and so may have loaded something else.
+            if !facts.members.iter().all(|member| means_the_same(member, &caller.address)) {
+                self.batch.finish(Outcome::Cancelled(None));
+                return Some(Next::Alone);
+            }
+            facts.members = self.batch.take_members();
+        } else if task::try_id() != began_in {
+            // The load around this call has outlived its caller, and may have lost the task-locals of the key.
+            self.verified(facts.members.clone(), &caller.address);
+        }
+        Some(match values {
+            Some(values) => self.publish(values, own, &facts),
+            None => self.split(
+                own,
+                &facts.members,
+                own.engine().now().nanos_since(facts.began),
+                caller.load_timeout,
+            ),
+        })
     }
 
-    /// Refuses the members whose keys have other addresses here, as with a key expression that treats the
-    /// probe differently from other keys. Returns the rest.
-    fn verified(
-        &self,
-        members: Vec<Arc<Member<K>>>,
-        address: impl Fn(&K) -> Option<Address>,
-    ) -> Vec<Arc<Member<K>>> {
-        let (same, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|member| {
-            member.keys.iter().all(|(key, theirs)| address_of(&address, key).as_ref() == Some(theirs))
-        });
-        self.batch.refuse(&others);
-        same
-    }
-
-    async fn collect_misses(&self) {
+    /// Waits for members.
+    async fn collect(&self, reason: Reason, window: Duration) {
+        match reason {
+            _ if self.part.is_some() => return self.wait_until(|| false, WHILE_BUSY).await,
+            Reason::Renewal(longest) => return self.wait_until(|| false, longest).await,
+            _ if !window.is_zero() => return self.wait_until(|| false, window).await,
+            _ => {}
+        }
         for _ in 0..MAX_YIELDS {
             let before = self.batch.keys();
             yield_once().await;
@@ -87,8 +133,13 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
             }
         }
         // The running queries may be waiting for the loader around this call.
-        if !self.batch.claim.as_ref().is_some_and(|claim| claim.has_parent()) {
-            self.wait_until(|| self.batcher.others_running(self.group) < BUSY_FROM, WHILE_BUSY).await;
+        let is_nested = self.batch.claim.as_ref().is_some_and(|claim| claim.has_parent());
+        if !is_nested && !self.batch.is_full() && self.batcher.is_busy(self.group) {
+            let before = self.batch.keys();
+            self.wait_until(|| !self.batcher.is_busy(self.group), WHILE_BUSY).await;
+            if self.batch.keys() > before || self.batcher.is_busy(self.group) {
+                self.batcher.record_wait(self.group, self.batch.keys() > before);
+            }
         }
     }
 
@@ -109,67 +160,133 @@ impl<'a, K: Eq + Hash + Clone, V: Clone> Runner<'a, K, V> {
         }
     }
 
-    /// Runs one query for this call and its members. It fails after `timeout` nanoseconds, unless that is 0.
-    pub(super) async fn run<E, F: Future<Output = Result<Values<K, V>, E>>>(
+    /// Refuses the members whose keys have other addresses here, as with a key expression that treats the
+    /// probe differently from other keys. Returns the rest.
+    fn verified(
         &self,
-        own: &Member<K>,
         members: Vec<Arc<Member<K>>>,
-        timeout: u64,
         address: impl Fn(&K) -> Option<Address>,
-        source: impl Fn(Vec<K>) -> F,
-    ) -> Next<K, V> {
-        let mut keys: Vec<K> = own.keys.iter().map(|(key, _)| key.clone()).collect();
-        let wanted: HashSet<K, RandomState> = keys.iter().cloned().collect();
-        let mut foreign = HashSet::with_capacity_and_hasher(self.batch.keys(), RandomState::default());
-        for member in &members {
-            let theirs = member.keys.iter().map(|(key, _)| key);
-            keys.extend(
-                theirs.filter(|key| !wanted.contains(key) && foreign.insert((*key).clone())).cloned(),
+    ) -> Vec<Arc<Member<K>>> {
+        let (same, others): (Vec<_>, Vec<_>) =
+            members.into_iter().partition(|member| means_the_same(member, &address));
+        self.batch.refuse(&others);
+        same
+    }
+
+    /// A `batch_window` could have merged such a query.
+    fn count_if_it_overlaps(&self, own: &Member<K>) {
+        if self.batcher.others_running(self.group) > 0 {
+            own.claim.iter().for_each(|claim| claim.count(Count::UnmergedQuery));
+        }
+    }
+
+    /// `None` after an error, a panic or the `timeout`, in nanoseconds. The key of any caller may have caused it.
+    async fn query<E, F: Future<Output = Result<Values<K, V>, E>>>(
+        &mut self,
+        own: &Member<K>,
+        timeout: u64,
+        in_place: impl FnOnce() -> F,
+        movable: &impl MovableSource<K, V>,
+    ) -> Option<Values<K, V>> {
+        let (facts, query) = self.query.as_mut()?;
+        let mut limit = (timeout != 0).then(|| own.engine().sleep_until(facts.began.plus(timeout)));
+        let mut query = pin!(async {
+            match query {
+                Some(query) => movable.rows(poll_fn(|context| query.poll(context)).await?),
+                None => in_place().await.ok(),
+            }
+        });
+        poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| query.as_mut().poll(context))) {
+            Ok(Poll::Pending) => poll_limit(limit.as_mut(), context).map(|()| None),
+            polled => polled.unwrap_or(Poll::Ready(None)),
+        })
+        .await
+    }
+
+    fn publish(&self, values: Values<K, V>, own: &Member<K>, facts: &QueryFacts<K>) -> Next<K, V> {
+        let members = &facts.members;
+        if let Some(claim) = &own.claim {
+            claim.divide_dependency_limit(facts.keys);
+            claim.set_share(facts.keys);
+        }
+        if let Some(part) = &self.part {
+            part.succeeded(
+                members.iter().map(|member| member.keys.len()).sum::<usize>() + own.keys.len(),
+                own.claim.as_deref(),
             );
-            own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
         }
-        let (count, began_in) = (keys.len(), task::try_id());
-        let limit = (timeout != 0).then(|| own.engine().sleep_until(own.engine().now().plus(timeout)));
-        let Some(values) = succeeding(|| source(keys), limit).await else {
-            let turns = Arc::new(Semaphore::new(TURNS));
-            self.batch.finish(Outcome::Failed(Arc::clone(&turns)));
-            return Next::Alone(Some(turns));
-        };
-        if task::try_id() != began_in {
-            // The load around this call has outlived its caller, and may have lost the task-locals of the
-            // key.
-            self.verified(members, address);
-        }
-        own.claim.iter().for_each(|claim| claim.divide_dependency_limit(count));
         let are_private = own.claim.as_ref().is_some_and(|claim| claim.has_read_private());
         let rows = Arc::new(Rows { values, are_private });
         self.batch.finish(Outcome::Rows(Arc::clone(&rows)));
-        // With the values that nobody has asked for, as without a batch.
-        let kept = rows.values.iter().filter(|(key, _)| !foreign.contains(key));
-        Next::Return(kept.map(|(key, value)| (key.clone(), value.clone())).collect())
+        let mut foreign: HashSet<&K, RandomState> =
+            members.iter().flat_map(|member| keys_of(member)).collect();
+        keys_of(own).for_each(|key| _ = foreign.remove(key));
+        // With the values that nobody has asked for, as without a batch. After a handover they are not known.
+        let is_wanted = |key: &K| {
+            if facts.is_taken_over { keys_of(own).any(|own| own == key) } else { !foreign.contains(key) }
+        };
+        Next::Return(
+            rows.values
+                .iter()
+                .filter(|(key, _)| is_wanted(key))
+                .map(|(key, value)| (key.clone(), value.clone()))
+                .collect(),
+        )
+    }
+
+    fn split(&self, own: &Member<K>, members: &[Arc<Member<K>>], took: u64, timeout: u64) -> Next<K, V> {
+        let callers: Vec<_> =
+            [own.keys.len()].into_iter().chain(members.iter().map(|member| member.keys.len())).collect();
+        let was_quick = took < QUICK && (timeout == 0 || took < timeout);
+        let parts = Part::of_each(&callers, self.part.as_deref(), was_quick);
+        for (member, part) in members.iter().zip(&parts[1..]) {
+            member.part.get_or_init(|| Arc::clone(part));
+        }
+        self.batch.finish(Outcome::Failed);
+        Next::Retry(Arc::clone(&parts[0]))
     }
 }
 
-impl<K, V> Drop for Runner<'_, K, V> {
+impl<K: Send + Sync + 'static, V: Send + Sync + 'static> Drop for Runner<'_, K, V> {
     fn drop(&mut self) {
+        if let Some((facts, query)) = self.query.take() {
+            // What the query has read or chosen so far is known only to the claim of this call.
+            let is_free = |claim: &Claim| !claim.has_read() && claim.choice().is_none();
+            let query = query
+                .filter(|_| self.batch.claim.as_deref().is_none_or(is_free) && !std::thread::panicking());
+            let facts = QueryFacts { is_taken_over: true, ..facts };
+            self.batch.finish(Outcome::Cancelled(
+                query.map(|query| Handover::<K, V>::new(Running { query, facts }) as _),
+            ));
+        }
         self.batcher.leave(self.group, &self.batch);
         self.batch.progress.release();
     }
 }
 
-/// `None` after an error, a panic or the `limit`. The key of any caller may have caused it.
-async fn succeeding<T, E, F: Future<Output = Result<T, E>>>(
-    query: impl FnOnce() -> F,
-    mut limit: Option<Sleep>,
-) -> Option<T> {
-    let mut query = pin!(async { query().await.ok() });
-    poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| query.as_mut().poll(context))) {
-        Ok(Poll::Pending) => {
-            limit.as_mut().map_or(Poll::Pending, |limit| limit.poll_unpin(context).map(|()| None))
-        }
-        polled => polled.unwrap_or(Poll::Ready(None)),
-    })
-    .await
+fn means_the_same<K>(member: &Member<K>, address: impl Fn(&K) -> Option<Address>) -> bool {
+    member.keys.iter().all(|(key, theirs)| address_of(&address, key).as_ref() == Some(theirs))
+}
+
+fn keys_of<K>(member: &Member<K>) -> impl Iterator<Item = &K> {
+    member.keys.iter().map(|(key, _)| key)
+}
+
+/// The distinct keys of a query. The load of `own` reads the source for all of them.
+fn keys_of_all<K: Eq + Hash + Clone>(own: &Member<K>, members: &[Arc<Member<K>>]) -> Vec<K> {
+    for member in members {
+        own.claim.iter().zip(&member.claim).for_each(|(own, theirs)| own.load_for(theirs));
+    }
+    let mut seen = HashSet::with_capacity_and_hasher(members.len() + own.keys.len(), RandomState::default());
+    keys_of(own)
+        .chain(members.iter().flat_map(|member| keys_of(member)))
+        .filter(|key| seen.insert(*key))
+        .cloned()
+        .collect()
+}
+
+fn poll_limit(limit: Option<&mut Sleep>, context: &mut Context<'_>) -> Poll<()> {
+    limit.map_or(Poll::Pending, |limit| limit.poll_unpin(context))
 }
 
 /// Lets the other futures of a `join`, and the other tasks of the thread, run first. It works in any

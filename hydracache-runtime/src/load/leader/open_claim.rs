@@ -74,7 +74,7 @@ impl OpenClaim {
     /// Records how long a failed load took.
     pub(in crate::load) fn record_end(&self) {
         let took = self.engine.now().nanos_since(self.read_stamp.at);
-        self.engine.record_load(self.counters.as_ref(), took, self.refreshes.is_none());
+        self.record_time(took, self.refreshes.is_none());
     }
 
     pub(in crate::load) fn record_failure(&self, error: impl FnOnce() -> Option<String>) {

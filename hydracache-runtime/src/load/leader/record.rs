@@ -213,7 +213,7 @@ impl Leader {
         let took = now.nanos_since(read_stamp.at);
         self.claim.count(Count::LoadSuccess);
         engine.load_times(counters.as_ref()).add(took);
-        engine.record_load(counters.as_ref(), took, self.claim.refreshes.is_none());
+        self.claim.record_time(took, self.claim.refreshes.is_none());
         if let Some(write) = &self.remote_write {
             (spec.copy_use, spec.markers) = write.of_copy(spec.tags.count() > tags.count());
         }

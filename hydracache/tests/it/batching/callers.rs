@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use hydracache::cached;
 
 use super::{BAD, FATAL, Failed, each, query, rows, switched_off};
-use crate::support::{Desk, isolated, poll_once, runtime_over, settle};
+use crate::support::{Desk, isolated, poll_once, runtime_over};
 
 #[tokio::test]
 async fn one_bad_key_fails_only_its_own_caller() {
@@ -37,30 +37,11 @@ async fn a_panic_reaches_only_the_caller_of_its_key() {
 }
 
 #[tokio::test]
-async fn an_outage_costs_one_query_more_and_sixteen_at_a_time() {
-    isolated(async {
-        let (desk, began) = (Desk::closed(), std::time::Instant::now());
-        desk.fail(true);
-        let source = async {
-            desk.open(1);
-            settle().await;
-            // After a second, callers no longer wait for their turn.
-            assert!(desk.most_at_once() == 16 || began.elapsed().as_secs() > 0);
-            desk.open(100);
-        };
-        let (results, ()) = tokio::join!(each(&desk, 0..25), source);
-        assert!(results.iter().all(Result::is_err));
-        assert_eq!(desk.loads(), 26);
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn a_dropped_caller_leaves_nobody_waiting() {
     // The first caller is the runner. After one round of polls its batch is open, and after three it runs.
     for (dropped, rounds, expected) in [
         (0, 1, vec![vec![2, 3]]),
-        (0, 3, vec![vec![1, 2, 3], vec![2, 3]]),
+        (0, 3, vec![vec![1, 2, 3], vec![2], vec![3]]),
         (1, 1, vec![vec![1, 3]]),
         (1, 3, vec![vec![1, 2, 3]]),
     ] {
@@ -71,7 +52,7 @@ async fn a_dropped_caller_leaves_nobody_waiting() {
                 assert!(calls.iter_mut().all(|call| poll_once(call).is_pending()));
             }
             drop(calls.remove(dropped));
-            desk.open(2);
+            desk.open(3);
             assert!(join_all(calls).await.iter().all(|row| matches!(row, Ok(Some(_)))));
             assert_eq!(desk.asked(), expected);
         })

@@ -1,7 +1,9 @@
 //! `batch`: concurrent misses share one query.
 
 mod callers;
+mod deadlines;
 mod groups;
+mod sizes;
 mod timeouts;
 mod with_features;
 
@@ -46,8 +48,13 @@ fn each(
     join_all(ids.into_iter().map(|id| rows::one(desk, id)).collect::<Vec<_>>())
 }
 
+/// Caching is off, but calls of `rows` are merged.
 fn switched_off() -> Runtime {
-    let config: HydraCacheConfig = serde_json::from_str(r#"{ "enabled": false }"#).unwrap();
+    with_settings(r#"{ "enabled": false, "functions": { "batching.rows": { "batch_when_off": true } } }"#)
+}
+
+fn with_settings(settings: &str) -> Runtime {
+    let config: HydraCacheConfig = serde_json::from_str(settings).unwrap();
     Runtime::builder().named("side", HydraCache::local()).config(config).build().unwrap()
 }
 
@@ -134,15 +141,23 @@ async fn a_batch_does_not_wait_for_queries_that_hang() {
 }
 
 #[tokio::test]
-async fn calls_are_merged_while_caching_is_switched_off() {
+async fn while_caching_is_switched_off_each_call_runs_with_its_own_arguments() {
     let cache_off = crate::support::runtime_over(HydraCache::local().enabled(false).build());
-    for runtime in [switched_off(), cache_off] {
-        let desk = Desk::default();
-        for _ in 0..2 {
-            assert_eq!(runtime.scope(each(&desk, [1, 2, 1])).await, [10, 20, 10].map(|row| Ok(Some(row))));
-        }
-        assert_eq!(desk.asked(), [[1, 2], [1, 2]]);
+    let function_off = with_settings(r#"{ "functions": { "batching.rows": { "enabled": false } } }"#);
+    for runtime in [with_settings(r#"{ "enabled": false }"#), cache_off, function_off] {
+        let (admin, guest) = (Desk::default(), Desk::default());
+        runtime.scope(join_all([rows::one(&admin, 1), rows::one(&guest, 2)])).await;
+        assert_eq!((admin.asked(), guest.asked()), (vec![vec![1]], vec![vec![2]]));
     }
+}
+
+#[tokio::test]
+async fn a_setting_keeps_the_merging_while_caching_is_switched_off() {
+    let (runtime, desk) = (switched_off(), Desk::default());
+    for _ in 0..2 {
+        assert_eq!(runtime.scope(each(&desk, [1, 2, 1])).await, [10, 20, 10].map(|row| Ok(Some(row))));
+    }
+    assert_eq!(desk.asked(), [[1, 2], [1, 2]]);
 }
 
 #[tokio::test]

@@ -29,18 +29,18 @@ async fn timed(desk: &Desk, ids: &[u64]) -> Result<HashMap<u64, u64>, Failed> {
     query(desk, ids).await
 }
 
-struct Time(ManualClock);
+pub(super) struct Time(ManualClock);
 
 impl Time {
     /// Lets all calls run until they wait, before and after the time passes.
-    async fn pass(&self, seconds: u64) {
+    pub(super) async fn pass(&self, seconds: u64) {
         settle().await;
         self.0.advance(Duration::from_secs(seconds));
         settle().await;
     }
 }
 
-async fn with_settings(settings: &str, test: impl AsyncFnOnce(Time)) {
+pub(super) async fn with_settings(settings: &str, test: impl AsyncFnOnce(Time)) {
     let (clock, config) = (ManualClock::new(), serde_json::from_str::<HydraCacheConfig>(settings).unwrap());
     let runtime = Runtime::builder().cache(HydraCache::local().clock(clock.clone())).config(config);
     runtime.named("side", HydraCache::local()).build().unwrap().scope(test(Time(clock))).await;
@@ -67,15 +67,18 @@ async fn a_slow_key_times_out_only_its_own_caller() {
 
 #[tokio::test]
 async fn a_slow_key_holds_up_nobody_for_good_while_caching_is_switched_off() {
-    with_settings(r#"{ "enabled": false }"#, async |time| {
-        let desk = Desk::default();
-        let (mut fast, mut slow) = (Box::pin(timed::one(&desk, 1)), Box::pin(timed::one(&desk, SLOW)));
-        for _ in 0..4 {
-            assert!(poll_once(&mut fast).is_pending() && poll_once(&mut slow).is_pending());
-        }
-        time.pass(10).await;
-        assert_eq!(poll_once(&mut fast), Ok(Some(10)).into());
-    })
+    with_settings(
+        r#"{ "enabled": false, "functions": { "batching.timed": { "batch_when_off": true } } }"#,
+        async |time| {
+            let desk = Desk::default();
+            let (mut fast, mut slow) = (Box::pin(timed::one(&desk, 1)), Box::pin(timed::one(&desk, SLOW)));
+            for _ in 0..4 {
+                assert!(poll_once(&mut fast).is_pending() && poll_once(&mut slow).is_pending());
+            }
+            time.pass(10).await;
+            assert_eq!(poll_once(&mut fast), Ok(Some(10)).into());
+        },
+    )
     .await;
 }
 

@@ -70,3 +70,26 @@ async fn each_returns_its_value() {
     assert_eq!(sent(Table::boxed_cache().one(&Table, 1)).await, Some(1));
     assert_eq!(sent(Table::shared_cache().one(&Arc::new(Table), 1)).await, Some(1));
 }
+
+macro_rules! level {
+    ($name:ident, $inner:ident) => {
+        #[cached(bulk = ids, batch)]
+        async fn $name(ids: &[u8]) -> std::collections::HashMap<u8, u8> {
+            $inner(ids).await
+        }
+    };
+}
+
+async fn source(ids: &[u8]) -> std::collections::HashMap<u8, u8> {
+    ids.iter().map(|id| (*id, *id)).collect()
+}
+
+level!(first_level, source);
+level!(second_level, first_level);
+level!(third_level, second_level);
+level!(fourth_level, third_level);
+
+#[tokio::test]
+async fn four_levels_are_proven_send_within_the_default_recursion_limit() {
+    assert_eq!(tokio::spawn(fourth_level::one(7)).await.unwrap(), Some(7));
+}

@@ -1,0 +1,60 @@
+//! A merged query that owns its arguments. If its caller is dropped, another caller of the batch goes on with it.
+
+use std::any::Any;
+
+use super::forms::{BulkArgument, Form};
+use super::plan::count_query;
+use crate::codegen::loader_probe::{InPlace, Outlives};
+use crate::codegen::return_type::Returned;
+use crate::functions::call_site::CallSite;
+use crate::load::batching::{MovableQuery, MovableSource, Reason};
+use crate::load::bulk::Values;
+
+/// For a function whose query borrows from its call.
+pub fn stays<K>(_: &[K]) -> Option<MovableQuery> {
+    None
+}
+
+impl Outlives {
+    /// The query of a batch.
+    #[allow(clippy::unnecessary_wraps, reason = "as for `InPlace`")]
+    pub fn query<R: Returned<Value: 'static> + 'static, Fut>(
+        self,
+        loader: impl FnOnce() -> Fut,
+    ) -> Option<MovableQuery>
+    where
+        Fut: Future<Output = R::Output> + Send + 'static,
+    {
+        let query = loader();
+        let query = async move { R::split(query.await).ok().map(|all| Box::new(all) as Box<dyn Any>) };
+        Some(MovableQuery::new(Box::pin(query)))
+    }
+}
+
+impl InPlace {
+    /// A query that is not `Send` stays in its call.
+    pub fn query<R, Fut>(self, _: impl FnOnce() -> Fut) -> Option<MovableQuery> {
+        None
+    }
+}
+
+pub(super) struct Movable<'a, F, S> {
+    pub(super) site: &'static CallSite,
+    pub(super) reason: Reason,
+    pub(super) form: &'a F,
+    pub(super) start: &'a S,
+}
+
+impl<K: BulkArgument, V, F, S> MovableSource<K, V> for Movable<'_, F, S>
+where
+    F: Form<K, V, All: 'static>,
+    S: Fn(&[K]) -> Option<MovableQuery>,
+{
+    fn start(&self, keys: &[K]) -> Option<MovableQuery> {
+        (self.start)(keys).inspect(|_| count_query(self.site, keys.len(), self.reason))
+    }
+
+    fn rows(&self, returned: Box<dyn Any>) -> Option<Values<K, V>> {
+        Some(self.form.split(*returned.downcast().ok()?).into_iter().collect())
+    }
+}

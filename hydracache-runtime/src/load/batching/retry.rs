@@ -1,0 +1,75 @@
+//! A merged query has failed, perhaps for one key, or for the number of its keys. Its callers try again in two halves.
+
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use crate::base::sync::Arc;
+use crate::engine::Claim;
+use crate::event::Obstacle;
+
+/// How many callers repeat a query alone at a time.
+pub(super) const TURNS: usize = 16;
+
+/// Up to this many callers load alone. Halving would save no query.
+const FEW_CALLERS: usize = 4;
+
+/// After this many failed queries of one batch, the source is probably down, and no more are halved.
+const MOST_FAILURES: usize = 16;
+
+/// What all parts of the first query have in common.
+#[derive(Debug)]
+struct Whole {
+    failures: AtomicUsize,
+    turns: Semaphore,
+}
+
+/// One query that has failed.
+#[derive(Debug)]
+struct Failed {
+    whole: Arc<Whole>,
+    keys: usize,
+    /// The keys of its callers that have not been loaded by the next query.
+    missing: AtomicUsize,
+}
+
+/// Some callers of a failed query.
+#[derive(Debug)]
+pub(super) struct Part {
+    of: Arc<Failed>,
+    pub(super) keys: usize,
+    /// Otherwise each of them loads alone.
+    pub(super) is_merged: bool,
+}
+
+impl Part {
+    /// The part of each caller, which are given by their numbers of keys. `was`: the part that the query was for.
+    /// Halving takes several rounds, so it is only for a query that `was_quick`.
+    pub(super) fn of_each(callers: &[usize], was: Option<&Self>, was_quick: bool) -> Vec<Arc<Self>> {
+        let new = || Arc::new(Whole { failures: 0.into(), turns: Semaphore::new(TURNS) });
+        let (whole, keys) = (was.map_or_else(new, |was| Arc::clone(&was.of.whole)), callers.iter().sum());
+        let is_merged =
+            whole.failures.fetch_add(1, Relaxed) < MOST_FAILURES && was_quick && callers.len() > FEW_CALLERS;
+        let of = Arc::new(Failed { whole, keys, missing: keys.into() });
+        let parts = callers.chunks(callers.len().div_ceil(2)).flat_map(|half| {
+            let part = Arc::new(Self { of: Arc::clone(&of), keys: half.iter().sum(), is_merged });
+            std::iter::repeat_n(part, half.len())
+        });
+        parts.collect()
+    }
+
+    pub(super) async fn turn(&self) -> Option<SemaphorePermit<'_>> {
+        self.of.whole.turns.acquire().await.ok()
+    }
+
+    /// If all keys of the failed query load in smaller ones, none of them was the cause.
+    pub(super) fn succeeded(&self, keys: usize, claim: Option<&Claim>) {
+        if self.of.missing.fetch_sub(keys, Relaxed) == keys
+            && let Some(claim) = claim
+        {
+            let (all, half) = (self.of.keys, self.of.keys.div_ceil(2).max(2));
+            let why = format_args!("{all} keys fail together, but not in parts; try `batch = {half}`");
+            claim.report_obstacle(Obstacle::OversizedBatch, &why);
+        }
+    }
+}
