@@ -98,8 +98,8 @@ fn reaches_outer(cell: Cell, by_value: bool, invalidation: impl Future<Output = 
     let new = world.row.set(Outcome::Value, 2);
     world.near(invalidation);
     world.near(expect(cell, by_value, new, "on the node that wrote"));
-    // The tier has not seen a bypassed call, so it cannot report its invalidation. Redis reports only the markers that
-    // were read, and an outcome without a value has no tags of its value.
+    // The tier has not seen a bypassed call, so it cannot report its invalidation. Redis reports only the
+    // markers that were read, and an outcome without a value has no tags of its value.
     if cell.outcome == Outcome::Bypass
         || (cell.place == Place::Redis && by_value && cell.outcome != Outcome::Value)
     {

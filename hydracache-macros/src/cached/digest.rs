@@ -1,7 +1,7 @@
 //! The digest of the body of a function. A second tier uses a stored value only for the same body.
 //!
-//! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users all
-//! their stored values.
+//! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users
+//! all their stored values.
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use quote::ToTokens;

@@ -1,11 +1,11 @@
-//! One entry of an annotated function: `key`, `peek`, `find`, `put`, `invalidate` and `expire` of its handle, and
-//! what `#[invalidates]` and `#[cache_put]` do with it.
+//! One entry of an annotated function: `key`, `peek`, `find`, `put`, `invalidate` and `expire` of its handle,
+//! and what `#[invalidates]` and `#[cache_put]` do with it.
 
 use futures_util::future::BoxFuture;
 
 use super::all_entries::pending_of;
-use super::function::Values;
-use super::locate::{no_cache, ops_of_site, with};
+use super::function::{Values, ops_of_site};
+use super::locate::{no_cache, with};
 use super::write::Guard;
 use super::writing::Writing;
 use super::{CachedFn, Description, Entries, ValueOf};

@@ -4,7 +4,9 @@ use std::marker::PhantomData;
 
 use super::Returned;
 use crate::audit::Compare;
+use crate::base::sync::Arc;
 use crate::cache::HydraCache;
+use crate::engine::Engine;
 use crate::entry::content::AnyValue;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::CacheOptions;
@@ -13,6 +15,7 @@ use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorCloner;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
+use crate::load::{KeyOps, Namespace};
 
 /// How the values of a function are stored.
 #[derive(Debug, Clone, Copy)]
@@ -227,4 +230,9 @@ impl<F> Entries<'_, F> {
     pub fn when(self, holds: bool) -> Self {
         Self { declined: !holds, ..self }
     }
+}
+
+/// For the keys of a function outside its calls. Nothing is counted for the function.
+pub(super) fn ops_of_site<'a>(engine: &'a Arc<Engine>, site: &'static CallSite) -> KeyOps<'a> {
+    KeyOps { namespace: Namespace::Of(site), version: site.version(), ..KeyOps::raw(engine) }
 }

@@ -8,7 +8,6 @@ use super::function::Values;
 use super::loader_probe::{InPlace, Outlives};
 use super::locate::{Missed, ops_of};
 use super::named_loader::ArgumentsToSend;
-use super::refresh::{IfDue, RefreshIfDue};
 use super::request::Request;
 use super::{CachedFn, Description, OutputOf, Returned};
 use crate::audit::{Arguments, Told, before_body};
@@ -21,12 +20,12 @@ use crate::key::Key;
 use crate::key::KeyBuf;
 use crate::key::tag::Tag;
 use crate::load::driver::{Closure, Driver, Returns};
-use crate::load::{self, Bypass, Bypassed, Call, DueEntry, Execution, KeyOps, Run};
+use crate::load::{self, Bypass, Bypassed, Call, Execution, KeyOps, Run};
 
 /// A call that must load.
 pub struct Load<F, R = Once> {
-    function: F,
-    pending: Pending,
+    pub(super) function: F,
+    pub(super) pending: Pending,
     runs: PhantomData<R>,
 }
 
@@ -83,20 +82,6 @@ impl<F: CachedFn, R> Load<F, R> {
             miss.keyed_by(write_key);
         }
         self
-    }
-
-    /// For a load that cannot go on without its caller. If the cache has a second tier, `keep` returns the arguments
-    /// for a refresh.
-    #[inline]
-    pub fn or_refresh<A>(
-        &mut self,
-        keep: impl FnOnce() -> Option<A>,
-    ) -> Option<(RefreshIfDue<F::Returned>, A)> {
-        let arguments = self.pending.may_find_due().then(keep)??;
-        Some((
-            RefreshIfDue { description: self.function.describe(), pending: self.pending.if_due()? },
-            arguments,
-        ))
     }
 
     /// Loads in the task of the caller. The load is cancelled with it.
@@ -192,16 +177,6 @@ impl Pending {
     #[inline]
     fn audited_call(&self) -> Option<AuditedCall> {
         self.miss.as_ref().ok()?.audited_call(self.values.site)
-    }
-
-    fn may_find_due(&self) -> bool {
-        self.miss.as_ref().is_ok_and(|miss| miss.claim.engine.holds_copies()) && self.values.may_refresh()
-    }
-
-    fn if_due(&mut self) -> Option<Box<IfDue>> {
-        let (values, miss) = (self.values, self.miss.as_mut().ok()?);
-        let entry = miss.extras().looking.due.insert(DueEntry::default()).clone();
-        Some(Box::new(IfDue { values, miss: miss.again(&ops_of(&miss.claim, values.site)), entry }))
     }
 
     fn keep_arguments(&mut self, call: &mut AuditedCall) {

@@ -91,11 +91,6 @@ impl Located<'_> {
     }
 }
 
-/// For the keys of a function outside its calls. Nothing is counted for the function.
-pub(super) fn ops_of_site<'a>(engine: &'a Arc<Engine>, site: &'static CallSite) -> KeyOps<'a> {
-    KeyOps { namespace: Namespace::Of(site), version: site.version(), ..KeyOps::raw(engine) }
-}
-
 /// Calls `work` with the cache of a function, or with `None` if the runtime has no cache for it.
 #[inline]
 pub(super) fn with<R>(

@@ -1,7 +1,8 @@
 //! The background refresh of an annotated function: refresh-ahead and stale-while-revalidate.
 
 use super::function::Values;
-use super::load::returns;
+use super::load::{Load, Pending, returns};
+use super::locate::ops_of;
 use super::named_loader::ArgumentsToSend;
 use super::{CachedFn, Description, OutputOf, Returned};
 use crate::base::sync::Arc;
@@ -36,6 +37,34 @@ pub(super) struct IfDue {
     pub(super) values: Values,
     pub(super) miss: Miss,
     pub(super) entry: DueEntry,
+}
+
+impl<F: CachedFn, R> Load<F, R> {
+    /// For a load that cannot go on without its caller. If the cache has a second tier, `keep` returns the
+    /// arguments for a refresh.
+    #[inline]
+    pub fn or_refresh<A>(
+        &mut self,
+        keep: impl FnOnce() -> Option<A>,
+    ) -> Option<(RefreshIfDue<F::Returned>, A)> {
+        let arguments = self.pending.may_find_due().then(keep)??;
+        Some((
+            RefreshIfDue { description: self.function.describe(), pending: self.pending.if_due()? },
+            arguments,
+        ))
+    }
+}
+
+impl Pending {
+    fn may_find_due(&self) -> bool {
+        self.miss.as_ref().is_ok_and(|miss| miss.claim.engine.holds_copies()) && self.values.may_refresh()
+    }
+
+    fn if_due(&mut self) -> Option<Box<IfDue>> {
+        let (values, miss) = (self.values, self.miss.as_mut().ok()?);
+        let entry = miss.extras().looking.due.insert(DueEntry::default()).clone();
+        Some(Box::new(IfDue { values, miss: miss.again(&ops_of(&miss.claim, values.site)), entry }))
+    }
 }
 
 impl IfDue {

@@ -5,8 +5,7 @@ use std::panic::Location;
 
 use futures_util::future::BoxFuture;
 
-use super::function::Values;
-use super::locate::ops_of_site;
+use super::function::{Values, ops_of_site};
 use super::published::Published;
 use super::transaction::{TransactionState, TransactionWatch};
 use super::write::Guard;

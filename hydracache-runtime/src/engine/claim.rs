@@ -88,6 +88,8 @@ pub(crate) struct Claim {
     pub(super) recursions: OnceBox<Recursions<Arc<Entry>>>,
     /// The id of the claim that stands for its bulk loader; 0 if that is its own.
     pub(super) loader: AtomicU64,
+    /// It stands for a bulk loader.
+    is_bulk: std::sync::atomic::AtomicBool,
     /// How many keys its query has loaded.
     share: AtomicU32,
     rare: OnceBox<Rare>,
@@ -152,6 +154,7 @@ impl Claim {
             reads: OnceLock::new(),
             recursions: OnceBox::new(),
             loader: AtomicU64::new(0),
+            is_bulk: false.into(),
             share: AtomicU32::new(1),
             rare: OnceBox::new(),
         })
@@ -313,7 +316,7 @@ impl Claim {
     pub(crate) fn may_block_others(&self) -> bool {
         self.write != 0
             || std::iter::successors(self.waiting_load(), |claim| claim.waiting_load())
-                .any(|claim| claim.batch().is_some())
+                .any(|claim| claim.is_bulk.load(Ordering::Relaxed))
     }
 
     /// Separates a background refresh from the call that starts it.
@@ -324,9 +327,10 @@ impl Claim {
 
     /// Makes this claim stand for a loader that also serves `others`.
     pub(crate) fn lead_batch(&self, others: &[Arc<Self>]) {
-        let _ = self.rare_or_new().batch.set(others.iter().map(|claim| claim.key.clone()).collect());
-        self.set_share(1 + others.len());
+        self.is_bulk.store(true, Ordering::Relaxed);
         if !others.is_empty() {
+            let _ = self.rare_or_new().batch.set(others.iter().map(|claim| claim.key.clone()).collect());
+            self.set_share(1 + others.len());
             self.stand_for(others);
         }
     }

@@ -114,7 +114,8 @@ impl Claim {
         ReadStamp { reading: self.id().saturating_sub(1), ..self.read_stamp }
     }
 
-    /// Stores such a value by the rules of [`Completion::store`], but keeps the claim. Returns whether it was stored.
+    /// Stores such a value by the rules of [`Completion::store`], but keeps the claim. Returns whether it was
+    /// stored.
     pub(crate) fn store_older_value(&self, entry: &Arc<Entry>) -> bool {
         let (engine, key) = (&self.engine, self.key.as_ref());
         let stored = engine.locked(key, |shard, displaced| {

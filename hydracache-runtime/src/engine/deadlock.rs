@@ -58,11 +58,13 @@ impl Edge {
 }
 
 impl Claim {
-    /// Whoever joins one of `others` from now on waits for this claim. So a search need not look at each key of a
-    /// bulk load.
+    /// Whoever joins one of `others` from now on waits for this claim. So a search need not look at each key
+    /// of a bulk load.
     pub(super) fn stand_for(&self, others: &[Arc<Self>]) {
         let graph = GRAPH.lock();
-        others.iter().for_each(|other| other.loader.store(self.id(), Ordering::Relaxed));
+        for other in others {
+            other.loader.store(self.id(), Ordering::Relaxed);
+        }
         let joined = others.iter().map(|other| other.id()).filter(|id| graph.joiners(*id).next().is_some());
         let _ = self.rare_or_new().joined_early.set(joined.collect());
     }

@@ -11,8 +11,8 @@ use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::event::CacheEventKind;
 
 impl Engine {
-    /// Whether a call may return an entry of the default store that it has found earlier. `name` returns the key, or at
-    /// least its first segment. Its hash is `least_hash` or higher.
+    /// Whether a call may return an entry of the default store that it has found earlier. `name` returns the
+    /// key, or at least its first segment. Its hash is `least_hash` or higher.
     #[inline(always)]
     pub(crate) fn is_hot_hit<'n>(
         &self,

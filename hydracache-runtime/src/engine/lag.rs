@@ -35,8 +35,8 @@ const PARTS_OF_LAG: u64 = 10;
 /// returned `primary`, the value counts as current.
 ///
 /// It returns `primary` whenever the cache cannot tell: outside such a load, in a call that bypasses the
-/// cache, inside an annotated write, for a `refresh`, during the first `lag` of a process without a second tier, and while a
-/// second tier does not answer. In a bulk call, one such key is enough.
+/// cache, inside an annotated write, for a `refresh`, during the first `lag` of a process without a second
+/// tier, and while a second tier does not answer. In a bulk call, one such key is enough.
 ///
 /// ```
 /// use std::time::Duration;
@@ -166,7 +166,8 @@ impl Engine {
         self.end_by_changes(key, spec, began, false)
     }
 
-    /// `has_markers`: the caller also asks the markers of the second tier, which know the time before this process.
+    /// `has_markers`: the caller also asks the markers of the second tier, which know the time before this
+    /// process.
     fn end_by_changes(&self, key: &str, spec: &EntrySpec, began: Tick, has_markers: bool) -> Option<Tick> {
         let window = (spec.settings.lag != 0).then(|| self.lag_window(spec.settings.lag, began))?;
         let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));

@@ -113,8 +113,8 @@ impl Engine {
         Some((entry, decision))
     }
 
-    /// The entry that a call with this policy could return when its load fails, and whether it is verified. It is not
-    /// if the second tier has not confirmed it within its lease.
+    /// The entry that a call with this policy could return when its load fails, and whether it is verified.
+    /// It is not if the second tier has not confirmed it within its lease.
     pub(crate) fn stale_fallback(&self, key: KeyRef<'_>, policy: &LoadPolicy) -> Option<(Arc<Entry>, bool)> {
         if !self.may_answer() {
             return None;

@@ -175,7 +175,8 @@ impl Engine {
         }
     }
 
-    /// Builds an entry, and empties `spec`. `Err` contains the entry too, together with the reason why it must not be stored.
+    /// Builds an entry, and empties `spec`. `Err` contains the entry too, together with the reason why it
+    /// must not be stored.
     #[inline]
     pub(crate) fn entry(
         &self,

@@ -114,7 +114,8 @@ pub(crate) trait WriteTarget: Send + Sync {
 
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
 
-    /// Announces the key, and stores the value if no other write of the key has overlapped. `claim` is that of its load.
+    /// Announces the key, and stores the value if no other write of the key has overlapped. `claim` is that
+    /// of its load.
     fn overwrite(
         self: Box<Self>,
         engine: &Arc<Engine>,

@@ -108,8 +108,8 @@ impl Engine {
     /// whether the entry is valid.
     pub(super) fn check_all_entries(&self, check: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>)) {
         let checkpoint = self.validity.checkpoint();
-        // Before the visit, so that each load is either counted here or found there. A load that hangs must not
-        // keep the record full.
+        // Before the visit, so that each load is either counted here or found there. A load that hangs must
+        // not keep the record full.
         let oldest_load = self.flights.oldest_stamp().filter(|_| !self.validity.tags.is_full());
         self.memory.store().visit(check);
         self.validity.tags.forget_until(oldest_load.map_or(checkpoint, |stamp| stamp.min(checkpoint)));

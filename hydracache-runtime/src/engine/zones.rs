@@ -12,7 +12,8 @@ use crate::key::tag::EntryTags;
 use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_marks, without_zones};
 
-/// Invalidating a tag makes all entries check their tags again. A cache that has only seen UTC is spared that.
+/// Invalidating a tag makes all entries check their tags again. A cache that has only seen UTC is spared
+/// that.
 #[derive(Debug, Default)]
 pub(super) struct Zones {
     are_in_use: AtomicBool,

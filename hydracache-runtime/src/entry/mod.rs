@@ -383,7 +383,8 @@ impl Entry {
         now < end
     }
 
-    /// For an entry that is not [usable](Self::is_usable): whether a word of its own second tier would change that.
+    /// For an entry that is not [usable](Self::is_usable): whether a word of its own second tier would change
+    /// that.
     pub(crate) fn lacks_only_its_lease(&self, now: Tick) -> bool {
         now < self.provisional_until()
             && self.idling().is_none_or(|rare| now < rare.idle_from())

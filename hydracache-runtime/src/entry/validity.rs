@@ -61,8 +61,8 @@ impl Validity {
     /// Whether nothing the entry depends on was invalidated since its source was read.
     ///
     /// The entry remembers the checkpoint of its last check. While that stays the same, its tags are not
-    /// checked again. This is safe because an invalidation marks its tag first and moves the checkpoint second,
-    /// and this function reads them in the opposite order.
+    /// checked again. This is safe because an invalidation marks its tag first and moves the checkpoint
+    /// second, and this function reads them in the opposite order.
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
     pub(crate) fn is_valid(&self, entry: &Entry) -> bool {
@@ -85,8 +85,8 @@ impl Validity {
         self.hold(&entry.tags, entry.stamp, |tag| self.tags.holds(tag, || entry.valid_until()))
     }
 
-    /// Whether the tags of a call hold for an entry. Callers of one key may declare different tags, and an entry
-    /// that was stored under its raw key has no namespace.
+    /// Whether the tags of a call hold for an entry. Callers of one key may declare different tags, and an
+    /// entry that was stored under its raw key has no namespace.
     pub(crate) fn hold_for(&self, tags: &EntryTags, entry: &Entry) -> bool {
         self.hold(tags, entry.stamp, |tag| {
             self.tags.holds(tag, || entry.stamp)

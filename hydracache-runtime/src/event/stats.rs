@@ -26,7 +26,8 @@ pub struct CacheStats {
     pub bulk_queries: u64,
     /// Merged queries of `batch` that have failed, although their keys could be loaded in smaller queries.
     pub oversized_batches: u64,
-    /// Queries of `batch` for a single call, which began while another query was running. A `batch_window` merges them.
+    /// Queries of `batch` for a single call, which began while another query was running. A `batch_window`
+    /// merges them.
     pub unmerged_queries: u64,
     /// The keys of those runs.
     pub bulk_keys: u64,

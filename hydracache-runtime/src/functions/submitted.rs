@@ -31,7 +31,9 @@ static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     functions.sort_by_key(|site| (site.name(), site.version(), site.file(), site.line()));
     name_collisions::set_prefixes(&functions);
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
-    register_definitions(functions.iter().map(|site| (site.escaped_namespace(), site.facts.body)));
+    register_definitions(
+        functions.iter().map(|site| (site.escaped_namespace(), site.facts.body, site.ttl())),
+    );
     register_memory_only(
         functions.iter().filter(|site| site.is_memory_only()).map(|site| site.escaped_namespace()),
     );

@@ -19,16 +19,33 @@ pub(crate) struct Definition {
     pub(crate) id: u64,
 }
 
-/// The escaped namespaces and the ids of the definitions, by [`Definition::function`].
-static ALL: OnceLock<HashMap<u64, Vec<(&'static str, u64)>>> = OnceLock::new();
+/// A function of this process.
+#[derive(Debug)]
+struct Known {
+    /// Escaped.
+    namespace: &'static str,
+    id: u64,
+    /// The id that also covers its `ttl`.
+    id_with_ttl: u64,
+}
 
-/// Registers the functions by their escaped namespaces and the digests of their bodies. Only the first call has
-/// an effect.
-pub(crate) fn register_definitions(functions: impl Iterator<Item = (&'static str, u64)>) {
+/// By [`Definition::function`].
+static ALL: OnceLock<HashMap<u64, Vec<Known>>> = OnceLock::new();
+
+/// Registers the functions by their escaped namespaces, the digests of their bodies, and their `ttl` as it is
+/// written. Only the first call has an effect.
+pub(crate) fn register_definitions(
+    functions: impl Iterator<Item = (&'static str, u64, Option<&'static str>)>,
+) {
     let mut all: HashMap<_, Vec<_>> = HashMap::default();
-    for (namespace, body) in functions {
+    for (namespace, body, ttl) in functions {
         let id = xxh3_64_with_seed(namespace.as_bytes(), body);
-        all.entry(hash_of_function(namespace).unwrap_or(0)).or_default().push((namespace, id));
+        let id_with_ttl = xxh3_64_with_seed(ttl.unwrap_or_default().as_bytes(), id);
+        all.entry(hash_of_function(namespace).unwrap_or(0)).or_default().push(Known {
+            namespace,
+            id,
+            id_with_ttl,
+        });
     }
     let _ = ALL.set(all);
 }
@@ -50,9 +67,18 @@ pub(crate) fn is_memory_only(name: &str) -> bool {
 impl Definition {
     /// Those with this escaped namespace. None if it is not that of a function.
     pub(crate) fn all_of(namespace: &str) -> impl Iterator<Item = Self> {
+        Self::of_inner(namespace, false)
+    }
+
+    /// The same for a function that a loader has called. `inherits_ttl`: the value expires with that of the
+    /// function.
+    pub(crate) fn of_inner(namespace: &str, inherits_ttl: bool) -> impl Iterator<Item = Self> {
         hash_of_function(namespace).into_iter().flat_map(move |function| {
-            let all = in_this_process(function).iter().filter(move |(known, _)| *known == namespace);
-            all.map(move |&(_, id)| Self { function, id })
+            let all = in_this_process(function).iter().filter(move |known| known.namespace == namespace);
+            all.map(move |known| Self {
+                function,
+                id: if inherits_ttl { known.id_with_ttl } else { known.id },
+            })
         })
     }
 
@@ -63,7 +89,7 @@ impl Definition {
 
     /// Whether this process has the function in this form.
     pub(crate) fn is_current(self) -> bool {
-        in_this_process(self.function).iter().any(|(_, id)| *id == self.id)
+        in_this_process(self.function).iter().any(|known| known.id == self.id || known.id_with_ttl == self.id)
     }
 }
 
@@ -71,6 +97,6 @@ fn hash_of_function(namespace: &str) -> Option<u64> {
     function_of(namespace).map(|name| xxh3_64(name.as_bytes()))
 }
 
-fn in_this_process(function: u64) -> &'static [(&'static str, u64)] {
+fn in_this_process(function: u64) -> &'static [Known] {
     ALL.get().and_then(|all| all.get(&function)).map_or(&[], Vec::as_slice)
 }

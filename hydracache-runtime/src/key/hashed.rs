@@ -170,6 +170,9 @@ impl Hash for KeyRef<'_> {
 }
 
 /// An owned key with its hash, as a [`Store`](crate::Store) keeps it.
+///
+/// It may write its text on demand. That changes neither its hash nor its equality, so clippy's
+/// `mutable_key_type` can be allowed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoreKey {
     hash: u64,

@@ -29,8 +29,8 @@ pub(crate) struct Stem {
 }
 
 impl Stem {
-    /// `None` if keys with this stem need their text: to be shortened, or to be searched for marks. A stem that
-    /// ends with a digit could not be told from its number.
+    /// `None` if keys with this stem need their text: to be shortened, or to be searched for marks. A stem
+    /// that ends with a digit could not be told from its number.
     pub(super) fn new(text: &str) -> Option<Self> {
         let is_plain = text.len() + DIGITS < stored::HEAD_BYTES && !has_byte(text, b'(');
         (is_plain && !text.ends_with(|last: char| last.is_ascii_digit())).then(|| Self {

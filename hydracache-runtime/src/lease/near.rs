@@ -96,7 +96,8 @@ impl Near {
         Tick::from_raw(self.provisional_until.load(Ordering::Acquire))
     }
 
-    /// Call it if the tier reports all changes of the markers under this lease, and they are the current ones.
+    /// Call it if the tier reports all changes of the markers under this lease, and they are the current
+    /// ones.
     pub(crate) fn begin_lease(&self, lease: LeaseEnd) {
         let current = self.lease.get_or_init(|| PlainMutex::new(lease.clone()));
         *current.lock() = lease;
@@ -157,7 +158,9 @@ impl Near {
             let lease = copy.lease();
             let at = merged.iter().position(|known| known.lease() == lease).unwrap_or_else(|| {
                 let all = Self::new(Tick::NEVER, u64::MAX, &copy.caught_up);
-                lease.iter().for_each(|lease| all.begin_lease(lease.clone()));
+                if let Some(lease) = &lease {
+                    all.begin_lease(lease.clone());
+                }
                 merged.push(Self { markers: SeenMarkers::default().into(), is_merged: true, ..all });
                 merged.len() - 1
             });

@@ -35,6 +35,7 @@ mod key_ops;
 mod leader;
 mod limits;
 pub(crate) mod loader_frame;
+mod looking;
 mod published;
 mod request;
 mod run;
@@ -68,7 +69,8 @@ pub use bypass::Bypass;
 pub(crate) use bypass::Bypassed;
 pub(crate) use call::Call;
 pub(crate) use key_ops::{KeyOps, Lookup, Namespace, ReadAction};
-pub(crate) use leader::{Absence, DueEntry, Leader};
+pub(crate) use leader::{Absence, Leader};
+pub(crate) use looking::DueEntry;
 pub(crate) use request::{Miss, Request};
 pub(crate) use run::{Execution, Run};
 

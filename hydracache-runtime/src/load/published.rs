@@ -1,4 +1,5 @@
-//! A `refresh` returns only when the second tier knows that older values are outdated, as an invalidation does.
+//! A `refresh` returns only when the second tier knows that older values are outdated, as an invalidation
+//! does.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

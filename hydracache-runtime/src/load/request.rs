@@ -4,7 +4,7 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::leader::Looking;
+use super::looking::Looking;
 use super::value_hook::ValueHook;
 use crate::base::sync::Arc;
 use crate::engine::Function;

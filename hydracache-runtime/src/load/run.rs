@@ -122,8 +122,8 @@ impl Waiting {
         Box::new(Self { load, soft_timeout, background })
     }
 
-    /// Ready with a value that the load has found in the second tier and is refreshing. Also with a stale value
-    /// when the soft timeout expires, if the store has one.
+    /// Ready with a value that the load has found in the second tier and is refreshing. Also with a stale
+    /// value when the soft timeout expires, if the store has one.
     pub(super) fn poll_stale(&mut self, call: &mut Call, context: &mut Context<'_>) -> Poll<Loaded> {
         let expired = self.soft_timeout.take_if(|timer| Pin::new(timer).poll(context).is_ready()).is_some();
         let Some(stale) = self.load.take_meanwhile().or_else(|| call.stale_after_soft_timeout(expired))

@@ -184,7 +184,8 @@ impl Dependencies {
         (self.caches.len() == 1 && !self.is_incomplete).then(|| self.all().map(Dependency::name).collect())
     }
 
-    /// The names for a second tier: the exact ones in place of coarse ones. `Err` says why they are not known.
+    /// The names for a second tier: the exact ones in place of coarse ones. `Err` says why they are not
+    /// known.
     pub(crate) fn exact_names(&self) -> Result<Vec<Name>, &'static str> {
         let exact = self.home().exact.as_deref();
         if self.caches.len() != 1 || self.is_incomplete {

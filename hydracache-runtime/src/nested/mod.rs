@@ -1,7 +1,8 @@
 //! Nested calls: an entry depends on what its loader has read. `engine/nested` connects this to a cache.
 //!
-//! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. A tag gets
-//! a version when a loader reads one of its entries. A [`KeyVersionTable`] holds those of keys. Each dependency has its own stamp, so they work between caches.
+//! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. A tag
+//! gets a version when a loader reads one of its entries. A [`KeyVersionTable`] holds those of keys. Each
+//! dependency has its own stamp, so they work between caches.
 //!
 //! 1. **A writer changes the cache, then takes a number and bumps the version.** A version does not point to
 //!    its dependents, so this takes constant time.

@@ -119,8 +119,8 @@ impl RecentChanges {
         own.into_iter().chain([get(Kind::Flush, "")]).flatten()
     }
 
-    /// When the recording began. Any name may have changed just before, unless the markers of a second tier tell
-    /// otherwise.
+    /// When the recording began. Any name may have changed just before, unless the markers of a second tier
+    /// tell otherwise.
     pub(crate) fn start(&self) -> Option<Changed> {
         self.since.get().copied().map(Changed::once)
     }

@@ -1,7 +1,7 @@
 //! [`Replaced`]: dependencies that an entry in memory has replaced by coarser ones.
 //!
-//! A second tier has no coarse markers, because earlier releases would not change them. So the record of the entry
-//! lists the exact ones.
+//! A second tier has no coarse markers, because earlier releases would not change them. So the record of the
+//! entry lists the exact ones.
 
 use crate::base::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! The tags that entries have had, so that the journal can show an invalidation that reached nothing.
 //!
-//! It is a Bloom filter of tags and of their first segments. Many different tags fill it, but a misspelt first
-//! segment is still noticed.
+//! It is a Bloom filter of tags and of their first segments. Many different tags fill it, but a misspelt
+//! first segment is still noticed.
 
 use std::hash::BuildHasher;
 use std::sync::OnceLock;

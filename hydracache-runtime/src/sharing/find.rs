@@ -131,7 +131,7 @@ async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Un
         reader: Reader { namespace: claim.tags.namespace_name(), stale_window: claim.policy.keep() },
         is_alone: wanted.is_alone,
         on_two_bodies: &|| {
-            claim.report_obstacle(Obstacle::TwoBodies, &"each takes the values of the other for outdated")
+            claim.report_obstacle(Obstacle::TwoBodies, &"each takes the values of the other for outdated");
         },
         wait_limit: &|| if waits { wait_limit(claim) } else { Duration::ZERO },
     };

@@ -26,6 +26,10 @@ impl MapStore {
     }
 }
 
+#[allow(
+    clippy::mutable_key_type,
+    reason = "a key writes its text on demand, which changes neither its hash nor its equality"
+)]
 fn weight_of(map: &HashMap<StoreKey, Arc<Entry>>) -> u64 {
     map.values().map(|entry| u64::from(entry.weight())).sum()
 }

@@ -95,8 +95,8 @@ fn ours(by_tag: bool) -> Player {
     }
 }
 
-/// HydraCache, quick_cache, `cached`, foyer and moka. The peers are empty. They have no tags, so they always remove
-/// the key.
+/// HydraCache, quick_cache, `cached`, foyer and moka. The peers are empty. They have no tags, so they always
+/// remove the key.
 pub(super) fn with_peers(by_tag: bool) -> Vec<Player> {
     vec![ours(by_tag), quick(), of_cached(), foyer(), moka()]
 }

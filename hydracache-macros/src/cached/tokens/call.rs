@@ -119,8 +119,8 @@ impl Expansion<'_> {
         }
     }
 
-    /// Wraps a load that cannot go on without its caller. If that finds a value in the second tier that is due, the
-    /// call returns it, and then begins a refresh with the arguments that it has kept.
+    /// Wraps a load that cannot go on without its caller. If that finds a value in the second tier that is
+    /// due, the call returns it, and then begins a refresh with the arguments that it has kept.
     fn or_refresh(&self, load: TokenStream) -> TokenStream {
         let is_moved = |receiver: &syn::Receiver| !matches!(receiver.kind, syn::ReceiverKind::Reference(..));
         if self.args.refresh.in_background().is_none()

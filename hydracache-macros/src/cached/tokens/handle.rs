@@ -209,7 +209,8 @@ impl Expansion<'_> {
             quote_spanned!(at=> #before #this_entry.writing(#options)),
         );
         let on_all = self.on_all();
-        // The first three are for other attributes. The handle is hidden, so only what a name does not say is documented.
+        // The first three are for other attributes. The handle is hidden, so only what a name does not say is
+        // documented.
         quote_spanned! {at=>
             #entry
             #writing

@@ -1,7 +1,8 @@
-//! Calls of a bulk function that own their arguments: its background refresh, and a merged query that can move to
-//! another caller.
+//! Calls of a bulk function that own their arguments: its background refresh, and a merged query that can
+//! move to another caller.
 //!
-//! Each is a helper function beside the function. Inside, a recursive function could not prove its future `Send`.
+//! Each is a helper function beside the function. Inside, a recursive function could not prove its future
+//! `Send`.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
@@ -14,8 +15,8 @@ use crate::cached::args::Adopt;
 use crate::cached::owner::this;
 use crate::diagnostics::generated;
 
-/// The parameters of a helper besides `__keys`, the statements that make owned copies of them, and the arguments of the
-/// call.
+/// The parameters of a helper besides `__keys`, the statements that make owned copies of them, and the
+/// arguments of the call.
 struct Owned {
     parameters: Vec<TokenStream>,
     owning: TokenStream,

@@ -24,7 +24,7 @@ impl Expansion<'_> {
     /// The helper functions, except the one with the body.
     pub(crate) fn parts(&self) -> TokenStream {
         if self.args.entries.is_some() {
-            return TokenStream::new();
+            return self.owned_bulk_parts().unwrap_or_default();
         }
         let (entries, key) = (self.entries_part(), self.key_part());
         let options = (!self.settings.options.is_empty()).then(|| self.options_part());

@@ -118,7 +118,8 @@ pub(crate) const fn nanos(span: Duration) -> u64 {
     nanos
 }
 
-/// The origin of a clock, as a [`Tick`]. The 36 years before it are for values that an earlier process has loaded.
+/// The origin of a clock, as a [`Tick`]. The 36 years before it are for values that an earlier process has
+/// loaded.
 const ORIGIN: u64 = 1 << 60;
 
 /// A point in time, in nanoseconds. It reaches 548 years beyond the origin of the clock.

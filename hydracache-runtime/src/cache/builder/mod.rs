@@ -50,6 +50,7 @@ const DEFAULT_COMPRESS_FROM: usize = 4096;
 /// ```
 #[derive(Debug, Clone)]
 #[must_use = "call `build` to create the cache"]
+#[allow(clippy::struct_excessive_bools, reason = "each is a setting")]
 pub struct LocalBuilder {
     name: String,
     enabled: bool,
@@ -386,9 +387,9 @@ impl LocalBuilder {
     /// Lets `stale_on_error` and `soft_timeout` return a value while the second tier does not answer (default
     /// `false`).
     ///
-    /// **Another process may have invalidated that value meanwhile.** Invalidations that have reached this process
-    /// stay final, and the stale window still applies. Without this setting, such a call returns the error of its
-    /// loader.
+    /// **Another process may have invalidated that value meanwhile.** Invalidations that have reached this
+    /// process stay final, and the stale window still applies. Without this setting, such a call returns the
+    /// error of its loader.
     ///
     /// ```
     /// let cache = hydracache_runtime::HydraCache::local().serve_unverified_stale(true);

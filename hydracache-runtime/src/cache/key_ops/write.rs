@@ -135,8 +135,8 @@ impl KeyOps<'_> {
         }
     }
 
-    /// Builds the entry of a value that was written to the source. `in_tier` is what the second tier has said before the
-    /// write, and for how many tags.
+    /// Builds the entry of a value that was written to the source. `in_tier` is what the second tier has said
+    /// before the write, and for how many tags.
     pub(crate) fn outcome<T: Send + Sync + 'static>(
         &self,
         intent: &Intent,

@@ -71,8 +71,8 @@ where
     output::<R, K, V>(&form, found.await)
 }
 
-/// Like [`load_many`], for a function with `batch`: concurrent calls share one query. `movable` starts a query that
-/// another call can go on with.
+/// Like [`load_many`], for a function with `batch`: concurrent calls share one query. `movable` starts a
+/// query that another call can go on with.
 pub async fn load_in_batch<R, K, V, Mode, Fut>(
     limits: Batching,
     mut bulk: Bulk<K, impl Fn(&K, Look) -> BulkEntry<V, Mode>, impl Fn(Vec<K>) -> Option<Renewal>, R::Error>,

@@ -1,4 +1,5 @@
-//! A merged query that owns its arguments. If its caller is dropped, another caller of the batch goes on with it.
+//! A merged query that owns its arguments. If its caller is dropped, another caller of the batch goes on with
+//! it.
 
 use std::any::Any;
 

@@ -54,8 +54,8 @@ pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     given.len() + own.len().saturating_sub(OWN_TAGS)
 }
 
-/// Returns an error if an entry with this many stored forms has more than [`MAX_TAGS`] tags. `exactly` returns
-/// how many of them are [`counted`], and how many the caller has given.
+/// Returns an error if an entry with this many stored forms has more than [`MAX_TAGS`] tags. `exactly`
+/// returns how many of them are [`counted`], and how many the caller has given.
 pub(super) fn check_count(forms: usize, exactly: impl FnOnce() -> (usize, usize)) -> Result<(), Error> {
     let exceeded = (forms > MAX_TAGS).then(exactly).filter(|(counted, _)| *counted > MAX_TAGS);
     let Some((_, given)) = exceeded else { return Ok(()) };

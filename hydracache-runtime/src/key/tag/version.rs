@@ -8,7 +8,8 @@ use crate::base::sync::{AtomicU64, Ordering};
 /// The version of a name while its invalidation takes its number. It is later than every stamp.
 pub(super) const PENDING: u64 = u64::MAX - 1;
 
-/// A namespace, or a tag or key that an entry depends on, with the sequence number of its latest invalidation.
+/// A namespace, or a tag or key that an entry depends on, with the sequence number of its latest
+/// invalidation.
 #[derive(Debug)]
 pub(crate) struct TagVersion {
     text: SmolStr,

@@ -11,7 +11,6 @@ use std::task::{Context, Poll};
 use event_listener::EventListener;
 use foldhash::fast::RandomState;
 use futures_util::future::BoxFuture;
-use smol_str::SmolStr;
 use tokio::sync::Semaphore;
 
 use super::retry::{Part, TURNS};
@@ -21,6 +20,7 @@ use crate::base::sync::{Arc, Event, Mutex, Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::engine::flights::Progress;
 use crate::engine::{Claim, Engine};
+use crate::key::StoreKey;
 use crate::load::bulk::Values;
 
 /// Those of one function in one runtime. A generic function has one for each of its types.
@@ -43,7 +43,7 @@ impl Batchers {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Group {
     cache: usize,
-    key_of_probe: SmolStr,
+    key_of_probe: StoreKey,
     reason: std::mem::Discriminant<Reason>,
     answers_peer: bool,
     /// The address of a part of a failed query, whose callers stay among themselves; otherwise 0.
@@ -52,7 +52,7 @@ pub(super) struct Group {
 
 impl Group {
     pub(super) fn new(of_probe: &Address, reason: Reason, answers_peer: bool) -> Self {
-        let (cache, key_of_probe) = (Arc::as_ptr(&of_probe.engine).addr(), of_probe.key.as_str().into());
+        let (cache, key_of_probe) = (Arc::as_ptr(&of_probe.engine).addr(), of_probe.key.clone());
         Self { cache, key_of_probe, reason: std::mem::discriminant(&reason), answers_peer, part: 0 }
     }
 
@@ -102,6 +102,8 @@ pub(super) struct Batch<K, V> {
     /// Without the runner. A caller that has left is known to nobody else.
     members: PlainMutex<Vec<Arc<Member<K>>>>,
     keys: AtomicUsize,
+    /// When its merged query began.
+    pub(super) began: OnceLock<Tick>,
     is_full: AtomicBool,
     /// Tells the runner that the batch is full, or that another one has ended.
     pub(super) changed: Event,
@@ -123,8 +125,8 @@ pub(super) enum Outcome<K, V> {
     Failed,
     /// No query is running that a member could wait for.
     Abandoned,
-    /// The runner was dropped during the query. With a [`Handover`], whose type would use up levels of the recursion limit
-    /// of the user's crate.
+    /// The runner was dropped during the query. With a [`Handover`], whose type would use up levels of the
+    /// recursion limit of the user's crate.
     Cancelled(Option<Arc<dyn Any + Send + Sync>>),
 }
 
@@ -214,7 +216,8 @@ impl<K, V> Batcher<K, V> {
         role
     }
 
-    /// As [`enter`](Self::enter), for the members of a query whose runner was dropped. No other caller gets in.
+    /// As [`enter`](Self::enter), for the members of a query whose runner was dropped. No other caller gets
+    /// in.
     pub(super) fn take_over(
         &self,
         group: &Group,
@@ -244,8 +247,8 @@ impl<K, V> Batcher<K, V> {
         self.groups.lock().get(group).is_some_and(|batches| batches.runners > batches.busy_from)
     }
 
-    /// Records whether a wait has merged anything. If not, the calls probably come one after the other, so the next
-    /// runner waits only beside twice as many queries.
+    /// Records whether a wait has merged anything. If not, the calls probably come one after the other, so
+    /// the next runner waits only beside twice as many queries.
     pub(super) fn record_wait(&self, group: &Group, has_merged: bool) {
         if let Some(batches) = self.groups.lock().get_mut(group) {
             batches.busy_from = if has_merged { BUSY_FROM } else { 2 * batches.runners };
@@ -326,6 +329,7 @@ impl<K, V> Batch<K, V> {
             progress: Arc::default(),
             members: PlainMutex::default(),
             keys: runner.keys.len().into(),
+            began: OnceLock::new(),
             is_full: AtomicBool::new(false),
             changed: Event::new(),
             outcome: Mutex::new(None),

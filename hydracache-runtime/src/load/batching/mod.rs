@@ -78,7 +78,7 @@ pub(crate) struct Address {
 
 impl PartialEq for Address {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.engine, &other.engine) && self.key.as_str() == other.key.as_str()
+        Arc::ptr_eq(&self.engine, &other.engine) && self.key == other.key
     }
 }
 
@@ -151,13 +151,33 @@ where
             let next = match role {
                 Role::Member(batch) => self.wait(&group, batch, &member, deadline).await,
                 Role::Runner(batch, running) => {
-                    let progress = Arc::clone(&batch.progress);
-                    let mut runner = Runner::new(&self.batcher, &group, batch, part.clone());
-                    let mut run = Box::pin(runner.run(&self, (&member, reason), running, &source, &movable));
-                    // The members see whether it is polled.
-                    let next =
-                        poll_fn(|context| progress.poll(context, |context| run.as_mut().poll(context))).await;
-                    drop(run);
+                    let mut runner = Runner::new(&self.batcher, &group, Arc::clone(&batch), part.clone());
+                    let next = {
+                        let mut run =
+                            Box::pin(runner.run(&self, (&member, reason), running, &source, &movable));
+                        let mut hedge = None;
+                        let first = poll_fn(|context| {
+                            // The members see whether it is polled.
+                            if let Poll::Ready(next) =
+                                batch.progress.poll(context, |context| run.as_mut().poll(context))
+                            {
+                                return Poll::Ready(Ok(next));
+                            }
+                            // The keys of a member may need a lock that this caller holds.
+                            let Some(began) = batch.began.get() else { return Poll::Pending };
+                            let hedge = hedge.get_or_insert_with(|| {
+                                Box::pin(async {
+                                    caller.engine().sleep_until(self.hedges_at(&caller, *began)).await;
+                                    alone(&caller, || source(keys.clone())).await
+                                })
+                            });
+                            hedge.as_mut().poll(context).map(Err)
+                        });
+                        match first.await {
+                            Ok(next) => next,
+                            Err(of_hedge) => return of_hedge,
+                        }
+                    };
                     let Some(next) = next else {
                         // The others of the group must know of this query until it ends.
                         return counted(part.as_deref(), &caller, alone(&caller, || source(keys))).await;
@@ -184,8 +204,8 @@ where
         }
     }
 
-    /// Loads alone beside a merged query that takes too long. That may need a lock or a connection of this caller. Its
-    /// rows are still taken if they come first.
+    /// Loads alone beside a merged query that takes too long. That may need a lock or a connection of this
+    /// caller. Its rows are still taken if they come first.
     async fn hedge<E, F: Future<Output = Result<Values<K, V>, E>>>(
         &self,
         batch: &Batch<K, V>,
@@ -211,7 +231,7 @@ where
         .await
     }
 
-    /// When a member begins a query of its own beside the merged one, which began at `began`.
+    /// When a caller begins a query of its own beside the merged one, which began at `began`.
     fn hedges_at(&self, own: &Member<K>, began: Tick) -> Tick {
         let usual =
             own.claim.as_ref().and_then(|claim| claim.engine.load_times(claim.counters.as_ref()).usual());
@@ -242,8 +262,13 @@ where
     /// The key of a call is any expression, so its other arguments cannot be taken out of it. Instead, all
     /// calls of a function compute their key for the same probe, and those with the same result form a group.
     fn application(&self, keys: &[K], reason: Reason) -> Option<(Group, Member<K>)> {
-        let (claim, is_allowed) = (frame::parent(), reason != Reason::Bypass || self.merges_bypassed);
-        if keys.len() >= self.limits.max_keys || !is_allowed || !may_merge(reason, claim.as_deref()) {
+        let claim = frame::parent();
+        let is_off =
+            reason == Reason::Bypass || claim.as_ref().is_some_and(|claim| claim.engine.validity.is_off());
+        if keys.len() >= self.limits.max_keys
+            || (is_off && !self.merges_bypassed)
+            || !may_merge(reason, claim.as_deref())
+        {
             return None;
         }
         let own = keys.iter().map(|key| Some((key.clone(), (self.address)(key)?)));

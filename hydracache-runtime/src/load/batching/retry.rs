@@ -1,4 +1,5 @@
-//! A merged query has failed, perhaps for one key, or for the number of its keys. Its callers try again in two halves.
+//! A merged query has failed, perhaps for one key, or for the number of its keys. Its callers try again in
+//! two halves.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
@@ -43,8 +44,8 @@ pub(super) struct Part {
 }
 
 impl Part {
-    /// The part of each caller, which are given by their numbers of keys. `was`: the part that the query was for.
-    /// Halving takes several rounds, so it is only for a query that `was_quick`.
+    /// The part of each caller, which are given by their numbers of keys. `was`: the part that the query was
+    /// for. Halving takes several rounds, so it is only for a query that `was_quick`.
     pub(super) fn of_each(callers: &[usize], was: Option<&Self>, was_quick: bool) -> Vec<Arc<Self>> {
         let new = || Arc::new(Whole { failures: 0.into(), turns: Semaphore::new(TURNS) });
         let (whole, keys) = (was.map_or_else(new, |was| Arc::clone(&was.of.whole)), callers.iter().sum());

@@ -67,8 +67,8 @@ impl<'a, K: Eq + Hash + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 
         Self { batcher, group, batch, part, query: None }
     }
 
-    /// Runs one query for this call and its members, or goes on with the one that is `running`. `None` if nobody has
-    /// joined.
+    /// Runs one query for this call and its members, or goes on with the one that is `running`. `None` if
+    /// nobody has joined.
     pub(super) async fn run<E, F: Future<Output = Result<Values<K, V>, E>>>(
         &mut self,
         caller: &Caller<K, V, impl Fn(&K) -> Option<Address>>,
@@ -103,7 +103,8 @@ impl<'a, K: Eq + Hash + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 
             }
             facts.members = self.batch.take_members();
         } else if task::try_id() != began_in {
-            // The load around this call has outlived its caller, and may have lost the task-locals of the key.
+            // The load around this call has outlived its caller, and may have lost the task-locals of the
+            // key.
             self.verified(facts.members.clone(), &caller.address);
         }
         Some(match values {
@@ -180,7 +181,8 @@ impl<'a, K: Eq + Hash + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 
         }
     }
 
-    /// `None` after an error, a panic or the `timeout`, in nanoseconds. The key of any caller may have caused it.
+    /// `None` after an error, a panic or the `timeout`, in nanoseconds. The key of any caller may have caused
+    /// it.
     async fn query<E, F: Future<Output = Result<Values<K, V>, E>>>(
         &mut self,
         own: &Member<K>,
@@ -189,6 +191,7 @@ impl<'a, K: Eq + Hash + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 
         movable: &impl MovableSource<K, V>,
     ) -> Option<Values<K, V>> {
         let (facts, query) = self.query.as_mut()?;
+        self.batch.began.get_or_init(|| facts.began);
         let mut limit = (timeout != 0).then(|| own.engine().sleep_until(facts.began.plus(timeout)));
         let mut query = pin!(async {
             match query {

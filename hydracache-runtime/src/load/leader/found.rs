@@ -8,7 +8,7 @@
 
 use super::Leader;
 use super::record::Described;
-use crate::base::sync::{Arc, PlainMutex};
+use crate::base::sync::Arc;
 use crate::engine::flights::FlightResult;
 use crate::engine::{Elsewhere, RemoteValue, track_stale};
 use crate::entry::cached::Source;
@@ -18,37 +18,13 @@ use crate::event::{CacheEventKind, Count};
 use crate::load::checks::allows_refresh;
 use crate::load::{Loaded, commit};
 
-/// After this many values that were too old, the leader loads whatever the tier has.
-const MAX_OUTDATED: u8 = 3;
-
-/// Where a load leaves an entry that its caller must refresh, because the load cannot go on without that caller.
-pub(crate) type DueEntry = Arc<PlainMutex<Option<Arc<Entry>>>>;
-
-/// What a load has found in the second tier so far.
-#[derive(Default)]
-pub(crate) struct Looking {
-    /// The latest value that was not fresh enough, and how many there were.
-    pub(super) outdated: Option<Arc<Entry>>,
-    count: u8,
-    /// What the caller gets while the load goes on.
-    pub(super) meanwhile: Option<Loaded>,
-    /// Set if the caller can begin a refresh of its own.
-    pub(crate) due: Option<DueEntry>,
-}
-
-impl Looking {
-    pub(super) fn has_given_up(&self) -> bool {
-        self.count >= MAX_OUTDATED
-    }
-}
-
 /// What follows a look into other processes.
 pub(in crate::load) enum Taken {
     /// The load has ended with this value.
     Value(Loaded),
     /// The same for a value that the caller is going to refresh.
     Due(Loaded),
-    /// Look again. If there is a [`meanwhile`](Looking::meanwhile), do so without the caller.
+    /// Look again. If there is a `meanwhile`, do so without the caller.
     Outdated,
     /// The loader must run.
     Missing,

@@ -128,8 +128,8 @@ impl Loading {
         }
     }
 
-    /// Call it after each pending poll for a caller. Returns a value that the caller gets at once, while the load
-    /// goes on.
+    /// Call it after each pending poll for a caller. Returns a value that the caller gets at once, while the
+    /// load goes on.
     #[inline]
     pub(in crate::load) fn take_meanwhile(&mut self) -> Option<Loaded> {
         self.leader.extras.as_mut()?.looking.meanwhile.take()

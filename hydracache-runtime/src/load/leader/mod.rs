@@ -12,7 +12,6 @@ use tokio::task;
 use tracing::Span;
 
 pub(super) use self::found::Taken;
-pub(crate) use self::found::{DueEntry, Looking};
 pub(super) use self::loading::Loading;
 use self::open_claim::OpenClaim;
 pub(crate) use self::record::Absence;

@@ -76,7 +76,8 @@ impl Leader {
         }
     }
 
-    /// After a `refresh`: outdates all other values of the key in the second tier, and shares the new one, if any.
+    /// After a `refresh`: outdates all other values of the key in the second tier, and shares the new one, if
+    /// any.
     #[cold]
     pub(in crate::load) fn overwrite(
         &self,

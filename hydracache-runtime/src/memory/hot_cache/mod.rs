@@ -1,9 +1,10 @@
 //! Thread-local caches: for each thread, an index from arguments to the entries that it reads most.
 //!
 //! A hit in the store takes the lock of a shard and changes a reference count. Unless its key is a number, it
-//! also writes and hashes a text. All cores write to the lock and the count of a hot key, which limits how fast they can read it
-//! together. A thread-local hit does none of this: it compares the arguments of the call with those of an
-//! earlier call, and writes only to the table of its thread. Manual calls compare their string key instead.
+//! also writes and hashes a text. All cores write to the lock and the count of a hot key, which limits how
+//! fast they can read it together. A thread-local hit does none of this: it compares the arguments of the
+//! call with those of an earlier call, and writes only to the table of its thread. Manual calls compare their
+//! string key instead.
 //!
 //! # A table holds only what the store holds
 //!
@@ -99,8 +100,8 @@ impl HotCaches {
         Some(found)
     }
 
-    /// Puts the entry of a hit in the store into the table of this thread, if its key deserves a slot. `hash` is
-    /// that in the store. Call it without a lock.
+    /// Puts the entry of a hit in the store into the table of this thread, if its key deserves a slot. `hash`
+    /// is that in the store. Call it without a lock.
     #[inline]
     pub(crate) fn offer(&self, space: KeySpace, key: KeyParts<'_>, hash: u64, entry: &Arc<Entry>) {
         let number = self.own_table();

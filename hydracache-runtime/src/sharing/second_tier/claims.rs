@@ -3,8 +3,8 @@
 //! The holder renews the time to live of its claim. So the time that is left shows when it last did, without
 //! a clock that processes share. A claim outlives a pause of its holder, unless somebody has taken it over.
 //!
-//! The claims of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead: one
-//! claim that their process renews for all of them.
+//! The claims of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead:
+//! one claim that their process renews for all of them.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -135,8 +135,8 @@ impl<'a> Wait<'a> {
 }
 
 impl SecondTier {
-    /// Puts a claim in the place of a record. `None` if another process has replaced that one first. `is_alone`:
-    /// its load serves no other key.
+    /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
+    /// `is_alone`: its load serves no other key.
     pub(super) async fn claim(
         self: &Arc<Self>,
         (name, replaces): (&str, &Token),

@@ -54,8 +54,8 @@ impl SecondTier {
         }
     }
 
-    /// Confirms the copy of a key again and again, until the result is dropped. So it can still be served when a
-    /// slow load fails.
+    /// Confirms the copy of a key again and again, until the result is dropped. So it can still be served
+    /// when a slow load fails.
     pub(crate) fn keep_confirmed(
         self: &Arc<Self>,
         engine: &Arc<Engine>,

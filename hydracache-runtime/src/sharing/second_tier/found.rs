@@ -1,6 +1,7 @@
 //! A value in the tier, as one reader sees it: whether it is valid, and how old it is.
 //!
-//! Whether the value is fresh is not decided here, but by the load policy of the call, as for an entry in memory.
+//! Whether the value is fresh is not decided here, but by the load policy of the call, as for an entry in
+//! memory.
 
 use std::time::Duration;
 
@@ -50,8 +51,8 @@ pub(crate) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The life of a value that the tier still keeps for `remaining`, as of `read_at`. `None` if the value is of no
-    /// use: too old, or made by other code.
+    /// The life of a value that the tier still keeps for `remaining`, as of `read_at`. `None` if the value is
+    /// of no use: too old, or made by other code.
     pub(super) fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
         let Some(history) = &value.history else {
             // An earlier release keeps a value only while it is fresh.
@@ -66,16 +67,16 @@ impl Reader<'_> {
         })
     }
 
-    /// A function that no longer calls an inner function has changed. A program that only reads the value need
-    /// not have its functions.
+    /// A function that no longer calls an inner function has changed. A program that only reads the value
+    /// need not have its functions.
     fn has_code_of(self, history: &History) -> bool {
         let is_function = Definition::all_of(self.namespace).next().is_some();
         let matters = |one: &&Definition| is_function || one.is_of_known_function();
         history.definitions.iter().filter(matters).all(|one| one.is_current())
     }
 
-    /// If another body of the reader's function has made the value: the id of that body, and whether its record has
-    /// replaced one of this body.
+    /// If another body of the reader's function has made the value: the id of that body, and whether its
+    /// record has replaced one of this body.
     pub(super) fn other_body(self, history: &History) -> Option<(u64, bool)> {
         let own = Definition::all_of(self.namespace).next()?;
         let other = history

@@ -18,6 +18,7 @@ use crate::sharing::tier::{Claim, Counts, Record, TierRead, Token};
 
 /// What to look for.
 #[derive(Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a load")]
 pub(crate) struct TierLookup<'a> {
     pub(crate) key: &'a str,
     /// Identifies the type of the value and the version of its function. `None` for values that are kept in

@@ -1,10 +1,10 @@
 //! `refresh` and `#[cache_put]`: a value that outdates all others of its key, in every process.
 //!
 //! 1. Before the source is used, the marker of the key is read.
-//! 2. Afterwards the key is invalidated, through the queue of all invalidations. That ends older values and loads,
-//!    and all that was made of them.
-//! 3. If that change has replaced the marker of step 1, no other write has overlapped. Then the value is stored under
-//!    the new marker.
+//! 2. Afterwards the key is invalidated, through the queue of all invalidations. That ends older values and
+//!    loads, and all that was made of them.
+//! 3. If that change has replaced the marker of step 1, no other write has overlapped. Then the value is
+//!    stored under the new marker.
 
 use std::time::Duration;
 

@@ -52,7 +52,8 @@ fn definitions_of(entry: &Entry) -> Vec<Definition> {
     let own = entry.tags.namespace_name();
     let names = entry.dependencies().and_then(|all| all.exact_names().ok()).unwrap_or_default();
     let inner = names.iter().filter(|name| name.kind == Kind::Namespace && name.text != own);
-    let inner: BTreeSet<_> = inner.flat_map(|name| Definition::all_of(&name.text)).collect();
+    let inherits_ttl = entry.dependencies().is_some_and(|all| all.end(true) == entry.fresh_until());
+    let inner: BTreeSet<_> = inner.flat_map(|name| Definition::of_inner(&name.text, inherits_ttl)).collect();
     Definition::all_of(own).chain(inner).collect()
 }
 

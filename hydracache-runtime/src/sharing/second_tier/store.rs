@@ -160,7 +160,8 @@ impl Target {
         }));
     }
 
-    /// Takes the new marker of an overwrite, and the record that is there now. `None` if the value must not be stored.
+    /// Takes the new marker of an overwrite, and the record that is there now. `None` if the value must not
+    /// be stored.
     async fn follow_overwrite(&mut self, invalidated: Option<Ticket>) -> Option<()> {
         let Some(overwrite) = self.overwrite.take() else { return Some(()) };
         if let Some(invalidated) = invalidated {

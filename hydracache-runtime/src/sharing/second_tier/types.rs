@@ -1,5 +1,5 @@
-//! The name of a value has its type, so `contains_key` must try each type that the key may have. One record of the
-//! tier lists them, for groups of keys with the same first segment.
+//! The name of a value has its type, so `contains_key` must try each type that the key may have. One record
+//! of the tier lists them, for groups of keys with the same first segment.
 
 use foldhash::HashMap;
 use xxhash_rust::xxh3::xxh3_64;

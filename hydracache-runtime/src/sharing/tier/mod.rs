@@ -131,11 +131,11 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
     /// Gives each marker a new random value that lives for `ttl`, in this order. Use [`Marker::changed`].
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
 
-    /// As [`change`](Self::change) for one marker. Returns the new marker if it has replaced `expected`, with no other
-    /// change in between.
+    /// As [`change`](Self::change) for one marker. Returns the new marker if it has replaced `expected`, with
+    /// no other change in between.
     ///
-    /// The default returns `None`. The value of a `refresh` or a `#[cache_put]` is then not shared, so the next
-    /// reader loads it.
+    /// The default returns `None`. The value of a `refresh` or a `#[cache_put]` is then not shared, so the
+    /// next reader loads it.
     async fn change_from(
         &self,
         marker: &str,
@@ -168,8 +168,8 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
 /// The result of [`Tier::read`].
 #[derive(Debug, Clone, Default)]
 pub struct TierRead {
-    /// The value and its remaining time to live. `None` if there is none. The cache computes the age of the value
-    /// from that time.
+    /// The value and its remaining time to live. `None` if there is none. The cache computes the age of the
+    /// value from that time.
     pub value: Option<(Bytes, Duration)>,
     /// The markers in the order of their names; `None` for a missing one.
     pub markers: Vec<Option<Marker>>,

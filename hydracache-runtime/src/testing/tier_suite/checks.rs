@@ -125,7 +125,8 @@ pub fn missing_markers_are_created_and_present_ones_kept(make: Make<'_>) {
     assert_eq!(run(tier.read(None, &names)).markers, all);
 }
 
-/// A tier may always answer `None`. A marker that it returns must not be the current one after another change.
+/// A tier may always answer `None`. A marker that it returns must not be the current one after another
+/// change.
 pub fn a_change_from_a_marker_notices_every_other_change(make: Make<'_>) {
     let (tier, other, names) = (connect(make), connect(make), names(1));
     let current = || run(other.create(&names, TTL)).markers[0].expect("it was created");

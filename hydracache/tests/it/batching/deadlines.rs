@@ -108,13 +108,42 @@ async fn a_member_that_holds_the_connection_loads_alone_after_the_hedge_delay() 
     .await;
 }
 
+#[cached(name = "batching.one_locked")]
+async fn one_locked(id: u64) -> u64 {
+    id
+}
+
+static LOCK: Semaphore = Semaphore::const_new(1);
+
+#[cached(name = "batching.locked", bulk = ids, batch, entries = one_locked(*ids))]
+async fn locked(ids: &[u64]) -> HashMap<u64, u64> {
+    if ids.contains(&1) {
+        drop(LOCK.acquire().await);
+    }
+    ids.iter().map(|id| (*id, *id)).collect()
+}
+
+#[tokio::test]
+async fn so_does_a_runner_that_holds_the_lock_of_another_key() {
+    with_settings("{}", async |time| {
+        let held = LOCK.acquire().await.unwrap();
+        let holder = async move { (locked::one(2).await, drop(held)).0 };
+        tokio::select! {
+            biased;
+            found = async { join!(holder, locked::one(1)) } => assert_eq!(found, (Some(2), Some(1))),
+            () = time.pass(2) => panic!("they still wait for each other"),
+        }
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn a_member_that_has_begun_its_own_query_still_takes_the_merged_rows() {
     with_settings("{}", async |time| {
         let (slow, hung) = (Desk::closed(), Desk::closed());
         let found = join!(rows::one(&slow, 1), rows::one(&hung, 2), async {
             time.pass(2).await;
-            slow.open(1);
+            slow.open(2);
         });
         assert_eq!((found.1, hung.asked()), (Ok(Some(20)), vec![vec![2]]));
     })

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use hydracache::{HydraCache, cached, cached_impl};
 
-use super::{rows, switched_off};
+use super::{rows, with_settings};
 use crate::support::{Desk, isolated, poll_once, runtime_over};
 
 async fn of_tenant(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u64> {
@@ -52,7 +52,10 @@ async fn by_context(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
 
 #[tokio::test]
 async fn each_tenant_has_its_own_query() {
-    for runtime in [runtime_over(HydraCache::local().build()), switched_off()] {
+    let names = ["by_argument", "by_expression", "by_entries", "tenant.rows", "by_context"];
+    let merged = names.map(|name| format!(r#""batching.{name}": {{ "batch_when_off": true }}"#)).join(",");
+    let switched_off = with_settings(&format!(r#"{{ "enabled": false, "functions": {{ {merged} }} }}"#));
+    for runtime in [runtime_over(HydraCache::local().build()), switched_off] {
         for way in 0..5 {
             let desk = &Desk::default();
             let call = |id: u64| async move {

@@ -11,11 +11,13 @@ use crate::support::{Desk, isolated, settle};
 
 #[tokio::test]
 async fn one_bad_key_among_500_is_found_by_halving() {
-    for first in [1, 250, BAD] {
+    for position in [0, 249, 499] {
         isolated(async {
             let desk = Desk::default();
-            let found = each(&desk, first..first + 500).await;
-            let failed = (first..).zip(found).filter_map(|(id, row)| row.is_err().then_some(id));
+            let mut ids = (1_000..1_500).collect::<Vec<_>>();
+            ids[position] = BAD;
+            let found = each(&desk, ids.clone()).await;
+            let failed = ids.into_iter().zip(found).filter_map(|(id, row)| row.is_err().then_some(id));
             assert_eq!((failed.collect::<Vec<_>>(), rows::stats().oversized_batches), (vec![BAD], 0));
             assert!(desk.loads() <= 20, "{:?}", desk.asked());
         })
@@ -78,7 +80,7 @@ async fn a_window_collects_until_it_ends_or_the_batch_is_full() {
             settle().await;
         }
         join_all(tasks).await;
-        assert_eq!(desk.asked(), [Vec::from_iter(0..20)]);
+        assert_eq!(desk.asked(), [(0..20).collect::<Vec<_>>()]);
         let began = Instant::now();
         assert_eq!(short_window::one(&desk, 1).await, Ok(Some(10)));
         assert!(began.elapsed() >= Duration::from_millis(10));

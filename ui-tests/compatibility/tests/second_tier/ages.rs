@@ -3,7 +3,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use hydracache::{Cached, Source, cached};
+use hydracache::testing::ManualClock;
+use hydracache::{Cached, HydraCache, Source, cached};
 
 use crate::support::{cache, load, on, on_both, until};
 
@@ -34,6 +35,23 @@ fn the_age_and_the_ttl_of_the_reader_count_from_the_load() {
         shared.advance(10);
         shared.set(3);
         assert_eq!(shared.run(by_flag(5)).await, Ok(3));
+    });
+}
+
+#[test]
+fn the_clocks_of_the_processes_may_differ() {
+    on_both(async |shared| {
+        let [early, late] = [0, 90].map(|seconds| {
+            let clock = ManualClock::new();
+            clock.advance(Duration::from_secs(seconds));
+            shared.process_with(HydraCache::local().clock(clock))
+        });
+        for (writer, reader) in [(&early, &late), (&late, &early)] {
+            on(writer, by_flag::refresh(60)).await.unwrap();
+            reader.default_cache().catch_up().await.unwrap();
+            let found = on(reader, async { by_flag::fetch(60).await }).await.unwrap();
+            assert!(found.source == Source::Tier && found.age < Duration::from_secs(30), "{found:?}");
+        }
     });
 }
 

@@ -44,7 +44,7 @@ async fn rows(ids: &[u64]) -> HashMap<u64, u64> {
 #[test]
 fn the_keys_of_a_bulk_load_with_400_nested_calls_are_stored() {
     on_both(async |shared| {
-        shared.run(rows(&Vec::from_iter(0..400))).await;
+        shared.run(rows(&(0..400).collect::<Vec<_>>())).await;
         assert_eq!(shared.run(async { rows::find(&399).await }).await, Some(1));
         shared.run(async { cell::invalidate(399).await }).await.unwrap();
         assert_eq!(shared.run(async { rows::find(&399).await }).await, None);
@@ -61,7 +61,7 @@ async fn slow_rows(ids: &[u64]) -> HashMap<u64, u64> {
 fn a_slow_bulk_load_renews_one_claim() {
     on_both(async |shared| {
         shared.set(0);
-        let (ids, writes) = (Vec::from_iter(0..200), || shared.control.writes.load(SeqCst));
+        let (ids, writes) = ((0..200).collect::<Vec<_>>(), || shared.control.writes.load(SeqCst));
         let process = shared.process_with(HydraCache::local());
         let slow = async {
             until(async || shared.loads() > 0).await;

@@ -5,7 +5,7 @@ use std::process::Command;
 use crate::support::{Shared, on_both};
 
 /// The sources of: a caller of a new version, a caller of a new body, a new body, one with a stated version, one with
-/// another format, and a function with a lower `ttl`.
+/// another format, a function with a lower `ttl`, and its caller.
 fn run(shared: &Shared, release: u8, source: u64) -> String {
     let program = if release == 1 { env!("CARGO_BIN_EXE_shop-1") } else { env!("CARGO_BIN_EXE_shop-2") };
     let output = Command::new(program).args(&shared.place).arg(source.to_string()).output().unwrap();
@@ -16,9 +16,9 @@ fn run(shared: &Shared, release: u8, source: u64) -> String {
 #[test]
 fn a_value_is_used_only_by_the_code_that_would_make_it() {
     on_both(async |shared| {
-        assert_eq!(run(&shared, 1, 10), "[10, 10, 10, 10, 10, 10]");
-        assert_eq!(run(&shared, 1, 20), "[10, 10, 10, 10, 10, 10]");
-        assert_eq!(run(&shared, 2, 30), "[30, 30, 30, 10, 10, 30]");
+        assert_eq!(run(&shared, 1, 10), "[10, 10, 10, 10, 10, 10, 10]");
+        assert_eq!(run(&shared, 1, 20), "[10, 10, 10, 10, 10, 10, 10]");
+        assert_eq!(run(&shared, 2, 30), "[30, 30, 30, 10, 10, 30, 30]");
         assert!(run(&shared, 2, 40).starts_with("[30, 30, 30, 10, 10, "));
         // A rollback finds the value of its own version again, but not that of its own body.
         assert!(run(&shared, 1, 50).starts_with("[10, 50, 50, 10, 10, "));

@@ -50,10 +50,11 @@ pub(crate) fn on_both(test: impl AsyncFn(Shared)) {
     let folder = tempfile::tempdir().unwrap();
     let on_disk = (vec![folder.path().to_str().unwrap().to_owned()], Some(folder));
     let url = std::env::var("HYDRACACHE_TEST_REDIS").expect("`cargo xtask servers` starts Redis");
-    for (place, _folder) in [on_disk, (vec![url, unique_name()], None)] {
+    for (place, folder) in [on_disk, (vec![url, unique_name()], None)] {
         println!("in {place:?}");
         let source = Arc::new(Source { version: 1.into(), ..Source::default() });
-        let shared = Shared { place, source, control: Arc::default(), clock: ManualClock::new(), _folder };
+        let shared =
+            Shared { place, source, control: Arc::default(), clock: ManualClock::new(), _folder: folder };
         let tokio = tokio::runtime::Runtime::new().unwrap();
         tokio.block_on(async { tokio::time::timeout(HUNG, test(shared)).await.unwrap() });
     }

@@ -73,4 +73,9 @@ mod refresh_without_the_block {
     }
 }
 
+#[cached(bulk = ids, batch_window = "10ms", adopt = "clone")]
+async fn not_merged(ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().map(|id| (*id, *id)).collect()
+}
+
 fn main() {}

@@ -1,7 +1,8 @@
 //! The part of a key that a slot keeps.
 //!
-//! The keys of a function begin with its whole path, so their text would be on the heap. That costs memory, and
-//! one more read of it for each hit. The entry knows its namespace, so a slot keeps only the rest, if that fits.
+//! The keys of a function begin with its whole path, so their text would be on the heap. That costs memory,
+//! and one more read of it for each hit. The entry knows its namespace, so a slot keeps only the rest, if
+//! that fits.
 
 use smol_str::SmolStr;
 

@@ -133,7 +133,8 @@ impl Folder {
         Ok(())
     }
 
-    /// As [`Tier::change_from`](crate::Tier::change_from). Whatever is unusual takes the way of a plain change.
+    /// As [`Tier::change_from`](crate::Tier::change_from). Whatever is unusual takes the way of a plain
+    /// change.
     pub(super) async fn change_from(&self, name: &str, expected: Marker) -> io::Result<Option<Marker>> {
         let names = [name.to_owned()];
         if let Ok((files, _)) = self.files().await

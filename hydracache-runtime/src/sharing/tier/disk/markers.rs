@@ -98,8 +98,8 @@ impl Markers {
 
     /// Changes a marker if it is `expected`, and returns the new one. Hold the lock.
     ///
-    /// An invalidation takes no lock, and may come between the read and the write. So the last six bytes are not
-    /// written: if an invalidation has replaced them, the slot does not hold the returned marker.
+    /// An invalidation takes no lock, and may come between the read and the write. So the last six bytes are
+    /// not written: if an invalidation has replaced them, the slot does not hold the returned marker.
     pub(super) fn advance(&self, name: &str, expected: Marker) -> io::Result<Option<Marker>> {
         if self.read(name)? != Some(expected) {
             return Ok(None);

@@ -27,7 +27,8 @@ const CHECKPOINT: u8 = b'P';
 /// A claim that is not renewed itself, see [`Claim::heartbeat`].
 const CLAIM_WITH_HEARTBEAT: u8 = b'H';
 
-// Format 4. Earlier releases replace a record with an unknown letter after one load, and both then use theirs.
+// Format 4. Earlier releases replace a record with an unknown letter after one load, and both then use
+// theirs.
 const ENTRY: u8 = b'E';
 const ENTRY_COMPRESSED: u8 = b'F';
 

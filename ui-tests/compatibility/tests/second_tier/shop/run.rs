@@ -16,6 +16,11 @@ fn invoice(depth: u8, by_body: bool, source: u64) -> u64 {
     }
 }
 
+#[cached(name = "inherits", skip(source), version = 1)]
+fn inherits(source: u64) -> u64 {
+    lowered(source)
+}
+
 pub(crate) fn run() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let cache = HydraCache::local().tier_timeout(Duration::from_mins(1));
@@ -29,6 +34,14 @@ pub(crate) fn run() {
     let (of_version, of_body) = (invoice(3, false, source), invoice(3, true, source));
     print!(
         "{:?}",
-        [of_version, of_body, changed(source), stated(source), formatted(source), lowered(source)]
+        [
+            of_version,
+            of_body,
+            changed(source),
+            stated(source),
+            formatted(source),
+            lowered(source),
+            inherits(source)
+        ]
     );
 }
