@@ -35,8 +35,8 @@ const PARTS_OF_LAG: u64 = 10;
 /// returned `primary`, the value counts as current.
 ///
 /// It returns `primary` whenever the cache cannot tell: outside such a load, in a call that bypasses the
-/// cache, inside an annotated write, for a `refresh`, during the first `lag` of a process without a second
-/// tier, and while a second tier does not answer. In a bulk call, one such key is enough.
+/// cache, inside an annotated write, for a `refresh`, during the first `lag` of the process, and
+/// while a second tier does not answer. In a bulk call, one such key is enough.
 ///
 /// ```
 /// use std::time::Duration;
@@ -111,11 +111,20 @@ impl Claim {
     /// also have changed at `changed`.
     #[cold]
     pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
-        let latest =
-            self.engine.changes_of(self.key.as_str(), tags, false).map(|one| one.latest).max().max(changed);
+        let latest = self
+            .engine
+            .changes_of(self.key.as_str(), tags, awaits_markers)
+            .map(|one| one.latest)
+            .max()
+            .max(changed);
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
-        let choice =
-            SourceChoice::new(Arc::clone(&self.engine.config.clock), unsettled_until, awaits_markers);
+        let start = self.engine.version_table().recent_changes().start();
+        let of_start = start.map_or(Tick::ALWAYS, |start| start.latest.plus(self.settings.lag));
+        let choice = SourceChoice::new(
+            Arc::clone(&self.engine.config.clock),
+            (unsettled_until, of_start),
+            awaits_markers,
+        );
         let _ = self.rare_or_new().choice.set(Arc::new(choice));
     }
 

@@ -11,7 +11,10 @@ pub(crate) struct SourceChoice {
     clock: Arc<dyn Clock>,
     /// Until when the replica may lack a change that this process knows of.
     of_changes: Tick,
-    /// The same by the markers of the second tier. Unlimited until they are read.
+    /// The end of the first lag of the process. The primary is the safe choice then, whatever the markers
+    /// say.
+    of_start: Tick,
+    /// As `of_changes`, by the markers of the second tier. Unlimited until they are read.
     of_markers: AtomicU64,
     took_primary: AtomicBool,
     took_replica: AtomicBool,
@@ -19,10 +22,15 @@ pub(crate) struct SourceChoice {
 
 impl SourceChoice {
     /// `awaits_markers`: the second tier may know of later changes.
-    pub(super) fn new(clock: Arc<dyn Clock>, unsettled_until: Tick, awaits_markers: bool) -> Self {
+    pub(super) fn new(
+        clock: Arc<dyn Clock>,
+        (unsettled_until, of_start): (Tick, Tick),
+        awaits_markers: bool,
+    ) -> Self {
         Self {
             clock,
             of_changes: unsettled_until,
+            of_start,
             of_markers: if awaits_markers { Tick::NEVER } else { Tick::ALWAYS }.raw().into(),
             took_primary: AtomicBool::new(false),
             took_replica: AtomicBool::new(false),
@@ -40,7 +48,7 @@ impl SourceChoice {
     }
 
     fn primary_until(&self) -> Tick {
-        self.unsettled_until().max(Tick::from_raw(self.of_markers.load(Ordering::Relaxed)))
+        self.of_changes.max(self.of_start).max(Tick::from_raw(self.of_markers.load(Ordering::Relaxed)))
     }
 
     /// Until when the replica may lack a change that this process knows of.

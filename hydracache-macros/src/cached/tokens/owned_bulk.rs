@@ -19,6 +19,7 @@ use crate::diagnostics::generated;
 /// arguments of the call.
 struct Owned {
     parameters: Vec<TokenStream>,
+    names: Vec<syn::Ident>,
     owning: TokenStream,
     passed: Vec<TokenStream>,
 }
@@ -72,7 +73,8 @@ impl Expansion<'_> {
 
     fn renew_part(&self, bulk: &Bulk) -> TokenStream {
         let span = generated(self.signature.span());
-        let (runtime, Owned { parameters, owning, passed }) = (runtime_at(span), self.owned_arguments(bulk));
+        let (runtime, Owned { parameters, owning, passed, .. }) =
+            (runtime_at(span), self.owned_arguments(bulk));
         let (function, site) = (self.function_path(), self.site());
         let call = self.trusted(quote_spanned!(span=> #function(#(#passed),*)));
         let renewal = if self.signature.is_async() {
@@ -86,25 +88,39 @@ impl Expansion<'_> {
 
     fn movable_part(&self, bulk: &Bulk) -> TokenStream {
         let span = generated(self.signature.span());
-        let (runtime, Owned { parameters, owning, passed }) = (runtime_at(span), self.owned_arguments(bulk));
+        let (runtime, Owned { parameters, names, owning, passed }) =
+            (runtime_at(span), self.owned_arguments(bulk));
         let (function, returned) = (self.body_path(), &self.returned);
         let call = self.trusted(quote_spanned!(span=> #function(#(#passed),*)));
-        let mode = if self.args.adopt == Some(Adopt::WithClones) {
-            quote_spanned!(span=> #runtime::Outlives)
-        } else {
-            quote_spanned!(span=> ({ use #runtime::probes::*; (&&#runtime::probe(&__loader)).mode() }))
+        let movable = |body| {
+            self.helper(
+                "movable",
+                (bulk, &parameters),
+                &quote_spanned!(span=> #runtime::Option<#runtime::MovableQuery>),
+                &body,
+            )
         };
-        let body = quote_spanned! {span=>
-            #owning
-            let __loader = move || async move { #call.await };
-            #mode.query::<#returned, _>(__loader)
-        };
-        self.helper(
-            "movable",
+        if self.args.adopt == Some(Adopt::WithClones) {
+            return movable(
+                quote_spanned!(span=> #owning #runtime::Outlives.query::<#returned, _>(move || async move { #call.await })),
+            );
+        }
+        // The probe needs the future of another function. It would take any `async` block of its own for
+        // `Send`.
+        let output = quote_spanned!(span=> impl __Future<Output = <#returned as #runtime::Returned>::Output> + 'static);
+        let query = self.helper(
+            "query",
             (bulk, &parameters),
-            &quote_spanned!(span=> #runtime::Option<#runtime::MovableQuery>),
-            &body,
-        )
+            &output,
+            &quote_spanned!(span=> #owning async move { #call.await }),
+        );
+        let (part, generics) = (self.part("query"), self.turbofish());
+        let movable = movable(quote_spanned! {span=>
+            use #runtime::probes::*;
+            let __loader = move || #part #generics(#(#names,)* __keys);
+            (&&#runtime::probe(&__loader)).mode().query::<#returned, _>(__loader)
+        });
+        quote!(#query #movable)
     }
 
     fn helper(
@@ -127,6 +143,7 @@ impl Expansion<'_> {
     fn owned_arguments(&self, bulk: &Bulk) -> Owned {
         let span = generated(self.signature.span());
         let runtime = runtime_at(span);
+        let mut names = Vec::new();
         let (mut parameters, mut owning, mut passed) = (Vec::new(), TokenStream::new(), Vec::new());
         let receiver = self.signature.item.sig.receiver().map(|receiver| match &receiver.kind {
             ReceiverKind::Typed(_, ty) => (this(span), (**ty).clone(), false),
@@ -144,6 +161,7 @@ impl Expansion<'_> {
                 });
                 continue;
             }
+            names.push(name.clone());
             parameters.push(if let Type::ImplTrait(_) = ty {
                 quote!(#name: &(#ty))
             } else {
@@ -155,6 +173,6 @@ impl Expansion<'_> {
             owning.extend(copy);
             passed.push(given);
         }
-        Owned { parameters, owning, passed }
+        Owned { parameters, names, owning, passed }
     }
 }

@@ -73,9 +73,11 @@ mod refresh_without_the_block {
     }
 }
 
-#[cached(bulk = ids, batch_window = "10ms", adopt = "clone")]
-async fn not_merged(ids: &[u64]) -> HashMap<u64, u64> {
-    ids.iter().map(|id| (*id, *id)).collect()
+mod without_batch {
+    #[hydracache::cached(bulk = ids, batch_window = "10ms")]
+    async fn f(ids: &[u64]) -> std::collections::HashMap<u64, u8> {
+        ids.iter().map(|id| (*id, 1)).collect()
+    }
 }
 
 fn main() {}

@@ -93,3 +93,27 @@ level!(fourth_level, third_level);
 async fn four_levels_are_proven_send_within_the_default_recursion_limit() {
     assert_eq!(tokio::spawn(fourth_level::one(7)).await.unwrap(), Some(7));
 }
+
+#[cached(bulk = ids, batch)]
+async fn is_not_send(tenant: String, ids: &[u8]) -> std::collections::HashMap<u8, usize> {
+    let local = std::rc::Rc::new(tenant);
+    tokio::task::yield_now().await;
+    ids.iter().map(|id| (*id, local.len())).collect()
+}
+
+struct Shelf;
+
+#[hydracache::cached_impl(receiver = skip)]
+impl Shelf {
+    #[cached(bulk = ids, batch)]
+    async fn shared(ids: Vec<u8>) -> std::collections::HashMap<u8, u8> {
+        source(&ids).await
+    }
+}
+
+#[tokio::test]
+async fn a_query_that_owns_its_arguments_need_not_be_send() {
+    let found = tokio::join!(is_not_send::one("ab".into(), 1), is_not_send::one("ab".into(), 2));
+    assert_eq!(found, (Some(2), Some(2)));
+    assert_eq!(Shelf::shared(vec![3]).await[&3], 3);
+}
