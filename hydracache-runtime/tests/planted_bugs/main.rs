@@ -72,6 +72,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::TierReadBeforeInvalidation
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad
+            | PlantedBug::OverwriteIgnoresOthers
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
             PlantedBug::ProvisionalValueStays
             | PlantedBug::ProvisionalValueIsShared

@@ -165,11 +165,18 @@ pub(super) struct Handover<K, V>(PlainMutex<Taker<K, V>>);
 enum Taker<K, V> {
     Wanted(Running<K>),
     Found(Arc<Batch<K, V>>),
+    Cancelled,
 }
 
 impl<K, V> Handover<K, V> {
     pub(super) fn new(running: Running<K>) -> Arc<Self> {
         Arc::new(Self(PlainMutex::new(Taker::Wanted(running))))
+    }
+
+    /// Drops the query. If somebody has taken it, forgets that batch, which may leave it behind again.
+    pub(super) fn cancel(&self) {
+        // A query is user code, so it is dropped after the lock.
+        let _taker = std::mem::replace(&mut *self.0.lock(), Taker::Cancelled);
     }
 }
 
@@ -223,11 +230,14 @@ impl<K, V> Batcher<K, V> {
         group: &Group,
         member: &Arc<Member<K>>,
         handover: &Handover<K, V>,
-    ) -> Role<K, V> {
+    ) -> Option<Role<K, V>> {
         let mut taker = handover.0.lock();
         if let Taker::Found(batch) = &*taker {
             batch.members.lock().push(Arc::clone(member));
-            return Role::Member(Arc::clone(batch));
+            return Some(Role::Member(Arc::clone(batch)));
+        }
+        if let Taker::Cancelled = *taker {
+            return None;
         }
         let batch = Arc::new(Batch::new(member));
         let Taker::Wanted(running) = std::mem::replace(&mut *taker, Taker::Found(Arc::clone(&batch))) else {
@@ -235,7 +245,7 @@ impl<K, V> Batcher<K, V> {
         };
         drop(taker);
         self.groups.lock().entry(group.clone()).or_default().runners += 1;
-        Role::Runner(batch, Some(running))
+        Some(Role::Runner(batch, Some(running)))
     }
 
     /// The other runners of the group.

@@ -146,11 +146,12 @@ where
             let max_keys = part.as_ref().map_or(self.limits.max_keys, |part| part.keys);
             let role = match handover.take().and_then(|handover| handover.downcast::<Handover<K, V>>().ok()) {
                 Some(handover) => self.batcher.take_over(&group, &member, &handover),
-                None => self.batcher.enter(&group, &member, max_keys),
+                None => Some(self.batcher.enter(&group, &member, max_keys)),
             };
             let next = match role {
-                Role::Member(batch) => self.wait(&group, batch, &member, deadline).await,
-                Role::Runner(batch, running) => {
+                None => Next::Alone,
+                Some(Role::Member(batch)) => self.wait(&group, batch, &member, deadline).await,
+                Some(Role::Runner(batch, running)) => {
                     let mut runner = Runner::new(&self.batcher, &group, Arc::clone(&batch), part.clone());
                     let next = {
                         let mut run =
@@ -213,10 +214,18 @@ where
         query: impl FnOnce() -> F,
     ) -> Result<Values<K, V>, E> {
         let mut merged = pin!(async {
-            if let Outcome::Rows(rows) = batch.outcome(own).await
-                && let Next::Return(values) = take(&rows, own, batch.claim.as_deref())
-            {
-                return values;
+            match batch.outcome(own).await {
+                Outcome::Rows(rows) => {
+                    if let Next::Return(values) = take(&rows, own, batch.claim.as_deref()) {
+                        return values;
+                    }
+                }
+                // This call keeps the batch alive. A query that nobody polls would keep its connection
+                // meanwhile.
+                Outcome::Cancelled(Some(handover)) => {
+                    handover.downcast_ref().into_iter().for_each(Handover::<K, V>::cancel)
+                }
+                _ => {}
             }
             pending().await
         });
@@ -236,7 +245,11 @@ where
         let usual =
             own.claim.as_ref().and_then(|claim| claim.engine.load_times(claim.counters.as_ref()).usual());
         match usual {
-            Some(_) => began.plus(HedgeDelay::new(usual, u64::MAX).usual()),
+            // A query with a timeout ends by itself.
+            Some(_) => began.plus(
+                HedgeDelay::new(usual, if self.load_timeout == 0 { self.wait_timeout } else { u64::MAX })
+                    .usual(),
+            ),
             None if self.load_timeout == 0 => began.plus(FIRST_HEDGE_DELAY),
             None => Tick::NEVER,
         }

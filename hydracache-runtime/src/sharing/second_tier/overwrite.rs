@@ -47,7 +47,8 @@ impl Overwrite {
 
     /// Call it just before step 2.
     pub(super) fn expect(&self, before: Marker) {
-        self.with(|state| (state.expected, state.changed_to) = (Some(before), None));
+        // Beside another write of the key, the comparison could be made for that one.
+        self.with(|state| state.expected = (state.open == 1 && state.invalidations == 0).then_some(before));
     }
 
     /// After step 2: the new marker, if no other write has overlapped.

@@ -5,6 +5,7 @@ use foldhash::HashMap;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::SecondTier;
+use crate::base::error::CacheResult;
 use crate::base::time::clock::{Tick, nanos};
 use crate::key::without_version;
 use crate::nested::name_prefix;
@@ -32,20 +33,32 @@ impl SecondTier {
             }
             *until = now.plus(nanos(max_ttl / 2));
         }
-        let name = self.names.types();
         for _ in 0..ATTEMPTS {
-            let Ok(read) = self.call(self.config.tier.read(Some(&name), &[])).await else { return };
-            let mut types = read.value.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
-            let outlives_values = read.value.as_ref().is_some_and(|(_, left)| *left > max_ttl + max_ttl / 2);
-            if !types.add(group, fingerprint) && outlives_values {
-                return;
-            }
-            let (present, new) =
-                (Token::of_present(read.value.as_ref()), (types.write(), self.config.marker_ttl()));
-            if self.replace(&name, &present, Some(new)).await.unwrap_or(true) {
-                return;
+            match self.add_to_list(group, fingerprint).await {
+                Ok(true) => return,
+                Ok(false) => {}
+                Err(_) => break,
             }
         }
+        // The next value tries again.
+        self.listed_types.lock().insert((group, fingerprint), Tick::ALWAYS);
+    }
+
+    /// `false` if another process has changed the list meanwhile.
+    async fn add_to_list(&self, group: u8, fingerprint: u64) -> CacheResult<bool> {
+        let (name, max_ttl) = (self.names.types(), self.config.max_ttl);
+        let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
+        let mut types = present.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
+        let outlives_values = present.as_ref().is_some_and(|(_, left)| *left > max_ttl + max_ttl / 2);
+        if !types.add(group, fingerprint) && outlives_values {
+            return Ok(true);
+        }
+        self.replace(
+            &name,
+            &Token::of_present(present.as_ref()),
+            Some((types.write(), self.config.marker_ttl())),
+        )
+        .await
     }
 
     /// The fingerprints of the types that a value of the key may have.

@@ -3,6 +3,7 @@
 mod callers;
 mod deadlines;
 mod groups;
+mod histories;
 mod sizes;
 mod timeouts;
 mod with_features;

@@ -24,3 +24,27 @@ fn a_value_is_used_only_by_the_code_that_would_make_it() {
         assert!(run(&shared, 1, 50).starts_with("[10, 50, 50, 10, 10, "));
     });
 }
+
+#[test]
+fn in_a_random_history_of_deploys_and_rollbacks_no_run_gets_a_value_of_the_other_release() {
+    const SEED: u64 = 0x9E37_79B9_7F4A_7C15;
+    on_both(async |shared| {
+        let mut before: Option<(u8, Vec<u64>)> = None;
+        for number in 1..=16 {
+            let release = if SEED >> number & 1 == 0 { 1 } else { 2 };
+            // The last digit of a source tells its release.
+            let printed = run(&shared, release, 10 * number + u64::from(release));
+            let sources: Vec<u64> =
+                printed.trim_matches(['[', ']']).split(", ").map(|one| one.parse().unwrap()).collect();
+            assert!(
+                sources[..3].iter().all(|source| source % 10 == u64::from(release)),
+                "run {number}: {printed}"
+            );
+            if let Some((earlier, theirs)) = before {
+                let unchanged = if earlier == release { 0..5 } else { 3..5 };
+                assert_eq!(sources[unchanged.clone()], theirs[unchanged], "run {number} has loaded again");
+            }
+            before = Some((release, sources));
+        }
+    });
+}
