@@ -223,7 +223,7 @@ where
                 // This call keeps the batch alive. A query that nobody polls would keep its connection
                 // meanwhile.
                 Outcome::Cancelled(Some(handover)) => {
-                    handover.downcast_ref().into_iter().for_each(Handover::<K, V>::cancel)
+                    handover.downcast_ref().into_iter().for_each(Handover::<K, V>::cancel);
                 }
                 _ => {}
             }
