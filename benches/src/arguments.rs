@@ -6,6 +6,7 @@ use lexopt::{Arg, Parser, ValueExt as _};
 
 use crate::rounds::Effort;
 use crate::rows::instructions::CHILD;
+use crate::rows::writes::WRITER;
 use crate::rows::{ROWS, Row};
 
 /// Internal option: measure one row and print only its section.
@@ -27,6 +28,8 @@ pub(crate) enum Command {
         row: Row,
         effort: Effort,
     },
+    /// Run one of the processes of the row `writes`.
+    Writer(String),
     /// Run one contestant, as a child process under valgrind.
     Counted {
         contestant: String,
@@ -63,6 +66,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Com
                 let contestant = parser.value()?.string()?;
                 return Ok(Command::Counted { contestant, operations: parser.value()?.parse()? });
             }
+            Arg::Long(child) if child == WRITER => return Ok(Command::Writer(parser.value()?.string()?)),
             other => return Err(other.unexpected()),
         }
     }

@@ -45,6 +45,9 @@ fn run() -> Result<(), String> {
         Command::Counted { contestant, operations } => {
             rows::instructions::run_counted(&contestant, operations)?;
         }
+        Command::Writer(settings) => {
+            rows::writes::run_writer(&settings).map_err(|error| error.to_string())?;
+        }
         Command::Section { row, effort } => print!("{}", (row.measure)(effort)),
         Command::Table { rows, effort, write } => {
             let report = report(&rows, effort)?;

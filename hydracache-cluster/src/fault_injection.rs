@@ -75,4 +75,6 @@ hydracache_runtime::__planted_bugs! {
     LostSnapshotIsNotRepeated,
     /// Registry: a request to join counts again when its process has left or was replaced.
     RepeatedJoinCounts,
+    /// Rule 10: after an outage, nodes get leases before the unconfirmed invalidations have arrived.
+    OutageKeepsValues,
 }

@@ -173,6 +173,10 @@ impl CacheInvalidationBus for NatsBus {
         self.thread_of_client
     }
 
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(hydracache_runtime::bus_support::BATCH_BYTES)
+    }
+
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         subscribe(Arc::clone(&self.shared), &self.background)
     }

@@ -170,6 +170,10 @@ impl CacheInvalidationBus for RedisBus {
         published.await.map_err(|error| Error::caused_by("the thread of the Redis bus has ended", error))?
     }
 
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(hydracache_runtime::bus_support::BATCH_BYTES)
+    }
+
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         subscribe(Arc::clone(&self.shared), &self.background)
     }

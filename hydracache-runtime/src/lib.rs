@@ -113,7 +113,7 @@ pub use functions::runtime::{Runtime, RuntimeBuilder};
 #[cfg(feature = "tower")]
 pub use functions::tower::{ScopeFuture, ScopeLayer, ScopeService};
 pub use invalidation::receipt::WriteReceipt;
-pub use invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
+pub use invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition, NotConfirmed};
 pub use key::tag::{MAX_TAG_BYTES, MAX_TAGS, Tag, TagSet};
 pub use key::{
     CacheKey, CacheKeyBuilder, IgnoreCase, KeyRef, KeySegment, MAX_KEY_BYTES, SegmentWriter, Serialized,

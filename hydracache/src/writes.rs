@@ -1,3 +1,3 @@
-//! Writes to the source: invalidating at a commit, and filling a cache without a stale value.
+//! Writes to the source: invalidating at a commit, unconfirmed invalidations, and filling a cache without a stale value.
 
-pub use hydracache_runtime::{AtCommit, CommitList, FillToken, WriteIntent};
+pub use hydracache_runtime::{AtCommit, CommitList, FillToken, NotConfirmed, WriteIntent};

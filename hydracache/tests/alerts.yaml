@@ -25,3 +25,13 @@ tests:
       - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="HydraCacheBusUnreadable",instance="b"}', value: 1 }]
+  # Three writes of `b` are not confirmed.
+  - interval: 1m
+    input_series:
+      - { series: 'hydracache_unconfirmed_writes_total{instance="a",cache="default"}', values: 7x10 }
+      - { series: 'hydracache_unconfirmed_writes_total{instance="b",cache="default"}', values: 0 0 3x8 }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="HydraCacheUnconfirmedWrites",instance="b"}', value: 1 }]
+      - { expr: ALERTS, eval_time: 9m, exp_samples: [] }

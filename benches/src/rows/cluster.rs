@@ -1,5 +1,4 @@
-//! A cluster of three nodes in this process, which talk over loopback: loads at the owner, and invalidations
-//! that are final.
+//! A cluster of three nodes in this process, which talk over loopback: loads at the owner.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -19,7 +18,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::contestants::ours::runtime_with;
-use crate::number::{as_f64, median, nanos, short, whole};
+use crate::number::{median, nanos, short, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
 use crate::workload::{Failure, Record};
@@ -91,34 +90,16 @@ async fn measure_cluster(effort: Effort) -> Section {
     let nodes = start().await;
     let mut section = Section::new("A cluster of three nodes on loopback");
     section.note(
-        "All nodes run in one process and share its cores. An invalidation returns when no node can return an older value. A load at the owner \
+        "All nodes run in one process and share its cores. A load at the owner \
          finds the value in the owner's cache. The logs are in memory. The echo is a bare request of the same size to a server with the same HTTP library.",
     );
     let (at_owner, echo) = loads_at_owner(&nodes, rounds).await;
-    let mut final_after = Vec::new();
-    for round in 0..rounds {
-        let begin = Instant::now();
-        let node = &nodes[usize::try_from(round % 3).unwrap_or(0)];
-        node.cache.invalidate_tag("users").await.expect("the cluster has a leader");
-        final_after.push(nanos(begin.elapsed()));
-    }
-    final_after.sort_by(f64::total_cmp);
-    let slowest = final_after[final_after.len() * 99 / 100];
-    let final_after = median(final_after);
-    let per_second = throughput(&nodes, rounds * 20).await;
     let loads = stampedes(&nodes, if effort.quick { 3 } else { 20 }).await;
     let micros = |nanos: f64| format!("{} µs", short(nanos / 1e3));
-    section.table(&["", "median", "99 of 100 below"]);
-    section.line(vec!["an invalidation, final on all nodes".into(), micros(final_after), micros(slowest)]);
-    section.line(vec!["a load at the owner".into(), micros(at_owner), String::new()]);
-    section.line(vec!["an echo over HTTP".into(), micros(echo), String::new()]);
-    section.at_most("an invalidation is final after 2 ms", 2.0, final_after / 1e6, "ms");
+    section.table(&["", "median"]);
+    section.line(vec!["a load at the owner".into(), micros(at_owner)]);
+    section.line(vec!["an echo over HTTP".into(), micros(echo)]);
     section.at_most("a load at the owner: 1.5 × an echo", 1.5, at_owner / echo, "×");
-    section.note(format!(
-        "Invalidations per second, from all nodes at once: {}.",
-        crate::number::short(per_second)
-    ));
-    section.at_least("invalidations per second", 10_000.0, per_second, "");
     section.holds(
         format!("{} callers on three nodes: exactly one load in each run", whole(CALLERS)),
         format!("{loads:?}"),
@@ -157,20 +138,6 @@ async fn loads_at_owner(nodes: &[Node; 3], rounds: u64) -> (f64, f64) {
     }
     assert_eq!(asking.cache.stats().loads, 0, "the owner has all values");
     (median(loads), median(echoes))
-}
-
-/// Invalidations per second, of different keys from all nodes at the same time.
-async fn throughput(nodes: &[Node; 3], invalidations: u64) -> f64 {
-    let begin = Instant::now();
-    let mut running = JoinSet::new();
-    for id in 0..invalidations {
-        let cache = nodes[usize::try_from(id % 3).unwrap_or(0)].cache.clone();
-        running.spawn(
-            async move { cache.remove(format!("order:{id}")).await.expect("the cluster has a leader") },
-        );
-    }
-    running.join_all().await;
-    as_f64(invalidations) / begin.elapsed().as_secs_f64()
 }
 
 /// The loads of each run, in which callers on all nodes request a new key.

@@ -18,6 +18,7 @@ mod overtaken;
 pub(crate) mod service;
 mod tags;
 mod tier;
+pub(crate) mod writes;
 
 use crate::rounds::Effort;
 use crate::table::Section;
@@ -29,7 +30,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 17] = [
+pub(crate) const ROWS: [Row; 18] = [
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",
@@ -43,6 +44,7 @@ pub(crate) const ROWS: [Row; 17] = [
     Row { name: "batch", about: "concurrent misses that share a query", measure: batch::measure },
     Row { name: "overtaken", about: "an invalidation during a load", measure: overtaken::measure },
     Row { name: "cluster", about: "a cluster of three nodes", measure: cluster::measure },
+    Row { name: "writes", about: "annotated writes in three processes", measure: writes::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },
     Row { name: "disk", about: "a second tier on the disk", measure: disk::measure },
     Row { name: "database", about: "a hit of a prepared database result", measure: database::measure },

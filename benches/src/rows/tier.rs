@@ -35,14 +35,14 @@ async fn many(ids: &[u64]) -> Result<HashMap<u64, Record>, Failure> {
 }
 
 /// A server for this row. Dropping it kills the process.
-struct Server {
+pub(super) struct Server {
     process: Child,
-    url: String,
+    pub(super) url: String,
 }
 
 impl Server {
     /// `None` if there is no program for it.
-    fn start() -> Option<Self> {
+    pub(super) fn start() -> Option<Self> {
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).ok()?.local_addr().ok()?.port();
         let start = |program: &&str| {
             let mut command = Command::new(program);

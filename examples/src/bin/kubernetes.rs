@@ -69,12 +69,16 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
         runtime = join(cluster) => runtime?,
         ended = listen(ip, alive.clone().with_state(Arc::clone(cluster))) => return ended,
     };
-    runtime.install()?;
+    // With caching switched off, the pod serves without its cluster.
+    let is_off = !runtime.install()?.is_enabled();
     let read = async |Path(key): Path<String>| format!("{}\n", loaded_at(key).await);
     let invalidate = async |Path(key): Path<String>| status(loaded_at::invalidate(key).await.is_ok());
     let routes = alive
         .route("/times/{key}", get(read).delete(invalidate))
-        .route("/ready", get(async |node: State<Arc<HydraCluster>>| status(node.is_ready())))
+        .route(
+            "/ready",
+            get(move |node: State<Arc<HydraCluster>>| async move { status(is_off || node.is_ready()) }),
+        )
         .with_state(Arc::clone(cluster));
     let actuator =
         Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());

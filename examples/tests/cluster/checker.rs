@@ -3,71 +3,89 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use libtest_mimic::Failed;
 
-#[derive(Debug, Default)]
+/// One line of the log of a node. Times are in nanoseconds.
+pub(crate) struct Operation {
+    pub(crate) kind: char,
+    key: String,
+    pub(crate) begin: u128,
+    took: Duration,
+    version: u64,
+}
+
+impl Operation {
+    /// The last line of a killed process may be cut, and is skipped.
+    pub(crate) fn all_in(log: &Path) -> io::Result<Vec<Self>> {
+        Ok(fs::read_to_string(log)?.split_inclusive('\n').filter_map(Self::parse).collect())
+    }
+
+    fn parse(line: &str) -> Option<Self> {
+        let words: Vec<&str> = line.strip_suffix('\n')?.split(' ').collect();
+        let [kind, key, begin, version, took] = words[..] else { return None };
+        Some(Self {
+            kind: kind.parse().ok()?,
+            key: key.to_owned(),
+            begin: begin.parse().ok()?,
+            took: Duration::from_nanos(took.parse().ok()?),
+            version: version.parse().ok()?,
+        })
+    }
+}
+
+/// A few of the reads that are older than a write which had returned. `kinds` are the writes that count.
+fn stale_reads(logs: &[Vec<Operation>], kinds: &str) -> Vec<String> {
+    // A key has one writer, so its writes are in the order of their times and versions.
+    let mut writes: BTreeMap<&str, Vec<(u128, u64)>> = BTreeMap::new();
+    for write in logs.iter().flatten().filter(|it| kinds.contains(it.kind)) {
+        writes.entry(&write.key).or_default().push((write.begin + write.took.as_nanos(), write.version));
+    }
+    let if_stale = |Operation { key, begin, version, .. }: &Operation| {
+        let writes = writes.get(key.as_str())?;
+        let (_, expected) = writes[..writes.partition_point(|(end, _)| end < begin)].last()?;
+        (version < expected)
+            .then(|| format!("{key} was {version} at {begin}, but {expected} was written before"))
+    };
+    logs.iter().flatten().filter(|it| it.kind == 'r').filter_map(if_stale).take(10).collect()
+}
+
+#[derive(Debug)]
 pub(crate) struct Report {
     pub(crate) reads: usize,
     pub(crate) confirmed: usize,
+    pub(crate) unconfirmed: usize,
     /// A few of the stale reads.
     pub(crate) stale: Vec<String>,
+    /// The same if unconfirmed writes count too.
+    pub(crate) older_than_any_write: Vec<String>,
     /// The longest read of each node.
     pub(crate) slowest: Vec<Duration>,
+    /// The longest write of each node.
+    pub(crate) slowest_writes: Vec<Duration>,
 }
 
 impl Report {
     pub(crate) fn read(logs: impl Iterator<Item = PathBuf>) -> io::Result<Self> {
-        let mut reads = Vec::new();
-        let mut confirmed: BTreeMap<String, Vec<(u128, u64)>> = BTreeMap::new();
-        let mut slowest = Vec::new();
-        for log in logs {
-            let mut longest = 0_u64;
-            for line in fs::read_to_string(log)?.lines() {
-                let words: Vec<&str> = line.split(' ').collect();
-                // The last line of a killed process may be cut.
-                let [kind, key, at, version, took] = words[..] else { continue };
-                let (Ok(at), Ok(version), Ok(took)) = (at.parse(), version.parse(), took.parse::<u64>())
-                else {
-                    continue;
-                };
-                match kind {
-                    "c" => confirmed.entry(key.to_owned()).or_default().push((at, version)),
-                    _ => {
-                        reads.push((key.to_owned(), at, version));
-                        longest = took.max(longest);
-                    }
-                }
-            }
-            slowest.push(Duration::from_nanos(longest));
-        }
-        for times in confirmed.values_mut() {
-            times.sort_unstable();
-            let mut latest = 0;
-            for (_, version) in times {
-                latest = latest.max(*version);
-                *version = latest;
-            }
-        }
-        let mut report = Self {
-            reads: reads.len(),
-            confirmed: confirmed.values().map(Vec::len).sum(),
-            slowest,
-            ..Self::default()
+        let logs = logs.map(|log| Operation::all_in(&log)).collect::<io::Result<Vec<_>>>()?;
+        let count = |kind| logs.iter().flatten().filter(|it| it.kind == kind).count();
+        let slowest = |kinds: &str| {
+            let of_node = |log: &Vec<Operation>| {
+                log.iter().filter(|it| kinds.contains(it.kind)).map(|it| it.took).max()
+            };
+            logs.iter().map(|log| of_node(log).unwrap_or_default()).collect()
         };
-        for (key, begin, version) in reads {
-            let times = confirmed.get(&key).map_or(&[][..], Vec::as_slice);
-            let before = times.partition_point(|(at, _)| *at < begin);
-            let expected = before.checked_sub(1).map_or(0, |last| times[last].1);
-            if version < expected && report.stale.len() < 10 {
-                report
-                    .stale
-                    .push(format!("{key} was {version} at {begin}, but {expected} was confirmed before"));
-            }
-        }
-        Ok(report)
+        Ok(Self {
+            reads: count('r'),
+            confirmed: count('c'),
+            unconfirmed: count('u'),
+            stale: stale_reads(&logs, "c"),
+            older_than_any_write: stale_reads(&logs, "cu"),
+            slowest: slowest("r"),
+            slowest_writes: slowest("cu"),
+        })
     }
 
     /// With less, a run would prove little.

@@ -6,6 +6,7 @@
 //! | `node.rs` | what each process does: it reads, writes and logs both |
 //! | `process.rs` | starts, kills and pauses a process |
 //! | `proxy.rs` | the connections to a node, which can be cut |
+//! | `outages.rs` | the loss of a majority, and a writer that is cut off |
 //! | `checker.rs` | finds stale reads in the logs |
 //!
 //! `HYDRACACHE_CLUSTER_FAULTS` is the number of faults of each kind. The default is 3.
@@ -14,6 +15,7 @@
 
 mod checker;
 mod node;
+mod outages;
 mod process;
 mod proxy;
 
@@ -35,6 +37,19 @@ fn main() {
         Trial::test(
             "a_paused_node_without_leases_returns_old_values",
             a_paused_node_without_leases_returns_old_values,
+        ),
+        Trial::test(
+            "no_read_is_stale_after_a_majority_returns",
+            outages::no_read_is_stale_after_a_majority_returns,
+        ),
+        Trial::test(
+            "no_read_is_stale_if_a_writer_is_cut_off",
+            outages::no_read_is_stale_if_a_writer_is_cut_off,
+        )
+        .with_ignored_flag(!cfg!(target_os = "linux")),
+        Trial::test(
+            "leases_before_the_backlog_return_old_values",
+            outages::leases_before_the_backlog_return_old_values,
         ),
     ];
     libtest_mimic::run(&Arguments::from_args(), tests).exit();

@@ -6,12 +6,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use hydracache::{Runtime, cached};
+use hydracache::writes::NotConfirmed;
+use hydracache::{Runtime, cached, invalidates};
 use hydracache_cluster::{HydraCluster, PlantedBug, plant};
 use tokio::time::sleep;
 
 /// The keys that each node writes.
-pub(crate) const KEYS: usize = 4;
+pub(crate) const KEYS: usize = 2 * WRITERS;
+
+/// Each writer has two keys, so that one message never covers a whole backlog.
+const WRITERS: usize = 4;
 
 /// Readers in each process.
 const READERS: usize = 4;
@@ -60,6 +64,12 @@ async fn version(folder: &Path, key: &str) -> io::Result<u64> {
     read_version(folder, key)
 }
 
+#[invalidates(version(key), unconfirmed = "fail")]
+async fn save(folder: &Path, key: &str, latest: u64) -> Result<(), NotConfirmed> {
+    write_version(folder, key, latest).expect("there is room for the version");
+    Ok(())
+}
+
 fn read_version(folder: &Path, key: &str) -> io::Result<u64> {
     fs::read_to_string(folder.join(key))?.parse().map_err(io::Error::other)
 }
@@ -72,19 +82,20 @@ pub(crate) fn write_version(folder: &Path, key: &str, version: u64) -> io::Resul
 }
 
 /// Nanoseconds on a clock that all processes of this computer share.
-fn now() -> u128 {
+pub(crate) fn now() -> u128 {
     let now = rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
     Duration::try_from(now).expect("the computer has started in the past").as_nanos()
 }
 
-/// Lines of the form `kind key time version duration`, with times in nanoseconds. Each one is in the file
+/// Lines of the form `kind key start version duration`, with times in nanoseconds. The kinds are `r` for a read,
+/// `c` and `u` for a confirmed and an unconfirmed write, and `l` for a new lease. Each line is in the file
 /// before the next operation begins, also if the process is killed.
 #[derive(Clone)]
 struct Log(Arc<Mutex<File>>);
 
 impl Log {
-    fn write(&self, kind: char, key: &str, at: u128, version: u64) {
-        let line = format!("{kind} {key} {at} {version} {}\n", now() - at);
+    fn write(&self, kind: char, key: &str, begin: u128, version: u64) {
+        let line = format!("{kind} {key} {begin} {version} {}\n", now() - begin);
         self.0.lock().unwrap().write_all(line.as_bytes()).expect("there is room for the log");
     }
 }
@@ -100,6 +111,7 @@ pub(crate) fn run(settings: &Settings) {
     });
     // A bug exists on the threads that plant it.
     let plant_it = move || std::mem::forget(bug.map(plant));
+    plant_it();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.worker_threads(2).on_thread_start(plant_it).enable_all().build();
     let runtime = runtime.expect("there are threads");
@@ -124,21 +136,40 @@ async fn work(settings: &Settings) {
         .provide::<Path>(folder.as_path().into())
         .install()
         .expect("it is the first");
+    // A test must not begin while one node votes alone.
+    while cluster.status().voters.len() < NODES.len() && !folder.join(format!("{node_id}.log")).exists() {
+        sleep(Duration::from_millis(10)).await;
+    }
     let log = OpenOptions::new().create(true).append(true).open(folder.join(format!("{node_id}.log")));
     let log = Log(Arc::new(Mutex::new(log.expect("there is room for the log"))));
     for reader in 0..READERS {
-        tokio::spawn(read(folder.clone(), log.clone(), reader));
+        tokio::spawn(read(Arc::clone(&cluster), folder.clone(), log.clone(), reader));
     }
-    for key in 0..KEYS {
-        tokio::spawn(write(folder.clone(), log.clone(), format!("{node_id}{key}")));
+    for writer in 0..WRITERS {
+        let keys = [writer, writer + WRITERS].map(|key| format!("{node_id}{key}"));
+        tokio::spawn(write(folder.clone(), log.clone(), keys));
     }
-    // The node lives as long as the runtime.
-    std::mem::forget(cluster);
+    tokio::spawn(log_leases(cluster, log));
 }
 
-async fn read(folder: PathBuf, log: Log, reader: usize) {
+async fn log_leases(cluster: Arc<HydraCluster>, log: Log) {
+    let mut had_lease = false;
+    loop {
+        if !std::mem::replace(&mut had_lease, cluster.has_lease()) && had_lease {
+            log.write('l', "-", now(), 0);
+        }
+        sleep(Duration::from_millis(10)).await;
+    }
+}
+
+async fn read(cluster: Arc<HydraCluster>, folder: PathBuf, log: Log, reader: usize) {
     for turn in reader.. {
-        let key = format!("{}{}", NODES[turn % 3], turn / 3 % KEYS);
+        let number = turn / 3 % KEYS;
+        // A read without a lease replaces the cached value. Half of the keys must keep their old values.
+        if number % 2 == 1 && !cluster.has_lease() {
+            continue;
+        }
+        let key = format!("{}{number}", NODES[turn % 3]);
         let begin = now();
         if let Ok(version) = version(&folder, &key).await {
             log.write('r', &key, begin, version);
@@ -147,14 +178,12 @@ async fn read(folder: PathBuf, log: Log, reader: usize) {
     }
 }
 
-async fn write(folder: PathBuf, log: Log, key: String) {
-    let mut latest = read_version(&folder, &key).expect("the test has written the first version");
-    loop {
-        latest += 1;
-        write_version(&folder, &key, latest).expect("there is room for the version");
-        if version::invalidate(&key).await.is_ok() {
-            log.write('c', &key, now(), latest);
-        }
+async fn write(folder: PathBuf, log: Log, keys: [String; 2]) {
+    for key in keys.iter().cycle() {
+        let latest = read_version(&folder, key).expect("the test has written the first version") + 1;
+        let begin = now();
+        let kind = if save(&folder, key, latest).await.is_ok() { 'c' } else { 'u' };
+        log.write(kind, key, begin, latest);
         sleep(Duration::from_millis(20)).await;
     }
 }

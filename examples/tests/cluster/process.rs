@@ -8,12 +8,23 @@ use std::time::Duration;
 use libtest_mimic::Failed;
 use tempfile::TempDir;
 
-use crate::checker::Report;
-use crate::node::{KEYS, NODES, Settings, write_version};
+use crate::checker::{Operation, Report};
+use crate::node::{KEYS, NODES, Settings, now, write_version};
 use crate::proxy::Proxy;
 
 /// The nodes work undisturbed for this long between two faults.
 const PAUSE: Duration = Duration::from_secs(1);
+
+/// How long a node may take for the next step of a test, also on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How nodes are lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Loss {
+    Killed,
+    /// The nodes keep their cached values.
+    Paused,
+}
 
 struct Node {
     settings: Settings,
@@ -84,8 +95,7 @@ impl Cluster {
         for node in &mut cluster.nodes {
             node.start()?;
         }
-        // Until the leases from before the first election have expired.
-        sleep(Duration::from_secs(6));
+        cluster.until_all('c', 0)?;
         Ok(cluster)
     }
 
@@ -119,6 +129,63 @@ impl Cluster {
         sleep(time);
         node.proxy.set_target(Some(node.address));
         sleep(PAUSE);
+    }
+
+    /// Loses both other nodes until the survivor has a backlog of unconfirmed writes, and brings them back.
+    /// Returns the time from then until each node has a lease.
+    pub(crate) fn lose_majority(&mut self, survivor: usize, loss: Loss) -> Result<Duration, Failed> {
+        let others = [survivor + 1, survivor + 2];
+        for number in others {
+            let node = self.node(number);
+            if loss == Loss::Killed { node.kill() } else { node.signal("-STOP") }?;
+        }
+        self.until_backlog(survivor)?;
+        let back = now();
+        for number in others {
+            let node = self.node(number);
+            if loss == Loss::Killed { node.start() } else { node.signal("-CONT") }?;
+        }
+        self.until_all('c', back)?;
+        Ok(Duration::from_nanos_u128(self.until_all('l', back)? - back))
+    }
+
+    /// Cuts all connections from and to a node, until it has a backlog of unconfirmed writes.
+    pub(crate) fn isolate(&mut self, number: usize) -> Result<(), Failed> {
+        let process = self.node(number).process.as_ref().map(|(process, _)| process.id());
+        for (at, node) in self.nodes.iter().enumerate() {
+            node.proxy.block(process);
+            node.proxy.set_target((at != number).then_some(node.address));
+        }
+        self.until_backlog(number)?;
+        self.until(number + 1, 'c', now(), 1)?;
+        for node in &self.nodes {
+            node.proxy.block(None);
+            node.proxy.set_target(Some(node.address));
+        }
+        self.until_all('c', now()).map(drop)
+    }
+
+    fn until_backlog(&self, number: usize) -> Result<(), Failed> {
+        self.until(number, 'u', now(), 200).map(drop)
+    }
+
+    fn until_all(&self, kind: char, since: u128) -> Result<u128, Failed> {
+        (0..NODES.len()).try_fold(since, |last, number| Ok(last.max(self.until(number, kind, since, 1)?)))
+    }
+
+    /// Waits until a node has logged so many operations that began after `since`. Returns the start of the last.
+    fn until(&self, number: usize, kind: char, since: u128, count: usize) -> Result<u128, Failed> {
+        let (node_id, end) = (NODES[number % NODES.len()], now() + TIMEOUT.as_nanos());
+        while now() < end {
+            // The node creates its log when it has joined.
+            let log =
+                Operation::all_in(&self.folder.path().join(format!("{node_id}.log"))).unwrap_or_default();
+            if let Some(last) = log.iter().filter(|it| it.kind == kind && it.begin >= since).nth(count - 1) {
+                return Ok(last.begin);
+            }
+            sleep(PAUSE / 2);
+        }
+        Err(format!("the node `{node_id}` has not logged {count} × `{kind}` within {TIMEOUT:?}").into())
     }
 
     /// Stops all processes and reads their logs.

@@ -1,14 +1,16 @@
 //! Forwards connections to a node, and cuts them on request.
 
-use std::io;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::thread;
+use std::{fs, io};
 
 #[derive(Default)]
 struct State {
     /// `None` while the node is cut off or not running.
     target: Option<SocketAddr>,
+    /// The process whose connections are refused.
+    blocked: Option<u32>,
     open: Vec<TcpStream>,
 }
 
@@ -25,6 +27,9 @@ impl Proxy {
         thread::spawn(move || {
             for connection in listener.incoming().flatten() {
                 let mut state = shared.lock().unwrap();
+                if state.blocked.is_some_and(|process| comes_from(&connection, process).unwrap_or(true)) {
+                    continue;
+                }
                 let Some(node) = state.target.and_then(|target| TcpStream::connect(target).ok()) else {
                     continue;
                 };
@@ -41,6 +46,11 @@ impl Proxy {
 
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// Refuses new connections of a process from now on.
+    pub(crate) fn block(&self, process: Option<u32>) {
+        self.state.lock().unwrap().blocked = process;
     }
 
     /// Forwards to this address from now on. `None` cuts all connections and accepts no new ones.
@@ -60,4 +70,16 @@ fn forward(from: &TcpStream, to: &TcpStream) {
         let _ = io::copy(&mut from, &mut to);
         let _ = to.shutdown(Shutdown::Write);
     });
+}
+
+/// Whether a process has the other end of the connection. Only Linux can tell.
+fn comes_from(connection: &TcpStream, process: u32) -> io::Result<bool> {
+    let (from, to) = (connection.peer_addr()?.port(), connection.local_addr()?.port());
+    let ends = format!(":{from:04X} 0100007F:{to:04X} ");
+    let sockets = fs::read_to_string("/proc/net/tcp")?;
+    let inode =
+        sockets.lines().find(|line| line.contains(&ends)).and_then(|line| line.split_whitespace().nth(9));
+    let socket = format!("socket:[{}]", inode.ok_or(io::ErrorKind::NotFound)?);
+    let mut descriptors = fs::read_dir(format!("/proc/{process}/fd"))?.flatten();
+    Ok(descriptors.any(|it| fs::read_link(it.path()).is_ok_and(|target| target.as_os_str() == &*socket)))
 }

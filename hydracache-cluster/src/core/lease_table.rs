@@ -47,7 +47,7 @@ pub(super) struct Request {
     /// On the clock of the process.
     pub(super) sent_at: Duration,
     /// On the clock of the leader.
-    received_at: Duration,
+    pub(super) received_at: Duration,
     applied: u64,
     /// The first round that began after the request had arrived.
     round: u64,
@@ -140,15 +140,16 @@ impl LeaseTable {
         }
     }
 
-    /// Begins a round if one is due, and returns what identifies it. The caller asks the majority.
-    pub(super) fn begin_round(&mut self, process: ProcessId, now: Duration) -> Option<Vec<u8>> {
+    pub(super) fn is_round_due(&self, now: Duration) -> bool {
         let waits = self.requests.iter().any(|request| request.read_index.is_none());
-        if !waits || (self.round > 0 && now < self.round_began + ROUND) {
-            return None;
-        }
+        waits && (self.round == 0 || now >= self.round_began + ROUND)
+    }
+
+    /// Begins a round, and returns what identifies it. The caller asks the majority.
+    pub(super) fn begin_round(&mut self, process: ProcessId, now: Duration) -> Vec<u8> {
         self.round += 1;
         self.round_began = now;
-        Some(self.context(process, self.round))
+        self.context(process, self.round)
     }
 
     /// The answer to a round: a majority has confirmed that this member leads, and every final invalidation

@@ -137,6 +137,14 @@
 //! | `WritesAreNotSynced` | `power_failure_after_the_commit` |
 //! | `OldWritesAreNotSynced` | `power_failure_after_a_crash` |
 //!
+//! **10. After an outage, all caches are flushed before the first lease.** The leader first waits until every
+//! node knows of it, for at most [`LEASE_OVER`]. *Why:* without a leader, writes return unconfirmed. Their
+//! invalidations may arrive later than the leases of the other nodes.
+//!
+//! | without | scenario |
+//! |---|---|
+//! | `OutageKeepsValues` | `writes_without_a_majority` |
+//!
 //! Raft leaves some duties to its user. Without them the cluster stops for good:
 //!
 //! | without | scenario |
@@ -156,6 +164,8 @@
 //!
 //! - A process that dies after it has written to the source and before it has sent the invalidation. Use an
 //!   outbox.
+//! - An unconfirmed write of a process that is cut off while the others have a majority. They return the old
+//!   value until that process is back.
 //! - Sources that return old data, such as a replica that lags.
 //! - Clocks that drift more, and virtual machines that continue from an old snapshot.
 //! - A majority of voters that lose their disks. The cluster then needs a new id, and all its processes a
@@ -174,6 +184,7 @@ mod member;
 mod message;
 mod publisher;
 mod read_gate;
+mod recovery;
 mod registration;
 mod timing;
 

@@ -31,6 +31,9 @@ pub(super) const RESEND: Duration = Duration::from_millis(500);
 /// and a few repetitions together.
 pub const CONFIRM_WITHIN: Duration = Duration::from_secs(8);
 
+/// After this time without a lease, writes may return unconfirmed. A usual election is over before.
+pub(super) const OUTAGE: Duration = CONFIRM_WITHIN.saturating_sub(LEASE_OVER);
+
 /// The leader removes a node from the registry if its process was silent for this long.
 pub const EVICT_AFTER: Duration = Duration::from_secs(15);
 

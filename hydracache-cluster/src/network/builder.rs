@@ -341,6 +341,7 @@ impl HydraClusterBuilder {
             node_id: self.node_id.clone(),
             process,
             gate: ReadGate::default(),
+            leader_contact: Arc::default(),
             stale: StaleAnswers::new(self.serve_stale),
             membership: ClusterMembership::new(self.cluster.clone()),
             subscriptions: Arc::new(Subscriptions::default()),
@@ -377,16 +378,13 @@ impl HydraClusterBuilder {
             node_id: self.node_id,
             address,
             member,
-            seeds: self.seeds,
+            seeds: self.seeds.clone(),
             needs_seeds: !self.founds_alone,
             founders: self.founders,
         };
         let found = directory.subscribe();
         gossip::start(participant, client.clone(), inbox, shared.said.subscribe(), directory).await?;
-        std::thread::Builder::new()
-            .name("hydracache-node".into())
-            .spawn(move || protocol.run(&waiting))
-            .map_err(no_thread)?;
+        protocol.spawn(waiting).map_err(no_thread)?;
         let loads = Arc::new(PeerLoads {
             shared: Arc::clone(&shared),
             client,
@@ -403,6 +401,7 @@ impl HydraClusterBuilder {
             running,
             _network: network,
             forgets_log,
+            seeds: self.seeds,
             generation: self.generation,
         }))
     }

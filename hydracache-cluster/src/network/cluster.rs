@@ -15,18 +15,21 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::admission::LEAVE_AFTER;
-use super::clock;
 use super::inputs::{Input, Inputs};
 use super::log_bus::LogBus;
 use super::peer_loads::{Answering, PeerLoads};
 use super::shared::Shared;
 use super::status::NodeStatus;
+use super::{clock, diagnosis};
 use crate::background::Background;
 use crate::core::{LEASE, TICK};
 use crate::registry::Registry;
 
 /// How long a node waits until the cluster has admitted or removed it.
 const CHANGE: Duration = Duration::from_secs(30);
+
+/// How often the node logs for whom it waits.
+const REPORT_EVERY: Duration = Duration::from_secs(5);
 
 /// How long a node that stops waits until another has its vote. Kubernetes allows 30 seconds for the whole
 /// shutdown.
@@ -82,6 +85,7 @@ pub struct HydraCluster {
     pub(super) _network: Arc<Background>,
     /// A restart gives the node an empty log.
     pub(super) forgets_log: bool,
+    pub(super) seeds: Vec<String>,
     /// The lowest generation that was asked for.
     pub(super) generation: Option<ClusterGeneration>,
 }
@@ -213,33 +217,21 @@ impl HydraCluster {
         removed.await.unwrap_or(false)
     }
 
-    async fn wait_for(&self, is_done: impl FnMut(&Arc<Registry>) -> bool, what: &str) -> CacheResult<()> {
-        let mut registry = self.shared.registry.subscribe();
-        if let Ok(Ok(_)) = timeout(CHANGE, registry.wait_for(is_done)).await {
-            return Ok(());
-        }
-        let (cluster, status) = (self.shared.membership.cluster(), self.status());
-        let directory = Arc::clone(&self.loads.directory.borrow());
-        let reason = match (self.failure(), status.leader, directory.cluster()) {
-            (Some(failure), ..) => failure,
-            (None, Some(_), _) => "its leader does not answer".to_owned(),
-            (None, None, Some(_)) if self.shared.said.borrow().client.is_some() => {
-                "no member gives this client a lease; the members need a leader, a release with `client`, \
-                 and access to the port of this node"
-                    .to_owned()
+    async fn wait_for(&self, mut is_done: impl FnMut(&Arc<Registry>) -> bool, what: &str) -> CacheResult<()> {
+        let (mut registry, begin) = (self.shared.registry.subscribe(), Instant::now());
+        let (cluster, node) = (self.shared.membership.cluster(), &self.shared.node_id);
+        while timeout(REPORT_EVERY, registry.wait_for(&mut is_done)).await.is_err() {
+            let is_client = self.shared.said.borrow().client.is_some();
+            let reason =
+                diagnosis::awaited(&self.status(), &self.loads.directory.borrow(), &self.seeds, is_client);
+            if begin.elapsed() >= CHANGE {
+                return Err(CacheError::Backend(format!(
+                    "the cluster `{cluster}` did not {what} the node `{node}` within {CHANGE:?}: {reason}"
+                )));
             }
-            (None, None, Some(_)) => "it has no leader; more than half of its voters must run".to_owned(),
-            (None, None, None) => format!(
-                "this node has found neither a cluster nor enough founders ({} nodes, {} seeds); check `seeds`, `founders` and the token \
-                 on all nodes; in Kubernetes, set `publishNotReadyAddresses` and `podManagementPolicy: Parallel`",
-                directory.nodes.len(),
-                if directory.has_seeds { "all" } else { "not all" }
-            ),
-        };
-        Err(CacheError::Backend(format!(
-            "the cluster `{cluster}` did not {what} the node `{}` within {CHANGE:?}: {reason}",
-            self.shared.node_id
-        )))
+            tracing::warn!("waiting for the cluster `{cluster}` to {what} the node `{node}`: {reason}");
+        }
+        Ok(())
     }
 }
 
@@ -289,6 +281,7 @@ impl ClusterControlPlane for HydraCluster {
         Arc::new(LogBus {
             cluster: self.shared.membership.cluster().to_owned(),
             inputs: self.inputs.clone(),
+            leader_contact: Arc::clone(&self.shared.leader_contact),
             subscriptions: Arc::clone(&self.shared.subscriptions),
         })
     }
@@ -308,13 +301,7 @@ impl ClusterControlPlane for HydraCluster {
     }
 
     fn failure(&self) -> Option<String> {
-        let NodeStatus { failure, rival, .. } = self.status();
-        let split = |rival| {
-            format!(
-                "`{rival}` leads a second cluster of this name; stop the nodes of one, delete their log files, and start them again"
-            )
-        };
-        failure.or_else(|| rival.map(split))
+        diagnosis::failure(&self.status(), &self.loads.directory.borrow())
     }
 
     fn serve(&self, functions: Arc<dyn PeerFunctions>) {

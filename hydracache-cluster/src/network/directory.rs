@@ -40,6 +40,7 @@ pub(super) struct Found {
 
 /// What a node tells all others.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Announcement {
     /// The id of the cluster in its log. `None` if its log is empty.
     pub(super) cluster: Option<u128>,
@@ -51,6 +52,8 @@ pub(super) struct Announcement {
     pub(super) leaves: bool,
     /// It leads its cluster.
     pub(super) leads: bool,
+    /// Its cluster can elect no leader any more, see [`Directory::has_lost_votes`].
+    pub(super) lost_votes: bool,
     /// The members of the cluster, if it leads and a majority knows them.
     pub(super) settled: Option<Vec<MemberId>>,
 }
@@ -74,6 +77,14 @@ impl Directory {
 
     pub(super) fn has_majority_of(&self, voters: &BTreeSet<MemberId>) -> bool {
         2 * voters.iter().filter(|voter| self.node(**voter).is_some()).count() > voters.len()
+    }
+
+    /// Whether a majority of the voters is missing although enough nodes run, because those have no log.
+    pub(super) fn has_lost_votes(&self, voters: &BTreeSet<MemberId>) -> bool {
+        let counts = |node: &&Found| {
+            voters.contains(&node.member) || (node.said.may_vote && node.said.cluster.is_none())
+        };
+        !self.has_majority_of(voters) && 2 * self.nodes.iter().filter(counts).count() > voters.len()
     }
 
     /// The nodes that are members of a cluster or want to be, and do not leave.

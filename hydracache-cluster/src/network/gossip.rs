@@ -37,6 +37,7 @@ const CLUSTER: &str = "cluster";
 const MAY_VOTE: &str = "may_vote";
 const LEAVES: &str = "leaves";
 const LEADS: &str = "leads";
+const LOST_VOTES: &str = "lost_votes";
 const SETTLED: &str = "settled";
 
 /// The body of a request with gossip.
@@ -153,6 +154,7 @@ impl Announcement {
             (MAY_VOTE, self.may_vote.to_string()),
             (LEAVES, self.leaves.to_string()),
             (LEADS, self.leads.to_string()),
+            (LOST_VOTES, self.lost_votes.to_string()),
             (SETTLED, settled.collect::<Vec<_>>().join(" ")),
         ]
     }
@@ -165,6 +167,7 @@ impl Announcement {
             client: state.get(CLIENT).and_then(|process| process.parse().ok()).map(ProcessId),
             may_vote: is(MAY_VOTE),
             leaves: is(LEAVES),
+            lost_votes: is(LOST_VOTES),
             // Earlier releases say only this, and only after a change of the members.
             leads: is(LEADS) || settled.is_some(),
             settled: settled

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use hydracache_runtime::bus_support::BusConnection;
 use hydracache_runtime::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
     CacheInvalidationReceive, CacheInvalidationReceiver, CacheResult,
@@ -15,7 +16,12 @@ use hydracache_runtime::{
 use tokio::sync::{mpsc, oneshot};
 
 use super::inputs::{Input, Inputs, Waker, stopped};
+use super::leader_contact::LeaderContact;
 use crate::core::Invalidations;
+
+/// About 10,000 tags, so that the backlog of an outage is one entry of the log. The protocol replaces more than
+/// 1 MiB by a flush.
+const BATCH_BYTES: usize = 256 << 10;
 
 /// The invalidations of some log entries, for one cache.
 ///
@@ -121,6 +127,7 @@ impl CacheInvalidationReceiver for Receiver {
 pub(super) struct LogBus {
     pub(super) cluster: String,
     pub(super) inputs: Inputs,
+    pub(super) leader_contact: Arc<LeaderContact>,
     pub(super) subscriptions: Arc<Subscriptions>,
 }
 
@@ -135,6 +142,14 @@ impl CacheInvalidationBus for LogBus {
         let (done, confirmed) = oneshot::channel();
         self.inputs.send(Input::Invalidate { invalidation, done })?;
         confirmed.await.unwrap_or_else(|_| Err(stopped()))
+    }
+
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(BATCH_BYTES)
+    }
+
+    fn connection(&self) -> Option<Arc<dyn BusConnection>> {
+        Some(Arc::clone(&self.leader_contact) as _)
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

@@ -11,12 +11,13 @@
 //! | `role.rs` | what differs between members and clients |
 //! | `backlog.rs` | what waits while the caches execute invalidations |
 //! | `log_bus.rs` | the log as the invalidation bus of the caches |
+//! | `leader_contact.rs` | whether writes wait for their confirmation |
 //! | `gossip.rs`, `seeds.rs`, `directory.rs` | discovery with chitchat, and what it has found |
 //! | `admission.rs` | who votes, who follows, who is removed |
 //! | `peer_loads.rs` | loads at the owner of a key |
 //! | `routes.rs`, `server.rs`, `client.rs`, `links.rs` | the requests between nodes |
 //! | `tls.rs` | certificates |
-//! | `clock.rs`, `status.rs` | the clock of leases, the state of a node |
+//! | `clock.rs`, `status.rs`, `diagnosis.rs` | the clock of leases, the state of a node, and why a node does not work |
 
 mod admission;
 mod backlog;
@@ -24,9 +25,11 @@ mod builder;
 mod client;
 mod clock;
 mod cluster;
+mod diagnosis;
 mod directory;
 mod gossip;
 mod inputs;
+mod leader_contact;
 mod links;
 mod log_bus;
 mod peer_loads;

@@ -234,6 +234,7 @@ mod tests {
     #[tokio::test]
     async fn a_node_answers_only_with_a_lease_and_if_it_is_not_behind() {
         let shared = Shared {
+            leader_contact: Arc::default(),
             node_id: "a".to_owned(),
             process: ProcessId(1),
             gate: ReadGate::default(),

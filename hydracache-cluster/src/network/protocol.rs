@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
+use hydracache_runtime::bus_support::BusConnection;
 use hydracache_runtime::{CacheError, CacheResult};
 use tokio::sync::{oneshot, watch};
 
@@ -53,13 +54,27 @@ pub(super) struct Protocol {
 }
 
 impl Protocol {
+    pub(super) fn spawn(self, inputs: Receiver<Input>) -> std::io::Result<()> {
+        // A bug exists only on the threads that plant it.
+        #[cfg(feature = "planted-bugs")]
+        let bug =
+            Some(crate::PlantedBug::OutageKeepsValues).filter(|bug| crate::fault_injection::planted(*bug));
+        let run = move || {
+            #[cfg(feature = "planted-bugs")]
+            let _planted = bug.map(crate::plant);
+            self.run(&inputs);
+        };
+        std::thread::Builder::new().name("hydracache-node".into()).spawn(run).map(drop)
+    }
+
     /// Runs until the node stops, or until its disk fails.
-    pub(super) fn run(self, inputs: &Receiver<Input>) {
+    fn run(self, inputs: &Receiver<Input>) {
         let shared = Arc::clone(&self.shared);
         if let Err(error) = self.find_and_run(inputs) {
             tracing::error!(%error, "this node of the cluster has stopped: its caches load every value from the source until it is restarted");
             shared.status.send_modify(|status| status.failure = Some(error.to_string()));
         }
+        shared.leader_contact.set(None);
         // Without the thread, nobody receives invalidations.
         shared.gate.set_lease(Duration::ZERO);
         shared.status.send_modify(|status| (status.is_running, status.is_ready) = (false, false));
@@ -127,6 +142,8 @@ impl Protocol {
                 (Ok(Input::Messages(_)) | Err(RecvTimeoutError::Timeout), _) => {}
                 (Ok(input), _) => early.push(input),
             }
+            // A cache that is switched off runs meanwhile, and repeats what it has given up.
+            early.retain(|input| !matches!(input, Input::Invalidate { done, .. } if done.is_closed()));
             founder_since = directory
                 .must_found(&self.shared.node_id, self.founders)
                 .then(|| founder_since.unwrap_or(now));
@@ -237,6 +254,11 @@ impl Running {
     }
 
     fn execute(&mut self) -> Result<(), Error> {
+        if self.role.leads() {
+            self.led_at = clock::now();
+        }
+        // Before any report to the leader, which relies on it (rule 10).
+        self.protocol.shared.leader_contact.set(self.rival.is_none().then_some(self.led_at));
         for command in self.role.take_commands(clock::now()) {
             if let Some(command) = self.protocol.backlog.add(command) {
                 self.execute_one(command)?;
@@ -278,10 +300,7 @@ impl Running {
                 );
             }
             Command::Confirm { ticket, .. } => self.answer(ticket, Ok(())),
-            Command::NotConfirmed { ticket } => {
-                let message = "the cluster has not confirmed it in time; it has no leader, or no majority of its voters";
-                self.answer(ticket, Err(CacheError::Backend(message)));
-            }
+            Command::NotConfirmed { ticket } => self.answer(ticket, Err(shared.leader_contact.timed_out())),
             Command::Stop(error) => return Err(error),
         }
         Ok(())
@@ -311,14 +330,13 @@ impl Running {
         let followed = matches!(&self.role, Role::Client(following) if following.client.position() > 0);
         // The cluster that it has found may have been given up before it had a log.
         self.cluster = in_log.or_else(|| directory.cluster().filter(|_| !followed)).unwrap_or(self.cluster);
-        if leads {
-            self.led_at = now;
-        }
+        let lost_votes =
+            self.is_stranded(&directory, now) && directory.has_lost_votes(&self.role.members().voters);
         shared.said.send_if_modified(|said| {
             // Only the latest list counts, and that is the one of the leader.
-            let is_new =
-                said.settled.take_if(|_| !leads).is_some() || (said.cluster, said.leads) != (in_log, leads);
-            (said.cluster, said.leads) = (in_log, leads);
+            let is_new = said.settled.take_if(|_| !leads).is_some()
+                || (said.cluster, said.leads, said.lost_votes) != (in_log, leads, lost_votes);
+            (said.cluster, said.leads, said.lost_votes) = (in_log, leads, lost_votes);
             is_new
         });
         let rival = directory.rival_of(self.cluster).map(|node| node.node_id.clone());

@@ -109,8 +109,10 @@ impl Following {
             self.patient_until = now + LEASE;
         }
         self.heard_at = Some(now);
+        let position = self.client.position();
         self.client.receive(now, message);
-        is_lease
+        // Only a leader extends the log. The first answer may be old.
+        is_lease || (position > 0 && self.client.position() > position)
     }
 
     fn take_commands(&mut self, now: Duration) -> Vec<Command> {

@@ -9,6 +9,7 @@ use tokio::sync::watch;
 
 use super::clock;
 use super::directory::Announcement;
+use super::leader_contact::LeaderContact;
 use super::log_bus::Subscriptions;
 use super::status::NodeStatus;
 use crate::core::{ProcessId, ReadGate};
@@ -33,6 +34,7 @@ pub(super) struct Shared {
     pub(super) node_id: String,
     pub(super) process: ProcessId,
     pub(super) gate: ReadGate,
+    pub(super) leader_contact: Arc<LeaderContact>,
     pub(super) stale: StaleAnswers,
     pub(super) membership: ClusterMembership,
     pub(super) subscriptions: Arc<Subscriptions>,

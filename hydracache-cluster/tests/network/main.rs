@@ -8,4 +8,5 @@ mod clients;
 mod invalidations;
 mod membership;
 mod nodes;
+mod outages;
 mod slow_caches;

@@ -75,8 +75,8 @@ struct Shared<DB: OutboxDatabase> {
     name: String,
     poll: Duration,
     max_lag: Duration,
-    /// New subscriptions begin here.
-    position: Mutex<String>,
+    /// New subscriptions begin here. `None` until the outbox was read.
+    position: Mutex<Option<String>>,
     /// Identifies this bus in the rows that it writes.
     id: String,
     published: Mutex<Published>,
@@ -113,14 +113,19 @@ impl<DB: OutboxDatabase> OutboxBus<DB> {
     /// # Errors
     ///
     /// [`Outbox`](crate::DbErrorKind::Outbox) if the outbox cannot be read, for example because
-    /// [`migrate`](super::migrate) was not run.
+    /// [`migrate`](super::migrate) was not run. With `HYDRACACHE_ENABLED=false` the start does not
+    /// contact the database, and cannot fail.
     ///
     /// # Panics
     ///
     /// If called outside a tokio runtime.
     pub async fn start(pool: Pool<DB>) -> Result<Self> {
         let publisher = own_pool(&pool, 1);
-        let position = Reader::new(&publisher, None, LIMIT).await?.position();
+        let position = if hydracache_runtime::db_support::is_caching_enabled() {
+            Some(Reader::new(&publisher, None, LIMIT).await?.position())
+        } else {
+            None
+        };
         let shared = Shared {
             pool,
             publisher,
@@ -179,6 +184,10 @@ impl<DB: OutboxDatabase> CacheInvalidationBus for OutboxBus<DB> {
             .map_err(|error| Error::caused_by("the tokio runtime of the outbox bus has ended", error))?
     }
 
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(hydracache_runtime::bus_support::BATCH_BYTES)
+    }
+
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         let (received, messages) = mpsc::channel(QUEUE);
         let progress = ReadProgress::new(self.shared.max_lag);
@@ -227,7 +236,7 @@ struct Subscriber<DB: OutboxDatabase> {
     /// Messages of this bus up to this number are older than the subscription.
     before: u64,
     /// Where to begin.
-    from: String,
+    from: Option<String>,
     parts: Parts,
 }
 
@@ -256,7 +265,7 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
     async fn pass(&mut self, connection: &Pool<DB>, reader: &mut Option<Reader>) -> Result<()> {
         let reader = match reader {
             Some(reader) => reader,
-            None => reader.insert(Reader::new(connection, Some(&self.from), LIMIT).await?),
+            None => reader.insert(Reader::new(connection, self.from.as_deref(), LIMIT).await?),
         };
         loop {
             match reader.next(connection, LIMIT).await? {
@@ -272,7 +281,12 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
                 Found::End => break,
             }
         }
-        *lock(&self.shared.position) = reader.position();
+        *lock(&self.shared.position) = Some(reader.position());
+        if self.from.is_none() {
+            // Messages between the subscription and the first read are unknown.
+            self.from = Some(reader.position());
+            self.send(CacheInvalidationReceive::Lagged(1)).await;
+        }
         Ok(())
     }
 

@@ -147,16 +147,21 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
     }
 
     /// Calls [`run_once`](Self::run_once) again and again, with a pause of `every` in between. Errors are
-    /// logged and retried. Never returns.
+    /// retried, and the first of each outage is logged. Never returns.
     ///
     /// # Cancel safety
     ///
     /// The same as [`run_once`](Self::run_once).
     pub async fn run(&self, every: Duration) {
+        let mut was_working = true;
         loop {
-            if let Err(error) = self.run_once().await {
-                tracing::warn!(%error, "the outbox relay failed and will try again");
+            let relayed = self.run_once().await;
+            match (&relayed, was_working) {
+                (Err(error), true) => tracing::warn!(%error, "the outbox relay failed and will try again"),
+                (Ok(_), false) => tracing::info!("the outbox relay works again"),
+                _ => {}
             }
+            was_working = relayed.is_ok();
             tokio::time::sleep(every).await;
         }
     }

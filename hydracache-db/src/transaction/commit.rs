@@ -1,6 +1,6 @@
 //! Applies the invalidations of a commit once its outcome is known, or when it can no longer be known.
 
-use hydracache_runtime::{CacheResult, CommitList, WriteReceipt, db_support};
+use hydracache_runtime::{CommitList, WriteReceipt, db_support};
 
 use crate::error::{DbError, DbErrorKind, Result};
 use crate::fault_injection::{PlantedBug, planted};
@@ -69,19 +69,13 @@ fn apply_unconfirmed(list: &CommitList) {
     allow(dead_code, reason = "only async transactions wait")
 )]
 pub(crate) async fn wait_for_other_processes(invalidated: WriteReceipt) {
-    log_failure(invalidated.await);
+    db_support::log_failed_commit(invalidated.await);
     db_support::after_commit().await;
 }
 
 /// The same on a thread that may block.
 #[cfg(feature = "diesel")]
 pub(crate) fn block_for_other_processes(invalidated: WriteReceipt) {
-    log_failure(invalidated.wait_blocking());
+    db_support::log_failed_commit(invalidated.wait_blocking());
     db_support::after_commit_blocking();
-}
-
-fn log_failure(published: CacheResult<()>) {
-    if let Err(error) = published {
-        tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
-    }
 }

@@ -4,7 +4,7 @@ use proc_macro2::{Span, TokenStream};
 use syn::parse::ParseStream;
 use syn::{Expr, Path};
 
-use super::is_option_next;
+use super::{is_option_next, unconfirmed};
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::shared_options::{Returns, read_crate};
@@ -13,7 +13,11 @@ use crate::parsing::values::read_expression;
 
 const ACCEPTED: Accepted = Accepted {
     attribute: "#[cache_put]",
-    options: &[("returns", "returns = \"result\""), ("crate", "crate = my_crate::hydracache")],
+    options: &[
+        unconfirmed::OPTION,
+        ("returns", "returns = \"result\""),
+        ("crate", "crate = my_crate::hydracache"),
+    ],
     repeatable: &[],
 };
 
@@ -22,6 +26,8 @@ pub(crate) struct Put {
     pub(crate) target: Option<Target>,
     /// The value to store. By default it is what the function returns.
     pub(crate) value: Option<Expr>,
+    /// The place of `unconfirmed = "fail"`.
+    pub(crate) fails_unconfirmed: Option<Span>,
     pub(crate) returns: Option<Returns>,
     /// The value of `crate`.
     pub(crate) facade: Option<Path>,
@@ -49,6 +55,7 @@ impl Put {
             let option = self.given.read_name(&ACCEPTED, input, errors)?;
             option.read_equals(input)?;
             match option.name {
+                "unconfirmed" => self.fails_unconfirmed = unconfirmed::read(&option, input)?,
                 "returns" => self.returns = Some(Returns::read(&option, input)?),
                 _ => self.facade = Some(read_crate(&option, input)?),
             }

@@ -77,7 +77,11 @@ impl Wrapping {
         }
         let apply = match args.at {
             At::Commit => quote_spanned!(span=> __guard.add(#late);),
-            _ => quote_spanned!(span=> __guard.apply(#late) #publish;),
+            _ => confirmed(
+                quote_spanned!(span=> __guard.apply(#late) #publish),
+                args.fails_unconfirmed,
+                signature,
+            ),
         };
         let after_ok = match &args.when {
             None => apply.clone(),
@@ -138,7 +142,12 @@ impl Wrapping {
             };
             let given = quote_spanned!(at=> &__writing, #value);
             let value = call_over(quote!(#runtime::value_for), given, &place);
-            after_ok.extend(quote_spanned!(at=> let __value = #value; __writing.put(__value) #publish;));
+            let put = confirmed(
+                quote_spanned!(at=> __writing.put(__value) #publish),
+                args.fails_unconfirmed,
+                signature,
+            );
+            after_ok.extend(quote_spanned!(at=> let __value = #value; #put));
         }
         // The write may have happened, for example if it timed out.
         let after_err = quote_spanned!(span=> __writing.fail() #publish;);
@@ -165,9 +174,7 @@ impl Wrapping {
         let (runtime, import) = (runtime_at(span), import(&self.facade, span));
         let item = &signature.item;
         let (attributes, visibility, head) = (&item.attrs, &item.vis, &item.sig);
-        let is_opaque = signature.output_type.as_ref().is_some_and(|output| opaque(output).is_some());
-        // The compiler infers `impl Trait` from the body.
-        let output = if is_opaque { quote!(_) } else { signature.output.clone() };
+        let (is_opaque, output) = (is_opaque(signature), output_of(signature));
         let statements = &item.block.stmts;
         // Tells the compiler the return type, which it cannot always infer for `?` and `return` in a closure
         // or `async` block.
@@ -296,6 +303,26 @@ fn on_exclusive(guard: TokenStream, signature: &Signature) -> TokenStream {
 /// After a write to the cache, the function waits for the other processes.
 fn publish(signature: &Signature) -> TokenStream {
     if signature.is_async() { quote!(.wait().await) } else { quote!(.wait_blocking()) }
+}
+
+/// A statement that waits, and with `unconfirmed = "fail"` returns the error.
+fn confirmed(wait: TokenStream, fails: Option<Span>, signature: &Signature) -> TokenStream {
+    let Some(span) = fails.map(generated) else { return quote!(#wait;) };
+    let (runtime, output) = (runtime_at(generated(signature.span())), output_of(signature));
+    quote_spanned! {span=>
+        if let #runtime::Some(__failure) = #wait.failure::<#output>() {
+            return __failure;
+        }
+    }
+}
+
+/// The return type. The compiler infers `impl Trait` from the body.
+fn output_of(signature: &Signature) -> TokenStream {
+    if is_opaque(signature) { quote!(_) } else { signature.output.clone() }
+}
+
+fn is_opaque(signature: &Signature) -> bool {
+    signature.output_type.as_ref().is_some_and(|output| opaque(output).is_some())
 }
 
 /// The list of a transaction.

@@ -9,6 +9,7 @@ use super::is_option_next;
 use super::rows::Rows;
 use super::tags::{Scope, Tag, read_tags};
 use super::timing::At;
+use super::unconfirmed;
 use crate::cached::signature::Signature;
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, Given, OptionName, read_list};
@@ -24,6 +25,7 @@ const ACCEPTED: Accepted = Accepted {
         ("when", "when = |result| result.changed"),
         ("at", "at = \"after_ok\""),
         ("cache", "cache = \"sessions\""),
+        unconfirmed::OPTION,
         ("returns", "returns = \"result\""),
         ("crate", "crate = my_crate::hydracache"),
     ],
@@ -45,6 +47,8 @@ pub(crate) struct Invalidates {
     pub(crate) transaction: Option<Expr>,
     /// The cache of the tags. Functions know their own.
     pub(crate) cache: Option<Cache>,
+    /// The place of `unconfirmed = "fail"`.
+    pub(crate) fails_unconfirmed: Option<Span>,
     pub(crate) returns: Option<Returns>,
     /// The value of `crate`.
     pub(crate) facade: Option<Path>,
@@ -98,6 +102,7 @@ impl Invalidates {
                 (self.at, self.transaction) = At::read(option, input)?;
             }
             "cache" => self.cache = Some(Cache::read(option, input)?),
+            "unconfirmed" => self.fails_unconfirmed = unconfirmed::read(option, input)?,
             "returns" => self.returns = Some(Returns::read(option, input)?),
             _ => self.facade = Some(read_crate(option, input)?),
         }
@@ -148,6 +153,18 @@ impl Invalidates {
                 span,
                 "with `at = \"before\"` there is no result yet: remove it, or remove `when` and every use of `result`",
             );
+        }
+        match (self.fails_unconfirmed, self.at) {
+            (Some(span), At::Before) => errors.at(
+                span,
+                "with `at = \"before\"` nothing is invalidated after the write: remove `at` or `unconfirmed`",
+            ),
+            (Some(span), At::Commit) => errors.at(
+                span,
+                "this function returns before the commit invalidates: remove `unconfirmed` here, and add an \
+                 `#[invalidates]` with it to the function that commits",
+            ),
+            _ => {}
         }
         if let (Some(span), true) = (self.given.span_of("cache"), self.all_tags().next().is_none()) {
             errors.at(span, "`cache` is only for `tags`, and there are none: remove `cache`");

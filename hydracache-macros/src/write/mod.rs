@@ -9,6 +9,7 @@ mod pending;
 mod rows;
 mod tags;
 mod timing;
+mod unconfirmed;
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -31,6 +32,7 @@ pub(crate) fn invalidates(attribute: TokenStream, item: TokenStream) -> TokenStr
         let args = Invalidates::parse(attribute, signature, errors);
         args.check(signature, errors);
         check_returns(args.returns, signature, errors);
+        unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
         Wrapping::of_invalidates(&args, signature)
     })
 }
@@ -46,6 +48,7 @@ pub(crate) fn cache_put(attribute: TokenStream, item: TokenStream) -> TokenStrea
             )
         });
         check_returns(args.returns, signature, errors);
+        unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
         Wrapping::of_put(&args, signature)
     })
 }

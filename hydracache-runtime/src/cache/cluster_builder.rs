@@ -10,7 +10,7 @@ use crate::sharing::cluster::{
     ClusterCandidate, ClusterControlPlane, ClusterDiscovery, ClusterGeneration, ClusterRole, FencedBus,
     InMemoryCluster, InMemoryClusterDiscovery, Session,
 };
-use crate::sharing::enter_cluster;
+use crate::sharing::{enter_cluster, link};
 
 /// Builds a [`HydraCache`] that belongs to a cluster, as a [member](HydraCache::member) or a
 /// [client](HydraCache::client).
@@ -150,6 +150,9 @@ impl ClusterBuilder {
 
     /// Builds the cache and joins the cluster.
     ///
+    /// A cache that is switched off, for example by `HYDRACACHE_ENABLED=false`, returns at once and joins in the
+    /// background. Its invalidations reach the other nodes as soon as the cluster works.
+    ///
     /// # Errors
     ///
     /// [`Configuration`](ErrorKind::Configuration) for invalid settings, with a list of all of them.
@@ -176,7 +179,10 @@ impl ClusterBuilder {
             .lease(lease)
             .near_ttl(self.near_ttl)
             .try_build()?;
-        session.join(self.candidate).await?;
+        match link(&cache.engine).filter(|_| cache.engine.validity.is_off()) {
+            Some(link) => link.continue_in_background(Arc::clone(&session).keep_joining(self.candidate)),
+            None => session.join(self.candidate).await?,
+        }
         enter_cluster(&cache.engine, session);
         Ok(cache)
     }

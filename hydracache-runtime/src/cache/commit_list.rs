@@ -3,14 +3,14 @@
 use std::collections::HashSet;
 use std::fmt;
 use std::mem;
-use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
+use std::panic::Location;
 
 use crate::audit::OpenWrite;
 use crate::audit::process;
 use crate::base::sync::{Arc, Mutex};
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
+use crate::engine::{Engine, Initiator, UnconfirmedWrite, invalidate_all};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -141,18 +141,8 @@ impl CommitList {
     /// bus, too. It returns the first error.
     pub fn commit(&self) -> WriteReceipt {
         let Items { all: items, open: _open, .. } = mem::take(&mut *self.0.lock());
-        let _as_one = AsOne::new(items.iter().map(|item| (&item.engine.invalidating, &item.what)));
-        let mut panicked = None;
-        let applied = items.into_iter().filter_map(|Item { engine, what, place }| {
-            // If a store of the user panics, the remaining invalidations must still be applied.
-            let applied = catch_unwind(AssertUnwindSafe(|| engine.request(what, Initiator::At(place))));
-            applied.map_err(|panic| panicked = Some(panic)).ok()
-        });
-        let applied: Vec<_> = applied.collect();
-        match panicked {
-            None => applied.into_iter().fold(WriteReceipt::new(Ok(())), WriteReceipt::and),
-            Some(panic) => resume_unwind(panic),
-        }
+        let targets = items.iter().map(|item| (&*item.engine, &item.what, Initiator::At(item.place)));
+        invalidate_all(&targets.collect::<Vec<_>>())
     }
 
     /// As [`commit`](Self::commit), for a commit that was sent but not answered, and may still succeed. Its

@@ -316,15 +316,7 @@ impl HydraCache {
     /// [gives up before it](WriteReceipt#cancellation).
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
-        self.invalidate_tag_by(tag.as_ref(), Initiator::here())
-    }
-
-    fn invalidate_tag_by(&self, tag: &str, by: Initiator<'_>) -> WriteReceipt {
-        let _unqueued = self.engine.begin_invalidation();
-        let applied = self.engine.invalidate_tag(tag, by);
-        let receipt = self.engine.announced(applied, || CacheInvalidation::Tag(tag.to_owned()));
-        let of_queries = self.engine.in_db_namespaces(tag).into_iter();
-        of_queries.map(|what| self.engine.request(what, by)).fold(receipt, WriteReceipt::and)
+        self.invalidate_tags([tag.as_ref()])
     }
 
     /// Invalidates every entry with at least one of `tags`.
@@ -336,10 +328,12 @@ impl HydraCache {
         I: IntoIterator,
         I::Item: AsRef<str>,
     {
-        let by = Initiator::here();
-        tags.into_iter()
-            .map(|tag| self.invalidate_tag_by(tag.as_ref(), by))
-            .fold(WriteReceipt::new(Ok(())), WriteReceipt::and)
+        let mut all = smallvec::SmallVec::<[_; 2]>::new();
+        for tag in tags {
+            all.push(CacheInvalidation::Tag(tag.as_ref().to_owned()));
+            all.extend(self.engine.in_db_namespaces(tag.as_ref()));
+        }
+        self.engine.request_all(&all, Initiator::here())
     }
 
     /// Invalidates every entry of the typed view of `namespace`, in constant time.

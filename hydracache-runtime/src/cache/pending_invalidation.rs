@@ -2,12 +2,14 @@
 
 use std::panic::Location;
 
+use smallvec::SmallVec;
+
 use crate::audit::OpenWrite;
 use crate::audit::process;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::engine::{AsOne, Engine, Initiator, UnconfirmedWrite};
+use crate::engine::{Engine, Initiator, UnconfirmedWrite, invalidate_all};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -54,11 +56,6 @@ impl PendingInvalidation {
         self.0.iter().flatten().map(|(_, what)| what)
     }
 
-    /// Makes the invalidations of one write act as one.
-    pub(crate) fn as_one(all: &[Self]) -> AsOne {
-        AsOne::new(Self::parts(all).map(|(engine, what)| (&engine.invalidating, what)))
-    }
-
     /// Tells the audit of the write at `place`.
     #[inline]
     pub(crate) fn open(all: &[Self], place: &'static Location<'static>) -> OpenWrite {
@@ -76,12 +73,9 @@ impl PendingInvalidation {
     }
 
     /// Invalidates now, here and in the other caches on the bus. `place` is the attribute that asks for it.
-    /// Returns a receipt for each cache.
-    pub(crate) fn apply(self, place: &'static Location<'static>) -> Vec<WriteReceipt> {
-        let request = |(engine, what): (Arc<Engine>, _)| engine.request(what, Initiator::At(place));
-        match self.0 {
-            Ok(all) => all.into_iter().map(request).collect(),
-            Err(error) => vec![WriteReceipt::new(Err(error))],
-        }
+    pub(crate) fn apply(all: &[Self], place: &'static Location<'static>) -> WriteReceipt {
+        let prepared = all.iter().try_for_each(|pending| pending.0.as_ref().map(drop).map_err(Clone::clone));
+        let targets = Self::parts(all).map(|(engine, what)| (&**engine, what, Initiator::At(place)));
+        WriteReceipt::new(prepared).and(invalidate_all(&targets.collect::<SmallVec<[_; 4]>>()))
     }
 }

@@ -2,46 +2,74 @@
 
 use crate::audit::{replay_after_write, replay_after_write_blocking};
 use crate::base::error::CacheResult;
+use crate::invalidation::NotConfirmed;
 use crate::invalidation::receipt::WriteReceipt;
 
 /// Invalidations that were applied in this process.
 #[derive(Debug)]
 #[must_use = "wait for it"]
-pub struct Published(pub(super) Vec<WriteReceipt>);
+pub struct Published(pub(super) WriteReceipt);
+
+/// The outcome of the wait. Most writes ignore it: the publish queue logs an outage once, not for each write.
+#[derive(Debug)]
+pub struct Confirmation(CacheResult<()>);
 
 impl Published {
-    /// Waits for other processes. An error is logged and does not change the result of the function.
-    pub async fn wait(self) {
-        self.wait_before_write().await;
+    /// Waits for other processes.
+    pub async fn wait(self) -> Confirmation {
+        let confirmation = self.wait_before_write().await;
         replay_after_write().await;
+        confirmation
     }
 
     /// The same for `at = "before"`.
-    pub async fn wait_before_write(self) {
-        for applied in self.0 {
-            log_failure(applied.await);
-        }
+    pub async fn wait_before_write(self) -> Confirmation {
+        Confirmation(self.publication().await)
     }
 
     /// The same in a blocking function.
-    pub fn wait_blocking(self) {
-        self.wait_blocking_before_write();
+    pub fn wait_blocking(self) -> Confirmation {
+        let confirmation = self.wait_blocking_before_write();
         replay_after_write_blocking();
+        confirmation
     }
 
     /// The same for `at = "before"`.
-    pub fn wait_blocking_before_write(self) {
-        self.0.into_iter().map(WriteReceipt::wait_blocking).for_each(log_failure);
+    pub fn wait_blocking_before_write(self) -> Confirmation {
+        Confirmation(self.publication().wait_blocking())
     }
 
-    /// Returns without waiting.
-    pub(super) fn fire(self) {
-        self.0.into_iter().for_each(WriteReceipt::fire);
+    /// Logs an error in this process, such as a key that is too long. It does not change the result.
+    fn publication(self) -> WriteReceipt {
+        let (local, publication) = self.0.split();
+        if let Err(error) = local {
+            tracing::warn!(%error, "an invalidation after a write is not complete");
+        }
+        publication
     }
 }
 
-fn log_failure(published: CacheResult<()>) {
-    if let Err(error) = published {
-        tracing::warn!(%error, "an invalidation after a write is not complete");
+impl Confirmation {
+    /// For `unconfirmed = "fail"`: what the function returns instead of its value.
+    pub fn failure<R: CarriesNotConfirmed>(self) -> Option<R> {
+        self.0.err().map(|cause| R::of(NotConfirmed(cause)))
+    }
+}
+
+/// A return type that can say that an invalidation was not confirmed.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot say that an invalidation was not confirmed",
+    label = "`unconfirmed = \"fail\"` returns an error",
+    note = "return a `Result` whose error implements `From<hydracache::writes::NotConfirmed>`"
+)]
+pub trait CarriesNotConfirmed {
+    /// The return value for the error.
+    fn of(error: NotConfirmed) -> Self;
+}
+
+#[diagnostic::do_not_recommend]
+impl<T, E: From<NotConfirmed>> CarriesNotConfirmed for Result<T, E> {
+    fn of(error: NotConfirmed) -> Self {
+        Err(error.into())
     }
 }

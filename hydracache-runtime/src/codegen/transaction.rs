@@ -144,12 +144,20 @@ impl Connections {
         self.is_any_open = false;
     }
 
-    /// Applies an invalidation after the write, or leaves it to the commit.
+    /// Applies the invalidations after the write, or leaves them to the commit.
     pub(super) fn invalidate(
         &self,
-        pending: PendingInvalidation,
+        all: &[PendingInvalidation],
         place: &'static Location<'static>,
-    ) -> Vec<WriteReceipt> {
+    ) -> WriteReceipt {
+        for pending in all {
+            self.schedule(pending, place);
+        }
+        PendingInvalidation::apply(if self.may_be_visible() { all } else { &[] }, place)
+    }
+
+    /// Arranges the later invalidation that an open transaction needs.
+    fn schedule(&self, pending: &PendingInvalidation, place: &'static Location<'static>) {
         for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
             watch.invalidations.add_pending(pending.clone(), place);
         }
@@ -163,7 +171,6 @@ impl Connections {
             pending.mark_unconfirmed(UnconfirmedWrite::Failed);
             report_undecided(name, place);
         }
-        if self.may_be_visible() { pending.apply(place) } else { Vec::new() }
     }
 
     /// A write is invisible only if it ran entirely in transactions that are still open.

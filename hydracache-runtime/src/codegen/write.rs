@@ -1,7 +1,7 @@
 //! `#[invalidates]`: invalidates entries after a write.
 
 use std::mem;
-use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
 use super::published::Published;
 use super::transaction::{Connections, TransactionState};
@@ -99,30 +99,19 @@ impl Guard {
     /// other processes.
     pub fn apply(mut self, more: impl IntoIterator<Item = PendingInvalidation>) -> Published {
         self.pending.extend(more);
-        let (pending, place) = (mem::take(&mut self.pending), self.place);
-        let (_as_one, mut panicked) = (PendingInvalidation::as_one(&pending), None);
-        let applied = pending.into_iter().filter_map(|pending| {
-            // A store of the user that panics must not prevent the other invalidations.
-            let applied = catch_unwind(AssertUnwindSafe(|| self.connections.invalidate(pending, place)));
-            applied.map_err(|panic| panicked = Some(panic)).ok()
-        });
-        let published = Published(applied.flatten().collect());
-        match panicked {
-            None => published,
-            Some(panic) => resume_unwind(panic),
-        }
+        Published(self.connections.invalidate(&mem::take(&mut self.pending), self.place))
     }
 }
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        let _as_one = PendingInvalidation::as_one(&self.pending);
-        for pending in self.pending.drain(..) {
-            pending.mark_unconfirmed(UnconfirmedWrite::of_drop());
-            let invalidate = || Published(self.connections.invalidate(pending, self.place)).fire();
-            if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
-                tracing::error!("the invalidation after a write panicked");
-            }
+        if self.pending.is_empty() {
+            return;
+        }
+        self.pending.iter().for_each(|pending| pending.mark_unconfirmed(UnconfirmedWrite::of_drop()));
+        let invalidate = || self.connections.invalidate(&self.pending, self.place).fire();
+        if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
+            tracing::error!("the invalidation after a write panicked");
         }
     }
 }

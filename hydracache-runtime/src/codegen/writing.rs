@@ -129,9 +129,9 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 
     /// Removes the key after an error.
     pub fn fail(mut self) -> Published {
-        let mut published = Vec::from_iter(self.give_up(UnconfirmedWrite::Failed));
-        published.extend(self.instead.take().into_iter().flat_map(|all| all.fail().0));
-        Published(published)
+        let removed = self.give_up(UnconfirmedWrite::Failed).into_iter();
+        let all = removed.chain(self.instead.take().map(|all| all.fail().0));
+        Published(all.fold(WriteReceipt::new(Ok(())), WriteReceipt::and))
     }
 
     /// Stores the written value. If there was another write in between, removes the key instead.
@@ -141,7 +141,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
             self = self.on(watch.state());
         }
         let (engine, intent) = match &mut self.of {
-            Err(error) => return Published(vec![WriteReceipt::new(Err(error.clone()))]),
+            Err(error) => return Published(WriteReceipt::new(Err(error.clone()))),
             Ok((engine, intent)) => (Arc::clone(engine), intent),
         };
         if let Some(all) = self.instead.take() {
@@ -156,11 +156,11 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
         let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
         let entry = stored
             .map(|(intent, options)| ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())));
-        let Some(intent) = intent.take() else { return Published(Vec::new()) };
-        Published(vec![match entry {
+        let Some(intent) = intent.take() else { return Published(WriteReceipt::new(Ok(()))) };
+        Published(match entry {
             Some(entry) => ops.close_intent(&intent, entry, in_tier.map(|(write, _)| write)).map(drop),
             None => engine.give_up(&intent),
-        }])
+        })
     }
 }
 

@@ -25,7 +25,7 @@
 //! | `db_tags.rs` | the queries of `hydracache-db` that a tag reaches |
 //! | `write_targets.rs` | writes that have not invalidated all their targets yet |
 //! | `unconfirmed.rs` | writes that may still happen after their invalidation |
-//! | `remote.rs`, `broadcast.rs`, `copies.rs` | all that it knows of other processes; `sharing/` has the rest |
+//! | `remote.rs`, `broadcast.rs`, `all_targets.rs`, `copies.rs` | all that it knows of other processes; `sharing/` has the rest |
 //! | `frame.rs`, `task_scope.rs` | what a call knows about the code around it |
 //! | `nested/`, `deadlock.rs`, `cycles.rs` | cached calls inside loaders |
 //! | `sweeper.rs`, `stats.rs` | removal of dead entries, counters |
@@ -34,6 +34,7 @@
 //! | `checker.rs`, `audit_scope.rs` | all that it knows of the audit; `audit/` has the rest |
 //! | `function.rs`, `loader.rs`, `answer.rs` | an annotated function, a loader and the result of a call, without their types |
 
+mod all_targets;
 pub(crate) mod answer;
 mod audit_scope;
 mod broadcast;
@@ -92,6 +93,7 @@ use crate::memory::Memory;
 use crate::memory::store::{AnyStore, Eviction};
 use crate::nested::KeyVersionTable;
 
+pub(crate) use all_targets::invalidate_all;
 pub(crate) use audit_scope::{AuditScope, Purpose};
 pub(crate) use checker::{BulkCheck, Check, Checked, Checker, Told};
 pub(crate) use claim::Claim;

@@ -31,7 +31,7 @@ pub(crate) trait Remote: Any + Send + Sync {
     fn backlog(&self) -> Option<Backlog>;
 
     /// The sweeper calls it several times a second.
-    fn tick(&self, engine: &Engine);
+    fn tick(&self);
 }
 
 /// Numbers of invalidations.
@@ -41,6 +41,8 @@ pub(crate) struct Backlog {
     pub(crate) waiting: u64,
     /// Published as a part of a flush.
     pub(crate) replaced: u64,
+    /// Callers that got `NotConfirmed`.
+    pub(crate) unconfirmed: u64,
 }
 
 /// The value that a load wants.

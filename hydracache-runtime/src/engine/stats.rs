@@ -118,7 +118,9 @@ impl Engine {
         }
         stats.events_published = self.events.events_published();
         stats.event_subscriber_lag = self.events.subscriber_lag();
-        stats.distributed_invalidations_replaced = self.backlog().unwrap_or_default().replaced;
+        let backlog = self.backlog().unwrap_or_default();
+        stats.distributed_invalidations_replaced = backlog.replaced;
+        stats.unconfirmed_writes = backlog.unconfirmed;
         stats
     }
 

@@ -199,7 +199,7 @@ fn run() {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.expire_unconfirmed_writes();
-    engine.remote().inspect(|remote| remote.tick(&engine));
+    engine.remote().inspect(|remote| remote.tick());
     engine.checker().inspect(|checker| checker.tick(&engine));
     drop(engine.memory.hot_caches.take_removed());
     let (state, began) = (&engine.sweep, Instant::now());

@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::{AsOne, Engine, Initiator};
+use super::{Engine, Initiator};
 use crate::base::sync::{Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
@@ -109,11 +109,8 @@ impl Engine {
     }
 
     fn repeat(&self, invalidations: Vec<CacheInvalidation>) {
-        let _as_one = AsOne::new(invalidations.iter().map(|what| (&self.invalidating, what)));
-        for what in invalidations {
-            // A store of the user that panics must not prevent the other invalidations.
-            let _ = catch_unwind(AssertUnwindSafe(|| self.request(what, Initiator::Sweep).fire()));
-        }
+        // A store of the user that panics must not stop the sweeper.
+        let _ = catch_unwind(AssertUnwindSafe(|| self.request_all(&invalidations, Initiator::Sweep).fire()));
     }
 
     /// Repeats the invalidations whose time limit has passed, and forgets their writes.

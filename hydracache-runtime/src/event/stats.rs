@@ -136,6 +136,9 @@ pub struct CacheStats {
     pub distributed_invalidation_decode_errors: u64,
     /// Failed attempts to publish. Each is retried.
     pub distributed_invalidation_publish_failures: u64,
+    /// Annotated writes and awaited invalidations that have returned before the bus, the second tier or the
+    /// cluster had confirmed them. Other processes may have returned old values afterwards.
+    pub unconfirmed_writes: u64,
     /// Subscriptions to the bus that were closed. Each is renewed.
     pub distributed_invalidation_receivers_closed: u64,
 }

@@ -34,7 +34,7 @@ pub(crate) mod invalidator;
 pub(crate) mod loader;
 pub(crate) mod module_defaults;
 mod name_collisions;
-mod process_caches;
+pub(crate) mod process_caches;
 pub(crate) mod registry;
 pub(crate) mod runtime;
 mod source_location;

@@ -21,6 +21,11 @@ static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
     is_enabled
 });
 
+/// Whether the installed runtime, or else the environment, leaves caching switched on.
+pub fn is_caching_enabled() -> bool {
+    INSTALLED.get().map_or_else(|| *ENABLED_BY_ENVIRONMENT, |installed| installed.runtime.is_enabled())
+}
+
 impl LocalBuilder {
     /// Builds the cache, or returns an error that lists all invalid settings.
     ///
@@ -30,12 +35,7 @@ impl LocalBuilder {
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
         let cache = self.start()?;
-        let is_enabled = || {
-            INSTALLED
-                .get()
-                .map_or_else(|| *ENABLED_BY_ENVIRONMENT, |installed| installed.runtime.is_enabled())
-        };
-        if !cache.engine.config().is_standalone && !is_enabled() {
+        if !cache.engine.config().is_standalone && !is_caching_enabled() {
             cache.engine.switch_off();
         }
         auditing::start(&cache.engine, None);

@@ -56,12 +56,10 @@ impl Insight {
             WriteReceipt::new(Ok(()))
         } else {
             tracing::info!(who, cache, ?what, entries, "an operator invalidates");
-            let engine = &known.cache.engine;
-            let request = |what| engine.request(what, Initiator::Person(who));
             if *what == What::Everything {
                 self.mark(format!("Flushed by {who}"));
             }
-            all.into_iter().map(request).fold(WriteReceipt::new(Ok(())), WriteReceipt::and)
+            known.cache.engine.request_all(&all, Initiator::Person(who))
         };
         Some(Invalidating { changed: Changed { entries, background: None }, receipt })
     }

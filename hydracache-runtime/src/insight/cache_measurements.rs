@@ -57,6 +57,11 @@ impl Insight {
                 "Failed attempts to publish. Each is retried.",
                 |stats| stats.distributed_invalidation_publish_failures,
             ),
+            counter(
+                "hydracache_unconfirmed_writes_total",
+                "Writes that have returned before their invalidation was confirmed.",
+                |stats| stats.unconfirmed_writes,
+            ),
             gauge("hydracache_bus_unpublished", "Invalidations that wait for the bus.", |engine| {
                 link(engine).map_or(0, Link::waiting)
             }),

@@ -28,7 +28,8 @@ pub enum CacheInvalidation {
     /// Several invalidations in one message, in their order. Contains neither `Flush` nor `Position` nor
     /// another batch.
     ///
-    /// Caches send batches when many invalidations wait. The strings of a batch total at most 5 KiB. If a
+    /// A cache sends the targets of a write as a batch, and so the writes that wait; see
+    /// [`max_batch_bytes`](crate::CacheInvalidationBus::max_batch_bytes). If a
     /// transport cannot carry batches, its `publish` returns [`ErrorKind::Encode`](crate::ErrorKind::Encode),
     /// and the cache publishes a flush instead.
     Batch(Vec<CacheInvalidation>),
@@ -57,6 +58,15 @@ impl CacheInvalidation {
             Self::Batch(all) => all,
             alone => slice::from_ref(alone),
         }
+    }
+
+    /// The same by value.
+    pub(crate) fn into_each(self) -> impl Iterator<Item = Self> {
+        let (all, alone) = match self {
+            Self::Batch(all) => (all, None),
+            alone => (Vec::new(), Some(alone)),
+        };
+        all.into_iter().chain(alone)
     }
 
     /// The number of invalidations, for counters.

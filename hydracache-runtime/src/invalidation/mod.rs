@@ -4,10 +4,12 @@
 //! [`ticket`](mod@ticket) says when one is published. `sharing/bus` carries them.
 
 mod message;
+mod not_confirmed;
 mod outgoing;
 pub(crate) mod receipt;
 mod ticket;
 
 pub use crate::base::time::position::CachePosition;
 pub use message::{CacheInvalidation, CacheInvalidationMessage};
+pub use not_confirmed::NotConfirmed;
 pub(crate) use ticket::{Resolver, Ticket, ticket};

@@ -116,6 +116,12 @@ impl<T> WriteReceipt<T> {
         Self { local: Some(Err(error)), ..self }
     }
 
+    /// The result in this process, and a receipt for the publication alone.
+    pub(crate) fn split(mut self) -> (CacheResult<T>, WriteReceipt) {
+        let published = WriteReceipt { local: Some(Ok(())), published: std::mem::take(&mut self.published) };
+        (self.local(), published)
+    }
+
     /// Ignores the result. An error of the write in this process, such as a key that is too long, is logged.
     pub fn fire(self) {
         if let Some(Err(error)) = self.local {
@@ -158,6 +164,8 @@ impl<T: Unpin> WriteReceipt<T> {
         waited.unwrap_or_else(|| {
             let cause = "this call blocks the only thread of a tokio runtime that publishing may need; call it in \
                          `spawn_blocking`, or make it async";
+            self.published.iter().for_each(Ticket::count_unconfirmed);
+            tracing::warn!("an invalidation is not confirmed, because {cause}");
             self.local().and(Err(Error::not_confirmed(position, &cause)))
         })
     }
@@ -167,8 +175,9 @@ impl<T: Unpin> Future for WriteReceipt<T> {
     type Output = CacheResult<T>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        while let Some(published) = self.published.last_mut() {
-            let published = ready!(Pin::new(published).poll(context));
+        while let Some(ticket) = self.published.last_mut() {
+            let published =
+                ready!(Pin::new(&mut *ticket).poll(context)).inspect_err(|_| ticket.count_unconfirmed());
             self.published.pop();
             if let (Err(error), Some(Ok(_))) = (published, &self.local) {
                 self.local = Some(Err(error));

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::thread::{self, ThreadId};
 
@@ -20,6 +21,8 @@ pub(crate) struct Ticket {
     listener: Option<EventListener>,
     /// A thread without which the message cannot be published.
     needs: Option<ThreadId>,
+    /// The counter of the unconfirmed writes of its cache.
+    unconfirmed: Option<Arc<AtomicU64>>,
 }
 
 /// The sender of a ticket's result. Dropping it reports that the message will not be published.
@@ -36,7 +39,7 @@ struct Shared {
 /// A ticket for the message at `position`, and its sender.
 pub(crate) fn ticket(position: CachePosition) -> (Ticket, Resolver) {
     let shared = Arc::new(Shared { position, outcome: PlainMutex::new(None), resolved: Event::new() });
-    (Ticket { shared: Arc::clone(&shared), listener: None, needs: None }, Resolver(shared))
+    (Ticket { shared: Arc::clone(&shared), listener: None, needs: None, unconfirmed: None }, Resolver(shared))
 }
 
 impl Ticket {
@@ -48,6 +51,17 @@ impl Ticket {
     /// Records a thread without which the message cannot be published.
     pub(crate) fn needing(self, thread: Option<ThreadId>) -> Self {
         Self { needs: thread, ..self }
+    }
+
+    pub(crate) fn counted_in(self, unconfirmed: &Arc<AtomicU64>) -> Self {
+        Self { unconfirmed: Some(Arc::clone(unconfirmed)), ..self }
+    }
+
+    /// Records that a caller has stopped waiting without a confirmation.
+    pub(super) fn count_unconfirmed(&self) {
+        if let Some(unconfirmed) = &self.unconfirmed {
+            unconfirmed.fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     /// Whether this thread would wait in vain if it blocked.
@@ -72,7 +86,12 @@ impl Ticket {
 
 impl Clone for Ticket {
     fn clone(&self) -> Self {
-        Self { shared: Arc::clone(&self.shared), listener: None, needs: self.needs }
+        Self {
+            shared: Arc::clone(&self.shared),
+            listener: None,
+            needs: self.needs,
+            unconfirmed: self.unconfirmed.clone(),
+        }
     }
 }
 

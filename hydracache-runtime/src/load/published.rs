@@ -25,7 +25,8 @@ impl Publishing {
 
     pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         if let Err(error) = ready!(Pin::new(&mut self.0).poll(context)) {
-            tracing::warn!(%error, "other processes may keep the value from before a `refresh` for a while");
+            // The queue warns once for the whole outage.
+            tracing::debug!(%error, "other processes may keep the value from before a `refresh` for a while");
         }
         Poll::Ready(())
     }

@@ -78,11 +78,15 @@ impl Remote for Sharing {
     }
 
     fn backlog(&self) -> Option<Backlog> {
-        self.link.get().map(|link| Backlog { waiting: link.waiting(), replaced: link.replaced() })
+        self.link.get().map(|link| Backlog {
+            waiting: link.waiting(),
+            replaced: link.replaced(),
+            unconfirmed: link.unconfirmed(),
+        })
     }
 
-    fn tick(&self, engine: &Engine) {
-        self.link.get().inspect(|link| link.fail_if_stalled(engine));
+    fn tick(&self) {
+        self.link.get().inspect(|link| link.fail_if_stalled());
     }
 }
 

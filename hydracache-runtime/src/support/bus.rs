@@ -5,6 +5,7 @@ use async_trait::async_trait;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+pub use crate::sharing::bus::{BATCH_BYTES, BusConnection};
 use crate::sharing::bus::{CacheInvalidationReceive, CacheInvalidationReceiver, ReadProgress};
 
 /// The receiving end of a subscription whose messages a task sends. Dropping it stops the task.

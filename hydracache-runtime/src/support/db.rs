@@ -12,6 +12,7 @@ pub use crate::entry::content::AnyValue;
 pub use crate::entry::type_info::value_as;
 pub use crate::entry::validity::ReadStamp;
 pub use crate::functions::entity::tags_of_id;
+pub use crate::functions::process_caches::is_caching_enabled;
 pub use crate::key::EntityId;
 pub use crate::key::{KeyBuf, STORED_KEY_BYTES};
 pub use crate::load::Bypass;
@@ -85,6 +86,13 @@ pub fn after_commit_blocking() {
     replay_after_write_blocking();
 }
 
+/// Logs why the invalidations of a commit have failed, unless the publish queue has logged the outage.
+pub fn log_failed_commit(published: CacheResult<()>) {
+    if let Some(error) = published.err().filter(|error| error.position().is_none()) {
+        tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
+    }
+}
+
 /// Registers a namespace of query results in a cache. Returns the prefix of its tags.
 pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
     cache.engine.add_db_namespace(namespace, crate::functions::submitted::entity_names())
@@ -93,9 +101,8 @@ pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
 /// Invalidates these tags, and not what they mean in the namespaces of query results.
 #[track_caller]
 pub fn invalidate_exactly(cache: &HydraCache, tags: &[Tag]) -> WriteReceipt {
-    let by = Initiator::here();
-    let request = |tag: &Tag| cache.engine.request(CacheInvalidation::Tag(tag.to_string()), by);
-    tags.iter().map(request).fold(WriteReceipt::new(Ok(())), WriteReceipt::and)
+    let all: Vec<_> = tags.iter().map(|tag| CacheInvalidation::Tag(tag.to_string())).collect();
+    cache.engine.request_all(&all, Initiator::here())
 }
 
 /// Counts a bulk read whose absences are not stored, because it has returned a row for another key. Warns

@@ -31,3 +31,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot read the invalidation bus of {{ $labels.cache }}, and keeps flushing that cache."
+      - alert: HydraCacheUnconfirmedWrites
+        expr: increase(hydracache_unconfirmed_writes_total[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes of {{ $labels.instance }} were not confirmed. Other processes may return old values of {{ $labels.cache }}."

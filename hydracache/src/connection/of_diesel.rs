@@ -79,9 +79,7 @@ impl CommitHook {
             Some(error) if is_refusal(error) => return self.roll_back(),
             Some(_) => invalidations.commit_in_doubt(),
         };
-        if let Err(error) = published.wait_blocking() {
-            tracing::warn!(%error, "other processes may have missed the invalidations of a commit");
-        }
+        hydracache_runtime::db_support::log_failed_commit(published.wait_blocking());
     }
 }
 

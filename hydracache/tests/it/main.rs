@@ -53,6 +53,7 @@ mod threads;
 mod tier_only;
 #[cfg(feature = "tower")]
 mod tier_service;
+mod unconfirmed;
 mod unnamed_types;
 #[cfg(feature = "test-util")]
 mod unshared_values;

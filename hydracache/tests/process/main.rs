@@ -5,6 +5,7 @@
 use std::io::{Read as _, Write as _};
 use std::process::{self, Command};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 use std::{env, fs, panic, thread};
 
@@ -13,7 +14,9 @@ use axum::http::Request;
 use hydracache::InMemoryInvalidationBus;
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::prelude::*;
+use hydracache::testing::{FaultyBus, ManualClock};
 use tower::ServiceExt as _;
+use tracing_subscriber::layer::SubscriberExt as _;
 
 const CHILD: &str = "IS_OWN_PROCESS";
 
@@ -204,4 +207,49 @@ fn values_expire_during_a_suspend() {
             assert_eq!(token(3), 2);
         },
     );
+}
+
+#[test]
+fn an_outage_is_logged_once_and_shown_until_it_ends() {
+    struct Warnings(Arc<AtomicUsize>);
+
+    impl<S: tracing::Subscriber> tracing_subscriber::Layer<S> for Warnings {
+        fn on_event(&self, event: &tracing::Event<'_>, _: tracing_subscriber::layer::Context<'_, S>) {
+            self.0.fetch_add((*event.metadata().level() == tracing::Level::WARN).into(), SeqCst);
+        }
+    }
+
+    #[cached]
+    fn stock() {}
+
+    #[invalidates(stock())]
+    fn sell() {}
+
+    in_own_process("an_outage_is_logged_once_and_shown_until_it_ends", &[], || {
+        // The next attempt waits until this clock moves.
+        let (bus, clock) = (Arc::new(FaultyBus::new(InMemoryInvalidationBus::default())), ManualClock::new());
+        let cache = HydraCache::local().shared_invalidation_bus(bus.clone()).clock(clock.clone());
+        Runtime::builder().cache(cache).install().unwrap();
+        let routes = HydraCacheActuator::discover().routes();
+        let get = |path| {
+            let answer =
+                block_on(routes.clone().oneshot(Request::get(path).body(Body::empty()).unwrap())).unwrap();
+            String::from_utf8(block_on(axum::body::to_bytes(answer.into_body(), usize::MAX)).unwrap().into())
+                .unwrap()
+        };
+        let warnings = Arc::default();
+        tracing::subscriber::set_global_default(
+            tracing_subscriber::registry().with(Warnings(Arc::clone(&warnings))),
+        )
+        .unwrap();
+        bus.fail_next(3);
+        (0..100).for_each(|_| sell());
+        assert!(get("/health").contains("degraded"));
+        assert!(get("/metrics").contains("hydracache_unconfirmed_writes_total{cache=\"default\"} 100\n"));
+        eventually(|| {
+            clock.advance(Duration::from_millis(100));
+            !get("/health").contains("degraded")
+        });
+        assert_eq!(warnings.load(SeqCst), 1);
+    });
 }

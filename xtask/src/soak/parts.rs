@@ -111,8 +111,10 @@ const SIMULATOR: &[Job] = &[Job::tests("simulations of the cluster with random f
     .count("HYDRACACHE_SIMULATIONS", 20_000)];
 
 const CLUSTER: &[Job] = &[
-    Job::tests("faults of each kind in three processes", "cluster", &["no_read_is_stale"])
+    Job::tests("faults of each kind in three processes", "cluster", &["no_read_is_stale_while"])
         .count("HYDRACACHE_CLUSTER_FAULTS", 10),
+    Job::tests("losses of the majority", "cluster", &["after_a_majority_returns"])
+        .count("HYDRACACHE_CLUSTER_OUTAGES", 20),
     Job::tests("nested reads of three nodes", "owner_loads", &["nested::in_cluster::"])
         .count("HYDRACACHE_NESTED_CLUSTER_READS", 100_000),
 ];

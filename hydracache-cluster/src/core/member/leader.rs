@@ -19,6 +19,7 @@ impl Member {
         }
         if term.is_some() || !planted(PlantedBug::FormerLeaderGrants) {
             self.table = term.map(|term| LeaseTable::new(term, self.now));
+            self.recovery.begin_term();
             self.detector = term.map(|_| FailureDetector::new(self.now));
         }
     }
@@ -37,10 +38,14 @@ impl Member {
                     if let Some(detector) = &mut self.detector {
                         detector.heard(process, self.now);
                     }
+                    self.recovery.applied(process, applied);
                     table.request(process, applied, sent_at, from, self.now);
                 }
             }
-            Message::Applied { process, applied } => table.applied(process, applied),
+            Message::Applied { process, applied } => {
+                self.recovery.applied(process, applied);
+                table.applied(process, applied);
+            }
             Message::Release { process } => table.released(process),
             Message::ChangeNode(change) => {
                 // If it gets lost, its process repeats it.
@@ -69,13 +74,15 @@ impl Member {
         }
         let mut answers = Vec::new();
         for request in table.take_granted(self.now) {
+            self.recovery.worked_at(request.received_at);
             let answer = Message::GrantLease { process: request.process, sent_at: request.sent_at };
             answers.push((request.peer, answer));
         }
         if self.replica.can_read_index()
-            && let Some(context) = table.begin_round(self.process, self.now)
+            && table.is_round_due(self.now)
+            && self.recovery.advance(&mut self.replica, self.now)
         {
-            self.replica.read_index(context);
+            self.replica.read_index(table.begin_round(self.process, self.now));
         }
         if leads {
             let epoch = self.replica.applied().members.epoch;

@@ -15,6 +15,7 @@ impl Member {
             }
             Message::GrantLease { process, sent_at } if process == self.process => {
                 if let Some(until) = self.lease.granted(sent_at, self.now) {
+                    self.recovery.worked_at(sent_at);
                     self.commands.push(Command::SetLease { until });
                 }
             }

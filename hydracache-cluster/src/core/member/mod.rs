@@ -18,6 +18,7 @@ use super::lease::Lease;
 use super::lease_table::LeaseTable;
 use super::message::{Message, Peer};
 use super::publisher::Publisher;
+use super::recovery::Recovery;
 use super::registration::Registration;
 use crate::error::Error;
 use crate::fault_injection::{PlantedBug, planted};
@@ -64,6 +65,7 @@ pub struct Member {
     table: Option<LeaseTable>,
     /// Exists while this member leads.
     detector: Option<FailureDetector>,
+    recovery: Recovery,
     lease: Lease,
     publisher: Publisher,
     registration: Registration,
@@ -125,6 +127,7 @@ impl Member {
             replica: Replica::start(config.id, saved, config.log)?,
             table: None,
             detector: None,
+            recovery: Recovery::default(),
             lease: Lease::default(),
             publisher: Publisher::new(config.process),
             registration: Registration::new(config.process),

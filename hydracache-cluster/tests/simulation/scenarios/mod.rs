@@ -3,6 +3,7 @@
 mod raft;
 mod registry;
 mod rule_1;
+mod rule_10;
 mod rule_2;
 mod rule_3;
 mod rule_4;
@@ -90,6 +91,7 @@ scenarios! {
     ClientGoesBack => rule_8::client_changes_to_a_member_that_is_behind,
     WritesAreNotSynced => rule_9::power_failure_after_the_commit,
     OldWritesAreNotSynced => rule_9::power_failure_after_a_crash,
+    OutageKeepsValues => rule_10::writes_without_a_majority,
     ChangeIsNotSaved => raft::power_failure_after_a_removal,
     RemovedLeaderStays => raft::removed_member_is_elected,
     ChangeSettlesTooEarly => raft::removed_member_is_switched_off,

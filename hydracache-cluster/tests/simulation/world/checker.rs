@@ -54,12 +54,16 @@ impl Counts {
     }
 }
 
+/// The position of a flush, and a hash of all invalidations since. A flush hides the entries that are applied
+/// together with it, so only hashes from the same position can be compared.
+pub(crate) type Digest = (u64, u64);
+
 /// What the members have agreed on so far.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     /// A hash of all invalidations up to a position. Every node that reaches the position must have the same
     /// one.
-    digests: BTreeMap<u64, u64>,
+    digests: BTreeMap<u64, Digest>,
     members: BTreeMap<u64, Members>,
     leaders: BTreeMap<u64, usize>,
     /// The registry in each epoch.
@@ -67,8 +71,8 @@ pub(crate) struct History {
 }
 
 impl History {
-    pub(crate) fn digest(&self, position: u64) -> Option<u64> {
-        if position <= 1 { Some(0) } else { self.digests.get(&position).copied() }
+    pub(crate) fn digest(&self, position: u64) -> Option<Digest> {
+        if position <= 1 { Some((0, 0)) } else { self.digests.get(&position).copied() }
     }
 }
 
@@ -112,14 +116,15 @@ impl World {
         match invalidations {
             Invalidations::Everything => {
                 self.counts.skips += 1;
-                process.digest = known;
+                process.digest = known.or(Some((position, 0)));
             }
             Invalidations::Listed(list) => {
                 let add = |digest: u64, invalidation: &bytes::Bytes| {
                     let version = u64::from_le_bytes(invalidation.as_ref().try_into().unwrap());
                     (digest ^ version).wrapping_mul(0x100_0000_01B3).wrapping_add(1)
                 };
-                process.digest = process.digest.map(|digest| list.iter().fold(digest, add)).or(known);
+                let own = process.digest.map(|(since, hash)| (since, list.iter().fold(hash, add)));
+                process.digest = own.filter(|own| known.is_none_or(|known| known.0 == own.0)).or(known);
             }
         }
         let digest = process.digest;

@@ -65,11 +65,16 @@ pub(crate) struct Process {
     /// The latest epoch whose members are settled, as this process has heard.
     pub(crate) settled_epoch: u64,
     /// A hash of all invalidations so far, if it is known. See `checker.rs`.
-    pub(crate) digest: Option<u64>,
+    pub(crate) digest: Option<super::checker::Digest>,
 }
 
 impl Process {
-    pub(crate) fn member(config: MemberConfig, log: SavedLog, now: Duration, digest: Option<u64>) -> Self {
+    pub(crate) fn member(
+        config: MemberConfig,
+        log: SavedLog,
+        now: Duration,
+        digest: Option<super::checker::Digest>,
+    ) -> Self {
         let id = config.process;
         let member = Member::start(config, log, now).expect("the disk has a good log");
         Self::new(id, Core::Member(Box::new(member)), now, digest)
@@ -79,7 +84,7 @@ impl Process {
         Self::new(id, Core::Client(Box::new(Client::start(id, members, now))), now, None)
     }
 
-    fn new(id: ProcessId, core: Core, now: Duration, digest: Option<u64>) -> Self {
+    fn new(id: ProcessId, core: Core, now: Duration, digest: Option<super::checker::Digest>) -> Self {
         let mut process = Self {
             id,
             core,

@@ -79,3 +79,23 @@ async fn a_database_without_an_outbox_is_an_error() {
     let error = OutboxBus::start(Pool::<sqlx::Sqlite>::connect(&url).await.unwrap()).await.unwrap_err();
     assert_eq!(error.kind(), hydracache_db::DbErrorKind::Outbox);
 }
+
+/// The variable counts for a whole process, so the test starts itself again.
+#[tokio::test]
+async fn with_caching_switched_off_the_bus_starts_without_its_database() {
+    if std::env::var_os("HYDRACACHE_ENABLED").is_none() {
+        let mut again = std::process::Command::new(std::env::current_exe().unwrap());
+        again.arg("the_bus_starts_without_its_database").env("HYDRACACHE_ENABLED", "false");
+        let output = String::from_utf8(again.output().unwrap().stdout).unwrap();
+        assert!(output.contains("ok. 1 passed"), "{output}");
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let url = format!("sqlite://{}/later.db", folder.path().display());
+    let early = OutboxBus::start(sqlx::SqlitePool::connect_lazy(&url).unwrap()).await.unwrap();
+    let cache = HydraCache::local().invalidation_bus(early).build();
+    assert!(cache.invalidate_tag("users").await.is_err());
+    bus::<sqlx::Sqlite>(format!("{url}?mode=rwc")).await;
+    cache.drain(Duration::from_secs(60)).await.unwrap();
+    assert_eq!(cache.stats().distributed_invalidations_published, 1);
+}

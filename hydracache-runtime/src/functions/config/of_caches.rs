@@ -52,12 +52,18 @@ impl RuntimeCache {
         mut cache: ClusterBuilder,
         config: &HydraCacheConfig,
     ) -> Result<Self, Error> {
+        let mut is_on = true;
         for (setting, written, key) in config.section("caches") {
             let is_ours =
                 ["default", cache.local.own_name()].iter().any(|name| setting.is_for(written, name));
-            if is_ours && key != "enabled" && SETTINGS.contains(&key) {
+            if is_ours && key == "enabled" {
+                is_on = setting.is_on(&mut Vec::new());
+            } else if is_ours && SETTINGS.contains(&key) {
                 cache.local = changed(cache.local, setting, key, &mut Vec::new());
             }
+        }
+        if !is_on || !config.is_enabled(&mut Vec::new()) {
+            cache.local = cache.local.enabled(false);
         }
         Ok(Self(Form::Configured(cache.start().await?)))
     }

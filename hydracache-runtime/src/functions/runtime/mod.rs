@@ -167,8 +167,14 @@ impl Runtime {
         submitted::functions().iter().copied().zip(&self.0.functions)
     }
 
-    /// Whether the configuration leaves caching on.
-    pub(super) fn is_enabled(&self) -> bool {
+    /// Whether the configuration leaves caching on. With `HYDRACACHE_ENABLED=false` it does not, and a readiness
+    /// probe should not wait for the cluster.
+    ///
+    /// ```
+    /// assert!(hydracache_runtime::Runtime::builder().build()?.is_enabled());
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    pub fn is_enabled(&self) -> bool {
         self.0.is_enabled
     }
 

@@ -67,6 +67,10 @@ impl CacheInvalidationBus for InMemoryFramedInvalidationBus {
         Ok(())
     }
 
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(super::BATCH_BYTES)
+    }
+
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         Box::new(Receiver { cluster: Arc::clone(&self.cluster), tail: self.log.subscribe() })
     }

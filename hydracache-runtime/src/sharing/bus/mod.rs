@@ -28,4 +28,6 @@ pub(crate) use log::{Log, Next, Tail};
 pub(crate) use positions::{Positions, Verdict};
 pub use progress::ReadProgress;
 pub(crate) use publish_queue::PublishQueue;
-pub use transport::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
+pub use transport::{
+    BATCH_BYTES, BusConnection, CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver,
+};

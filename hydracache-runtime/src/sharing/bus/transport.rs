@@ -2,6 +2,8 @@
 
 use std::fmt;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 
@@ -9,6 +11,10 @@ use super::progress::ReadProgress;
 use crate::base::error::{CacheResult, Error};
 use crate::base::time::position::CachePosition;
 use crate::invalidation::CacheInvalidationMessage;
+
+/// The usual size of the strings in a batch. It suits transports with short messages: a `NOTIFY` of PostgreSQL
+/// carries 8,000 bytes.
+pub const BATCH_BYTES: usize = 5 << 10;
 
 /// Carries invalidations from one cache to all other caches (invalidation bus, backplane).
 ///
@@ -94,6 +100,22 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
         None
     }
 
+    /// How many bytes of keys and tags a [`Batch`](crate::CacheInvalidation::Batch) may have, with three more
+    /// for each of them. Return `Some(5_000)` or more if the transport carries batches; every transport of
+    /// [frames](crate::CacheInvalidationFrame) does.
+    ///
+    /// All targets of a write are then one message, and so are all writes that wait. With `None`, the default,
+    /// each target is a message of its own until 64 messages wait.
+    fn max_batch_bytes(&self) -> Option<usize> {
+        None
+    }
+
+    /// Only the bus of a cluster has one.
+    #[doc(hidden)]
+    fn connection(&self) -> Option<Arc<dyn BusConnection>> {
+        None
+    }
+
     /// Returns earlier messages of one publisher again: all that exist in the range, in order. Returns `None`
     /// unless all of them are available.
     ///
@@ -139,6 +161,20 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
         let _ = (publisher, generation, sequences);
         Ok(None)
     }
+}
+
+/// The state of a bus whose attempts take seconds. The last attempt of such a bus says little about the next.
+///
+/// The methods are called under a lock, and must not block.
+pub trait BusConnection: fmt::Debug + Send + Sync {
+    /// Whether a write should wait, although the last attempt has failed.
+    fn can_confirm(&self) -> bool;
+
+    /// The longest wait of a write, including its time in the queue.
+    fn timeout(&self) -> Duration;
+
+    /// The error after that time.
+    fn timed_out(&self) -> Error;
 }
 
 /// One subscription to a [`CacheInvalidationBus`].

@@ -14,11 +14,13 @@ mod subscriber;
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::task::Poll;
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 use super::Sharing;
@@ -39,10 +41,6 @@ use subscriber::Subscriber;
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
 
-/// The same for a second tier. It is not read until it has accepted all invalidations, so they are retried
-/// often.
-const MAX_TIER_RETRY_DELAY: Duration = Duration::from_millis(250);
-
 /// How long the thread of a dropped cache waits for the bus to accept a message.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -56,17 +54,19 @@ pub(crate) struct Link {
     /// See [`CacheInvalidationBus::needs_thread`].
     needs_thread: Option<ThreadId>,
     progress: lag::Progress,
+    unconfirmed: Arc<AtomicU64>,
+    runtime: Handle,
 }
 
 impl Link {
     /// Queues an invalidation that was applied here.
     pub(super) fn announce(&self, what: CacheInvalidation) -> Ticket {
-        self.queue.push(what).needing(self.needs_thread)
+        self.queue.push(what).needing(self.needs_thread).counted_in(&self.unconfirmed)
     }
 
     /// See [`PublishQueue::push_barrier`].
     pub(super) fn barrier(&self) -> Ticket {
-        self.queue.push_barrier()
+        self.queue.push_barrier().counted_in(&self.unconfirmed)
     }
 
     /// A ticket for the latest invalidation that is not published yet. `None` if all are.
@@ -81,13 +81,20 @@ impl Link {
 
     /// Ends the waits for a `publish` that has not returned. Call it from another thread, because `publish`
     /// may block that of the bus.
-    pub(super) fn fail_if_stalled(&self, engine: &Engine) {
-        if self.queue.fail_if_stalled(STALL_TIMEOUT) {
-            tracing::warn!(
-                cache = engine.config().name,
-                "the invalidation bus has not returned from `publish` for {STALL_TIMEOUT:?}, so writes no longer wait \
-                 for it, and other processes may keep old values; give the calls of its transport a timeout"
-            );
+    pub(super) fn fail_if_stalled(&self) {
+        self.queue.fail_if_stalled(STALL_TIMEOUT);
+    }
+
+    /// The number of callers that got `NotConfirmed`.
+    pub(super) fn unconfirmed(&self) -> u64 {
+        self.unconfirmed.load(Ordering::Relaxed)
+    }
+
+    /// Runs `task` here until it has to wait, and then on the thread of the bus as long as the cache exists.
+    pub(crate) fn continue_in_background(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let (_in_runtime, mut task) = (self.runtime.enter(), Box::pin(task));
+        if task.as_mut().now_or_never().is_none() {
+            self.runtime.spawn(task);
         }
     }
 
@@ -126,7 +133,7 @@ pub(crate) fn join_bus(
     bus: Arc<dyn CacheInvalidationBus>,
     node: Option<&str>,
 ) -> Result<(), Error> {
-    start_bus_worker(engine, node, MAX_RETRY_DELAY, |_| bus)
+    start_bus_worker(engine, node, |_| bus)
 }
 
 /// As [`join_bus`](join_bus), for the invalidations to a second tier. `bus` receives the runtime of
@@ -135,13 +142,12 @@ pub(super) fn join_tier_bus(
     engine: &Arc<Engine>,
     bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
 ) -> Result<(), Error> {
-    start_bus_worker(engine, None, MAX_TIER_RETRY_DELAY, bus)
+    start_bus_worker(engine, None, bus)
 }
 
 fn start_bus_worker(
     engine: &Arc<Engine>,
     node: Option<&str>,
-    max_retry_delay: Duration,
     bus: impl FnOnce(Handle) -> Arc<dyn CacheInvalidationBus>,
 ) -> Result<(), Error> {
     // It identifies this cache on the bus. A restarted node gets a new one.
@@ -169,7 +175,7 @@ fn start_bus_worker(
     let runtime =
         Builder::new_current_thread().enable_all().build().map_err(|error| refuse("runtime", error))?;
     let bus = bus(runtime.handle().clone());
-    let queue = Arc::new(PublishQueue::new(&node, generation));
+    let queue = Arc::new(PublishQueue::new((&node, generation), bus.max_batch_bytes(), bus.connection()));
     let (needs_thread, unsent) = (bus.needs_thread(), Arc::clone(super::unsent(engine)));
     let receiver = {
         let _in_runtime = runtime.enter();
@@ -184,7 +190,6 @@ fn start_bus_worker(
         clock: Arc::clone(&engine.config().clock),
         bus: Arc::clone(&bus),
         queue: Arc::clone(&queue),
-        max_retry_delay,
     };
     let subscriber = Subscriber {
         engine: Arc::downgrade(engine),
@@ -193,10 +198,18 @@ fn start_bus_worker(
         positions,
         progress: Arc::clone(&progress),
     };
+    runtime.spawn(publisher::limit_waits(Arc::clone(&queue)));
+    let handle = runtime.handle().clone();
     // None can fail: the thread waits in `recv`, and the builder calls this function once.
     let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver, unsent }));
     let _ = super::unsent(engine).invalidations.set(Arc::clone(&queue));
-    let _ = Sharing::start(engine).link.set(Link { queue, needs_thread, progress });
+    let _ = Sharing::start(engine).link.set(Link {
+        queue,
+        needs_thread,
+        progress,
+        unconfirmed: Arc::default(),
+        runtime: handle,
+    });
     Ok(())
 }
 

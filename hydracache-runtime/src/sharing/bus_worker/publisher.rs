@@ -23,12 +23,15 @@ use crate::sharing::bus::{CacheInvalidationBus, PublishQueue};
 /// How often a cache publishes its position, so that receivers notice the loss of its last message.
 const POSITION_INTERVAL: Duration = Duration::from_secs(5);
 
+/// The longest pause between two attempts. Until one succeeds, writes are not confirmed, other processes keep
+/// old values, and a second tier is not read.
+const MAX_PUBLISH_DELAY: Duration = Duration::from_millis(250);
+
 pub(super) struct Publisher {
     pub(super) engine: Weak<Engine>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) bus: Arc<dyn CacheInvalidationBus>,
     pub(super) queue: Arc<PublishQueue>,
-    pub(super) max_retry_delay: Duration,
 }
 
 impl Publisher {
@@ -73,7 +76,7 @@ impl Publisher {
                         retry_delay = FIRST_RETRY_DELAY;
                         continue;
                     }
-                    retry_delay = double(retry_delay).min(self.max_retry_delay);
+                    retry_delay = double(retry_delay).min(MAX_PUBLISH_DELAY);
                 }
             }
         }
@@ -108,6 +111,13 @@ impl Publisher {
 
     fn count(&self, count: Count, by: u64) {
         with_engine(&self.engine, |engine| engine.count_by(count, by));
+    }
+}
+
+/// Ends each wait at the timeout of the bus, if the bus has one.
+pub(super) async fn limit_waits(queue: Arc<PublishQueue>) {
+    while let Some(pause) = queue.fail_overdue() {
+        system_sleep(pause).await;
     }
 }
 

@@ -16,7 +16,7 @@ use super::guard::{Closed, catch_panics, double, drop_receiver, with_engine};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Clock;
 use crate::base::time::sleep::{first_of, sleep, system_sleep};
-use crate::engine::{Engine, Initiator};
+use crate::engine::{AsOne, Engine, Initiator};
 use crate::event::Count;
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
 use crate::sharing::bus::{
@@ -145,8 +145,12 @@ impl Subscriber {
     }
 
     fn apply(&self, message: &CacheInvalidationMessage) {
+        let (all, mut as_one) = (message.invalidation().each(), None);
+        with_engine(&self.engine, |engine| {
+            as_one = Some(AsOne::new(all.iter().map(|what| (&engine.invalidating, what))));
+        });
         // One at a time: if a store of the user panics for one, the others must still be invalidated.
-        for one in message.invalidation().each() {
+        for one in all {
             with_engine(&self.engine, |engine| {
                 engine.count(None, Count::BusApplied);
                 engine.apply(one, message.publisher());

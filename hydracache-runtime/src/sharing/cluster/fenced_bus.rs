@@ -8,7 +8,7 @@ use super::session::Session;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::invalidation::CacheInvalidationMessage;
-use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceiver};
+use crate::sharing::bus::{BusConnection, CacheInvalidationBus, CacheInvalidationReceiver};
 
 /// Refuses the messages of a node whose id was taken over by a newer generation. Everybody can receive.
 #[derive(Debug)]
@@ -36,6 +36,14 @@ impl CacheInvalidationBus for FencedBus {
 
     fn needs_thread(&self) -> Option<std::thread::ThreadId> {
         self.bus.needs_thread()
+    }
+
+    fn max_batch_bytes(&self) -> Option<usize> {
+        self.bus.max_batch_bytes()
+    }
+
+    fn connection(&self) -> Option<Arc<dyn BusConnection>> {
+        self.bus.connection()
     }
 
     async fn replay(

@@ -1,6 +1,7 @@
 //! One cache as a node of a cluster.
 
 use std::sync::OnceLock;
+use std::time::Duration;
 
 use super::candidate::{ClusterCandidate, ClusterGeneration};
 use super::control_plane::ClusterControlPlane;
@@ -11,8 +12,12 @@ use super::discovery::ClusterDiscovery;
 use super::loads::{ClusterLoads, PeerFunctions};
 use super::membership::ClusterMembership;
 use super::nodes::ClusterNode;
-use crate::base::error::CacheResult;
+use crate::base::error::{CacheResult, ErrorKind};
 use crate::base::sync::Arc;
+use crate::base::time::sleep::system_sleep;
+
+/// The pause between two attempts to join in the background.
+const JOIN_AGAIN: Duration = Duration::from_secs(1);
 
 /// The connection of one cache to its cluster.
 #[derive(Debug)]
@@ -68,6 +73,17 @@ impl Session {
         // The builder joins once.
         let _ = self.node.set(node);
         Ok(())
+    }
+
+    /// As [`join`](Self::join), but tries again while the cluster cannot decide.
+    pub(crate) async fn keep_joining(self: Arc<Self>, candidate: ClusterCandidate) {
+        while let Err(error) = self.join(candidate.clone()).await {
+            if error.kind() != ErrorKind::Backend {
+                return tracing::error!(%error, "this node cannot join its cluster");
+            }
+            tracing::debug!(%error, "this node has not joined its cluster yet");
+            system_sleep(JOIN_AGAIN).await;
+        }
     }
 
     /// Leaves the cluster. Returns the node, unless it has left before or was replaced.

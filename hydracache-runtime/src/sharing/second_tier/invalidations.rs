@@ -114,6 +114,10 @@ impl CacheInvalidationBus for Publisher {
         self.0.config.tier.sync().await
     }
 
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(crate::sharing::bus::BATCH_BYTES)
+    }
+
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
         Box::new(Silent)
     }

@@ -1,38 +1,35 @@
 //! The publish queue: invalidations that this cache has done but not published yet.
 
+mod queued;
+
 use std::collections::VecDeque;
 use std::mem;
 use std::time::{Duration, Instant};
 
 use event_listener::Event;
-use smallvec::SmallVec;
 use smol_str::SmolStr;
 
+use self::queued::{Queued, memory_of};
 use super::frame::encoded_len;
+use super::transport::{BATCH_BYTES, BusConnection};
 use crate::base::error::{Error, ErrorKind};
-use crate::base::sync::PlainMutex;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::position::CachePosition;
-use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
-use crate::invalidation::{Resolver, Ticket, ticket};
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage, Ticket, ticket};
 
 /// The maximum memory of waiting invalidations: about 120,000 of them with 40-byte strings.
 const MAX_BYTES: usize = 16 << 20;
-/// Estimated memory of a waiting invalidation besides its text.
-const OVERHEAD: usize = 100;
-/// With this many waiting messages, new invalidations share messages.
+/// A bus that has not asked for batches gets them only when this many messages wait.
 const BATCH_FROM: usize = 64;
-/// The maximum size of the strings in a batch. Small enough for transports with short messages: a `NOTIFY` of
-/// PostgreSQL carries 8,000 bytes.
-const MAX_BATCH_BYTES: usize = 5 << 10;
 
 /// Numbers invalidations and keeps them in order until the bus has accepted them.
 ///
 /// The publisher takes the [`head`](Self::head), publishes it, and calls [`confirm`](Self::confirm) or
 /// [`failed`](Self::failed). The head stays in place until it is confirmed, so messages are never reordered.
 ///
-/// When many messages wait, the last one absorbs new invalidations and becomes a batch. So a burst needs
-/// few messages, and receivers can keep up. Each message has one number, however many invalidations it
-/// contains.
+/// The last message absorbs new invalidations until it is sent or full, and becomes a batch. So concurrent
+/// writes share a round trip, and a backlog needs few. Each message has one number, however many
+/// invalidations it contains.
 ///
 /// The waiting invalidations use at most [`MAX_BYTES`]. The next one replaces all of them, and itself, by one
 /// flush with the highest number. Receivers see a gap, which the flush covers.
@@ -40,6 +37,9 @@ const MAX_BATCH_BYTES: usize = 5 << 10;
 pub(crate) struct PublishQueue {
     publisher: SmolStr,
     generation: u64,
+    /// See [`CacheInvalidationBus::max_batch_bytes`](super::CacheInvalidationBus::max_batch_bytes).
+    max_batch_bytes: Option<usize>,
+    connection: Option<Arc<dyn BusConnection>>,
     state: PlainMutex<State>,
     work: Event,
     progress: Event,
@@ -62,95 +62,29 @@ struct State {
     attempt: Option<Instant>,
 }
 
-#[derive(Debug)]
-struct Queued {
-    message: CacheInvalidationMessage,
-    /// The size of the strings in a frame.
-    texts: usize,
-    resolvers: SmallVec<[Resolver; 1]>,
-}
-
-impl Queued {
-    fn new(message: CacheInvalidationMessage, resolvers: SmallVec<[Resolver; 1]>) -> Self {
-        Self { texts: encoded_len(message.invalidation()), message, resolvers }
-    }
-
-    fn bytes(&self) -> usize {
-        self.texts + OVERHEAD * self.message.invalidation().each().len()
-    }
-
-    /// Whether the message can take up another invalidation.
-    fn has_room_for(&self, more: &CacheInvalidation) -> bool {
-        let fits = self.texts + encoded_len(more) <= MAX_BATCH_BYTES;
-        fits && more.text().is_some()
-            && self.message.invalidation().each().iter().all(|one| one.text().is_some())
-    }
-
-    fn add(&mut self, more: CacheInvalidation, resolver: Resolver) {
-        self.texts += encoded_len(&more);
-        self.message.add(more);
-        self.add_resolver(resolver);
-    }
-
-    /// Another ticket for the message. It fails at once if the bus is `broken`.
-    fn ticket(&mut self, broken: Option<Error>) -> Ticket {
-        let (ticket, resolver) = ticket(self.message.position().clone());
-        match broken {
-            Some(error) => resolver.failed(&error),
-            None => self.add_resolver(resolver),
-        }
-        ticket
-    }
-
-    fn add_resolver(&mut self, resolver: Resolver) {
-        // Most callers of a burst do not wait. Their resolvers would only use memory.
-        if self.resolvers.last().is_some_and(|last| !last.has_ticket()) {
-            self.resolvers.pop();
-        }
-        self.resolvers.push(resolver);
-    }
-}
-
 impl PublishQueue {
     /// An empty queue. The first message gets the number 1.
-    pub(crate) fn new(publisher: &str, generation: u64) -> Self {
-        let (work, progress) = (Event::new(), Event::new());
-        Self { publisher: publisher.into(), generation, state: PlainMutex::default(), work, progress }
+    pub(crate) fn new(
+        (publisher, generation): (&str, u64),
+        max_batch_bytes: Option<usize>,
+        connection: Option<Arc<dyn BusConnection>>,
+    ) -> Self {
+        let (state, work, progress) = (PlainMutex::default(), Event::new(), Event::new());
+        Self { publisher: publisher.into(), generation, max_batch_bytes, connection, state, work, progress }
     }
 
-    /// Queues an invalidation that was already done in this process. The ticket completes when it is
-    /// published.
-    pub(crate) fn push(&self, invalidation: CacheInvalidation) -> Ticket {
+    /// Queues the invalidations of one write, which were already done in this process. The ticket completes
+    /// when all of them are published.
+    pub(crate) fn push(&self, write: CacheInvalidation) -> Ticket {
         let mut state = self.state.lock();
-        let bytes = encoded_len(&invalidation) + OVERHEAD * invalidation.each().len();
-        let is_full = state.bytes + bytes > MAX_BYTES;
-        let is_batched = !is_full
-            && state.queue.len() >= BATCH_FROM
-            && state.queue.back().is_some_and(|last| last.has_room_for(&invalidation));
-        state.assigned += u64::from(!is_batched);
-        let (ticket, resolver) = ticket(CachePosition::new(&self.publisher, self.generation, state.assigned));
-        let displaced = if is_full {
-            let flush = self.message(state.assigned, CacheInvalidation::Flush);
-            Some(state.replace_all(flush, resolver, invalidation.count()))
+        let mut displaced = None;
+        if state.bytes + memory_of(&write) > MAX_BYTES {
+            let flush = self.next_message(&mut state, CacheInvalidation::Flush);
+            displaced = Some(state.replace_all(flush, write.count()));
         } else {
-            state.bytes += bytes;
-            match state.queue.back_mut().filter(|_| is_batched) {
-                Some(last) => last.add(invalidation, resolver),
-                None => {
-                    let message = self.message(state.assigned, invalidation);
-                    state.queue.push_back(Queued::new(message, SmallVec::from_buf([resolver])));
-                }
-            }
-            None
-        };
-        if let Some(error) = state.broken.clone() {
-            // A message before it failed and is retried after a pause. Callers do not wait for that. Those of
-            // the earlier messages know it already.
-            for resolver in state.queue.back_mut().into_iter().flat_map(|last| mem::take(&mut last.resolvers))
-            {
-                resolver.failed(&error);
-            }
+            self.append(&mut state, write);
         }
+        let ticket = self.ticket_of_last(&mut state).expect("a message was just queued");
         drop(state);
         self.work.notify(usize::MAX);
         // Up to 16 MiB are freed after releasing the lock.
@@ -158,15 +92,31 @@ impl PublishQueue {
         ticket
     }
 
-    /// A ticket for a message whose publication begins after this call. It queues one without invalidations,
-    /// unless another one waits behind the head. So a burst of barriers takes no memory.
-    pub(crate) fn push_barrier(&self) -> Ticket {
-        let mut state = self.state.lock();
-        let (waiting, broken) = (state.queue.len(), state.broken.clone());
-        if let Some(last) = state.queue.back_mut().filter(|_| waiting > 1) {
-            return last.ticket(broken);
+    fn append(&self, state: &mut State, write: CacheInvalidation) {
+        state.bytes += memory_of(&write);
+        // The first target asks for the room of all, so that a write which fits into one message is not split.
+        let mut needed = encoded_len(&write);
+        for one in write.into_each() {
+            let bytes = mem::take(&mut needed).max(encoded_len(&one));
+            let limit = self.max_batch_bytes.or((state.queue.len() >= BATCH_FROM).then_some(BATCH_BYTES));
+            match (state.queue.back_mut(), limit) {
+                (Some(last), Some(limit)) if one.text().is_some() && last.has_room_for(bytes, limit) => {
+                    last.add(one);
+                }
+                _ => {
+                    let message = self.next_message(state, one);
+                    state.queue.push_back(message);
+                }
+            }
         }
-        drop(state);
+        if state.queue.back().is_none_or(|last| last.is_sent) {
+            let barrier = self.next_message(state, CacheInvalidation::Batch(Vec::new()));
+            state.queue.push_back(barrier);
+        }
+    }
+
+    /// A ticket for a message whose publication begins after this call. A burst of barriers shares one.
+    pub(crate) fn push_barrier(&self) -> Ticket {
         self.push(CacheInvalidation::Batch(Vec::new()))
     }
 
@@ -177,27 +127,47 @@ impl PublishQueue {
 
     /// A ticket for the last waiting message. `None` if all messages are published.
     pub(crate) fn last_ticket(&self) -> Option<Ticket> {
-        let mut state = self.state.lock();
-        let broken = state.broken.clone();
-        Some(state.queue.back_mut()?.ticket(broken))
+        self.ticket_of_last(&mut self.state.lock())
     }
 
-    /// The message to publish next.
+    /// During an outage the ticket fails at once, so that the writes of a service do not pile up.
+    fn ticket_of_last(&self, state: &mut State) -> Option<Ticket> {
+        let last = state.queue.back_mut()?;
+        let Some(error) = state.broken.as_ref().filter(|error| self.wait_after(error).is_none()) else {
+            return Some(last.ticket());
+        };
+        let (ticket, resolver) = ticket(last.message.position().clone());
+        resolver.failed(error);
+        Some(ticket)
+    }
+
+    /// How long callers wait although an attempt has failed. `None` unless the bus knows that it can confirm.
+    fn wait_after(&self, error: &Error) -> Option<Duration> {
+        let connection = self.connection.as_ref()?;
+        (error.kind() != ErrorKind::NodeReplaced && connection.can_confirm()).then(|| connection.timeout())
+    }
+
+    /// The message to publish next. It takes no more invalidations.
     pub(crate) fn head(&self) -> Option<CacheInvalidationMessage> {
-        self.state.lock().queue.front().map(|queued| queued.message.clone())
+        let mut state = self.state.lock();
+        let head = state.queue.front_mut()?;
+        head.is_sent = true;
+        Some(head.message.clone())
     }
 
     /// Records that the bus accepted the message with this number, and resolves its tickets.
     pub(crate) fn confirm(&self, sequence: u64) {
         let mut state = self.state.lock();
         state.confirmed = state.confirmed.max(sequence);
-        state.broken = None;
+        let was_broken = state.broken.take().is_some();
         // If a flush has replaced the message in the meantime, the flush resolves the tickets.
-        let is_head = state.queue.front().is_some_and(|queued| queued.message.sequence() == sequence);
-        let published = if is_head { state.queue.pop_front() } else { None };
-        state.bytes -= published.as_ref().map_or(0, Queued::bytes);
+        let published = state.queue.pop_front_if(|queued| queued.message.sequence() == sequence);
+        state.bytes -= published.as_ref().map_or(0, Queued::memory);
         drop(state);
-        for resolver in published.iter().flat_map(|queued| &queued.resolvers) {
+        if was_broken {
+            tracing::info!(node = &*self.publisher, "invalidations reach other processes again");
+        }
+        for (_, resolver) in published.iter().flat_map(|queued| &queued.resolvers) {
             resolver.published();
         }
         self.progress.notify(usize::MAX);
@@ -221,19 +191,13 @@ impl PublishQueue {
 
     /// Records that the bus did not accept the message with this number. It stays the head.
     ///
-    /// The tickets of all waiting messages fail, because none can be published before the head. Exception: if
-    /// the bus can never carry the message, a flush with the same number replaces it, and the tickets stay
-    /// open.
+    /// The tickets of all waiting messages fail, because none can be published before the head. They stay
+    /// open if the bus can confirm the next attempt. They also stay open if the bus can never carry the
+    /// message: then a flush with the same number replaces it.
     pub(crate) fn failed(&self, sequence: u64, error: &Error) {
-        let mut state = self.state.lock();
-        if error.kind() == ErrorKind::Encode && state.flush_instead(sequence) {
-            return;
-        }
-        let resolvers = state.break_with(error);
-        drop(state);
-        for resolver in resolvers {
-            resolver.failed(error);
-        }
+        self.fail(|state| {
+            (error.kind() != ErrorKind::Encode || !state.flush_instead(sequence)).then(|| error.clone())
+        });
     }
 
     /// Records when a call of the bus began, or that it has returned.
@@ -242,25 +206,51 @@ impl PublishQueue {
     }
 
     /// As [`failed`](Self::failed), if messages wait for a call of the bus that is older than `timeout`.
-    /// Returns whether the bus has worked until now.
-    pub(crate) fn fail_if_stalled(&self, timeout: Duration) -> bool {
-        let mut state = self.state.lock();
-        let is_stalled = state.attempt.is_some_and(|began| began.elapsed() >= timeout);
-        if !is_stalled || state.queue.is_empty() || state.broken.is_some() {
-            return false;
-        }
-        let error = Self::stalled(timeout);
-        let resolvers = state.break_with(&error);
-        drop(state);
-        for resolver in resolvers {
-            resolver.failed(&error);
-        }
-        true
+    pub(crate) fn fail_if_stalled(&self, timeout: Duration) {
+        self.fail(|state| {
+            let is_stalled = state.attempt.is_some_and(|began| began.elapsed() >= timeout);
+            (is_stalled && !state.queue.is_empty())
+                .then(|| state.broken.clone().unwrap_or_else(|| Self::stalled(timeout)))
+        });
     }
 
     /// The error for a call of the bus that has not returned.
     pub(crate) fn stalled(timeout: Duration) -> Error {
-        Error::Backend(format!("the invalidation bus has not returned from `publish` within {timeout:?}"))
+        Error::Backend(format!(
+            "the invalidation bus has not returned from `publish` within {timeout:?}; give the calls of its \
+             transport a timeout"
+        ))
+    }
+
+    /// Fails the tickets that have reached the timeout of the connection. Returns the time until the next
+    /// ticket can reach it, or `None` if there is no timeout.
+    pub(crate) fn fail_overdue(&self) -> Option<Duration> {
+        let connection = self.connection.as_ref()?;
+        self.fail(|state| (state.longest_wait() >= connection.timeout()).then(|| connection.timed_out()));
+        Some(connection.timeout().saturating_sub(self.state.lock().longest_wait()))
+    }
+
+    /// Records the failure that `find` returns, and fails the tickets that should wait no longer.
+    fn fail(&self, find: impl FnOnce(&mut State) -> Option<Error>) {
+        let mut state = self.state.lock();
+        let Some(error) = find(&mut state) else { return };
+        let was_working = state.broken.replace(error.clone()).is_none();
+        let timeout = self.wait_after(&error).unwrap_or_default();
+        let is_over = |since: Instant| since.elapsed() >= timeout;
+        let resolvers: Vec<_> =
+            state.queue.iter_mut().flat_map(|queued| queued.take_resolvers(is_over)).collect();
+        drop(state);
+        if was_working {
+            tracing::warn!(
+                node = &*self.publisher,
+                %error,
+                "invalidations are not confirmed, so other processes may return old values; the invalidations are \
+                 kept and sent again"
+            );
+        }
+        for resolver in resolvers {
+            resolver.failed(&error);
+        }
     }
 
     /// Waits until there is a message to publish. Returns `false` if the queue is empty and closed.
@@ -320,6 +310,11 @@ impl PublishQueue {
         self.state.lock().replaced
     }
 
+    fn next_message(&self, state: &mut State, invalidation: CacheInvalidation) -> Queued {
+        state.assigned += 1;
+        Queued::new(self.message(state.assigned, invalidation))
+    }
+
     fn message(&self, sequence: u64, invalidation: CacheInvalidation) -> CacheInvalidationMessage {
         CacheInvalidationMessage::new(&self.publisher, self.generation, sequence, invalidation)
     }
@@ -330,27 +325,19 @@ impl State {
         self.queue.iter().map(|queued| queued.message.invalidation().count()).sum()
     }
 
-    /// Records a failure. Returns the resolvers of all waiting messages.
-    fn break_with(&mut self, error: &Error) -> Vec<Resolver> {
-        self.broken = Some(error.clone());
-        self.queue.iter_mut().flat_map(|queued| mem::take(&mut queued.resolvers)).collect()
+    fn longest_wait(&self) -> Duration {
+        let oldest = self.queue.iter().find_map(|queued| queued.resolvers.first());
+        oldest.map_or(Duration::ZERO, |(since, _)| since.elapsed())
     }
 
     /// Replaces all waiting messages and `more` invalidations by one flush, which takes over their tickets.
-    fn replace_all(
-        &mut self,
-        flush: CacheInvalidationMessage,
-        resolver: Resolver,
-        more: u64,
-    ) -> VecDeque<Queued> {
+    fn replace_all(&mut self, mut flush: Queued, more: u64) -> VecDeque<Queued> {
         self.replaced += self.len() + more;
         let mut displaced = mem::take(&mut self.queue);
         let waiting = displaced.iter_mut().flat_map(|queued| mem::take(&mut queued.resolvers));
         // Keeps only resolvers whose ticket still exists, so that memory stays bounded.
-        let mut resolvers: SmallVec<[Resolver; 1]> = waiting.filter(Resolver::has_ticket).collect();
-        resolvers.push(resolver);
-        let flush = Queued::new(flush, resolvers);
-        self.bytes = flush.bytes();
+        flush.resolvers = waiting.filter(|(_, resolver)| resolver.has_ticket()).collect();
+        self.bytes = flush.memory();
         self.queue.push_back(flush);
         displaced
     }
@@ -366,9 +353,9 @@ impl State {
         let flush =
             CacheInvalidationMessage::new(position.publisher(), position.generation(), sequence, flush);
         self.replaced += head.message.invalidation().count();
-        self.bytes -= head.bytes();
-        *head = Queued::new(flush, mem::take(&mut head.resolvers));
-        self.bytes += head.bytes();
+        self.bytes -= head.memory();
+        head.resolvers = mem::replace(head, Queued::new(flush)).resolvers;
+        self.bytes += head.memory();
         true
     }
 }

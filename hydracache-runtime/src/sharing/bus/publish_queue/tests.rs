@@ -1,9 +1,11 @@
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use futures_util::FutureExt;
 
 use super::*;
 
 fn queue() -> PublishQueue {
-    PublishQueue::new("a", 7)
+    PublishQueue::new(("a", 7), None, None)
 }
 
 fn key(n: usize) -> CacheInvalidation {
@@ -97,7 +99,7 @@ fn a_burst_is_published_in_few_messages_in_its_order() {
         messages += 1;
         assert_eq!(head.sequence(), messages, "each message has one number");
         assert!(messages >= BATCH_FROM as u64 || head.invalidation().count() == 1);
-        assert!(encoded_len(head.invalidation()) <= MAX_BATCH_BYTES);
+        assert!(encoded_len(head.invalidation()) <= BATCH_BYTES);
         let ticket = &tickets[published.len()];
         assert_eq!((ticket.position(), result_of(ticket)), (head.position(), None));
         queue.confirm(messages);
@@ -222,11 +224,85 @@ fn dropping_the_queue_fails_its_tickets() {
 
 #[test]
 fn barriers_share_a_message_but_never_the_one_that_is_being_published() {
-    let queue = PublishQueue::new("a", 1);
-    let tickets: Vec<_> = (0..1000).map(|_| queue.push_barrier()).collect();
+    let queue = queue();
+    let mut tickets = vec![queue.push_barrier()];
+    queue.head();
+    tickets.extend((0..1000).map(|_| queue.push_barrier()));
     assert!(!queue.has_invalidations());
     queue.confirm(1);
     assert!(tickets[0].outcome().is_some() && tickets[1].outcome().is_none());
     queue.confirm(2);
     assert!(tickets.iter().all(|ticket| ticket.outcome().is_some()) && queue.head().is_none());
+}
+
+fn write(keys: std::ops::Range<usize>) -> CacheInvalidation {
+    CacheInvalidation::Batch(keys.map(key).collect())
+}
+
+/// Publishes everything. Returns the number of invalidations in each message.
+fn sizes(queue: &PublishQueue) -> Vec<u64> {
+    let heads = std::iter::from_fn(|| queue.head().inspect(|head| queue.confirm(head.sequence())));
+    heads.map(|head| head.invalidation().count()).collect()
+}
+
+#[test]
+fn waiting_writes_share_a_message_and_only_an_oversized_write_is_split() {
+    let queue = PublishQueue::new(("a", 7), Some(encoded_len(&write(0..5))), None);
+    queue.push(write(0..2));
+    queue.head();
+    for targets in [1, 3, 2, 7] {
+        queue.push(write(0..targets));
+    }
+    assert_eq!(sizes(&queue), [2, 1 + 3, 2, 5, 2]);
+    assert_eq!(queue.state.lock().bytes, 0);
+}
+
+#[test]
+fn a_bus_that_has_not_asked_for_batches_gets_single_targets() {
+    let queue = queue();
+    let ticket = queue.push(write(0..3));
+    assert_eq!((ticket.position().sequence(), sizes(&queue)), (3, vec![1, 1, 1]));
+}
+
+#[derive(Debug)]
+struct Connection(AtomicBool, Duration);
+
+impl BusConnection for Connection {
+    fn can_confirm(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
+
+    fn timeout(&self) -> Duration {
+        self.1
+    }
+
+    fn timed_out(&self) -> Error {
+        gone()
+    }
+}
+
+#[test]
+fn a_write_waits_as_soon_as_the_bus_can_confirm_again() {
+    let connection = Arc::new(Connection(AtomicBool::new(false), Duration::MAX));
+    let queue = PublishQueue::new(("a", 7), None, Some(connection.clone()));
+    queue.push(key(1));
+    queue.failed(1, &gone());
+    assert_eq!(result_of(&queue.push(key(2))), Some(Err(2)));
+    connection.0.store(true, Ordering::SeqCst);
+    let ticket = queue.push(key(3));
+    queue.failed(1, &gone());
+    queue.fail_overdue();
+    assert_eq!(result_of(&ticket), None, "the attempt began during the outage");
+    sizes(&queue);
+    assert_eq!(result_of(&ticket), Some(Ok(())));
+}
+
+#[test]
+fn the_timeout_also_counts_for_a_write_behind_others() {
+    let connection = Arc::new(Connection(AtomicBool::new(true), Duration::ZERO));
+    let queue = PublishQueue::new(("a", 7), None, Some(connection));
+    let tickets = [queue.push(key(1)), queue.push(key(2))];
+    queue.fail_overdue();
+    assert_eq!(tickets.each_ref().map(result_of), [Some(Err(1)), Some(Err(2))]);
+    assert_eq!(sizes(&queue), [1, 1], "the invalidations are still sent");
 }

@@ -1,0 +1,62 @@
+//! Why a node does not work, with the cure: for its errors, its log and `/health`.
+
+use super::directory::{Directory, Found};
+use super::status::NodeStatus;
+
+/// Why the node cannot work until somebody acts.
+pub(super) fn failure(status: &NodeStatus, directory: &Directory) -> Option<String> {
+    let split = |rival| {
+        format!(
+            "`{rival}` leads a second cluster of this name; stop the nodes of one, delete their log files, and start them again"
+        )
+    };
+    let lost_votes = || {
+        let survivors = names(directory.nodes.iter().filter(|node| node.said.cluster.is_some()));
+        format!(
+            "too many voters have restarted without their logs, so the cluster can elect no leader; restart {survivors} \
+             too, without a log file from before, and the nodes will found a new cluster. `log_file` on each node \
+             prevents this"
+        )
+    };
+    let has_lost_votes = status.leader.is_none() && directory.nodes.iter().any(|node| node.said.lost_votes);
+    status
+        .failure
+        .clone()
+        .or_else(|| status.rival.as_ref().map(split))
+        .or_else(|| has_lost_votes.then(lost_votes))
+}
+
+/// For whom the node waits when it joins or leaves.
+pub(super) fn awaited(
+    status: &NodeStatus,
+    directory: &Directory,
+    seeds: &[String],
+    is_client: bool,
+) -> String {
+    let found = format!("the seeds are {seeds:?}, and this node has found {}", names(directory.nodes.iter()));
+    let laptop = "To run one process alone, as on a laptop, start it without seeds and without a log file";
+    match (failure(status, directory), status.leader, directory.cluster()) {
+        (Some(failure), ..) => failure,
+        (None, Some(_), _) => "its leader does not answer".to_owned(),
+        (None, None, Some(_)) if is_client => {
+            "no member gives this client a lease; the members need a leader, a \
+                                               release with `client`, and access to the port of this node"
+                .to_owned()
+        }
+        (None, None, Some(_)) => {
+            format!(
+                "it has no leader; more than half of its voters must run with their logs; {found}. {laptop}"
+            )
+        }
+        (None, None, None) => format!(
+            "this node has found neither a cluster nor enough founders ({} seeds answer); {found}. Check `seeds`, \
+             `founders` and the token on all nodes; in Kubernetes, set `publishNotReadyAddresses` and \
+             `podManagementPolicy: Parallel`. {laptop}",
+            if directory.has_seeds { "all" } else { "not all" }
+        ),
+    }
+}
+
+fn names<'a>(nodes: impl Iterator<Item = &'a Found>) -> String {
+    nodes.map(|node| format!("`{}` ({})", node.node_id, node.address)).collect::<Vec<_>>().join(", ")
+}

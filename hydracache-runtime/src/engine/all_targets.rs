@@ -1,0 +1,46 @@
+//! Invalidates all targets of a write as one: here, and in one message to the other processes.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::ptr;
+
+use smallvec::SmallVec;
+
+use super::{AsOne, Engine, Initiator};
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+
+/// Applies the invalidations in their order, and then publishes one message for each cache. The receipt has
+/// the first error.
+///
+/// If a store of the user panics, the panic continues after all targets are applied and published.
+pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
+    let _as_one = AsOne::new(targets.iter().map(|(engine, what, _)| (&engine.invalidating, *what)));
+    let mut messages = SmallVec::<[(&Engine, _, Vec<CacheInvalidation>); 1]>::new();
+    let (mut local, mut panicked) = (Ok(()), None);
+    for &(engine, what, by) in targets {
+        let at = messages.iter().position(|(known, ..)| ptr::eq(*known, engine)).unwrap_or_else(|| {
+            messages.push((engine, engine.begin_invalidation(), Vec::new()));
+            messages.len() - 1
+        });
+        let applied = catch_unwind(AssertUnwindSafe(|| engine.carry_out(what, by))).unwrap_or_else(|panic| {
+            panicked = Some(panic);
+            Ok(())
+        });
+        if applied.is_ok() && engine.remote().is_some() {
+            messages[at].2.extend_from_slice(what.each());
+        }
+        local = local.and(applied);
+    }
+    let mut receipt = WriteReceipt::new(local);
+    for (engine, _unqueued, all) in messages.into_iter().filter(|(.., all)| !all.is_empty()) {
+        receipt = receipt.and(engine.announced(Ok(()), || CacheInvalidation::Batch(all)));
+    }
+    panicked.map_or(receipt, |panic| resume_unwind(panic))
+}
+
+impl Engine {
+    /// [`invalidate_all`] in one cache.
+    pub(crate) fn request_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
+        invalidate_all(&all.iter().map(|what| (self, what, by)).collect::<SmallVec<[_; 4]>>())
+    }
+}
