@@ -5,6 +5,9 @@
 #[doc = include_str!("../../README.md")]
 mod readme {}
 
+#[doc = include_str!("../../hydracache/src/guide/service.md")]
+mod service {}
+
 #[doc = include_str!("../../hydracache/src/guide/databases.md")]
 mod databases {}
 

@@ -2,6 +2,7 @@
 //! [`LocalBuilder::audit`]: crate::LocalBuilder::audit
 //! [`audit_report`]: crate::HydraCache::audit_report
 //! [`AuditCoverage`]: crate::audit::AuditCoverage
+//! [limits]: crate::limits#the-audit
 //!
 #![doc = include_str!("docs/audit.md")]
 

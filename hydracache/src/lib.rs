@@ -9,7 +9,7 @@
 //!   a load that takes too long gets a second one beside it.
 //! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its
 //!   errors are passed through unchanged.
-//! - **A hit is cheap.** It allocates nothing, takes no write lock and decodes nothing. It never yields
+//! - **A hit is cheap.** It decodes nothing, and without `bulk` it allocates only the clone of the value. It never yields
 //!   either, so a loop that polls a cached function needs a `sleep`.
 //! - **Configuration errors are reported early**: by the compiler, or in one error at start-up that lists all
 //!   of them.
@@ -114,6 +114,14 @@
 //! | `toml` | [`settings::HydraCacheConfig`] from a TOML file |
 //! | `tower` | `settings::ScopeLayer`, which chooses the caches of each request, and `tier::ServiceTier`, for middleware around a tier |
 //! | `test-util` | the module `testing` with a manual clock, a faulty bus and a tier in memory; `store_suite!`, `bus_suite!` and `tier_suite!` |
+//!
+//! Cargo unifies features, so HydraCache enables none that chooses libpq, SQLite or TLS for your program. There
+//! are three exceptions:
+//!
+//! - `http` and `redis` of `hydracache-cluster` enable `tls12` of rustls on x86-64 and ARM64. To allow only TLS
+//!   1.3, use `with_protocol_versions`.
+//! - `sea-orm-sqlite` bundles SQLite, as SeaORM itself does.
+//! - `lz4_flex` runs without `unsafe`, as with its default features.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
@@ -166,6 +174,7 @@ pub mod telemetry;
 #[doc = include_str!("docs/attributes.md")]
 pub mod attributes {}
 
+/// [flush]: crate::HydraCache::flush
 /// [second tier]: crate::guide::several_processes
 /// [tier on the disk]: crate::guide::disk
 /// [`CacheOptions`]: crate::CacheOptions
@@ -177,11 +186,12 @@ pub mod attributes {}
 #[doc = include_str!("docs/moving_over.md")]
 pub mod moving_over {}
 
+/// [limits]: crate::limits#several-processes
+/// [replicas]: crate::guide::databases#read-replicas
 /// [tier on the disk]: crate::guide::disk
 /// [invalidation bus]: crate::bus::CacheInvalidationBus
 /// [`near_lease`]: crate::LocalBuilder::near_lease
 /// [`compress_from`]: crate::LocalBuilder::compress_from
-/// [`tier_max_ttl`]: crate::LocalBuilder::tier_max_ttl
 /// [`catch_up`]: crate::HydraCache::catch_up
 /// [`tier_timeout`]: crate::LocalBuilder::tier_timeout
 /// [`tier_status`]: crate::HydraCache::tier_status
@@ -190,7 +200,12 @@ pub mod moving_over {}
 #[doc = include_str!("docs/sharing.md")]
 pub mod sharing {}
 
+/// [audit]: crate::audit
+/// [replicas]: crate::guide::databases#read-replicas
 /// [nested]: crate::nested
+/// [values]: crate::value
+/// [cut off]: crate::sharing#a-writer-that-is-cut-off
+/// [managed]: crate::sharing#managed-servers-and-proxies
 ///
 #[doc = include_str!("docs/limits.md")]
 pub mod limits {}

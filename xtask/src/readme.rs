@@ -1,7 +1,9 @@
-//! `cargo xtask check-readme`: cargo and xtask accept each command of the README.
+//! `cargo xtask check-readme`: cargo and xtask accept each command of the README, and its number of crates
+//! is true.
 //!
 //! It compiles nothing. The tests of the examples run the programs, and the soak runs the quick tests.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
@@ -27,7 +29,21 @@ pub(crate) fn check() -> anyhow::Result<()> {
         accepted.with_context(|| format!("README.md: `cargo {}` does not work", words.join(" ")))?;
     }
     println!("check-readme: {} commands are accepted", commands.len());
+    let crates = format!("{} crates", default_crates()?);
+    ensure!(
+        readme.contains(&format!(" {crates}")),
+        "README.md: the default features need {crates}; correct the number"
+    );
     Ok(())
+}
+
+/// The number of crates that a program on Linux compiles for `hydracache`, including ours.
+fn default_crates() -> anyhow::Result<usize> {
+    let mut tree = workspace::cargo(&["tree", "-p", "hydracache", "--edges=normal,build", "--prefix=none"]);
+    let tree = tree.arg("--target=x86_64-unknown-linux-gnu").output()?;
+    ensure!(tree.status.success(), "`cargo tree` failed: {}", String::from_utf8_lossy(&tree.stderr));
+    let lines = String::from_utf8(tree.stdout)?;
+    Ok(lines.lines().map(|line| line.trim_end_matches(" (*)")).collect::<BTreeSet<_>>().len())
 }
 
 /// The same command without starting a program or a browser.

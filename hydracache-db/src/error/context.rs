@@ -30,7 +30,7 @@ impl fmt::Display for Context {
             write!(f, " for `{entity}`")?;
         }
         if let Some(key) = &self.key {
-            write!(f, " (key `{key}`)")?;
+            write!(f, " (key `{}`)", hydracache_runtime::db_support::unescaped(key))?;
         }
         Ok(())
     }

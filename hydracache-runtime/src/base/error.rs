@@ -98,7 +98,7 @@ impl Error {
     }
 
     pub(crate) fn load(key: &str, source: Box<dyn StdError + Send + Sync>) -> Self {
-        Self::of_loader(format!("loading `{}` failed", preview(key)), source)
+        Self::of_loader(format!("loading `{}` failed", key_preview(key)), source)
     }
 
     /// The failure of a bulk load of `count` keys. `key` is the first of them.
@@ -106,7 +106,7 @@ impl Error {
         match count {
             1 => Self::load(key, source),
             _ => {
-                let (key, others) = (preview(key), count - 1);
+                let (key, others) = (key_preview(key), count - 1);
                 Self::of_loader(format!("loading `{key}` and {others} other keys failed"), source)
             }
         }
@@ -142,7 +142,7 @@ impl Error {
 
     /// Adds the key to the message.
     pub(crate) fn about(self, key: &str) -> Self {
-        Self::new(self.kind(), format!("for `{}`: {self}", preview(key)))
+        Self::new(self.kind(), format!("for `{}`: {self}", key_preview(key)))
     }
 
     /// An error of kind [`Backend`](ErrorKind::Backend), for implementers of the cache's traits.
@@ -264,4 +264,31 @@ impl StdError for LoadError {
 /// The first 48 characters of a string, for messages.
 pub(crate) fn preview(text: &str) -> String {
     text.chars().take(48).collect()
+}
+
+/// The same for a key or a tag, without escapes. The name of a function does not count, so that a long module
+/// path does not hide the arguments.
+pub(crate) fn key_preview(key: &str) -> String {
+    let function = key.split(':').next().filter(|name| name.contains('@') && name.len() <= 256);
+    let (function, rest) = key.split_at(function.map_or(0, str::len));
+    unescaped(function) + &preview(&unescaped(rest))
+}
+
+/// A key or a tag as its user wrote it. Only for messages: two keys can have the same result.
+pub fn unescaped(key: &str) -> String {
+    key.replace("%3A", ":").replace("%25", "%")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_shows_the_key_as_it_was_written() {
+        let key = "shop%3A%3Arepositories%3A%3Apages%3A%3Afind_by_its_address@0:https%3A//a/%253A";
+        assert_eq!(
+            Error::load(key, "gone".into()).to_string(),
+            "loading `shop::repositories::pages::find_by_its_address@0:https://a/%3A` failed"
+        );
+    }
 }

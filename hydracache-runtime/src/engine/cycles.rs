@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 
 use super::claim::{Claim, Depth};
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::base::sync::{Arc, Ordering, stack};
 
 /// Each wake-up of an async recursion polls all its levels. So the time grows with the square of the levels
@@ -66,7 +66,7 @@ fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
 /// `chain` begins with the innermost load.
 fn error_of(chain: &[Arc<Claim>]) -> Error {
     let name = |load: &Arc<Claim>| {
-        let keys = load.served().take(LISTED_KEYS).map(|key| format!("`{}`", preview(key.as_str())));
+        let keys = load.served().take(LISTED_KEYS).map(|key| format!("`{}`", key_preview(key.as_str())));
         keys.collect::<Vec<_>>().join(", ")
     };
     let message = format!(

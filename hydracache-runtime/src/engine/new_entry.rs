@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Engine, ReadStamp};
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
@@ -230,7 +230,7 @@ impl Engine {
             let message = format!(
                 "the entry `{}` needs {weight} bytes, but the cache `{}` accepts at most {limit} bytes per \
                  entry; raise `max_bytes` or `max_entry_bytes`",
-                preview(key),
+                key_preview(key),
                 self.config.name,
             );
             Error::new(ErrorKind::TooLarge, message)

@@ -166,7 +166,7 @@ impl Engine {
         }
         if self.profile(function).obstacles.add(obstacle, namespace, why) {
             tracing::warn!(
-                function = namespace.replace("%3A", ":"),
+                function = crate::base::error::unescaped(namespace),
                 cache = self.config.name,
                 "{effect}: {why}. {fix}. Further cases are counted, but not logged"
             );

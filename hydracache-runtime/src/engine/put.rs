@@ -3,7 +3,7 @@
 use super::Initiator;
 use super::Scope;
 use super::{Change, Engine, ReadStamp};
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
@@ -58,7 +58,7 @@ impl Engine {
                 format!(
                     "the token for `{}` belongs to another cache than `{}`; take the token from the \
                      cache that you fill",
-                    preview(token.key.as_str()),
+                    key_preview(token.key.as_str()),
                     self.config.name,
                 ),
             ));

@@ -23,7 +23,8 @@ use crate::entry::type_info::{Encodable, InMemory, Mode, TypeInfo, not_encodable
     note = "for your own type, add `#[derive(Clone, serde::Serialize, serde::Deserialize)]`",
     note = "for a value that cannot be serialized, add `memory_only` to the attribute: \
             then `Clone + Send + Sync + 'static` is enough",
-    note = "without an attribute, use `cache.typed_memory_only::<T>(\"name\")` for such a value"
+    note = "without an attribute, use `cache.typed_memory_only::<T>(\"name\")` for such a value",
+    note = "if a generic function returns an alias of `Result`, add `returns = \"result\"` to the attribute"
 )]
 pub trait CacheValue: Serialize + DeserializeOwned + Clone + Send + Sync + 'static {}
 
@@ -34,7 +35,8 @@ impl<T: Serialize + DeserializeOwned + Clone + Send + Sync + 'static> CacheValue
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be cached, not even in memory",
     label = "a `memory_only` value must be `Clone + Send + Sync + 'static`",
-    note = "for your own type, add `#[derive(Clone)]`, or return an `Arc` of it"
+    note = "for your own type, add `#[derive(Clone)]`, or return an `Arc` of it",
+    note = "if a generic function returns an alias of `Result`, add `returns = \"result\"` to the attribute"
 )]
 pub trait MemoryValue: Clone + Send + Sync + 'static {}
 

@@ -1,7 +1,7 @@
 //! The longest keys that a cache accepts. A limit counts what the caller has passed, not its escaped text.
 
 use super::versions::version_of;
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 
 /// The maximum length of a key in bytes: 1 MiB.
 ///
@@ -46,7 +46,7 @@ pub(crate) fn check_key(text: &str, writer: Writer) -> Result<(), Error> {
             "the key has {} bytes, but at most {MAX_KEY_BYTES} are allowed; it starts with `{}`; \
              use a hash of the long part instead",
             text.len(),
-            preview(text),
+            key_preview(text),
         ),
     ))
 }

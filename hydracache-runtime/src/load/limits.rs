@@ -5,7 +5,7 @@ use std::task::{Context, Poll};
 
 use event_listener::EventListener;
 
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::Sleep;
@@ -62,7 +62,7 @@ impl Limits {
         });
         detached.poll(cancellation, claims, context).map(|()| {
             first.count(Count::AdoptedEnded);
-            let key = preview(first.key.as_str());
+            let key = key_preview(first.key.as_str());
             let message = format!("loading `{key}` was cancelled, because nobody waited for it");
             Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message))
         })

@@ -4,6 +4,7 @@ use std::error::Error as StdError;
 use std::future::Future;
 use std::hash::Hash;
 
+pub use crate::base::error::unescaped;
 pub use crate::cache::bulk::PerEntryOptions;
 pub use crate::cache::commit_list::CommitItem;
 pub use crate::cache::key_ops::{Accepts, LoadRequest as Request, ReadThrough};
@@ -20,7 +21,7 @@ pub use crate::load::value_hook::{EntryOverrides, ValueHook};
 pub use crate::sharing::second_tier::{Checkpoint, TierPause, Turn};
 
 use crate::audit::{replay_after_write, replay_after_write_blocking};
-use crate::base::error::{CacheResult, Error, preview};
+use crate::base::error::{CacheResult, Error, key_preview};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::bulk;
@@ -109,7 +110,7 @@ pub fn invalidate_exactly(cache: &HydraCache, tags: &[Tag]) -> WriteReceipt {
 /// once.
 pub fn report_unasked<V: MemoryValue>(view: &TypedCache<V>, key: &str) {
     view.with_key(key, |ops, key| {
-        ops.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned `{}`", preview(key)));
+        ops.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned `{}`", key_preview(key)));
     });
 }
 

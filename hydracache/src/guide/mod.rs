@@ -1,16 +1,17 @@
 //! From a first cached function to production. Each page begins with a program that runs.
 //!
 //! 1. [First cache](first_cache)
-//! 2. [Repository methods](repository_methods)
-//! 3. [Databases](databases)
-//! 4. [What invalidates what](invalidation)
-//! 5. [When the source is slow or down](slow_source)
-//! 6. [Testing](testing)
-//! 7. [Several processes](several_processes)
-//! 8. [In production](production)
-//! 9. [actix-web with Diesel](actix_diesel)
-//! 10. [Values for the next run](disk)
-//! 11. [GraphQL without a data loader](graphql)
+//! 2. [Add it to a service](service)
+//! 3. [Repository methods](repository_methods)
+//! 4. [Databases](databases)
+//! 5. [What invalidates what](invalidation)
+//! 6. [When the source is slow or down](slow_source)
+//! 7. [Testing](testing)
+//! 8. [Several processes](several_processes)
+//! 9. [In production](production)
+//! 10. [actix-web with Diesel](actix_diesel)
+//! 11. [Values for the next run](disk)
+//! 12. [GraphQL without a data loader](graphql)
 
 // Pages with `not(doctest)` need extra crates or features. The package of the examples runs them.
 
@@ -18,6 +19,15 @@
 ///
 #[doc = include_str!("first_cache.md")]
 pub mod first_cache {}
+
+#[cfg(not(doctest))]
+/// [actix_diesel]: crate::guide::actix_diesel
+/// [repository_methods]: crate::guide::repository_methods#one-query-for-many-rows
+/// [several_processes]: crate::guide::several_processes
+/// [databases]: crate::guide::databases#writes-of-other-processes
+///
+#[doc = include_str!("service.md")]
+pub mod service {}
 
 /// [cached_impl]: macro@crate::cached_impl
 /// [many keys]: crate::attributes#many-keys-at-once

@@ -84,8 +84,8 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "cluster",
-        promise: "No node returns the old value after an invalidation has returned on any node.",
-        how: "Three processes read and write, while one at a time is killed, paused or cut off.",
+        promise: "No node returns the old value after a write was confirmed on any node.",
+        how: "Three processes read and write, while one or two are killed or paused, or a writer is cut off.",
         program: "cluster",
         filter: "no_read_is_stale",
         count: ("HYDRACACHE_CLUSTER_FAULTS", "3"),

@@ -20,6 +20,9 @@ const PACED_SECONDS: u32 = 5;
 /// Requests a second. The timer ticks each millisecond, and the calls of one tick need a free worker each.
 const HIGHEST_RATE: u32 = 4_000;
 
+/// With more requests at once, the latency is mostly their wait for each other.
+const MOST_RUNNING: f64 = 2.0;
+
 /// The limits of a comparison.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Plan {
@@ -62,28 +65,55 @@ where
     let sample = calls.sample(requests, CALIBRATION);
     let calibration =
         replay(&sample, Schedule::full_speed(sample.len()), None, queries, uncached.clone()).await?;
-    let rate = rate(&calibration);
-    let fast = requests - (requests / 2).min((rate * PACED_SECONDS) as usize);
+    let fast = requests - (requests / 2).min((first_rate(&calibration) * PACED_SECONDS) as usize);
     let prefix = prefix(&calibration, fast, plan.budget);
-    let paced = Schedule { requests: fast..requests, gap: Some(Duration::from_secs(1) / rate) };
-    let (without, with) =
-        (|| Progress::new("without cache", prefix as u64), || Progress::new("with cache", fast as u64));
+    let progress = |name, requests| Some(Progress::new(name, requests as u64));
+    let without = replay(
+        calls,
+        Schedule::full_speed(prefix),
+        progress("without cache", prefix),
+        queries,
+        uncached.clone(),
+    )
+    .await?;
+    let with =
+        replay(calls, Schedule::full_speed(fast), progress("with cache", fast), queries, cached.clone())
+            .await?;
+    let paced = |rate| Schedule {
+        requests: fast..requests.min(fast + (rate * PACED_SECONDS) as usize),
+        gap: Some(Duration::from_secs(1) / rate),
+    };
+    let try_rate = |rate| replay(calls, paced(rate), None, queries, uncached.clone());
+    let (rate, paced_without) = bearable_rate(first_rate(&calibration), try_rate).await?;
     Ok(Comparison {
         requests: fast as u64,
         budget: plan.budget,
-        uncached: replay(calls, Schedule::full_speed(prefix), Some(without()), queries, uncached.clone())
-            .await?,
-        cached: replay(calls, Schedule::full_speed(fast), Some(with()), queries, cached.clone()).await?,
+        uncached: without,
+        cached: with,
         rate,
-        paced: [
-            replay(calls, paced.clone(), None, queries, uncached).await?,
-            replay(calls, paced, None, queries, cached).await?,
-        ],
+        paced: [paced_without, replay(calls, paced(rate), None, queries, cached).await?],
     })
 }
 
+/// Halves the rate until requests no longer queue up. Returns that rate with its report.
+async fn bearable_rate<R>(first: u32, try_rate: impl Fn(u32) -> R) -> Result<(u32, Report), ReplayError>
+where
+    R: Future<Output = Result<Report, ReplayError>>,
+{
+    let mut rate = first;
+    loop {
+        let report = try_rate(rate).await?;
+        // By Little's law, this many requests run at once.
+        let running = report.p50.as_secs_f64() * f64::from(rate);
+        if running <= MOST_RUNNING || rate <= (first / 16).max(1) {
+            return Ok((rate, report));
+        }
+        rate /= 2;
+    }
+}
+
 /// Half of the requests a second that the database can serve alone.
-fn rate(calibration: &Report) -> u32 {
+fn first_rate(calibration: &Report) -> u32 {
     u32::try_from(calibration.throughput() / 2).unwrap_or(u32::MAX).clamp(1, HIGHEST_RATE)
 }
 
@@ -121,6 +151,15 @@ mod tests {
         assert_eq!(prefix(&slow, 914_145, seconds(0)), 5_000);
         assert_eq!(prefix(&slow, 500, seconds(0)), 500);
         assert_eq!(prefix(&calibration(Duration::ZERO), 914_145, seconds(1)), 914_145);
+    }
+
+    #[tokio::test]
+    async fn the_rate_is_halved_until_the_database_can_bear_it() {
+        for (capacity, expected) in [(5_000, 4_000), (1_500, 1_000), (0, 250)] {
+            let p50 = |rate| Duration::from_micros(if rate <= capacity { 300 } else { 86_000 });
+            let try_rate = |rate| std::future::ready(Ok(calibration(p50(rate))));
+            assert_eq!(bearable_rate(4_000, try_rate).await.unwrap().0, expected);
+        }
     }
 
     #[tokio::test]

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use super::answer::Answer;
+use super::likely_tag::Clues;
 use crate::audit::{AuditFinding, KeyGap, Part};
+use crate::base::error::unescaped;
 use crate::base::sync::Arc;
 use crate::engine::Scope;
 use crate::entry::StoredBy;
@@ -49,7 +51,7 @@ impl Finding<'_> {
         format!(
             "{who} {does} an outdated value{when}\n  key: {}\n  {how} {:.1?} ago\n  what differs:\n    {difference}\n  \
              writes since then:\n    {writes}\n  cure: {}",
-            claim.key.as_str(),
+            unescaped(claim.key.as_str()),
             claim.engine.now().since(entry.created),
             self.cures().join("\n  otherwise: "),
         )
@@ -161,7 +163,7 @@ impl Finding<'_> {
             Scope::Tag => "the tag",
             Scope::Namespace | Scope::Prefix | Scope::Everything => "all of",
         };
-        format!("{who} invalidated {what} `{target}`")
+        format!("{who} invalidated {what} `{}`", unescaped(target))
     }
 
     fn invalidation(&self) -> String {
@@ -176,8 +178,9 @@ impl Finding<'_> {
         };
         let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
         let tags = self.answer.entry.tags.names().filter_map(|tag| tag.strip_prefix(&prefix));
-        let tags: Vec<_> =
-            tags.filter(|tag| !tag.starts_with("%list:")).map(|tag| format!("`{tag}`")).collect();
+        let mut tags: Vec<_> = tags.filter(|tag| !tag.starts_with("%list:")).collect();
+        self.clues(&prefix).sort(&mut tags);
+        let tags: Vec<_> = tags.into_iter().map(|tag| format!("`{}`", unescaped(tag))).collect();
         if tags.is_empty() {
             by_key
         } else {
@@ -185,6 +188,23 @@ impl Finding<'_> {
                 "let the write invalidate the tag {}; or, for this key alone, {by_key}",
                 tags.join(" or ")
             )
+        }
+    }
+
+    /// `prefix` is that of the tags of a `DbCache`.
+    fn clues(&self, prefix: &str) -> Clues {
+        let writes: Vec<_> = self.writes().take(MAX_WRITES).collect();
+        let writer = writes.iter().find_map(|write| match &write.what {
+            Happened::Invalidated { by: Author::Code(place), .. } => self.answer.function?.write_at(place),
+            _ => None,
+        });
+        let targets = writes.iter().filter_map(|write| target_of(write));
+        Clues {
+            fields: self.parts.iter().map(|part| part.path.as_str()).collect::<Vec<_>>().join(" "),
+            writer: writer.iter().filter_map(|path| path.rsplit(':').next()).collect(),
+            invalidated: targets
+                .map(|target| target.strip_prefix(prefix).unwrap_or(target).to_owned())
+                .collect(),
         }
     }
 }

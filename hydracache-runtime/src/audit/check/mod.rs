@@ -9,6 +9,7 @@
 mod answer;
 mod effects;
 mod finding;
+mod likely_tag;
 mod many_keys;
 mod one_key;
 mod replay;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Accepts, KeyOps};
-use crate::base::error::preview;
+use crate::base::error::key_preview;
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
@@ -44,7 +44,7 @@ impl KeyOps<'_> {
                     format!(
                         "`{}` in the cache `{}` contains a `{stored}`, but a `{}` was requested; request the \
                          stored type, or use different keys for the two types",
-                        preview(key.as_str()),
+                        key_preview(key.as_str()),
                         self.engine.config().name,
                         format.erased.type_name()
                     ),

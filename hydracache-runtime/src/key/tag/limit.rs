@@ -2,7 +2,7 @@
 
 use super::DB_PREFIX;
 use super::forms::has_escapes;
-use crate::base::error::{Error, ErrorKind, preview};
+use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::key::{case_variant, is_within, zones};
 
 /// The maximum length of a tag in bytes: 4 KiB.
@@ -40,7 +40,7 @@ fn check_long(tag: &str) -> Result<(), Error> {
             "a tag has {} bytes, but at most {MAX_TAG_BYTES} are allowed; it starts with `{}`; use a hash of the \
              long part instead",
             tag.len(),
-            preview(tag),
+            key_preview(tag),
         ),
     ))
 }

@@ -18,7 +18,7 @@ pub(crate) use self::record::Absence;
 pub(super) use self::record::{Place, Record, depend_on_every_tag, entry_without_value};
 use super::request::{Extras, has_its_key, may_look_remotely};
 use super::{Answer, Failure, Loaded, Request, commit};
-use crate::base::error::{Error, ErrorKind, SharedError, preview};
+use crate::base::error::{Error, ErrorKind, SharedError, key_preview};
 use crate::base::sync::Arc;
 use crate::engine::flights::Outcome;
 use crate::engine::loader::ErrorSlot;
@@ -136,7 +136,7 @@ impl Leader {
     pub(super) fn time_out(&mut self, span: &Span) -> Error {
         mark_failed(span);
         let limit = Duration::from_nanos(self.claim.policy.load_timeout);
-        let key = preview(self.claim.key.as_str());
+        let key = key_preview(self.claim.key.as_str());
         let message = format!("loading `{key}` took longer than its limit of {limit:?}");
         let error = Error::new(ErrorKind::LoadTimeout, message);
         self.claim.record_failure(|| Some(error.to_string()));
