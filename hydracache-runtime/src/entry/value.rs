@@ -47,6 +47,8 @@ pub(crate) struct Format {
     pub(super) info: &'static TypeInfo,
     /// The type of the content of an entry that has the value in its own allocation.
     pub(super) in_entry: TypeId,
+    /// See [`enter`].
+    is_shared: bool,
     copy: fn(&AnyValue) -> Unfinished,
     pub(super) read: Option<Read>,
     pub(super) equals: Option<fn(&AnyValue, &AnyValue) -> bool>,
@@ -93,6 +95,11 @@ impl Format {
         let read = self.read.ok_or_else(|| not_encodable(self.type_name(), "read from bytes"))?;
         // A later `put` of the type can then read its bytes back, and needs only one codec.
         self.learn();
+        let read: Read = match self.is_shared {
+            _ if self.value_type() != TypeId::of::<Vec<u8>>() => read,
+            true => |list| list.bytes().map(enter::<_, Encodable, true>),
+            false => |list| list.bytes().map(enter::<_, Encodable, false>),
+        };
         decode((read, self.type_name()), bytes, codec, version)
     }
 
@@ -121,6 +128,7 @@ impl<T: MemoryValue, M: Mode<T>, const SHARED: bool> Formats<T, M, SHARED> {
     const WITHOUT_READ: Format = Format {
         info: M::INFO,
         in_entry: content_type::<T, M>(),
+        is_shared: SHARED,
         copy: Self::copy,
         read: None,
         equals: None,

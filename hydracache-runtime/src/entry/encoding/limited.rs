@@ -17,6 +17,7 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor};
 
+use super::numbers::Kind;
 use crate::base::sync::stack::grow_stack;
 
 /// The maximum number of options, lists, maps, structs and enums inside each other.
@@ -152,7 +153,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         deserialize_byte_buf deserialize_unit deserialize_identifier
     }
 
-    nested! { true: deserialize_seq() deserialize_map() deserialize_any() deserialize_ignored_any() }
+    nested! { true: deserialize_map() deserialize_any() deserialize_ignored_any() }
 
     nested! { false:
         deserialize_option()
@@ -160,6 +161,16 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         deserialize_tuple_struct(name: &'static str, len: usize)
         deserialize_struct(name: &'static str, fields: &'static [&'static str])
         deserialize_enum(name: &'static str, variants: &'static [&'static str])
+    }
+
+    #[inline]
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        let visitor = self.enter(visitor, true)?;
+        match Kind::take_wanted() {
+            // Each number has a byte, so they need no count.
+            Some(kind) => kind.pack(self.inner, visitor),
+            None => self.inner.deserialize_seq(visitor),
+        }
     }
 
     #[inline]

@@ -9,6 +9,7 @@
 //! | `codec.rs`, `limited.rs` | the formats, and their limits for bytes from elsewhere |
 //! | `envelope.rs`, `payload.rs` | the layout of the bytes |
 //! | `narrow/` | the deserializer that the types of the user see |
+//! | `numbers.rs` | lists of numbers, in one step |
 //! | `shape.rs` | the shape of a value |
 //! | `read_back.rs`, `debug_text.rs` | how a value is compared with what its bytes give |
 
@@ -17,9 +18,12 @@ mod debug_text;
 mod envelope;
 mod limited;
 mod narrow;
+mod numbers;
 mod payload;
 pub(super) mod read_back;
 mod shape;
+#[cfg(test)]
+mod tests;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -45,7 +49,8 @@ pub(crate) fn encode(
     version: u32,
 ) -> Result<Bytes, Error> {
     let refuse = |loss: Loss| Error::new(ErrorKind::Encode, format!("`{name}` {loss}"));
-    let shape = shape::of(serializable).map_err(|error| refuse(Loss::Unwritable(error)))?;
+    let (shape, outline) =
+        shape::with_outline(serializable).map_err(|error| refuse(Loss::Unwritable(error)))?;
     let read_back = ReadBack::of(value);
     let (mut encodings, mut loss) = (Vec::new(), None);
     for codec in with_fallback(codec) {
@@ -66,7 +71,7 @@ pub(crate) fn encode(
     }
     let encodings = encodings.iter().map(|(codec, bytes)| Encoding { codec: *codec, bytes }).collect();
     let write = |out: &mut Vec<u8>| {
-        Payload { shape: Some(shape), encodings }.write(out);
+        Payload { shape: Some(shape), outline, encodings }.write(out);
         Ok(())
     };
     envelope::seal(payload::WITH_SHAPE, fingerprint(name, version), write)
@@ -86,15 +91,19 @@ pub(super) fn decode(
     if envelope.fingerprint != fingerprint(name, version) {
         return Err(refuse(format!("do not hold a `{name}`, or hold another version of it")));
     }
-    let Payload { shape, encodings } =
+    let Payload { shape, outline, encodings } =
         Payload::read(&envelope).ok_or_else(|| refuse("are cut off".into()))?;
     let mut failure = None;
     for encoding in &encodings {
         if let Some(codec) = with_fallback(codec).find(|codec| codec.id() == encoding.codec) {
+            let (decoded, numbers) = numbers::counting(|| read(read_value, encoding.bytes, codec));
             let has_its_shape = |new: Unfinished| {
+                let has_its_outline =
+                    outline.is_some() && outline == shape::outline(serializable(&new), numbers);
+                let shape = shape.filter(|_| !has_its_outline);
                 shape.map_or(Ok(()), |shape| shape::check(serializable(&new), shape)).map(|()| new)
             };
-            match read(read_value, encoding.bytes, codec).and_then(has_its_shape) {
+            match decoded.and_then(has_its_shape) {
                 Ok(new) => return Ok(new),
                 Err(error) => failure = Some(error),
             }

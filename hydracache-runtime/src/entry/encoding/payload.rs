@@ -7,11 +7,17 @@ use super::envelope::Envelope;
 /// The header itself is that of format 1. So an earlier release accepts the envelope, and reads it as a miss.
 pub(super) const WITH_SHAPE: u8 = 127;
 
+/// In place of the codec of the last encoding: its bytes are the outline. Earlier releases skip it, like any
+/// codec that they do not have.
+const OUTLINE: u8 = 126;
+
 /// Format 1 is the bytes of one codec. Format 2 is the shape, and then for each encoding its codec, its
 /// length and its bytes. Shape and length have eight bytes, little-endian.
 pub(super) struct Payload<'a> {
     /// `None` in format 1.
     pub(super) shape: Option<u64>,
+    /// See `shape.rs`.
+    pub(super) outline: Option<u64>,
     pub(super) encodings: Vec<Encoding<'a>>,
 }
 
@@ -25,7 +31,7 @@ impl<'a> Payload<'a> {
     pub(super) fn read(envelope: &Envelope<'a>) -> Option<Self> {
         let &Envelope { codec, payload: bytes, .. } = envelope;
         if codec != WITH_SHAPE {
-            return Some(Self { shape: None, encodings: vec![Encoding { codec, bytes }] });
+            return Some(Self { shape: None, outline: None, encodings: vec![Encoding { codec, bytes }] });
         }
         let (shape, mut rest) = take_number(bytes)?;
         let mut encodings = Vec::new();
@@ -35,12 +41,16 @@ impl<'a> Payload<'a> {
             encodings.push(Encoding { codec, bytes });
             rest = after_bytes;
         }
-        Some(Self { shape: Some(shape), encodings })
+        let outline =
+            encodings.pop_if(|last| last.codec == OUTLINE).and_then(|last| Some(take_number(last.bytes)?.0));
+        Some(Self { shape: Some(shape), outline, encodings })
     }
 
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         out.extend(self.shape.iter().flat_map(|shape| shape.to_le_bytes()));
-        for Encoding { codec, bytes } in &self.encodings {
+        let outline = self.outline.map(u64::to_le_bytes);
+        let outline = outline.as_ref().map(|bytes| Encoding { codec: OUTLINE, bytes });
+        for Encoding { codec, bytes } in self.encodings.iter().chain(&outline) {
             out.push(*codec);
             out.extend_from_slice(&(bytes.len() as u64).to_le_bytes());
             out.extend_from_slice(bytes);

@@ -2,15 +2,38 @@
 //! and of its data. Other processes compare it, so it is part of the stored format.
 //!
 //! The order in lists and maps does not count, because each process iterates a `HashSet` in its own order.
+//!
+//! The *outline* is the same, but has only the kind and the length of each long list of numbers. So it takes no
+//! time for each number. It looks only at the first element of a list. Writer and reader must therefore know
+//! from elsewhere how many numbers there are in such lists.
+
+use std::cell::Cell;
 
 use serde::ser::{self, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::codec::CodecError;
 use super::limited::{Exceeded, MAX_DEPTH};
+use super::numbers::LONG;
+use super::without_panic;
 
 pub(super) fn of(value: &dyn erased_serde::Serialize) -> Result<u64, CodecError> {
-    value.serialize(Shape { hash: 0, unordered: 0, key: 0, depth: 0 })
+    Lists::default().hash(value)
+}
+
+/// The shape, and the outline if the value has long lists of numbers.
+pub(super) fn with_outline(value: &dyn erased_serde::Serialize) -> Result<(u64, Option<u64>), CodecError> {
+    let lists = Lists::default();
+    Ok((lists.hash(value)?, outline(value, lists.numbers.get())))
+}
+
+/// `None` unless it leaves out exactly this many numbers, and some.
+pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Option<u64> {
+    let (lists, mut outline) = (Lists { are_skipped: true, ..Lists::default() }, None);
+    if numbers > 0 {
+        without_panic(&mut || lists.hash(value).map(|hash| outline = Some(hash))).ok()?;
+    }
+    outline.filter(|_| lists.numbers.get() == numbers)
 }
 
 pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
@@ -20,7 +43,38 @@ pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result
     Err(CodecError::new("the type had other fields, variants or numbers when they were written"))
 }
 
-struct Shape {
+/// The long lists of numbers in one value.
+#[derive(Default)]
+struct Lists {
+    are_skipped: bool,
+    /// Their elements so far.
+    numbers: Cell<usize>,
+    /// The kind and the depth of the latest number.
+    latest: Cell<Option<(Name, u32)>>,
+    /// The hash of a list that is being skipped. Only an error makes `Serialize` leave its loop.
+    skipped: Cell<Option<u64>>,
+}
+
+impl Lists {
+    fn hash(&self, value: &dyn erased_serde::Serialize) -> Hashed {
+        self.hash_part(0, 0, value)
+    }
+
+    fn hash_part<T: Serialize + ?Sized>(&self, seed: u64, depth: u32, part: &T) -> Hashed {
+        let shape = Shape { lists: self, hash: seed, unordered: 0, key: 0, depth };
+        part.serialize(shape).or_else(|error| self.skipped.take().ok_or(error))
+    }
+}
+
+struct List<'a> {
+    shape: Shape<'a>,
+    /// Its length, as long as it may be a long list of numbers; otherwise 0.
+    numbers: usize,
+    kind: Option<Name>,
+}
+
+struct Shape<'a> {
+    lists: &'a Lists,
     hash: u64,
     /// The sum of the elements of a list or map.
     unordered: u64,
@@ -30,11 +84,11 @@ struct Shape {
 }
 
 type Hashed = Result<u64, CodecError>;
-type Begun = Result<Shape, CodecError>;
+type Begun<'a> = Result<Shape<'a>, CodecError>;
 type Added = Result<(), CodecError>;
 type Name = &'static str;
 
-impl Shape {
+impl Shape<'_> {
     fn with(mut self, bytes: impl AsRef<[u8]>) -> Self {
         self.add(bytes);
         self
@@ -55,7 +109,7 @@ impl Shape {
         if self.depth > MAX_DEPTH {
             return Err(CodecError::new(Exceeded::Depth));
         }
-        part.serialize(Self { hash: seed, unordered: 0, key: 0, depth: self.depth + 1 })
+        self.lists.hash_part(seed, self.depth + 1, part)
     }
 
     fn around<T: Serialize + ?Sized>(self, part: &T) -> Hashed {
@@ -81,15 +135,16 @@ impl ser::Error for CodecError {
 macro_rules! numbers {
     ($($method:ident $kind:ident)*) => {$(
         fn $method(self, number: $kind) -> Hashed {
+            self.lists.latest.set(Some((stringify!($kind), self.depth)));
             Ok(self.with(stringify!($kind)).with(number.to_le_bytes()).hash)
         }
     )*};
 }
 
-impl ser::Serializer for Shape {
+impl<'a> ser::Serializer for Shape<'a> {
     type Ok = u64;
     type Error = CodecError;
-    type SerializeSeq = Self;
+    type SerializeSeq = List<'a>;
     type SerializeTuple = Self;
     type SerializeTupleStruct = Self;
     type SerializeTupleVariant = Self;
@@ -151,31 +206,35 @@ impl ser::Serializer for Shape {
         self.variant(of, at, name).around(value)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Begun {
-        Ok(self.with("list"))
+    fn serialize_seq(self, length: Option<usize>) -> Result<List<'a>, CodecError> {
+        Ok(List {
+            shape: self.with("list"),
+            numbers: length.filter(|length| *length >= LONG).unwrap_or(0),
+            kind: None,
+        })
     }
 
-    fn serialize_tuple(self, _: usize) -> Begun {
+    fn serialize_tuple(self, _: usize) -> Begun<'a> {
         Ok(self.with("tuple"))
     }
 
-    fn serialize_tuple_struct(self, name: Name, _: usize) -> Begun {
+    fn serialize_tuple_struct(self, name: Name, _: usize) -> Begun<'a> {
         Ok(self.with(name))
     }
 
-    fn serialize_tuple_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun {
+    fn serialize_tuple_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun<'a> {
         Ok(self.variant(name, index, variant))
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Begun {
+    fn serialize_map(self, _: Option<usize>) -> Begun<'a> {
         Ok(self.with("map"))
     }
 
-    fn serialize_struct(self, name: Name, _: usize) -> Begun {
+    fn serialize_struct(self, name: Name, _: usize) -> Begun<'a> {
         Ok(self.with(name))
     }
 
-    fn serialize_struct_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun {
+    fn serialize_struct_variant(self, name: Name, index: u32, variant: Name, _: usize) -> Begun<'a> {
         Ok(self.variant(name, index, variant))
     }
 
@@ -187,7 +246,7 @@ impl ser::Serializer for Shape {
 /// For types whose parts have an order, and maybe a name.
 macro_rules! in_order {
     ($kind:ident, $method:ident $(, $name:ident)?) => {
-        impl ser::$kind for Shape {
+        impl ser::$kind for Shape<'_> {
             type Ok = u64;
             type Error = CodecError;
 
@@ -218,20 +277,45 @@ in_order!(SerializeTupleVariant, serialize_field);
 in_order!(SerializeStruct, serialize_field, name);
 in_order!(SerializeStructVariant, serialize_field, name);
 
-impl ser::SerializeSeq for Shape {
+impl ser::SerializeSeq for List<'_> {
     type Ok = u64;
     type Error = CodecError;
 
     fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> Added {
-        self.add_unordered(0, element)
+        let Shape { lists, depth, .. } = self.shape;
+        lists.latest.set(None);
+        self.shape.add_unordered(0, element)?;
+        let kind =
+            lists.latest.get().filter(|(_, at)| *at == depth + 1 && self.numbers > 0).map(|(kind, _)| kind);
+        match kind.filter(|kind| self.kind.get_or_insert(kind) == kind) {
+            Some(kind) if lists.are_skipped => return Err(self.skip(kind)),
+            Some(_) => {}
+            None => self.numbers = 0,
+        }
+        Ok(())
     }
 
     fn end(self) -> Hashed {
-        Ok(self.finish())
+        self.count();
+        Ok(self.shape.finish())
     }
 }
 
-impl ser::SerializeMap for Shape {
+impl List<'_> {
+    fn count(&self) {
+        self.shape.lists.numbers.update(|all| all.saturating_add(self.numbers));
+    }
+
+    fn skip(&mut self, kind: Name) -> CodecError {
+        self.count();
+        self.shape.add(kind);
+        self.shape.add((self.numbers as u64).to_le_bytes());
+        self.shape.lists.skipped.set(Some(self.shape.hash));
+        CodecError::new("the cache needs no more of this list; pass this error on")
+    }
+}
+
+impl ser::SerializeMap for Shape<'_> {
     type Ok = u64;
     type Error = CodecError;
 

@@ -9,11 +9,13 @@
 //! | the identifier of a field of a struct | an integer, a string or bytes |
 //! | an option | none, a unit or a value |
 //! | an enum | an enum |
+//! | a list of numbers | also [packed](super::numbers) ones |
 //! | anything else | exactly what the codec has read |
 //!
 //! This file has the side of the user's types, and is compiled for each of them. `source.rs` has that of the
 //! codecs.
 
+mod list;
 mod source;
 
 use std::marker::PhantomData;
@@ -24,6 +26,7 @@ use serde::de::{
 };
 
 use self::source::{Access, Event, Hint, Part, Sink, Source, out_of_order, source};
+use super::numbers::Kind;
 
 type Names = &'static [&'static str];
 
@@ -156,10 +159,31 @@ macro_rules! visit {
     }};
 }
 
+macro_rules! request {
+    (LIST, $source:expr, $hint:expr, $visitor:ident) => {{
+        let kind = Kind::of_visitor(std::any::type_name_of_val(&$visitor));
+        let mut slot = Slot::<_, _, ANY> { visitor: Some($visitor), value: None };
+        match list::read($source, kind, &mut slot) {
+            Ok(Some(numbers)) => match slot.visitor {
+                Some(visitor) => visitor.visit_seq(numbers.elements()),
+                None => Err(out_of_order()),
+            },
+            Ok(None) => match slot.value {
+                Some(value) => Ok(value),
+                None => Err(out_of_order()),
+            },
+            Err(error) => Err(error),
+        }
+    }};
+    ($kind:ident, $source:expr, $hint:expr, $visitor:ident) => {
+        visit!($kind, $visitor, |slot| $source.read($hint, &mut slot))
+    };
+}
+
 macro_rules! requests {
     ($($method:ident($($name:ident: $type:ty),*) => $hint:ident, $kind:ident;)*) => {$(
         fn $method<V: Visitor<'de>>(self, $($name: $type,)* visitor: V) -> Result<V::Value, Error> {
-            visit!($kind, visitor, |slot| self.0.read(Hint::$hint($($name),*), &mut slot))
+            request!($kind, self.0, Hint::$hint($($name),*), visitor)
         }
     )*};
 }

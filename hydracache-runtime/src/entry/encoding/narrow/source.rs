@@ -108,7 +108,7 @@ macro_rules! all_requests {
             deserialize_unit() => Unit, ANY;
             deserialize_unit_struct(name: &'static str) => UnitStruct, ANY;
             deserialize_newtype_struct(name: &'static str) => Newtype, ANY;
-            deserialize_seq() => Seq, ANY;
+            deserialize_seq() => Seq, LIST;
             deserialize_tuple(length: usize) => Tuple, ANY;
             deserialize_tuple_struct(name: &'static str, length: usize) => TupleStruct, ANY;
             deserialize_map() => Map, ANY;
