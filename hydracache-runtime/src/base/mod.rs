@@ -6,5 +6,6 @@ pub(crate) mod error;
     allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
 )]
 pub(crate) mod fault_injection;
+pub(crate) mod quantity;
 pub(crate) mod sync;
 pub(crate) mod time;

@@ -52,6 +52,9 @@ use value::Value;
 /// cache of the process that is not [`standalone`](crate::LocalBuilder::standalone). The file may be UTF-8 or
 /// UTF-16.
 ///
+/// A time has a unit, as in `30s`, `1.5s`, `2 min`, `1h 30m` or `PT5M`. A size is in bytes, or as in `10G`,
+/// `512Mi` or `1.5GB`; each of these units is a power of 1024.
+///
 /// Unknown names and invalid values do not stop here. The runtime reports all of them in one error at
 /// start-up.
 #[derive(Debug, Clone, Default)]

@@ -5,13 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer};
 
 use super::value::{Value, bare};
-use super::{HydraCacheConfig, Setting};
+use super::{HydraCacheConfig, Setting, in_variable};
 use crate::functions::suggestion::did_you_mean;
 
-const PREFIX: &str = "HYDRACACHE_";
-
-/// Names a TOML file.
-const FILE: &str = "HYDRACACHE_CONFIG";
+const PREFIX: &str = "HYDRACACHE";
 
 /// A table or a value of a configuration file.
 #[derive(Deserialize)]
@@ -28,20 +25,37 @@ impl HydraCacheConfig {
     /// The settings of the environment variables `HYDRACACHE_*`, and of the file that `HYDRACACHE_CONFIG`
     /// names.
     pub fn from_environment() -> Self {
-        let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
-        Self::from_variables(std::env::vars_os().map(|(name, value)| (text(name), text(value))))
+        Self::from_environment_with_prefix(PREFIX)
     }
 
-    fn from_variables(variables: impl Iterator<Item = (String, String)>) -> Self {
+    /// The same with another prefix in place of `HYDRACACHE`. A command needs that, because it inherits
+    /// variables that are meant for other programs. With [`new`](Self::new) it reads none.
+    ///
+    /// Choose a prefix that the program uses for nothing else. Its case and a final `_` do not matter.
+    ///
+    /// ```
+    /// use hydracache_runtime::{HydraCacheConfig, Runtime};
+    ///
+    /// // Reads `MYTOOL_CACHE_ENABLED`, `MYTOOL_CACHE_CONFIG`, `MYTOOL_CACHE_FUNCTIONS__..` and so on.
+    /// Runtime::builder().config(HydraCacheConfig::from_environment_with_prefix("MYTOOL_CACHE")).install()?;
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    pub fn from_environment_with_prefix(prefix: &str) -> Self {
+        let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
+        Self::from_variables(prefix, std::env::vars_os().map(|(name, value)| (text(name), text(value))))
+    }
+
+    fn from_variables(prefix: &str, variables: impl Iterator<Item = (String, String)>) -> Self {
+        let prefix = in_variable(prefix).trim_end_matches('_').to_ascii_uppercase() + "_";
         let mut config = Self::new();
         let mut file = Self::new();
         for (name, value) in variables {
             // Windows ignores the case of names.
             let (name, value) =
                 (name.trim_start_matches('\u{feff}').trim().to_ascii_uppercase(), bare(&value).to_owned());
-            let Some(rest) = name.strip_prefix(PREFIX).filter(|_| !value.is_empty()) else { continue };
-            if name == FILE {
-                file = Self::from_named_file(&value);
+            let Some(rest) = name.strip_prefix(&prefix).filter(|_| !value.is_empty()) else { continue };
+            if rest == "CONFIG" {
+                file = Self::from_named_file(&name, &value);
                 continue;
             }
             let path: Vec<String> = rest.to_ascii_lowercase().split("__").map(str::to_owned).collect();
@@ -64,14 +78,14 @@ impl HydraCacheConfig {
     }
 
     #[cfg(feature = "toml")]
-    fn from_named_file(path: &str) -> Self {
+    fn from_named_file(_: &str, path: &str) -> Self {
         Self::from_file(path)
     }
 
     #[cfg(not(feature = "toml"))]
-    fn from_named_file(path: &str) -> Self {
+    fn from_named_file(variable: &str, path: &str) -> Self {
         let problem = format!(
-            "`{FILE}` names the file `{path}`, but the feature `toml` of `hydracache` is not enabled"
+            "`{variable}` names the file `{path}`, but the feature `toml` of `hydracache` is not enabled"
         );
         Self { settings: Vec::new(), problems: vec![problem] }
     }
@@ -157,6 +171,7 @@ mod tests {
 
     fn variables(all: &[(&str, &str)]) -> HydraCacheConfig {
         HydraCacheConfig::from_variables(
+            PREFIX,
             all.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())),
         )
     }

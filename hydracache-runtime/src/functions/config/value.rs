@@ -3,7 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::base::time::text::read_duration;
+use crate::base::quantity::{Cause, read_size};
+use crate::base::time::text::parse_duration;
 use crate::engine::check_lag;
 
 /// A value as it was written.
@@ -45,13 +46,21 @@ impl Value {
 
     /// A duration such as `30s`.
     pub(super) fn duration(&self) -> Result<Duration, String> {
-        read_duration(&self.to_string())
-            .ok_or_else(|| format!("`{self}` is not a duration; write one such as `30s`, `5m` or `1h 30m`"))
+        Some(self.duration_or_zero()?)
+            .filter(|span| !span.is_zero())
+            .ok_or_else(|| self.no_duration("it is zero"))
     }
 
     pub(super) fn lag(&self) -> Result<Duration, String> {
-        let is_zero = self.to_string().trim_end_matches(char::is_alphabetic) == "0";
-        check_lag(if is_zero { Duration::ZERO } else { self.duration()? }).map_err(|error| error.to_string())
+        check_lag(self.duration_or_zero()?).map_err(|error| error.to_string())
+    }
+
+    fn duration_or_zero(&self) -> Result<Duration, String> {
+        parse_duration(&self.to_string()).map_err(|cause| self.no_duration(cause))
+    }
+
+    fn no_duration(&self, cause: Cause) -> String {
+        format!("`{self}` is not a duration; write one such as `30s`, `5m` or `1h 30m` ({cause})")
     }
 
     /// A whole number. Underscores may separate its digits.
@@ -64,16 +73,8 @@ impl Value {
 
     /// A size in bytes: a number, or one with a unit such as `256MB`.
     pub(super) fn bytes(&self) -> Result<u64, String> {
-        let text = self.to_string().to_ascii_uppercase().replace("IB", "B");
-        let units = [("KB", 10), ("MB", 20), ("GB", 30)];
-        let unit = units.iter().find_map(|(unit, shift)| Some((text.strip_suffix(unit)?.trim(), *shift)));
-        let (number, shift) = unit.unwrap_or((&text, 0));
-        number
-            .replace('_', "")
-            .parse::<u64>()
-            .ok()
-            .and_then(|number| number.checked_mul(1 << shift))
-            .ok_or_else(|| format!("`{self}` is not a size; write one such as `256MB`"))
+        read_size(&self.to_string())
+            .map_err(|cause| format!("`{self}` is not a size; write one such as `256MB` ({cause})"))
     }
 
     /// A percentage such as `10%`.

@@ -1,0 +1,94 @@
+//! Numbers with units, as people type them: `1.5GB`, `2 min`.
+
+/// Why a text is no quantity. It continues a sentence.
+pub(crate) type Cause = &'static str;
+
+pub(crate) const TOO_LARGE: Cause = "it is too large";
+
+/// A decimal number without a sign, and the letters after it.
+pub(crate) struct Quantity<'a> {
+    digits: u128,
+    divisor: u128,
+    /// Empty if there is none.
+    pub(crate) unit: &'a str,
+}
+
+impl<'a> Quantity<'a> {
+    /// Takes the first one off the text. Underscores may separate its digits.
+    pub(crate) fn take(text: &mut &'a str) -> Result<Self, Cause> {
+        if text.contains(',') {
+            return Err("a comma may separate decimals or thousands; use a point for decimals");
+        }
+        *text = text.strip_prefix('+').unwrap_or(text);
+        let number = take_while(text, |letter| matches!(letter, '0'..='9' | '.' | '_')).replace('_', "");
+        let (whole, decimals) = number.split_once('.').unwrap_or((&number, ""));
+        let digits =
+            [whole, decimals].concat().parse().map_err(|_| "a number such as `2` or `1.5` is missing")?;
+        let divisor = decimals.bytes().fold(1_u128, |divisor, _| divisor.saturating_mul(10));
+        Ok(Self { digits, divisor, unit: take_while(text, char::is_alphabetic) })
+    }
+
+    pub(crate) fn is_zero(&self) -> bool {
+        self.digits == 0
+    }
+
+    pub(crate) fn is_whole(&self) -> bool {
+        self.divisor == 1
+    }
+
+    /// Rounded down.
+    pub(crate) fn times(&self, unit: u64) -> Result<u64, Cause> {
+        self.digits
+            .checked_mul(unit.into())
+            .and_then(|all| (all / self.divisor).try_into().ok())
+            .ok_or(TOO_LARGE)
+    }
+}
+
+fn take_while<'a>(text: &mut &'a str, belongs: fn(char) -> bool) -> &'a str {
+    let (taken, rest) = text.split_at(text.find(|letter| !belongs(letter)).unwrap_or(text.len()));
+    *text = rest.trim_start();
+    taken
+}
+
+/// Reads a size in bytes. `K`, `KB`, `Ki` and `KiB` all mean 1024, in any case.
+pub(crate) fn read_size(text: &str) -> Result<u64, Cause> {
+    let mut rest = text.trim();
+    let size = Quantity::take(&mut rest)?;
+    let shift = match size.unit.to_ascii_lowercase().as_str() {
+        _ if !rest.is_empty() => return Err("it has more than a number and a unit"),
+        "" | "b" | "byte" | "bytes" if size.is_whole() => 0,
+        "" | "b" | "byte" | "bytes" => return Err("a number of bytes has no decimals"),
+        "k" | "kb" | "ki" | "kib" => 10,
+        "m" | "mb" | "mi" | "mib" => 20,
+        "g" | "gb" | "gi" | "gib" => 30,
+        "t" | "tb" | "ti" | "tib" => 40,
+        _ => return Err("its unit is not known"),
+    };
+    size.times(1 << shift)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_are_read_or_refused_with_their_cause() {
+        for (text, bytes) in
+            [("10G", 10 << 30), ("512Mi", 512 << 20), (".5 tib", 1 << 39), ("+1_000", 1000), ("7 B", 7)]
+        {
+            assert_eq!(read_size(text), Ok(bytes), "{text}");
+        }
+        for (text, cause) in [
+            ("1,5GB", "comma"),
+            ("1.500", "decimals"),
+            ("1.2.3G", "missing"),
+            ("-1G", "missing"),
+            ("1 000 MB", "more than"),
+            ("1Gbit", "unit"),
+            ("99999999999G", "large"),
+        ] {
+            assert!(read_size(text).unwrap_err().contains(cause), "{text}");
+        }
+    }
+}
