@@ -61,11 +61,16 @@ fn bulk() {
 fn duplicates_reads_a_file_again_only_after_a_change() {
     let (files, kept) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let write = |name, text| std::fs::write(files.path().join(name), text).unwrap();
-    let run = || {
+    let with = |arguments: &[&str]| {
         let mut program = Command::new(env!("CARGO_BIN_EXE_duplicates"));
-        let output = program.arg(files.path()).env("HYDRACACHE_CACHES__DEFAULT__DISK", kept.path()).output();
+        let output = program
+            .args(arguments)
+            .current_dir(&files)
+            .env("DUPLICATES_CACHES__DEFAULT__DISK", kept.path())
+            .output();
         String::from_utf8(output.unwrap().stdout).unwrap().lines().last().unwrap().to_owned()
     };
+    let run = || with(&["."]);
     write("a", "one");
     write("b", "one");
     write("c", "other");
@@ -73,6 +78,14 @@ fn duplicates_reads_a_file_again_only_after_a_change() {
     assert_eq!(run(), "duplicates: 3 files, 0 read, 1 groups");
     write("b", "a third");
     assert_eq!(run(), "duplicates: 3 files, 1 read, 0 groups");
+    for flag in ["--no-cache", "--refresh"] {
+        assert_eq!(with(&[flag, "."]), "duplicates: 3 files, 3 read, 0 groups");
+        assert_eq!(run(), "duplicates: 3 files, 0 read, 0 groups");
+    }
+    assert_eq!(with(&["cache", "info"]), "  duplicates.hash: 4 entries, 16.5 KiB");
+    assert_eq!(with(&["cache", "prune"]), "removed 0 entries, 0.0 KiB");
+    assert_eq!(with(&["cache", "clear"]), "removed 4 entries, 16.5 KiB");
+    assert_eq!(run(), "duplicates: 3 files, 3 read, 0 groups");
 }
 
 #[cfg(feature = "graphql")]

@@ -138,7 +138,7 @@ pub use sharing::cluster::{
     PeerCall, PeerFunctions, PeerValue, RaftStyleMetadataControlPlane,
 };
 #[cfg(feature = "disk")]
-pub use sharing::tier::DiskTier;
+pub use sharing::tier::{DiskInfo, DiskTier, DiskUsage};
 #[cfg(feature = "tower")]
 pub use sharing::tier::{ServiceTier, TierRequest, TierResponse, TierService};
 pub use sharing::tier::{Tier, TierRead, TierSize, TierStatus};

@@ -3,10 +3,10 @@
 //! [`sharing`](crate::sharing) says when to use one. `RedisTier` of the crate `hydracache-cluster` implements
 //! [`Tier`] for Redis and Valkey, and `DiskTier` for [a folder](crate::guide::disk).
 
-#[cfg(feature = "disk")]
-pub use hydracache_runtime::DiskTier;
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::tier_suite;
+#[cfg(feature = "disk")]
+pub use hydracache_runtime::{DiskInfo, DiskTier, DiskUsage};
 pub use hydracache_runtime::{Marker, NearCopies, NearLease, Renewal, Tier, TierRead, TierSize, TierStatus};
 #[cfg(feature = "tower")]
 pub use hydracache_runtime::{ServiceTier, TierRequest, TierResponse, TierService};

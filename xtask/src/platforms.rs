@@ -77,8 +77,6 @@ fn test_on_windows() -> anyhow::Result<()> {
 
     let mut tests = tests("x86_64-pc-windows-gnu", MINGW, "wine")?;
     tests.env("WINEPREFIX", folder()?.join("wine")).env("WINEPATH", libraries).env("WINEDEBUG", "-all");
-    // Wine keeps the name of a removed file while it is open, as FAT does. The page on the disk tier says so.
-    tests.args(["--", "--skip", "replacing_open_files"]);
     workspace::run(tests)
 }
 

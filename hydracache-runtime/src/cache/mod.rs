@@ -408,6 +408,20 @@ impl HydraCache {
         tier_status(&self.engine)
     }
 
+    /// The disk tier of the cache, with the folder and the limit that settings have given it; `None` without
+    /// one. Needs the feature `disk`.
+    ///
+    /// ```
+    /// if let Some(disk) = hydracache_runtime::Runtime::current().default_cache().disk() {
+    ///     println!("{}", disk.info()?);
+    /// }
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    #[cfg(feature = "disk")]
+    pub fn disk(&self) -> Option<&crate::sharing::tier::DiskTier> {
+        (crate::sharing::second_tier::tier_of(&self.engine)? as &dyn std::any::Any).downcast_ref()
+    }
+
     /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after
     /// its grace period.
     pub fn audit_report(&self) -> Option<AuditReport> {

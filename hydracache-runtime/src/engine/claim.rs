@@ -302,7 +302,7 @@ impl Claim {
     }
 
     /// The load that waits for this one, because it leads it.
-    pub(super) fn parent(&self) -> Option<Arc<Self>> {
+    pub(crate) fn parent(&self) -> Option<Arc<Self>> {
         self.is_in_its_task.then(|| self.waiting_load())?
     }
 

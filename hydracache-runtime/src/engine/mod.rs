@@ -79,6 +79,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::standby::Standby;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::{Clock, SystemClock, Tick};
 use crate::base::time::sleep::Sleep;
@@ -162,6 +163,8 @@ pub(crate) struct CacheConfig {
     /// A failed call may return a stale value that the second tier cannot confirm.
     pub(crate) serves_unverified_stale: bool,
     pub(crate) context_hooks: Vec<ContextHook>,
+    /// Others hold it weakly, because what it is going to start holds them.
+    pub(crate) standby: Arc<Standby>,
 }
 
 /// The loads of some keys, under their lock.

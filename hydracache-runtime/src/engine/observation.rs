@@ -106,11 +106,13 @@ impl Engine {
 
     /// Calls `listener` for the events that pass `filter`.
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
+        self.config.standby.end();
         self.events.listen(filter, listener)
     }
 
     /// Subscribes to the events that pass `filter`.
     pub(crate) fn subscribe(&self, filter: Filter) -> CacheEvents {
+        self.config.standby.end();
         self.events.subscribe(filter)
     }
 

@@ -122,13 +122,16 @@ static CACHES: PlainMutex<Vec<Weak<Engine>>> = PlainMutex::new(Vec::new());
 /// The process in which the thread runs, or 0. Changed under the lock of [`CACHES`].
 static RUNS_IN: AtomicU32 = AtomicU32::new(0);
 
+/// The process in which the caches were built or last used, or 0.
+static USED_IN: AtomicU32 = AtomicU32::new(0);
+
 /// All caches of the process, the oldest first.
 pub(crate) fn all_engines() -> impl Iterator<Item = Arc<Engine>> {
     let caches = CACHES.lock().clone();
     caches.into_iter().filter_map(|engine| engine.upgrade())
 }
 
-/// Registers a cache, and starts the thread if it is not running.
+/// Registers a cache, and starts the thread after its standby.
 pub(super) fn watch(engine: &Arc<Engine>) {
     if cfg!(hydracache_shuttle) {
         // Model tests call `sweep` themselves. shuttle cannot schedule a thread of `std`.
@@ -136,27 +139,26 @@ pub(super) fn watch(engine: &Arc<Engine>) {
     }
     continue_after_fork();
     CACHES.lock().push(Arc::downgrade(engine));
-    start();
+    USED_IN.store(process_id(), Ordering::Relaxed);
+    engine.config.standby.afterwards(start);
 }
 
-/// Returns `false` if the thread was running.
-fn start() -> bool {
+fn start() {
     let _caches = CACHES.lock();
     if RUNS_IN.swap(process_id(), Ordering::Relaxed) == process_id() {
-        return false;
+        return;
     }
     if let Err(error) = thread::Builder::new().name("hydracache-sweeper".into()).spawn(run) {
         RUNS_IN.store(0, Ordering::Relaxed);
         tracing::warn!(%error, "the sweeper thread could not be started; dead entries stay until they are evicted");
     }
-    true
 }
 
 /// In the child of a `fork`: starts the thread again, and switches off the caches whose connections stayed in
 /// the parent.
 #[inline]
 fn continue_after_fork() {
-    if ![0, process_id()].contains(&RUNS_IN.load(Ordering::Relaxed)) {
+    if ![0, process_id()].contains(&USED_IN.load(Ordering::Relaxed)) {
         restart_after_fork();
     }
 }
@@ -164,7 +166,8 @@ fn continue_after_fork() {
 #[cold]
 fn restart_after_fork() {
     let inherited = all_engines();
-    if start() {
+    if USED_IN.swap(process_id(), Ordering::Relaxed) != process_id() {
+        start();
         for engine in inherited.filter(|engine| engine.has_bus()) {
             engine.switch_off();
             tracing::error!(

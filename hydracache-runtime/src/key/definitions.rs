@@ -59,7 +59,6 @@ pub(crate) fn register_memory_only(namespaces: impl Iterator<Item = &'static str
 }
 
 /// Whether the function with this escaped name is `memory_only`.
-#[cfg(feature = "disk")]
 pub(crate) fn is_memory_only(name: &str) -> bool {
     MEMORY_ONLY.get().is_some_and(|all| all.contains(name))
 }

@@ -42,9 +42,7 @@ pub use stored::STORED_KEY_BYTES;
 
 pub(crate) use buffer::Through;
 pub(crate) use compact::{CompactKey, KeptKey, KeyHead, KeyParts};
-#[cfg(feature = "disk")]
-pub(crate) use definitions::is_memory_only;
-pub(crate) use definitions::{Definition, register_definitions, register_memory_only};
+pub(crate) use definitions::{Definition, is_memory_only, register_definitions, register_memory_only};
 pub(crate) use hashed::{Key, OwnedKey};
 pub(crate) use limit::{Writer, check_key, is_within};
 pub(crate) use number::{KeyHasher, LazyText, NumberKey, Stem};

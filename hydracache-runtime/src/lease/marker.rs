@@ -55,6 +55,21 @@ impl Marker {
         Self::with_time(CHANGED)
     }
 
+    /// Stands for a marker that was not read before a load that begins now. Like a created one, it says that
+    /// any earlier change may be recent.
+    pub(crate) fn unread() -> Self {
+        Self { bytes: [0; 16], ..Self::created() }
+    }
+
+    pub(crate) fn is_unread(&self) -> bool {
+        self.bytes == [0; 16] && self.head[..2] == CREATED
+    }
+
+    /// When it was made, in milliseconds of Unix time, if it has an [`age`](Self::age).
+    pub(crate) fn made(&self) -> u64 {
+        u64::from_be_bytes(self.head) & ((1 << 48) - 1)
+    }
+
     fn with_time(kind: [u8; 2]) -> Self {
         let (mut bytes, millis) = (Self::random().bytes, unix_time().as_millis().to_be_bytes());
         bytes[..2].copy_from_slice(&kind);
@@ -81,7 +96,7 @@ impl Marker {
 
     /// The time since it was made, by the wall clock. `None` if it does not tell.
     pub(crate) fn age(&self) -> Option<Duration> {
-        let made = Duration::from_millis(u64::from_be_bytes(self.head) & ((1 << 48) - 1));
+        let made = Duration::from_millis(self.made());
         let (has_time, now) = (self.is_change() || self.head[..2] == CREATED, unix_time());
         (has_time && made < now + MAX_AHEAD).then(|| now.saturating_sub(made))
     }

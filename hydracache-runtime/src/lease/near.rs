@@ -29,6 +29,24 @@ impl SeenMarkers {
         Self(names.iter().zip(markers).map(seen).collect())
     }
 
+    /// See `sharing/second_tier/unread.rs`.
+    pub(crate) fn unread(names: &[String]) -> Self {
+        let unread = Marker::unread();
+        Self(names.iter().map(|name| (Self::hash(name), unread)).collect())
+    }
+
+    /// Gives unread markers those of the tags of a loaded value, under the bare tags.
+    #[cold]
+    pub(crate) fn add_unread<'a>(&mut self, tags: impl Iterator<Item = &'a str>) {
+        if let Some(&(_, unread)) = self.0.first().filter(|_| self.is_unread()) {
+            self.0 = self.0.iter().copied().chain(tags.map(|tag| (Self::hash(tag), unread))).collect();
+        }
+    }
+
+    pub(crate) fn is_unread(&self) -> bool {
+        self.0.first().is_some_and(|(_, marker)| marker.is_unread())
+    }
+
     pub(crate) fn hash(name: &str) -> u64 {
         xxh3_64(name.as_bytes())
     }

@@ -7,6 +7,7 @@ use std::fmt;
 use std::sync::Weak;
 use std::time::Duration;
 
+use crate::base::sync::standby::Standby;
 use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick, nanos};
 
@@ -22,12 +23,30 @@ pub struct NearCopies {
     report: Arc<Report>,
     /// The ends of the leases that may still be in use.
     leases: Arc<PlainMutex<Vec<Weak<AtomicU64>>>>,
+    standby: Weak<Standby>,
 }
 
 impl NearCopies {
     /// `report` invalidates what depends on a marker; `None` stands for everything.
     pub(crate) fn new(clock: Arc<dyn Clock>, length: Duration, report: Arc<Report>) -> Self {
-        Self { clock, length, report, leases: Arc::default() }
+        Self { clock, length, report, leases: Arc::default(), standby: Weak::new() }
+    }
+
+    pub(crate) fn with_standby(self, standby: &Arc<Standby>) -> Self {
+        Self { standby: Arc::downgrade(standby), ..self }
+    }
+
+    /// See [`Standby::afterwards`].
+    #[cfg(feature = "disk")]
+    pub(crate) fn after_standby(&self, start: impl FnOnce() + Send + 'static) {
+        match self.standby.upgrade() {
+            Some(standby) => standby.afterwards(start),
+            None => start(),
+        }
+    }
+
+    pub(crate) fn end_standby(&self) {
+        self.standby.upgrade().inspect(|standby| standby.end());
     }
 
     /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between
@@ -80,6 +99,11 @@ impl NearLease {
     /// Begins a renewal. Call it before you ask the server for a proof that it is connected.
     pub fn renewal(&self) -> Renewal {
         Renewal { until: Tick::of(&*self.clock).plus(nanos(self.length)), lease: self.clone() }
+    }
+
+    #[cfg(feature = "disk")]
+    pub(crate) fn is_valid(&self) -> bool {
+        Tick::of(&*self.clock).raw() < self.until.load(Ordering::Acquire)
     }
 
     /// The part that each entry in memory keeps.

@@ -13,7 +13,7 @@ use crate::entry::cached::Source;
 use crate::entry::encoding::PostcardCodec;
 use crate::entry::{Entry, Unfinished};
 use crate::event::{Count, Obstacle};
-use crate::key::is_private;
+use crate::key::{is_memory_only, is_private, without_version};
 
 /// How long a load waits for another process that may be waiting for it.
 const SHORT_WAIT: Duration = Duration::from_secs(1);
@@ -125,6 +125,7 @@ async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Un
         fingerprint,
         tags: &tags,
         may_add_tags: wanted.may_add_tags,
+        needs_markers: fingerprint.is_some() || claim.settings.lag != 0 || is_part_of_stored_value(claim),
         reloads: needs_source(wanted, false),
         overwrites: wanted.overwrites,
         outdated: outdated_copy(wanted),
@@ -136,6 +137,11 @@ async fn ask_tier(wanted: &Wanted, tier: &Arc<SecondTier>, value: &mut Option<Un
         wait_limit: &|| if waits { wait_limit(claim) } else { Duration::ZERO },
     };
     tier.look(engine, lookup, &mut decodes).await
+}
+
+/// Whether the loader around this load makes a value that the tier may get.
+fn is_part_of_stored_value(claim: &Claim) -> bool {
+    claim.parent().is_some_and(|outer| !is_memory_only(&without_version(outer.tags.namespace_name())))
 }
 
 /// How long a load waits for that of another process.

@@ -66,6 +66,7 @@ impl Remote for Sharing {
 
     fn publish(&self, engine: &Engine, what: CacheInvalidation) -> Option<Ticket> {
         let (link, what) = (self.link.get()?, what.outgoing());
+        engine.config().standby.end();
         if self.tier.get().is_some_and(|tier| tier.change_now(&what)) {
             engine.count_by(Count::BusPublished, what.count());
             return Some(link.barrier());

@@ -77,7 +77,6 @@ pub mod actix_diesel {}
 
 #[cfg(not(doctest))]
 /// [values]: crate::value
-/// [nested]: crate::nested
 /// [`catch_up`]: crate::HydraCache::catch_up
 ///
 #[doc = include_str!("disk.md")]

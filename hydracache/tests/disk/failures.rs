@@ -1,8 +1,7 @@
 //! A folder that is damaged, deleted, full or read-only costs loads and one warning.
 
 use std::fs::{self, File, Permissions};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
-use std::os::unix::process::CommandExt as _;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
@@ -10,8 +9,8 @@ use hydracache::{DiskTier, ErrorKind, cached};
 use tempfile::tempdir;
 
 use crate::support::{
-    VERSION, assert_passes, bytes_on_disk, cache, file, in_role, role, row, run, runtime, version, walk,
-    warnings,
+    VERSION, assert_passes, bytes_on_disk, cache, file, in_role, role, row, run, runtime, unprivileged,
+    version, walk, warnings,
 };
 
 const MIB: u64 = 1 << 20;
@@ -33,7 +32,7 @@ const DAMAGES: [(&str, Damage); 5] = [
 #[test]
 fn damage_never_brings_an_old_value_back_and_heals() {
     for (how, damage) in DAMAGES {
-        for part in ["markers", "changes", "usage", "values", ""] {
+        for part in ["markers", "changes", "usage", "pins", "values", ""] {
             let folder = tempdir().unwrap();
             let small = || runtime(DiskTier::open(&folder).max_bytes(MIB));
             let running = small();
@@ -142,22 +141,13 @@ fn a_read_only_folder_is_not_read_and_its_invalidations_are_not_confirmed() {
     }
     let folder = tempdir().unwrap();
     run(&folder, || version(0));
-    let program = folder.path().join("program");
-    // Not `fs::copy`: a process that another test starts could inherit the open file, which then cannot run.
-    assert!(
-        Command::new("cp").arg(std::env::current_exe().unwrap()).arg(&program).status().unwrap().success()
-    );
+    let reader = unprivileged(folder.path());
     let set_modes = |mode| {
         for path in [walk(folder.path()), vec![folder.path().into()]].concat() {
             fs::set_permissions(path, Permissions::from_mode(mode)).unwrap();
         }
     };
     set_modes(0o555);
-    let mut reader = Command::new(program);
-    if folder.path().metadata().unwrap().uid() == 0 {
-        // Permissions do not stop root.
-        reader.uid(65534).current_dir("/");
-    }
     assert_passes(in_role(reader, "reader", folder.path()));
     set_modes(0o755);
 }
@@ -196,7 +186,6 @@ fn a_value_that_is_larger_than_the_folder_stays_in_memory_and_evicts_nothing() {
     assert_eq!((logged, small().sync_scope(|| (version(0), blob(0, 1 << 20).0))), (1, (1, 2)));
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn a_link_in_the_place_of_a_file_is_not_followed() {
     for part in ["values", "changes", "usage", "markers"] {

@@ -2,8 +2,12 @@
 #![cfg(unix)]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod commands;
+mod costs;
 mod failures;
+mod losses;
 mod race;
+mod rights;
 mod runs;
 mod settings;
 mod support;

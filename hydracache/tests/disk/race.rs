@@ -88,6 +88,16 @@ fn outer(key: u64) -> (u64, u64) {
     by_value(key)
 }
 
+#[cached(name = "race.in_memory", tags = ["race:{key}"], memory_only)]
+fn in_memory(key: u64) -> (u64, u64) {
+    load(key)
+}
+
+#[cached(name = "race.above_memory", tier_only)]
+fn above_memory(key: u64) -> (u64, u64) {
+    in_memory(key)
+}
+
 /// The life of one process. It ends with a kill, or when the test has ended.
 fn work(number: u64, folder: &Path) {
     let (numbers, mut random) = (NUMBERS.get_or_init(|| Numbers::open(folder)), fastrand::Rng::new());
@@ -103,7 +113,7 @@ fn work(number: u64, folder: &Path) {
             _ => {
                 // Copies in memory may be 20 ms late without it.
                 cache().catch_up_blocking().unwrap();
-                if kind % 2 == 0 { outer(key) } else { by_value(key) }
+                [outer, by_value, in_memory, above_memory][usize::from(kind % 4)](key)
             }
         };
         numbers.update(Row::Stale, number, |stale| stale + u64::from(found.0 != key || found.1 < least));
@@ -117,7 +127,9 @@ fn write(numbers: &Numbers, key: u64, kind: u8) -> (u64, u64) {
     match kind {
         0 => cache().invalidate_tag(format!("race:{key}")).wait_blocking().unwrap(),
         1 | 2 => cache().invalidate_tag(format!("race:{key}")).fire(),
-        _ => [on_disk::invalidate(key), by_value::invalidate(key)].into_iter().for_each(|sent| sent.fire()),
+        _ => [on_disk::invalidate(key), by_value::invalidate(key), in_memory::invalidate(key)]
+            .into_iter()
+            .for_each(|sent| sent.fire()),
     }
     numbers.update(Row::Invalidated, key, |known| known.max(version));
     (key, version)
@@ -148,6 +160,11 @@ fn race(has_bug: bool, calls: u64) -> u64 {
         let victim = random.usize(..children.len());
         stop(&mut children[victim]);
         children[victim] = start(victim);
+        if step % 8 == 7 {
+            // On a busy machine, they may not get the lock in time.
+            let disk = DiskTier::open(&folder).max_bytes(MAX_BYTES);
+            drop(if step == 7 { disk.clear() } else { disk.prune() });
+        }
         if step % 4 == 1 {
             drop(fs::remove_file(file(&folder, if step % 8 == 1 { "markers" } else { "changes" })));
         }

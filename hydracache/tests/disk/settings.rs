@@ -62,3 +62,37 @@ fn wrong_settings_name_their_cure() {
         assert!(error.contains(cure), "{error}");
     }
 }
+
+#[test]
+fn sizes_and_times_are_read_as_people_type_them() {
+    let folder = tempdir().unwrap();
+    let disk = || HydraCache::local().tier(DiskTier::open(&folder));
+    for (size, bytes, time) in
+        [("10G", 10 << 30, "1.5s"), ("512Mi", 512 << 20, "2 min"), ("1.5GB", 3 << 29, "PT5M")]
+    {
+        let settings = format!("disk_max_bytes = '{size}'\n[functions.row]\nttl = '{time}'");
+        let runtime = configured(disk(), &format!("default_ttl = '30 seconds'\n{settings}")).unwrap();
+        runtime.sync_scope(|| version(0));
+        assert_eq!(runtime.default_cache().tier_status().unwrap().size.unwrap().max_bytes, bytes);
+    }
+    for (setting, cause) in [("disk_max_bytes = '1,5GB'", "a comma"), ("default_ttl = 30", "no unit")] {
+        let error = configured(disk(), setting).unwrap_err();
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn a_command_reads_only_the_variables_with_its_prefix() {
+    if role().is_some() {
+        let config = HydraCacheConfig::from_environment_with_prefix("my-tool_");
+        Runtime::builder().config(config).install().unwrap();
+        return assert_eq!(version(0), 1);
+    }
+    let folder = tempdir().unwrap();
+    let mut program = process("command", &folder);
+    program.envs([("HYDRACACHE_FUNCTIONS__OF_ANOTHER__TTL", "1s"), ("HYDRACACHE_ENABLED", "false")]);
+    program.env("MY_TOOL_CACHES__DEFAULT__DISK", folder.path());
+    assert_passes(program);
+    VERSION.set(2);
+    assert_eq!(run(&folder, || version(0)), 1);
+}

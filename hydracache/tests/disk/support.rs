@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -15,6 +16,8 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 
 /// Real time after which a test counts as hung.
 pub(crate) const HUNG: Duration = Duration::from_secs(60);
+
+pub(crate) const NOBODY: u32 = 65_534;
 
 thread_local! {
     /// What the source has.
@@ -31,6 +34,12 @@ pub(crate) fn version(id: u64) -> u64 {
     let (found, version) = row(id);
     assert_eq!(found, id);
     version
+}
+
+/// Reads these rows, and returns the number of loads of the run so far.
+pub(crate) fn loads(ids: std::ops::Range<u64>) -> u64 {
+    ids.for_each(|id| _ = version(id));
+    row::stats().loads
 }
 
 /// A cache with nothing in its memory.
@@ -65,6 +74,18 @@ pub(crate) fn bytes_on_disk(folder: &Path) -> u64 {
 /// Starts the current test again. There, [`role`] returns `role` and `folder`.
 pub(crate) fn process(role: &str, folder: impl AsRef<Path>) -> Command {
     in_role(Command::new(env::current_exe().unwrap()), role, folder.as_ref())
+}
+
+/// A copy of this program in `folder`. It does not run as root, whom permissions do not stop.
+pub(crate) fn unprivileged(folder: &Path) -> Command {
+    let program = folder.join("program");
+    // Not `fs::copy`: a process that another test starts could inherit the open file, which then cannot run.
+    assert!(Command::new("cp").arg(env::current_exe().unwrap()).arg(&program).status().unwrap().success());
+    let mut command = Command::new(&program);
+    if program.metadata().unwrap().uid() == 0 {
+        command.uid(NOBODY).gid(NOBODY).current_dir("/");
+    }
+    command
 }
 
 pub(crate) fn in_role(mut command: Command, role: &str, folder: &Path) -> Command {

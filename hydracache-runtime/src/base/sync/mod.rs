@@ -19,6 +19,7 @@ pub(crate) mod model;
 #[cfg(not(hydracache_shuttle))]
 mod park;
 pub(crate) mod stack;
+pub(crate) mod standby;
 mod thread_stack;
 pub(crate) mod worker;
 

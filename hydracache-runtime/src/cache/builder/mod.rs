@@ -82,6 +82,7 @@ pub struct LocalBuilder {
     tier_max_ttl: Option<Duration>,
     near_lease: Duration,
     serves_unverified_stale: bool,
+    refreshes_all: bool,
     compress_from: usize,
     near_ttl: Duration,
 }
@@ -118,6 +119,7 @@ impl LocalBuilder {
             tier_max_ttl: None,
             near_lease: DEFAULT_NEAR_LEASE,
             serves_unverified_stale: false,
+            refreshes_all: false,
             compress_from: DEFAULT_COMPRESS_FROM,
             near_ttl: Duration::MAX,
         }
@@ -396,6 +398,21 @@ impl LocalBuilder {
     /// ```
     pub fn serve_unverified_stale(mut self, serves: bool) -> Self {
         self.serves_unverified_stale = serves;
+        self
+    }
+
+    /// Loads each value that this cache is asked for once, whatever the second tier has (default `false`):
+    /// the `--refresh` of a command. That includes nested calls. Later calls and later runs get the new values.
+    ///
+    /// The first use of a key invalidates it in the tier, with the values that were made of it. So there is no
+    /// stale value to fall back on if its load fails. The cache keeps 16 bytes for each key that it has used.
+    ///
+    /// ```
+    /// let refresh = std::env::args().any(|argument| argument == "--refresh");
+    /// let cache = hydracache_runtime::HydraCache::local().refresh_all(refresh);
+    /// ```
+    pub fn refresh_all(mut self, refreshes: bool) -> Self {
+        self.refreshes_all = refreshes;
         self
     }
 

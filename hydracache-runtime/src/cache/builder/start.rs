@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use super::LocalBuilder;
+use super::{DEFAULT_NEAR_LEASE, LocalBuilder};
 use crate::audit::caches::start_audit;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
+use crate::base::sync::standby::Standby;
 use crate::base::time::clock::SystemClock;
 use crate::cache::HydraCache;
 use crate::engine::{CacheConfig, Engine, check_idle, check_jitter, check_ttl};
@@ -57,6 +58,7 @@ impl LocalBuilder {
                 format!("the cache `{}` has invalid settings:\n  - {}", self.name, problems.join("\n  - ")),
             ));
         }
+        let standby = Arc::new(Standby::new(self.begins_in_standby()));
         let connections = self.take_connections();
         let in_bytes = self.max_bytes.is_some();
         let capacity = self.max_bytes.or(self.max_capacity).unwrap_or(DEFAULT_CAPACITY);
@@ -97,6 +99,7 @@ impl LocalBuilder {
             near_ttl: self.near_ttl,
             serves_unverified_stale: self.serves_unverified_stale,
             context_hooks: self.context_hooks,
+            standby,
         };
         let engine = Engine::start(config, store, entries);
         if let Some(audit) = &self.audit {
@@ -109,13 +112,27 @@ impl LocalBuilder {
         Ok(HydraCache { engine })
     }
 
+    /// In standby only the lease ends a copy, so that must be short, and by a clock that runs.
+    fn begins_in_standby(&self) -> bool {
+        self.tier.as_ref().is_some_and(|tier| tier.is_local())
+            && self.clock.is_none()
+            && self.near_lease <= DEFAULT_NEAR_LEASE
+    }
+
     fn take_connections(&mut self) -> Connections {
         let tier = self.tier.take().map(|tier| {
             let usual = if tier.is_local() { DEFAULT_LOCAL_TIER_TIMEOUT } else { DEFAULT_TIER_TIMEOUT };
             let (timeout, near_lease, compress_from) =
                 (self.tier_timeout.unwrap_or(usual), self.near_lease, self.compress_from);
             let max_ttl = self.tier_max_ttl.or(tier.max_ttl()).unwrap_or(Duration::MAX).min(LONGEST_TIER_TTL);
-            TierConfig { tier, timeout, near_lease, compress_from, max_ttl }
+            TierConfig {
+                tier,
+                timeout,
+                near_lease,
+                compress_from,
+                max_ttl,
+                refreshes_all: self.refreshes_all,
+            }
         });
         Connections { bus: self.bus.take().map(|bus| (bus, self.node_id.take())), tier }
     }

@@ -32,6 +32,7 @@ impl HydraCacheConfig {
     /// variables that are meant for other programs. With [`new`](Self::new) it reads none.
     ///
     /// Choose a prefix that the program uses for nothing else. Its case and a final `_` do not matter.
+    /// `HYDRACACHE_AUDIT` still applies, and `HYDRACACHE_ENABLED` to a cache that is built before the runtime.
     ///
     /// ```
     /// use hydracache_runtime::{HydraCacheConfig, Runtime};

@@ -2,6 +2,7 @@
 
 mod builder;
 mod isolated;
+mod problems;
 
 use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, HashMap};

@@ -215,7 +215,11 @@ impl Leader {
         engine.load_times(counters.as_ref()).add(took);
         self.claim.record_time(took, self.claim.refreshes.is_none());
         if let Some(write) = &self.remote_write {
-            (spec.copy_use, spec.markers) = write.of_copy(spec.tags.count() > tags.count());
+            let adds_tags = spec.tags.count() > tags.count();
+            (spec.copy_use, spec.markers) = write.of_copy(adds_tags);
+            if let Some(markers) = spec.markers.as_mut().filter(|_| adds_tags) {
+                markers.add_unread(spec.tags.names());
+            }
         }
         Source::Loaded
     }

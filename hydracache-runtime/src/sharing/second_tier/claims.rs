@@ -181,7 +181,7 @@ impl SecondTier {
         heartbeat: Option<u64>,
         task: impl Future<Output = ()> + Send + 'static,
     ) -> Arc<Renewal> {
-        Arc::new(Renewal { heartbeat, _task: Task(self.worker.spawn(task).abort_handle()) })
+        Arc::new(Renewal { heartbeat, _task: Task(self.worker().spawn(task).abort_handle()) })
     }
 
     /// A quick load ends before the first write. Nobody else writes this name, but the tier may lose it.

@@ -76,6 +76,6 @@ impl SecondTier {
                 .await;
             }
         };
-        Task(self.worker.spawn(confirm).abort_handle())
+        Task(self.worker().spawn(confirm).abort_handle())
     }
 }

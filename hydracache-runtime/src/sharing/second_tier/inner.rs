@@ -48,12 +48,15 @@ impl SecondTier {
         all: &Dependencies,
     ) -> Option<()> {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
+        let mut add = |markers: &SeenMarkers| {
+            let is_same = |(name, marker): &(u64, Marker)| seen.entry(*name).or_insert(*marker) == marker;
+            (markers.is_unread() || markers.all().iter().all(is_same)).then_some(())
+        };
         for near in all.exact_copies().collect::<Vec<_>>() {
             self.wait_for_markers(near).await;
-            for (name, marker) in near.markers.get()?.all() {
-                (seen.entry(*name).or_insert(*marker) == marker).then_some(())?;
-            }
+            add(near.markers.get()?)?;
         }
+        add(&self.read_late(&names, all).await?)?;
         for (own, _) in &*markers {
             names.remove(own);
         }

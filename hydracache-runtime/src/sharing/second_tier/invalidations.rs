@@ -47,6 +47,7 @@ pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), 
             worker,
             overwrites: Overwrites::default(),
             listed_types: PlainMutex::default(),
+            refreshed: PlainMutex::default(),
             heartbeat: PlainMutex::default(),
             unsent: Arc::clone(unsent(engine)),
         });
@@ -69,6 +70,7 @@ fn near_copies(engine: &Arc<Engine>, config: &TierConfig) -> NearCopies {
         }
     };
     NearCopies::new(Arc::clone(&engine.config().clock), config.near_lease, Arc::new(report))
+        .with_standby(&engine.config().standby)
 }
 
 /// Invalidates what depends on a marker of the tier that has changed.

@@ -27,6 +27,8 @@ pub(crate) struct TierLookup<'a> {
     pub(crate) tags: &'a [&'a str],
     /// The value can add tags.
     pub(crate) may_add_tags: bool,
+    /// Even a value that is kept in memory needs its markers before the load, see `unread.rs`.
+    pub(crate) needs_markers: bool,
     /// The caller wants a new value, whatever the tier has.
     pub(crate) reloads: bool,
     /// Its value outdates all others of the key, see `overwrite.rs`.
@@ -86,6 +88,7 @@ pub(crate) async fn before_write(
         fingerprint,
         tags: &tags,
         may_add_tags,
+        needs_markers: true,
         reloads: true,
         overwrites: true,
         outdated: None,
@@ -109,21 +112,28 @@ impl SecondTier {
         lookup: TierLookup<'_>,
         decodes: Decodes<'_>,
     ) -> TierAnswer {
-        let write = self.try_look(engine, lookup, decodes).await;
-        write.unwrap_or_else(|| TierAnswer::Load(RemoteWrite::default()))
+        let answer = self.try_look(engine, lookup, decodes).await;
+        if !matches!(answer, Some(TierAnswer::Found(_))) {
+            engine.config().standby.end();
+        }
+        answer.unwrap_or_else(|| TierAnswer::Load(RemoteWrite::default()))
     }
 
     /// `None` if the tier cannot be used.
     async fn try_look(
         self: &Arc<Self>,
         engine: &Engine,
-        lookup: TierLookup<'_>,
+        mut lookup: TierLookup<'_>,
         decodes: Decodes<'_>,
     ) -> Option<TierAnswer> {
         let overwrite = lookup.overwrites.then(|| Overwrite::begin(self, lookup.key));
         if !self.is_up_to_date(engine).await {
             return None;
         }
+        if let Some(write) = self.without_markers(lookup) {
+            return Some(TierAnswer::Load(write));
+        }
+        lookup.reloads |= lookup.fingerprint.is_some() && self.refresh_once(lookup.key).await?;
         let codec = engine.codec().id();
         let fingerprint = lookup.fingerprint.filter(|_| !is_private(lookup.key));
         let name = fingerprint.map(|fingerprint| self.names.value(fingerprint, codec, lookup.key));
@@ -224,7 +234,8 @@ impl SecondTier {
 
     /// The markers before a load, with missing ones created. The epochs follow, if the value may add tags.
     async fn complete(&self, read: TierRead, markers: &[String], lookup: TierLookup<'_>) -> Option<TierRead> {
-        if !lookup.may_add_tags && !read.markers.contains(&None) {
+        // The disk also records which names are in use, so that it can tell those of one slot apart.
+        if !self.config.tier.is_local() && !lookup.may_add_tags && !read.markers.contains(&None) {
             return Some(read);
         }
         let mut names = markers.to_vec();
@@ -276,7 +287,7 @@ impl SecondTier {
 
     /// The valid and fresh value of a key, for a caller that will not load it.
     pub(crate) async fn find(&self, engine: &Engine, key: &str, fingerprint: u64) -> Option<FoundInTier> {
-        if !self.is_up_to_date(engine).await {
+        if !self.is_up_to_date(engine).await || self.refresh_once(key).await? {
             return None;
         }
         let name = self.names.value(fingerprint, engine.codec().id(), key);

@@ -16,6 +16,8 @@
 //! | `record_of.rs` | what the record of an entry consists of |
 //! | `types.rs` | finds a value without knowing its type |
 //! | `inner.rs` | the markers of the values that a value was made of |
+//! | `unread.rs` | a `memory_only` value reads its markers only when a stored value needs them |
+//! | `refresh_all.rs` | a cache that loads each of its keys once, whatever the tier has |
 //! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
 //! | `copies.rs` | compares copies in memory with the tier: one whose lease has expired, or all of them |
 //! | `checkpoint.rs` | lets followers of an outbox apply each row to the tier once |
@@ -36,8 +38,10 @@ mod look;
 mod overwrite;
 mod put;
 mod record_of;
+mod refresh_all;
 mod store;
 mod types;
+mod unread;
 
 use std::error::Error as _;
 use std::fmt;
@@ -90,6 +94,8 @@ pub(crate) struct TierConfig {
     pub(crate) compress_from: usize,
     /// The longest time to live of a value, also for values without one.
     pub(crate) max_ttl: Duration,
+    /// See `refresh_all.rs`.
+    pub(crate) refreshes_all: bool,
 }
 
 impl TierConfig {
@@ -117,6 +123,7 @@ pub(crate) struct SecondTier {
     unsent: Arc<Unsent>,
     overwrites: overwrite::Overwrites,
     listed_types: PlainMutex<types::Listed>,
+    refreshed: PlainMutex<refresh_all::Refreshed>,
     heartbeat: PlainMutex<std::sync::Weak<claims::Renewal>>,
 }
 
@@ -152,6 +159,23 @@ pub(crate) fn tier_status(engine: &Engine) -> Option<TierStatus> {
     Some(status)
 }
 
+/// The tier as the builder or a setting has given it.
+#[cfg(feature = "disk")]
+pub(crate) fn tier_of(engine: &Engine) -> Option<&dyn Tier> {
+    Some(&*Sharing::of(engine)?.tier.get()?.config.tier)
+}
+
+/// What has gone wrong with the tier, and what it cannot do.
+pub(crate) fn tier_problems(engine: &Engine) -> Vec<String> {
+    let Some(tier) = Sharing::of(engine).and_then(|sharing| sharing.tier.get()) else { return Vec::new() };
+    let mut all = tier.config.tier.problems();
+    if all.is_empty() {
+        all.extend(tier.last_error.lock().as_ref().map(with_causes));
+    }
+    all.extend(tier.config.tier.limitations());
+    all
+}
+
 /// An error and its causes in one line.
 fn with_causes(error: &Error) -> String {
     let (mut text, mut cause) = (error.to_string(), error.source());
@@ -163,9 +187,15 @@ fn with_causes(error: &Error) -> String {
 }
 
 impl SecondTier {
+    fn worker(&self) -> &Handle {
+        self.near.end_standby();
+        &self.worker
+    }
+
     /// Whether the tier has accepted all invalidations that this process knows of. Waits for those that are
     /// on their way.
     async fn is_up_to_date(&self, engine: &Engine) -> bool {
+        self.end_long_standby(engine);
         if planted(PlantedBug::TierReadBeforeInvalidation) {
             return true;
         }
@@ -182,6 +212,14 @@ impl SecondTier {
             Counts::increment(&self.counts.skipped);
         }
         up_to_date
+    }
+
+    /// A run that outlasts its first lease needs it renewed, and the audit needs the sweeper.
+    fn end_long_standby(&self, engine: &Engine) {
+        let (standby, clock) = (&engine.config().standby, &engine.config().clock);
+        if standby.is_on() && (clock.now() >= self.config.near_lease || engine.checker().is_some()) {
+            standby.end();
+        }
     }
 
     /// Waits a moment for the invalidations that other threads are applying. Without the tier, a value would

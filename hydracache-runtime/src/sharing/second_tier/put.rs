@@ -69,6 +69,7 @@ struct Put {
 impl SecondTier {
     async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
         let Put { key, entry, kept, encoder } = put;
+        self.count_as_refreshed(key.as_str());
         let names = self.names.of_entry(key.as_str(), entry.tags.names());
         let created = self.create(&names).await?;
         // In this order: an invalidation in this process comes to the memory first and then changes the

@@ -290,7 +290,7 @@ impl SecondTier {
     /// survives a kill.
     pub(super) fn dispatch(&self, write: impl Future<Output = ()> + Send + 'static) {
         if !self.config.tier.is_local() {
-            return drop(self.worker.spawn(self.unsent.count(write)));
+            return drop(self.worker().spawn(self.unsent.count(write)));
         }
         // As on that thread, the `Serialize` of a value is no part of the call, and neither is its panic.
         let write = AssertUnwindSafe(|| Frame::empty().enter(|| grow_stack(|| block_on(Box::pin(write)))));

@@ -32,7 +32,7 @@ use crate::base::error::CacheResult;
 use crate::lease::{Marker, NearCopies, NearLease};
 
 #[cfg(feature = "disk")]
-pub use disk::DiskTier;
+pub use disk::{DiskInfo, DiskTier, DiskUsage};
 #[cfg(feature = "tower")]
 pub use service::{ServiceTier, TierRequest, TierResponse, TierService};
 pub use status::{TierSize, TierStatus};
@@ -150,6 +150,19 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
     #[doc(hidden)]
     fn concealed(&self, _name: &str, _marker: Marker) -> Option<(String, Marker)> {
         None
+    }
+
+    /// A valid lease under which the changes of all markers are reported, also of those that were never read.
+    /// The times in the markers must be of this machine.
+    #[doc(hidden)]
+    fn lease_of_all_changes(&self) -> Option<NearLease> {
+        None
+    }
+
+    /// What has gone wrong since the start, if the tier knows more than the errors of its calls.
+    #[doc(hidden)]
+    fn problems(&self) -> Vec<String> {
+        Vec::new()
     }
 
     /// Makes all changes that have returned survive a power cut (default: does nothing). An awaited

@@ -73,7 +73,7 @@ impl Names {
         [&self.prefix, "y"].concat()
     }
 
-    #[cfg(feature = "test-util")]
+    #[cfg(any(feature = "disk", feature = "test-util"))]
     pub(crate) fn is_types(name: &str) -> bool {
         name.split_once(':').is_some_and(|(_, name)| name == "y")
     }
@@ -190,6 +190,19 @@ impl Names {
 
     pub(crate) fn number_of_concealed(marker: &str) -> Option<u32> {
         u32::from_str_radix(marker.rsplit_once(CONCEALED)?.1, 16).ok()
+    }
+
+    /// The names of the cache that has made this one.
+    #[cfg(feature = "disk")]
+    pub(crate) fn of_cache_in(name: &str) -> Option<Self> {
+        Some(Self { prefix: name[..=name.find(':')?].to_owned() })
+    }
+
+    /// For the name of a value of any cache: the first segment of its key, as people write it.
+    #[cfg(feature = "disk")]
+    pub(crate) fn function_of_value(name: &str) -> Option<String> {
+        let segment = name.split_once(':')?.1.strip_prefix("v:")?.split(':').nth(1)?;
+        Some(without_version(segment).replace("%3A", ":").replace("%25", "%"))
     }
 
     /// The letter of a marker of any cache.

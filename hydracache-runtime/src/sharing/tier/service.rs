@@ -180,6 +180,10 @@ where
         self.tier.as_ref().map(|tier| tier.limitations()).unwrap_or_default()
     }
 
+    fn problems(&self) -> Vec<String> {
+        self.tier.as_ref().map(|tier| tier.problems()).unwrap_or_default()
+    }
+
     fn max_ttl(&self) -> Option<Duration> {
         self.tier.as_ref().map_or(Some(DEFAULT_MAX_TTL), |tier| tier.max_ttl())
     }

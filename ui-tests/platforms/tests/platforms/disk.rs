@@ -88,13 +88,13 @@ fn a_settings_file_with_a_byte_order_mark_names_the_folder() {
     assert_eq!(Process::start(cache, "next").read("name"), "first");
 }
 
-/// These need a file system that frees the name of a removed file at once, although the file is open.
+/// FAT and Wine keep the name of a removed file while it is open.
 mod replacing_open_files {
     use super::*;
 
     #[test]
     fn the_folder_may_be_deleted() {
-        // The process may create a file again before the folder is gone.
+        // There, the folder goes only after the process has noticed the deletion and closed its files.
         keeps_sharing_after(|files, _| eventually("it is deleted", || fs::remove_dir_all(files).is_ok()));
     }
 

@@ -11,11 +11,10 @@
 
 use std::fs::File;
 use std::io::{self, Write as _};
-use std::path::Path;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::system::{NamedFile, read_at, read_write, remove};
+use super::system::{Access, NamedFile, Root, check_length, read_at, remove};
 use crate::base::sync::PlainMutex;
 use crate::lease::random_number;
 use crate::sharing::tier::Names;
@@ -55,8 +54,8 @@ impl Position {
 
 impl Changes {
     /// `from_start`: also the records that the file has now are reported.
-    pub(super) fn open(folder: &Path, max_bytes: u64, from_start: bool) -> io::Result<Self> {
-        let named = NamedFile::open(folder.join(FILE), read_write().append(true).create(true))?;
+    pub(super) fn open(root: &Root, max_bytes: u64, from_start: bool) -> io::Result<Self> {
+        let named = NamedFile::open_or_create(root, FILE, Access::Append)?;
         let reported =
             Position::read(&named.file, if from_start { 0 } else { named.file.metadata()?.len() })?;
         Ok(Self { named, max_bytes, reported: PlainMutex::new(reported), reporting: PlainMutex::default() })
@@ -68,6 +67,8 @@ impl Changes {
         for name in names {
             write_record(&mut records, writer, Names::function_of_secret(name).as_ref().unwrap_or(name));
         }
+        // Other processes append too, so the present length says too little.
+        check_length(2 * self.max_bytes + records.len() as u64)?;
         (&self.named.file).write_all(&records)?;
         let length = self.named.length_in_place();
         if length.is_some_and(|length| length > self.max_bytes) {

@@ -5,21 +5,19 @@
 //! were not reported.
 
 use std::fs;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
-use super::changes::{self, Changes};
-use super::markers::{self, Markers};
-use super::system::{
-    create_private_folder, is_absent, is_on_network, read_write, remove, retry, sync_folder, write_at,
-};
-use super::usage::{FolderLock, SUBFOLDERS, Usage};
-use super::values::{BLOCK, Found, Values};
-use crate::base::error::{CacheResult, Error};
+use super::files::{Files, Opener, is_being_deleted, overhead};
+use super::problems::{Problems, with_cure};
+use super::system::{Access, if_present, is_on_network, lacks_descriptors, open, remove, retry, sync_folder};
+use super::usage::Usage;
+use super::values::Found;
+use super::{changes, markers, pins};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::fork::process_id;
 use crate::base::sync::{Arc, PlainMutex};
@@ -30,55 +28,54 @@ use crate::sharing::tier::TierRead;
 /// The subfolder of format 1. A later format gets its own.
 const FORMAT_1: &str = "hydracache-disk-1";
 
-/// They keep the folder out of git and out of backups, see <https://bford.info/cachedir/>.
-const NOTICES: [(&str, &str); 2] = [
-    (".gitignore", "*\n"),
-    (
-        "CACHEDIR.TAG",
-        "Signature: 8a477f597d28d172789f06886806bc55\n# A cache of HydraCache. It can be deleted.\n",
-    ),
-];
-
-const MAX_CHANGES_BYTES: u64 = 1 << 20;
-
 const LONGEST_REPORT: Duration = Duration::from_millis(250);
+
+/// How long an invalidation waits for a free descriptor, before it drops all values.
+const WAIT_FOR_DESCRIPTORS: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Folder {
-    path: PathBuf,
-    max_bytes: u64,
-    near: NearCopies,
+    pub(super) path: PathBuf,
+    pub(super) max_bytes: u64,
+    pub(super) near: NearCopies,
+    pub(super) problems: Arc<Problems>,
     id: u64,
     files: PlainMutex<Option<Arc<Files>>>,
-    has_warned: AtomicBool,
-    /// The table that was synced last. The entry of another one in the folder must be synced too.
-    synced: PlainMutex<Option<Markers>>,
-}
-
-#[derive(Debug)]
-struct Files {
-    markers: Markers,
-    changes: Changes,
-    values: Values,
-    lease: NearLease,
-}
-
-/// The most bytes besides the values, with a table of this length.
-fn overhead(table: u64) -> u64 {
-    table + table.min(MAX_CHANGES_BYTES) + (SUBFOLDERS as u64 + 8) * BLOCK
+    was_open: AtomicBool,
+    /// The table was lost, and no call has reported that yet.
+    has_lost_table: AtomicBool,
+    /// Why the files did not open at the last attempt.
+    refusal: PlainMutex<Option<String>>,
 }
 
 impl Folder {
     pub(super) fn new(path: &Path, max_bytes: u64, near: NearCopies) -> Self {
         Self {
-            path: path.join(FORMAT_1),
+            path: Self::path_in(path),
             max_bytes,
             near,
+            problems: Arc::new(Problems::new(Self::path_in(path))),
             id: random_number(),
             files: PlainMutex::default(),
-            has_warned: AtomicBool::new(false),
-            synced: PlainMutex::default(),
+            was_open: AtomicBool::new(false),
+            has_lost_table: AtomicBool::new(false),
+            refusal: PlainMutex::default(),
         }
+    }
+
+    pub(super) fn path_in(parent: &Path) -> PathBuf {
+        parent.join(FORMAT_1)
+    }
+
+    /// Opens a folder that has values, so that an invalidation needs no free descriptor later. The first call
+    /// meets any error again, and reports it.
+    pub(super) fn open_early(&self) {
+        *self.files.lock() = self.opener().existing().ok().flatten().map(Arc::new);
+    }
+
+    /// The lease under which all changes are reported, while it lasts. It accesses no file.
+    pub(super) fn lease(&self) -> Option<NearLease> {
+        Some(self.open_files()?.lease.clone()).filter(NearLease::is_valid)
     }
 
     pub(super) async fn read(&self, name: Option<&str>, markers: &[String]) -> io::Result<TierRead> {
@@ -87,7 +84,9 @@ impl Folder {
         let value = match found {
             Found::Value(value) => value.lifetime.remaining().map(|remaining| (value.record, remaining)),
             Found::Damaged => {
-                self.warn(&"the file of a value is damaged, and the value is loaded again");
+                self.problems.add(
+                    &"the file of a value is damaged or cannot be opened, and the value is loaded again",
+                );
                 None
             }
             Found::Nothing => None,
@@ -97,40 +96,36 @@ impl Folder {
 
     pub(super) async fn create(&self, names: &[String]) -> io::Result<TierRead> {
         let (files, lease) = self.files().await?;
-        let mut markers = files.markers.read_all(names)?;
-        if markers.contains(&None) {
+        let missing: Vec<_> =
+            names.iter().filter(|name| !files.markers.is_created(name).unwrap_or(false)).collect();
+        if !missing.is_empty() {
             let locked = files.values.lock.lock().await?;
-            for (name, _) in names.iter().zip(&markers).filter(|(_, marker)| marker.is_none()) {
-                if files.markers.read(name)?.is_none() {
-                    files.markers.write(name, Marker::created())?;
-                }
-            }
-            drop(locked);
-            // All of them again: an epoch must be read after the tags before it have their markers.
-            markers = files.markers.read_all(names)?;
+            missing.iter().try_for_each(|name| files.markers.create(name, &locked))?;
         }
-        Ok(TierRead { value: None, markers, lease })
+        // Only now: an epoch must be read after the tags before it have their markers.
+        Ok(TierRead { value: None, markers: files.markers.read_all(names)?, lease })
     }
 
     pub(super) async fn change(&self, names: &[String]) -> io::Result<()> {
-        // If others have moved on to a new file of changes, they are told there.
-        for _ in 0..2 {
+        let (began, mut is_repeated) = (Instant::now(), false);
+        loop {
             match self.change_once(names).await {
-                Ok(true) => break,
-                Ok(false) => {}
-                Err(error) => {
-                    let dropped = remove(&self.path.join(markers::FILE));
-                    self.warn(&match dropped {
-                        Ok(()) => format!("an invalidation has failed, so all values are dropped: {error}"),
-                        Err(_) => format!(
-                            "an invalidation has failed, so old values may return: {error}; delete the folder"
-                        ),
-                    });
-                    return dropped;
+                Ok(false) if !is_repeated => is_repeated = true,
+                Ok(_) => return Ok(()),
+                Err(error) if lacks_descriptors(&error) && began.elapsed() < WAIT_FOR_DESCRIPTORS => {
+                    system_sleep(WAIT_FOR_DESCRIPTORS / 100).await;
                 }
+                Err(error) => return self.drop_all_values(&error),
             }
         }
-        Ok(())
+    }
+
+    /// The last way to make an invalidation final.
+    fn drop_all_values(&self, cause: &io::Error) -> io::Result<()> {
+        let dropped = remove(&self.path.join(markers::FILE));
+        let effect = if dropped.is_ok() { "all values are dropped" } else { "old values may return" };
+        self.problems.add(&format_args!("an invalidation has failed, so {effect}: {}", with_cure(cause)));
+        dropped
     }
 
     /// As [`Tier::change_from`](crate::Tier::change_from). Whatever is unusual takes the way of a plain
@@ -139,7 +134,7 @@ impl Folder {
         let names = [name.to_owned()];
         if let Ok((files, _)) = self.files().await
             && let Some(Ok(Some(new))) =
-                files.values.lock.lock_soon().map(|_locked| files.markers.advance(name, expected))
+                files.values.lock.lock_soon().map(|locked| files.markers.change_from(name, expected, &locked))
             && files.changes.append(self.writer(), &names).unwrap_or(false)
         {
             return Ok(Some(new));
@@ -148,32 +143,39 @@ impl Folder {
     }
 
     /// Changes the markers, and then notifies the other processes, so that they read the new markers.
-    /// Returns whether they were notified.
+    /// `false` asks for a second round: they have moved on to a new file of changes, or may have created a
+    /// marker that was missing, which does not tell of this change.
     async fn change_once(&self, names: &[String]) -> io::Result<bool> {
-        let (files, _) = self.files().await?;
+        let (files, are_current) = match self.files().await {
+            Ok((files, _)) => (files, Ok(())),
+            Err(error) => match self.with_table() {
+                Some(files) => (files, Err(error)),
+                None => return Err(error),
+            },
+        };
+        let mut are_written = true;
         for name in names {
-            // A full disk has no room for a new marker. No value depends on a missing one.
-            if let Err(error) = files.markers.write(name, Marker::changed())
-                && files.markers.read(name)?.is_some()
-            {
-                return Err(error);
+            if let Err(error) = files.markers.change(name, &files.values.lock) {
+                files.markers.erase(name).map_err(|_| error)?;
+                are_written = false;
             }
         }
-        files.changes.append(self.writer(), names).or_else(|error| {
-            self.warn(&error);
+        let appended = are_current.and_then(|()| files.changes.append(self.writer(), names));
+        let is_reported = appended.or_else(|error| {
+            // That ends the leases of the others.
+            self.problems.add(&with_cure(&error));
             remove(&self.path.join(changes::FILE)).map(|()| true)
-        })
+        })?;
+        Ok(is_reported && are_written)
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {
-        let mut synced = self.synced.lock();
-        if !synced.as_ref().is_some_and(Markers::is_in_place) {
-            // Otherwise a power cut could bring an earlier table back.
-            let table = Markers::open(&self.path)?;
-            sync_folder(&self.path).or_else(|error| if is_absent(&error) { Ok(()) } else { Err(error) })?;
-            *synced = table;
+        if let Some(files) = self.with_table() {
+            return files.sync();
         }
-        synced.as_ref().map_or(Ok(()), Markers::sync)
+        let table = if_present(open(&self.path.join(markers::FILE), Access::Write))?;
+        if_present(sync_folder(&self.path))?;
+        table.map_or(Ok(()), |table| table.sync_data())
     }
 
     pub(super) async fn replace(
@@ -184,11 +186,10 @@ impl Folder {
     ) -> io::Result<bool> {
         let files = match self.open_files() {
             Some(files) if files.values.lock.is_in_place() => files,
-            outdated => self.reopen(outdated.as_ref()).await?,
+            outdated => self.reopen(outdated).await?,
         };
-        if let Some((record, _)) = new.as_ref().filter(|(record, _)| !files.values.has_room_for(name, record))
-        {
-            self.warn(&format_args!("a value of {} bytes does not fit; raise `max_bytes`", record.len()));
+        if let Some(limit) = new.as_ref().and_then(|(record, _)| files.values.exceeded_by(name, record)) {
+            self.problems.add(&format_args!("a value is too large to be stored; raise {limit}"));
             return files.values.replace(name, expected, None).await.map(|_| false);
         }
         files.values.replace(name, expected, new).await
@@ -197,20 +198,26 @@ impl Folder {
     /// One round of the thread that watches the folder. It creates no folder that its user has removed.
     pub(super) fn watch(&self) {
         let Some(files) = self.open_files() else { return };
-        if self.follow(&files) == Some(false) && files.markers.is_in_place() {
-            drop(crate::base::sync::block_on(self.reopen(Some(&files))));
+        let has_its_pins = files.markers.pins.is_in_place() || planted(PlantedBug::DiskKeepsRemovedMarkers);
+        let is_outdated = self.follow(&files) == Some(false) || !has_its_pins;
+        if is_being_deleted(&files.root) || (is_outdated && !files.markers.is_in_place()) {
+            self.has_lost_table.store(true, Ordering::Relaxed);
+            self.close(&files);
+        } else if is_outdated && let Ok(Some(opened)) = self.opener_again().existing() {
+            self.put_in_place(opened, Some(&files));
         }
     }
 
     pub(super) fn bytes(&self) -> Option<u64> {
         let table = fs::metadata(self.path.join(markers::FILE)).ok()?.len();
         let values = Usage::peek(&self.path).map_or(0, |usage| usage.total());
-        // The table is sparse: each value fills a few of its blocks.
-        Some(values + overhead(table).min(values.saturating_mul(2)))
+        let pins = fs::metadata(self.path.join(pins::FILE)).map_or(0, |pins| pins.len());
+        // Both files are sparse: each value fills a few of their blocks.
+        Some(values + (overhead(table) + pins).min(values.saturating_mul(4)))
     }
 
     pub(super) fn limitations(&self) -> Vec<String> {
-        let (path, mut all) = (self.path.display(), Vec::new());
+        let (path, mut all) = (self.path.display(), Vec::from_iter(self.refusal.lock().clone()));
         if is_on_network(&self.path) {
             all.push(format!(
                 "`{path}` is on a network file system, where invalidations may arrive late; use a local disk"
@@ -226,26 +233,6 @@ impl Folder {
         all
     }
 
-    /// Turns the error into one that names the folder. The first one is also logged.
-    pub(super) fn reported<T>(&self, result: io::Result<T>) -> CacheResult<T> {
-        result.map_err(|error| {
-            let cure = match error.kind() {
-                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free some space",
-                ErrorKind::TimedOut => "resume or end that process",
-                _ => "delete the folder, or name one that can be written",
-            };
-            self.warn(&format_args!("{error}; {cure}"));
-            Error::caused_by(format!("the disk tier cannot use `{}`", self.path.display()), error)
-        })
-    }
-
-    fn warn(&self, problem: &dyn std::fmt::Display) {
-        if !self.has_warned.swap(true, Ordering::Relaxed) {
-            let folder = self.path.display();
-            tracing::warn!(%folder, %problem, "the disk tier has a problem that costs loads; later ones are not logged");
-        }
-    }
-
     /// Marks the own records of changes. The child of a `fork` must hear of those of its parent.
     fn writer(&self) -> u64 {
         self.id ^ u64::from(process_id())
@@ -255,8 +242,13 @@ impl Folder {
         self.files.lock().clone()
     }
 
+    /// The open files, if at least their table is the one in the folder.
+    fn with_table(&self) -> Option<Arc<Files>> {
+        self.open_files().filter(|files| files.markers.is_in_place())
+    }
+
     /// The files that are in the folder now. With their lease, if all earlier changes were reported.
-    async fn files(&self) -> io::Result<(Arc<Files>, Option<NearLease>)> {
+    pub(super) async fn files(&self) -> io::Result<(Arc<Files>, Option<NearLease>)> {
         let open = self.open_files();
         if let Some(files) = &open {
             match self.follow_soon(files).await {
@@ -265,7 +257,7 @@ impl Folder {
                 _ => {}
             }
         }
-        let files = self.reopen(open.as_ref()).await?;
+        let files = self.reopen(open).await?;
         let lease = self.follow_soon(&files).await.map(|_| files.lease.clone());
         Ok((files, lease))
     }
@@ -291,61 +283,48 @@ impl Folder {
         Some(is_in_place)
     }
 
-    /// Replaces the open files, unless another thread has done that since `outdated` were open.
-    async fn reopen(&self, outdated: Option<&Arc<Files>>) -> io::Result<Arc<Files>> {
-        if outdated.is_some_and(|files| !files.markers.is_in_place()) {
-            self.warn(&"the folder was deleted or damaged, and its values are loaded again");
+    /// Does nothing if other files are open by now.
+    pub(super) fn close(&self, files: &Arc<Files>) {
+        self.was_open.store(true, Ordering::Relaxed);
+        self.files.lock().take_if(|open| Arc::ptr_eq(open, files));
+    }
+
+    async fn reopen(&self, mut outdated: Option<Arc<Files>>) -> io::Result<Arc<Files>> {
+        let is_lost = outdated.as_ref().is_some_and(|files| !files.markers.is_in_place());
+        if self.has_lost_table.swap(false, Ordering::Relaxed) || is_lost {
+            self.problems.add(&"it was cleared, deleted or damaged, and its values are loaded again");
         }
-        let opened = Arc::new(self.open(outdated.is_some()).await?);
+        // Windows may keep the name of a removed file until it is closed.
+        if let Some(files) = outdated.take_if(|_| is_lost || cfg!(windows)) {
+            self.close(&files);
+        }
+        let opener = if outdated.is_some() { self.opener_again() } else { self.opener() };
+        let opened = opener.existing_or_new().await;
+        *self.refusal.lock() = opened.as_ref().err().map(|error| self.problems.sentence(&with_cure(error)));
+        Ok(self.put_in_place(opened?, outdated.as_ref()))
+    }
+
+    /// Replaces the open files, unless another thread has done that since `outdated` were open.
+    fn put_in_place(&self, opened: Files, outdated: Option<&Arc<Files>>) -> Arc<Files> {
         let mut files = self.files.lock();
         let newer = files.take().filter(|open| {
             outdated.is_none_or(|outdated| !Arc::ptr_eq(open, outdated)) && open.markers.is_in_place()
         });
-        Ok(Arc::clone(files.insert(newer.unwrap_or(opened))))
+        Arc::clone(files.insert(newer.unwrap_or_else(|| Arc::new(opened))))
     }
 
-    async fn open(&self, was_open: bool) -> io::Result<Files> {
-        let lock = FolderLock::open(&self.path).or_else(|error| {
-            if is_absent(&error) {
-                self.create_folder().and_then(|()| FolderLock::open(&self.path))
-            } else {
-                Err(error)
-            }
-        })?;
-        let markers = match self.usable_table()? {
-            Some(markers) => markers,
-            None => lock.lock().await.and_then(|_locked| self.new_table())?,
-        };
-        let changes = Changes::open(&self.path, markers.bytes().min(MAX_CHANGES_BYTES), was_open)?;
-        let values = Values::new(&self.path, lock, self.max_bytes - overhead(markers.bytes()));
-        Ok(Files { markers, changes, values, lease: self.near.lease() })
-    }
-
-    fn create_folder(&self) -> io::Result<()> {
-        self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
-        match create_private_folder(&self.path) {
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
-            created => created,
+    fn opener(&self) -> Opener<'_> {
+        let Self { path, near, problems, .. } = self;
+        Opener {
+            path,
+            max_bytes: self.max_bytes,
+            near,
+            problems,
+            was_open: self.was_open.load(Ordering::Relaxed),
         }
     }
 
-    /// `None` also for the table of a much larger `max_bytes`, which would leave no room for values.
-    fn usable_table(&self) -> io::Result<Option<Markers>> {
-        Ok(Markers::open(&self.path)?.filter(|table| overhead(table.bytes()) <= self.max_bytes / 2))
-    }
-
-    /// Creates the table, unless another process was faster. Hold the lock.
-    fn new_table(&self) -> io::Result<Markers> {
-        if let Some(table) = self.usable_table()? {
-            return Ok(table);
-        }
-        if self.path.join("values").exists() {
-            self.warn(&"its markers are missing, damaged or too large, and its values are loaded again");
-        }
-        for (name, text) in NOTICES {
-            write_at(&read_write().create(true).open(self.path.join(name))?, text.as_bytes(), 0)?;
-        }
-        Markers::create(&self.path, markers::bytes_for(self.max_bytes))?;
-        self.usable_table()?.ok_or_else(|| io::Error::other("it was deleted while it was created"))
+    fn opener_again(&self) -> Opener<'_> {
+        Opener { was_open: true, ..self.opener() }
     }
 }

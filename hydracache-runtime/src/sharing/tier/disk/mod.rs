@@ -3,19 +3,29 @@
 //! | file | contains |
 //! |---|---|
 //! | `folder.rs` | the open files of a folder, and what happens when they are removed or replaced |
+//! | `files.rs` | opens and creates them |
 //! | `markers.rs` | the file `markers`, a table of markers by the hashes of their names |
+//! | `pins.rs` | the file `pins`, which keeps names that share a slot from ending each other |
 //! | `changes.rs` | the file `changes`, which tells running processes of invalidations |
 //! | `value_file.rs` | the format of the files in `values/` |
-//! | `values.rs` | reads, replaces and evicts them |
+//! | `values.rs`, `eviction.rs` | read, replace and evict them |
 //! | `usage.rs` | the file `usage`: the bytes in use, and the lock of the folder |
-//! | `system.rs` | what differs between operating systems |
+//! | `commands.rs`, `info.rs` | `info`, `clear` and `prune` |
+//! | `problems.rs` | what has gone wrong |
+//! | `system/` | what differs between operating systems, such as the rights of the folder |
 //!
 //! Every loss is safe, because a value without its markers is a miss. So only the markers are ever synced.
-//! Reads and invalidations take no lock, so a stopped process cannot hold them up.
+//! Reads and invalidations need no lock, so a stopped process cannot hold them up.
 
 mod changes;
+mod commands;
+mod eviction;
+mod files;
 mod folder;
+mod info;
 mod markers;
+mod pins;
+mod problems;
 mod system;
 #[cfg(test)]
 mod tests;
@@ -30,16 +40,18 @@ use std::{fmt, thread};
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use etcetera::BaseStrategy as _;
 
 use self::folder::Folder;
+pub use self::info::{DiskInfo, DiskUsage};
 use super::{NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
-use crate::lease::Marker;
+use crate::lease::{Marker, NearLease};
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 
-/// The files and subfolders besides the values need about 400 KiB.
+/// The files and subfolders besides the values need about 450 KiB.
 const LEAST_MAX_BYTES: u64 = 1 << 20;
 
 /// How often a process looks for the invalidations of others.
@@ -53,8 +65,8 @@ const WATCH_EVERY: Duration = Duration::from_millis(20);
 /// - A loaded value is in the folder when its call returns. It survives `process::exit` and a kill. A power
 ///   cut may lose it.
 /// - After an invalidation has returned, awaited or not, no process reads the old value from the disk. An
-///   awaited one also survives a power cut. Copies in the memory of other processes end after about 20 ms,
-///   and at the latest after one [`near_lease`](crate::LocalBuilder::near_lease).
+///   awaited one also survives a power cut. Copies in the memory of other processes end at the latest after
+///   one [`near_lease`](crate::LocalBuilder::near_lease), usually after 20 ms.
 /// - A full, read-only, deleted or damaged folder costs loads and one warning. Calls do not fail. The receipt
 ///   of an invalidation fails only if the folder was in use and cannot be changed any more.
 /// - Files are read and written on the thread of the caller, also in async code.
@@ -83,12 +95,40 @@ pub struct DiskTier {
 impl DiskTier {
     /// A tier in this folder. A relative path counts from the current directory at this call.
     ///
-    /// Nothing is read or created before the first call of the cache. All files are in the subfolder
+    /// No folder is created before the first call of the cache. All files are in the subfolder
     /// `hydracache-disk-1`, which only its owner can open. Nothing else in the folder is touched.
     pub fn open(folder: impl AsRef<Path>) -> Self {
         let folder = folder.as_ref();
         let path = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
         Self { path, max_bytes: DEFAULT_MAX_BYTES, folder: OnceLock::new() }
+    }
+
+    /// A tier in the user's cache folder, under the name of the program.
+    ///
+    /// | system | folder |
+    /// |---|---|
+    /// | Linux and other Unix | `$XDG_CACHE_HOME/<program>`, or `~/.cache/<program>` |
+    /// | macOS | `~/Library/Caches/<program>` |
+    /// | Windows | `%LOCALAPPDATA%\<program>` |
+    ///
+    /// # Errors
+    ///
+    /// [`Configuration`](ErrorKind::Configuration) if the user has no home folder, or if `program` is not the
+    /// name of one folder.
+    ///
+    /// ```
+    /// let disk = hydracache_runtime::DiskTier::for_program("my-program")?.max_bytes(100 << 20);
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    pub fn for_program(program: &str) -> CacheResult<Self> {
+        let refuse =
+            |why| Error::new(ErrorKind::Configuration, format!("`{program}` gets no cache folder: {why}"));
+        if Path::new(program).file_name().is_none_or(|name| name != program) {
+            return Err(refuse("pass a name such as `my-program`, or a path to `DiskTier::open`"));
+        }
+        let folders = etcetera::base_strategy::choose_native_strategy();
+        let folders = folders.map_err(|_| refuse("the home folder of the user is not known; set `HOME`"))?;
+        Ok(Self::open(folders.cache_dir().join(program)))
     }
 
     /// Sets how many bytes the files may take (default 1 GiB, at least 1 MiB). Each value counts in whole
@@ -148,16 +188,30 @@ impl Tier for DiskTier {
     fn start(&self, near: NearCopies) -> CacheResult<()> {
         let pause = WATCH_EVERY.min(near.lease_length() / 4);
         let folder = Arc::new(Folder::new(&self.path, self.max_bytes, near));
-        let watched = Arc::downgrade(&folder);
-        self.folder.set(folder).map_err(|_| {
+        self.folder.set(Arc::clone(&folder)).map_err(|_| {
             Error::new(
                 ErrorKind::Configuration,
                 "two caches have the same `DiskTier`; give each a clone of it",
             )
         })?;
-        let started =
-            thread::Builder::new().name("hydracache-disk".into()).spawn(move || watch(&watched, pause));
-        started.map(drop).map_err(|error| Error::caused_by("the disk tier cannot start its thread", error))
+        folder.open_early();
+        let (watched, problems) = (Arc::downgrade(&folder), Arc::clone(&folder.problems));
+        folder.near.after_standby(move || {
+            let thread = thread::Builder::new().name("hydracache-disk".into());
+            // Without it no lease is renewed, so copies are compared with the folder instead.
+            if let Err(error) = thread.spawn(move || watch(&watched, pause)) {
+                problems.add(&format_args!("no thread watches it: {error}; raise the limit on threads"));
+            }
+        });
+        Ok(())
+    }
+
+    fn problems(&self) -> Vec<String> {
+        self.folder.get().map(|folder| folder.problems.all()).unwrap_or_default()
+    }
+
+    fn lease_of_all_changes(&self) -> Option<NearLease> {
+        self.folder.get()?.lease()
     }
 
     fn limitations(&self) -> Vec<String> {
@@ -178,22 +232,22 @@ impl Tier for DiskTier {
 
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
         let folder = self.folder()?;
-        folder.reported(folder.read(value, markers).await)
+        folder.problems.reported(folder.read(value, markers).await)
     }
 
     async fn create(&self, markers: &[String], _: Duration) -> CacheResult<TierRead> {
         let folder = self.folder()?;
-        folder.reported(folder.create(markers).await)
+        folder.problems.reported(folder.create(markers).await)
     }
 
     async fn change(&self, markers: &[String], _: Duration) -> CacheResult<()> {
         let folder = self.folder()?;
-        folder.reported(folder.change(markers).await)
+        folder.problems.reported(folder.change(markers).await)
     }
 
     async fn change_from(&self, marker: &str, expected: Marker, _: Duration) -> CacheResult<Option<Marker>> {
         let folder = self.folder()?;
-        folder.reported(folder.change_from(marker, expected).await)
+        folder.problems.reported(folder.change_from(marker, expected).await)
     }
 
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {
@@ -202,7 +256,7 @@ impl Tier for DiskTier {
 
     async fn sync(&self) -> CacheResult<()> {
         let folder = Arc::clone(self.folder()?);
-        let sync = move || folder.reported(folder.sync());
+        let sync = move || folder.problems.reported(folder.sync());
         // The thread that asks also renews claims, so it must not wait for a slow disk.
         match tokio::runtime::Handle::try_current() {
             Ok(runtime) => runtime.spawn_blocking(sync).await.unwrap_or_else(|error| {
@@ -219,7 +273,7 @@ impl Tier for DiskTier {
         new: Option<(Bytes, Duration)>,
     ) -> CacheResult<bool> {
         let folder = self.folder()?;
-        folder.reported(folder.replace(name, expected, new).await)
+        folder.problems.reported(folder.replace(name, expected, new).await)
     }
 }
 

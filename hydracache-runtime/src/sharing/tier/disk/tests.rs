@@ -30,6 +30,10 @@ fn file(name: &str) -> PathBuf {
     unstarted().path.join("hydracache-disk-1").join(name)
 }
 
+fn root() -> system::Root {
+    system::Root::open(&file("")).unwrap()
+}
+
 /// A small tier, and its reports.
 fn started() -> (DiskTier, Receiver<String>) {
     let (tier, (send, reported)) = (unstarted().max_bytes(LEAST_MAX_BYTES), channel());
@@ -87,7 +91,7 @@ proptest! {
         for name in ["markers", "usage"] {
             fs::write(file(name), &bytes).unwrap();
         }
-        prop_assert!(markers::Markers::open(&file("")).unwrap().is_none());
+        prop_assert!(markers::Markers::open(&root(), LEAST_MAX_BYTES).unwrap().is_none());
         prop_assert_eq!(usage::Usage::peek(&file("")), None);
     }
 }
@@ -135,7 +139,7 @@ fn a_value_that_is_read_outlasts_newer_ones() {
 fn counts_that_a_killed_process_left_too_high_are_corrected() {
     let (tier, _) = started();
     store(&tier, "old", HOUR);
-    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let lock = usage::FolderLock::open(&root()).unwrap();
     block_on(lock.lock()).unwrap().set_usage(&usage::Usage([u64::MAX; usage::SUBFOLDERS])).unwrap();
     store(&tier, "new", HOUR);
     assert!(has(&tier, "old") && tier.size().unwrap().bytes < 64 << 10);
@@ -146,7 +150,7 @@ fn a_held_lock_stops_neither_reads_nor_invalidations() {
     let ((tier, _), names) = (started(), ["cache:t:users".to_owned()]);
     store(&tier, "value", HOUR);
     let before = block_on(tier.create(&names, HOUR)).unwrap().markers;
-    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let lock = usage::FolderLock::open(&root()).unwrap();
     let _of_a_stopped_process = block_on(lock.lock()).unwrap();
     block_on(tier.change(&names, HOUR)).unwrap();
     assert!(has(&tier, "value"));
@@ -157,7 +161,7 @@ fn a_held_lock_stops_neither_reads_nor_invalidations() {
 fn a_held_lock_delays_only_the_first_store() {
     let (tier, _) = started();
     let replace = || tier.replace("value", b"", Some((Bytes::new(), HOUR)));
-    let lock = usage::FolderLock::open(&file("")).unwrap();
+    let lock = usage::FolderLock::open(&root()).unwrap();
     let of_a_stopped_process = block_on(lock.lock()).unwrap();
     assert!(block_on(replace()).is_err());
     assert!(futures_util::FutureExt::now_or_never(replace()).unwrap().is_err());
@@ -210,4 +214,71 @@ fn a_table_for_a_much_smaller_limit_is_a_limitation() {
     large.start(NearCopies::new(Arc::new(SystemClock::new()), HOUR, Arc::new(|_| ()))).unwrap();
     lease(&large);
     assert!(large.limitations()[0].contains("much smaller `max_bytes`"));
+}
+
+/// Tags that share a slot of the smallest table, and the offset of that slot, as earlier releases compute it.
+fn tags_of_one_slot() -> (Vec<String>, u64) {
+    let tags = (0..).map(|number| format!("cache:t:{number}"));
+    (
+        tags.filter(|tag| xxhash_rust::xxh3::xxh3_128(tag.as_bytes()).is_multiple_of(1536)).take(4).collect(),
+        512 * 16,
+    )
+}
+
+fn markers_of(tier: &DiskTier, names: &[String]) -> Vec<Marker> {
+    block_on(tier.create(names, HOUR)).unwrap().markers.into_iter().map(Option::unwrap).collect()
+}
+
+#[test]
+fn a_release_without_pins_sees_each_change_and_its_own_are_seen() {
+    let ((tier, _), (tags, offset)) = (started(), tags_of_one_slot());
+    let table = system::open(&file("markers"), system::Access::Write).unwrap();
+    let slot = || {
+        let mut slot = [0; 16];
+        system::read_at(&table, &mut slot, offset).map(|_| slot).unwrap()
+    };
+    // Its invalidation writes the whole slot, and its `refresh` the head.
+    for written in [16, 10] {
+        let (first, first_slot) = (markers_of(&tier, &tags), slot());
+        block_on(tier.change(&tags[..1], HOUR)).unwrap();
+        let second = markers_of(&tier, &tags);
+        assert!(slot() != first_slot && second[0] != first[0] && second[1..] == first[1..]);
+        let mut new = slot();
+        new[8..].iter_mut().for_each(|byte| *byte ^= 0x55);
+        system::write_at(&table, &new[..written], offset).unwrap();
+        block_on(tier.change(&tags[..1], HOUR)).unwrap();
+        assert!(markers_of(&tier, &tags).iter().all(|now| !first.contains(now) && !second.contains(now)));
+    }
+}
+
+#[test]
+fn outdated_pins_bring_no_marker_back() {
+    let ((tier, _), (tags, _)) = (started(), tags_of_one_slot());
+    let (before, pins) = (markers_of(&tier, &tags), fs::read(file("pins")).unwrap());
+    block_on(tier.change(&tags[..1], HOUR)).unwrap();
+    fs::write(file("pins"), pins).unwrap();
+    assert_ne!(markers_of(&tier, &tags)[0], before[0]);
+}
+
+#[test]
+fn no_marker_returns_while_the_names_of_a_slot_race_and_the_lock_is_deleted() {
+    let (tags, lock) = (tags_of_one_slot().0, &file("usage"));
+    thread::scope(|scope| {
+        for own in tags.chunks(1) {
+            let (tier, _) = started();
+            scope.spawn(move || {
+                let mut ended = std::collections::HashSet::new();
+                for round in 0..1_000 {
+                    // The others may keep the lock for too long.
+                    let read = block_on(tier.create(own, HOUR)).ok().and_then(|read| read.markers[0]);
+                    assert!(read.is_none_or(|marker| ended.insert(marker)));
+                    block_on(tier.change(own, HOUR)).unwrap();
+                    if round % 100 == 99 {
+                        drop(fs::remove_file(lock));
+                        drop(block_on(tier.replace("opens the new lock", b"", None)));
+                    }
+                }
+            });
+        }
+    });
 }

@@ -7,17 +7,21 @@ use std::fs::{self, TryLockError};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::system::{NamedFile, read_at, read_write, retry, write_at};
+use super::system::{Access, NamedFile, Root, read_at, retry, write_at};
+use crate::base::sync::fork::process_id;
 
 const FILE: &str = "usage";
 
 pub(super) const SUBFOLDERS: usize = 64;
 
-/// How often a caller finds the lock with another process until it gives up. That takes about two seconds.
-const MAX_REFUSALS: u32 = 1_000;
+/// A caller gives up when it has found the lock with another process for this long, and this often. The count
+/// is for a caller that was paused itself.
+const LONGEST_WAIT: Duration = Duration::from_secs(2);
+const LEAST_REFUSALS: u32 = 150;
 
 const QUICK_ATTEMPTS: u32 = 1_000;
 
@@ -55,6 +59,8 @@ impl Usage {
 #[derive(Debug)]
 pub(super) struct FolderLock {
     named: NamedFile,
+    /// The child of a `fork` shares the open file, so the lock does not exclude its parent.
+    opened_by: u32,
     /// The lock of a file does not exclude the threads that share it.
     is_held: AtomicBool,
     /// Another process has not released it for long, and nobody here has got it since.
@@ -62,26 +68,33 @@ pub(super) struct FolderLock {
 }
 
 impl FolderLock {
-    pub(super) fn open(folder: &Path) -> io::Result<Self> {
-        let named = NamedFile::open(folder.join(FILE), read_write().create(true))?;
-        Ok(Self { named, is_held: AtomicBool::new(false), is_stuck: AtomicBool::new(false) })
+    pub(super) fn open(root: &Root) -> io::Result<Self> {
+        let named = NamedFile::open_or_create(root, FILE, Access::Write)?;
+        Ok(Self {
+            named,
+            opened_by: process_id(),
+            is_held: AtomicBool::new(false),
+            is_stuck: AtomicBool::new(false),
+        })
     }
 
+    /// Whether it excludes the processes that open the folder now.
     pub(super) fn is_in_place(&self) -> bool {
-        self.named.length_in_place().is_some()
+        self.opened_by == process_id() && self.named.length_in_place().is_some()
     }
 
     /// Only the wait for another process is limited, because that one may be stopped.
     pub(super) async fn lock(&self) -> io::Result<Locked<'_>> {
-        let mut refusals = 0;
+        let (mut refusals, mut since) = (0, None);
         retry(|| match self.try_lock()? {
             Err(TryLockError::WouldBlock) => {
                 refusals += 1;
-                (refusals > MAX_REFUSALS || self.is_stuck.load(Ordering::Relaxed)).then(|| {
+                let is_long = since.get_or_insert_with(Instant::now).elapsed() > LONGEST_WAIT;
+                ((is_long && refusals > LEAST_REFUSALS) || self.is_stuck.load(Ordering::Relaxed)).then(|| {
                     self.is_stuck.store(true, Ordering::Relaxed);
                     Err(io::Error::new(
                         io::ErrorKind::TimedOut,
-                        "another process holds the lock of the folder",
+                        "another process holds the lock of the folder; resume or end that process",
                     ))
                 })
             }
@@ -114,6 +127,11 @@ impl FolderLock {
 pub(super) struct Locked<'a>(&'a FolderLock);
 
 impl Locked<'_> {
+    /// See [`FolderLock::is_in_place`].
+    pub(super) fn is_in_place(&self) -> bool {
+        self.0.is_in_place()
+    }
+
     /// `None` if the file is new or damaged.
     pub(super) fn usage(&self) -> io::Result<Option<Usage>> {
         let mut bytes = [0; BYTES];

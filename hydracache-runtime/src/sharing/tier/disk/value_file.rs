@@ -78,12 +78,18 @@ impl ValueFile {
         bytes
     }
 
+    /// The name in the beginning of a file, and what follows it, without the checksum.
+    pub(super) fn name_in(bytes: &[u8]) -> Option<(&str, &[u8])> {
+        let (length, rest) = bytes.get(HEAD..)?.split_first_chunk()?;
+        let (name, record) = rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
+        Some((std::str::from_utf8(name).ok()?, record))
+    }
+
     /// `None` if the bytes are damaged, or those of another name.
     pub(super) fn read(bytes: &Bytes, name: &str) -> Option<Self> {
         let (checksum, checked) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
-        let (length, rest) = bytes.get(HEAD..)?.split_first_chunk()?;
-        let (found, record) = rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-        let is_intact = found == name.as_bytes() && xxh3_64(checked) == u64::from_le_bytes(*checksum);
+        let (found, record) = Self::name_in(bytes)?;
+        let is_intact = found == name && xxh3_64(checked) == u64::from_le_bytes(*checksum);
         is_intact.then_some(Self { lifetime: Lifetime::of_head(bytes)?, record: bytes.slice_ref(record) })
     }
 }

@@ -12,11 +12,15 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::system::{is_absent, read_at, read_write, remove, write_at};
+use super::problems::Problems;
+use super::system::{
+    Access, Root, beside, check_length, if_present, is_refused, open, read_at, remove, write_at,
+};
 use super::usage::{FolderLock, Locked, SUBFOLDERS, Usage};
 use super::value_file::{HEAD, Lifetime, ValueFile};
-use crate::lease::random_number;
+use crate::base::sync::Arc;
 
+pub(super) const FOLDER: &str = "values";
 const EXTENSION: &str = ".value";
 
 /// What most file systems allocate at once.
@@ -25,18 +29,20 @@ pub(super) const BLOCK: u64 = 4096;
 /// What the name of a file takes in its folder, with the room that a folder keeps free.
 const NAME_BYTES: u64 = 128;
 
-/// An eviction compares at least this many files, and frees an eighth of their bytes.
-const SAMPLE: usize = 1024;
-
 /// A read sets the time of a file, which eviction goes by, if that is older than this.
 const MARK_USE_AFTER: Duration = Duration::from_hours(1);
 
+/// Each read sets the time of a file of this length, because that costs little beside the read.
+const MARK_USE_FROM: u64 = 64 << 10;
+
 #[derive(Debug)]
 pub(super) struct Values {
+    root: Arc<Root>,
+    problems: Arc<Problems>,
     path: PathBuf,
     pub(super) lock: FolderLock,
     /// How many bytes all values may take.
-    limit: u64,
+    pub(super) limit: u64,
     /// Eviction is near, so each read sets the time of its file.
     is_half_full: AtomicBool,
 }
@@ -48,55 +54,58 @@ pub(super) enum Found {
     Nothing,
 }
 
-/// An open file of a value, with the bytes that it takes.
-struct Present {
-    file: File,
-    length: u64,
-    used: SystemTime,
-}
-
-/// A file that an eviction has seen.
-struct Candidate {
-    subfolder: usize,
-    path: PathBuf,
-    bytes: u64,
-    /// `None` if it has expired or is damaged.
-    used: Option<SystemTime>,
+/// The file of a value.
+pub(super) struct Present {
+    /// `None` if it cannot be opened.
+    file: Option<File>,
+    access: Access,
+    pub(super) length: u64,
+    pub(super) used: SystemTime,
 }
 
 /// The bytes that a file of this length takes on the disk.
-fn on_disk(length: u64) -> u64 {
+pub(super) fn on_disk(length: u64) -> u64 {
     length.max(1).div_ceil(BLOCK).saturating_mul(BLOCK).saturating_add(NAME_BYTES)
 }
 
 impl Present {
-    fn open(path: &Path) -> io::Result<Option<Self>> {
-        let file = match read_write().open(path) {
-            Err(error) if is_absent(&error) => return Ok(None),
-            opened => opened?,
+    /// Opens it as far as this user may.
+    pub(super) fn open(path: &Path, access: Access) -> io::Result<Option<Self>> {
+        let (metadata, file) = match if_present(open(path, access)) {
+            Ok(None) => return Ok(None),
+            Ok(Some(file)) => (Some(file.metadata()?), Some(file)),
+            Err(error) if !is_refused(&error) => return Err(error),
+            Err(_) if access == Access::Write => return Self::open(path, Access::Read),
+            Err(_) => (fs::symlink_metadata(path).ok(), None),
         };
-        let metadata = file.metadata()?;
-        Ok(Some(Self { file, length: metadata.len(), used: metadata.modified()? }))
+        let Some(metadata) = metadata else { return Ok(None) };
+        let file = file.filter(|_| metadata.is_file());
+        Ok(Some(Self { file, access, length: metadata.len(), used: metadata.modified()? }))
+    }
+
+    /// Reads up to this many bytes; none if the file cannot be opened.
+    pub(super) fn beginning(&self, most: u64) -> io::Result<Vec<u8>> {
+        let Some(file) = &self.file else { return Ok(Vec::new()) };
+        let mut bytes = vec![0; usize::try_from(self.length.min(most)).unwrap_or(0)];
+        read_at(file, &mut bytes, 0).map(|_| bytes)
     }
 
     /// `None` if it is damaged.
     fn read(&self, name: &str, limit: u64) -> io::Result<Option<ValueFile>> {
-        let Some(length) = usize::try_from(self.length).ok().filter(|_| self.length <= limit) else {
+        if self.length > limit {
             return Ok(None);
-        };
-        let mut bytes = vec![0; length];
-        read_at(&self.file, &mut bytes, 0)?;
-        Ok(ValueFile::read(&bytes.into(), name))
+        }
+        Ok(ValueFile::read(&self.beginning(limit)?.into(), name))
     }
 }
 
 impl Values {
-    pub(super) fn new(folder: &Path, lock: FolderLock, limit: u64) -> Self {
-        let is_half_full = Usage::peek(folder).is_some_and(|usage| usage.total() > limit / 2);
-        Self { path: folder.join("values"), lock, limit, is_half_full: is_half_full.into() }
+    pub(super) fn new(root: Arc<Root>, lock: FolderLock, limit: u64, problems: Arc<Problems>) -> Self {
+        let is_half_full = Usage::peek(&root.path).is_some_and(|usage| usage.total() > limit / 2);
+        Self { path: root.path.join(FOLDER), root, problems, lock, limit, is_half_full: is_half_full.into() }
     }
 
-    fn subfolder(&self, number: usize) -> PathBuf {
+    pub(super) fn subfolder(&self, number: usize) -> PathBuf {
         self.path.join(format!("{number:02x}"))
     }
 
@@ -115,20 +124,26 @@ impl Values {
     }
 
     fn read_file(&self, path: &Path, name: &str) -> io::Result<Found> {
-        let Some(present) = Present::open(path)? else { return Ok(Found::Nothing) };
+        let Some(present) = Present::open(path, Access::Read)? else { return Ok(Found::Nothing) };
         let Some(value) = present.read(name, self.limit)? else { return Ok(Found::Damaged) };
         if self.is_half_full.load(Ordering::Relaxed)
+            || present.length >= MARK_USE_FROM
             || present.used.elapsed().is_ok_and(|unused| unused > MARK_USE_AFTER)
         {
             // Without it, the value is only evicted earlier.
-            drop(present.file.set_modified(SystemTime::now()));
+            drop(present.file.map(|file| file.set_modified(SystemTime::now())));
         }
         Ok(Found::Value(value))
     }
 
-    /// Whether a record of this length can ever be stored.
-    pub(super) fn has_room_for(&self, name: &str, record: &Bytes) -> bool {
-        on_disk((HEAD + 4 + name.len() + record.len()) as u64) <= self.limit
+    /// The limit that keeps a record of this length from ever being stored.
+    pub(super) fn exceeded_by(&self, name: &str, record: &Bytes) -> Option<&'static str> {
+        let length = (HEAD + 4 + name.len() + record.len()) as u64;
+        if on_disk(length) > self.limit {
+            Some("`max_bytes`")
+        } else {
+            check_length(length).err().map(|_| "`ulimit -f`")
+        }
     }
 
     /// As [`Tier::replace`](crate::Tier::replace).
@@ -144,7 +159,7 @@ impl Values {
         let after = new.as_ref().map_or(0, |bytes| on_disk(bytes.len() as u64));
         loop {
             let locked = self.lock.lock().await?;
-            let present = Present::open(&path)?;
+            let present = Present::open(&path, Access::Write)?;
             let value = present.as_ref().map(|present| present.read(name, self.limit)).transpose()?;
             if !is_expected(value.flatten().as_ref(), expected) {
                 return Ok(false);
@@ -155,8 +170,9 @@ impl Values {
                 self.evict(after - before).await?;
                 continue;
             }
-            let written = new.as_ref().map_or(Ok(()), |bytes| self.write(subfolder, &path, present, bytes));
-            let left = if new.is_some() && written.is_ok() { after } else { remove(&path).map(|()| 0)? };
+            let written = new.as_ref().map_or(Ok(()), |bytes| self.write(&path, present, bytes));
+            let left =
+                if new.is_some() && written.is_ok() { after } else { self.remove(&path).map(|()| 0)? };
             if left < before.max(after) {
                 self.update_usage(&locked, |usage| usage.resize(subfolder, before.max(after), left))?;
             }
@@ -164,14 +180,34 @@ impl Values {
         }
     }
 
-    fn write(&self, subfolder: usize, path: &Path, present: Option<Present>, bytes: &[u8]) -> io::Result<()> {
-        let create = || read_write().create(true).open(path);
+    fn write(&self, path: &Path, present: Option<Present>, bytes: &[u8]) -> io::Result<()> {
         let (file, length) = match present {
-            Some(present) => (present.file, present.length),
-            None => (create().or_else(|_| fs::create_dir_all(self.subfolder(subfolder)).and(create()))?, 0),
+            Some(Present { file: Some(file), access: Access::Write, length, .. }) => (file, length),
+            unwritable => {
+                unwritable.map_or(Ok(()), |_| self.remove(path))?;
+                (self.in_own_subfolder(path, || self.root.create_file(path, Access::Write))?, 0)
+            }
         };
         write_at(&file, bytes, 0)?;
         if length > bytes.len() as u64 { file.set_len(bytes.len() as u64) } else { Ok(()) }
+    }
+
+    /// Hold the lock.
+    pub(super) fn remove(&self, path: &Path) -> io::Result<()> {
+        self.in_own_subfolder(path, || remove(path))
+    }
+
+    /// Creates or removes a file. Earlier releases left subfolders to root. The owner of the folder can neither
+    /// write to those nor delete them, but can move them out of the way.
+    fn in_own_subfolder<T>(&self, file: &Path, change: impl Fn() -> io::Result<T>) -> io::Result<T> {
+        let move_aside = |folder: &Path| fs::rename(folder, beside(folder, ".foreign")).is_ok();
+        change().or_else(|error| {
+            if !(cfg!(unix) && is_refused(&error) && file.ancestors().skip(1).take(2).any(move_aside)) {
+                return Err(error);
+            }
+            self.problems.add(&"a subfolder of another user was renamed to `*.foreign`; let root delete it");
+            change()
+        })
     }
 
     /// Counts bytes that are about to be written, if they fit.
@@ -183,55 +219,45 @@ impl Values {
         })
     }
 
-    fn fits(&self, usage: &Usage, more: u64) -> bool {
+    pub(super) fn fits(&self, usage: &Usage, more: u64) -> bool {
         usage.total().saturating_add(more) <= self.limit
     }
 
     /// Counts all files first, if the counts are lost.
-    fn update_usage<T>(&self, locked: &Locked<'_>, update: impl FnOnce(&mut Usage) -> T) -> io::Result<T> {
-        let count = |subfolder| {
-            let lengths = self.files_in(subfolder).filter_map(|path| Some(fs::metadata(path).ok()?.len()));
-            lengths.map(on_disk).fold(0, u64::saturating_add)
-        };
-        let mut usage = locked.usage()?.unwrap_or_else(|| Usage(std::array::from_fn(count)));
+    pub(super) fn update_usage<T>(
+        &self,
+        locked: &Locked<'_>,
+        update: impl FnOnce(&mut Usage) -> T,
+    ) -> io::Result<T> {
+        let mut usage = locked.usage()?.map_or_else(|| self.count(), Ok)?;
         let result = update(&mut usage);
         self.is_half_full.store(usage.total() > self.limit / 2, Ordering::Relaxed);
         locked.set_usage(&usage).map(|()| result)
     }
 
+    fn count(&self) -> io::Result<Usage> {
+        let mut usage = Usage([0; SUBFOLDERS]);
+        for subfolder in 0..SUBFOLDERS {
+            for found in self.files_in(subfolder)?.filter_map(|path| fs::metadata(path).ok()) {
+                usage.resize(subfolder, 0, on_disk(found.len()));
+            }
+        }
+        Ok(usage)
+    }
+
     /// The files that this tier has made. Others are neither counted nor removed.
-    fn files_in(&self, subfolder: usize) -> impl Iterator<Item = PathBuf> + use<> {
+    pub(super) fn files_in(&self, subfolder: usize) -> io::Result<impl Iterator<Item = PathBuf> + use<>> {
         let is_ours = |entry: &fs::DirEntry| {
             let name = entry.file_name();
             let hash = name.to_str().and_then(|name| name.strip_suffix(EXTENSION));
             hash.is_some_and(|hash| hash.len() == 32 && hash.bytes().all(|digit| digit.is_ascii_hexdigit()))
                 && entry.file_type().is_ok_and(|kind| kind.is_file())
         };
-        let entries = fs::read_dir(self.subfolder(subfolder)).into_iter().flatten().flatten();
-        entries.filter(is_ours).map(|entry| entry.path())
-    }
-
-    /// Removes the least useful files of some subfolders, unless `needed` bytes fit by then.
-    ///
-    /// The files are compared without the lock, because that takes long on a cold disk.
-    async fn evict(&self, needed: u64) -> io::Result<()> {
-        let before = self.update_usage(&self.lock.lock().await?, |usage| usage.clone())?;
-        let first = usize::from(random_number().to_le_bytes()[0]);
-        let (mut candidates, mut counted) = (Vec::new(), Vec::new());
-        while candidates.len() < SAMPLE && counted.len() < SUBFOLDERS {
-            let (subfolder, known) = ((first + counted.len()) % SUBFOLDERS, candidates.len());
-            candidates.extend(self.files_in(subfolder).filter_map(|path| Candidate::new(subfolder, path)));
-            counted.push((subfolder, bytes_of(&candidates[known..])));
-        }
-        candidates.sort_by_key(|candidate| candidate.used);
-        self.update_usage(&self.lock.lock().await?, |usage| {
-            for (subfolder, bytes) in counted {
-                if usage.0[subfolder] == before.0[subfolder] {
-                    usage.0[subfolder] = bytes;
-                }
-            }
-            if self.fits(usage, needed) { Ok(()) } else { remove_first(&candidates, usage) }
-        })?
+        let entries = match fs::read_dir(self.subfolder(subfolder)) {
+            Err(error) if is_refused(&error) => None,
+            listed => if_present(listed)?,
+        };
+        Ok(entries.into_iter().flatten().flatten().filter(is_ours).map(|entry| entry.path()))
     }
 }
 
@@ -241,36 +267,4 @@ fn is_expected(present: Option<&ValueFile>, expected: &[u8]) -> bool {
         return present.is_none_or(|value| value.lifetime.remaining().is_none());
     }
     present.is_some_and(|value| value.record.starts_with(expected))
-}
-
-impl Candidate {
-    /// `None` if the file is gone.
-    fn new(subfolder: usize, path: PathBuf) -> Option<Self> {
-        let metadata = fs::metadata(&path).ok()?;
-        let mut head = [0; HEAD];
-        let read = File::open(&path).and_then(|file| read_at(&file, &mut head, 0));
-        let remaining = read.ok().and_then(|_| Lifetime::of_head(&head)?.remaining());
-        let used = metadata.modified().ok().filter(|_| remaining.is_some());
-        Some(Self { subfolder, path, bytes: on_disk(metadata.len()), used })
-    }
-}
-
-fn bytes_of(candidates: &[Candidate]) -> u64 {
-    candidates.iter().map(|candidate| candidate.bytes).fold(0, u64::saturating_add)
-}
-
-/// Removes an eighth of the bytes of the candidates, and at least one of them.
-fn remove_first(candidates: &[Candidate], usage: &mut Usage) -> io::Result<()> {
-    let mut wanted = bytes_of(candidates).div_ceil(8);
-    for Candidate { subfolder, path, bytes, .. } in candidates {
-        if wanted == 0 {
-            break;
-        }
-        wanted = wanted.saturating_sub(*bytes);
-        // Another process may have removed or rewritten it.
-        let Ok(now) = fs::metadata(path) else { continue };
-        remove(path)?;
-        usage.resize(*subfolder, on_disk(now.len()), 0);
-    }
-    Ok(())
 }

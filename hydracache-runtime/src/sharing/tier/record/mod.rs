@@ -110,6 +110,12 @@ pub(crate) struct Claim {
 }
 
 impl Record {
+    /// Whether a record that begins like this is a claim.
+    #[cfg(feature = "disk")]
+    pub(crate) fn is_claim(beginning: &[u8]) -> bool {
+        matches!(beginning, [CLAIM | CLAIM_WITH_HEARTBEAT, ..])
+    }
+
     /// Reads a record. `None` if the bytes are none.
     pub(crate) fn read(stored: &Bytes) -> Option<Self> {
         let (letter, rest) = (*stored.first()?, &mut stored.slice(TOKEN.min(stored.len())..));

@@ -1,16 +1,33 @@
 //! What differs between operating systems, and small helpers for files.
 
-use std::fs::{self, File, OpenOptions};
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::base::time::sleep::system_sleep;
+use crate::lease::random_number;
 
 /// A lock is held for microseconds, so a sleep would mostly be too long.
 const ATTEMPTS_WITHOUT_PAUSE: u32 = 32;
 const FIRST_PAUSE: Duration = Duration::from_micros(100);
 const LONGEST_PAUSE: Duration = Duration::from_millis(2);
+
+/// The end of the name of a file that is about to be removed. A killed process may leave one on Windows.
+pub(super) const REMOVED: &str = ".removed";
+
+/// What a file is opened for. Each kind can also read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Access {
+    Read,
+    Write,
+    Append,
+}
 
 /// An open file that knows whether its path still leads to it.
 #[derive(Debug)]
@@ -21,8 +38,28 @@ pub(super) struct NamedFile {
 }
 
 impl NamedFile {
-    pub(super) fn open(path: PathBuf, options: &OpenOptions) -> io::Result<Self> {
-        let file = options.open(&path)?;
+    /// `None` if there is none. One that this user cannot open is removed, because every loss is safe.
+    pub(super) fn open(root: &Root, name: &str, access: Access) -> io::Result<Option<Self>> {
+        let path = root.path.join(name);
+        match open(&path, access) {
+            Err(error) if is_absent(&error) => Ok(None),
+            Err(error) if is_refused(&error) => remove(&path).map(|()| None),
+            opened => Self::new(opened?, path).map(Some),
+        }
+    }
+
+    pub(super) fn open_or_create(root: &Root, name: &str, access: Access) -> io::Result<Self> {
+        if let Some(named) = Self::open(root, name, access)? {
+            return Ok(named);
+        }
+        let path = root.path.join(name);
+        match root.create_file(&path, access) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Self::new(open(&path, access)?, path),
+            created => Self::new(created?, path),
+        }
+    }
+
+    fn new(file: File, path: PathBuf) -> io::Result<Self> {
         Ok(Self { id: id_of(&file)?, file, path })
     }
 
@@ -37,28 +74,52 @@ impl NamedFile {
     }
 }
 
-/// On Linux they refuse a symbolic link, whose target would be a file of somebody else.
-pub(super) fn read_write() -> OpenOptions {
-    let mut options = File::options();
-    #[cfg(target_os = "linux")]
-    std::os::unix::fs::OpenOptionsExt::custom_flags(
-        &mut options,
-        rustix::fs::OFlags::NOFOLLOW.bits().cast_signed(),
-    );
-    options.read(true).write(true);
-    options
-}
-
 /// Whether the error says that there is no file at the path.
 pub(super) fn is_absent(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory)
+}
+
+/// Turns the error for an absent file into `None`.
+pub(super) fn if_present<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    result.map(Some).or_else(|error| if is_absent(&error) { Ok(None) } else { Err(error) })
+}
+
+/// Another name beside this one, which no file has.
+pub(super) fn beside(path: &Path, ending: &str) -> PathBuf {
+    path.with_extension(format!("{:016x}{ending}", random_number()))
+}
+
+/// Call it before a file is written up to this length. Unix would kill the process instead of failing.
+pub(super) fn check_length(length: u64) -> io::Result<()> {
+    if length <= longest_file() { Ok(()) } else { Err(ErrorKind::FileTooLarge.into()) }
+}
+
+pub(super) fn write_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    check_length(offset + bytes.len() as u64)?;
+    write_all_at(file, bytes, offset)
+}
+
+pub(super) fn set_length(file: &File, length: u64) -> io::Result<()> {
+    check_length(length).and_then(|()| file.set_len(length))
+}
+
+/// Sets bytes to zero without a write. That needs no space, and works beyond [`longest_file`].
+#[cfg(target_os = "linux")]
+pub(super) fn erase(file: &File, offset: u64, length: u64) -> io::Result<()> {
+    use rustix::fs::{FallocateFlags, fallocate};
+    Ok(fallocate(file, FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE, offset, length)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) fn erase(_: &File, _: u64, _: u64) -> io::Result<()> {
+    Err(ErrorKind::Unsupported.into())
 }
 
 /// Succeeds if there is no file at the path afterwards.
 pub(super) fn remove(path: &Path) -> io::Result<()> {
     // A read-only file system refuses also a file that does not exist.
     let is_gone = || fs::metadata(path).map_or_else(|error| is_absent(&error), |found| !found.is_file());
-    fs::remove_file(path).or_else(|error| if is_absent(&error) || is_gone() { Ok(()) } else { Err(error) })
+    remove_file(path).or_else(|error| if is_absent(&error) || is_gone() { Ok(()) } else { Err(error) })
 }
 
 /// Repeats `attempt` until it returns something.
@@ -117,83 +178,5 @@ use unix as this_system;
 #[cfg(windows)]
 use windows as this_system;
 
-use this_system::{FileId, id_of, look_at, read_some};
-pub(super) use this_system::{create_private_folder, sync_folder, write_at};
-
-#[cfg(unix)]
-mod unix {
-    use std::os::unix::fs::{DirBuilderExt as _, FileExt as _, MetadataExt as _};
-
-    use super::{File, Path, fs, io};
-
-    /// The device and the inode. No other file gets them while this one is open.
-    pub(super) type FileId = (u64, u64);
-
-    pub(super) fn id_of(file: &File) -> io::Result<FileId> {
-        file.metadata().map(|found| (found.dev(), found.ino()))
-    }
-
-    pub(super) fn look_at(path: &Path) -> io::Result<(FileId, u64)> {
-        fs::metadata(path).map(|found| ((found.dev(), found.ino()), found.len()))
-    }
-
-    pub(super) fn read_some(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        file.read_at(buffer, offset)
-    }
-
-    pub(in crate::sharing::tier::disk) fn write_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
-        file.write_all_at(bytes, offset)
-    }
-
-    pub(in crate::sharing::tier::disk) fn create_private_folder(path: &Path) -> io::Result<()> {
-        fs::DirBuilder::new().mode(0o700).create(path)
-    }
-
-    pub(in crate::sharing::tier::disk) fn sync_folder(path: &Path) -> io::Result<()> {
-        File::open(path)?.sync_all()
-    }
-}
-
-#[cfg(windows)]
-mod windows {
-    use std::os::windows::fs::FileExt as _;
-
-    use super::{File, Path, fs, io};
-
-    pub(super) type FileId = same_file::Handle;
-
-    pub(super) fn id_of(file: &File) -> io::Result<FileId> {
-        FileId::from_file(file.try_clone()?)
-    }
-
-    pub(super) fn look_at(path: &Path) -> io::Result<(FileId, u64)> {
-        let file = File::open(path)?;
-        let length = file.metadata()?.len();
-        Ok((FileId::from_file(file)?, length))
-    }
-
-    pub(super) fn read_some(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
-        file.seek_read(buffer, offset)
-    }
-
-    pub(in crate::sharing::tier::disk) fn write_at(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
-        let mut written = 0;
-        while written < bytes.len() {
-            match file.seek_write(&bytes[written..], offset + written as u64)? {
-                0 => return Err(io::ErrorKind::WriteZero.into()),
-                more => written += more,
-            }
-        }
-        Ok(())
-    }
-
-    pub(in crate::sharing::tier::disk) fn create_private_folder(path: &Path) -> io::Result<()> {
-        fs::create_dir(path)
-    }
-
-    /// `std` cannot open a folder here.
-    #[allow(clippy::unnecessary_wraps, reason = "as on other systems")]
-    pub(in crate::sharing::tier::disk) fn sync_folder(_: &Path) -> io::Result<()> {
-        Ok(())
-    }
-}
+use this_system::{FileId, id_of, look_at, read_some, remove_file, write_all_at};
+pub(super) use this_system::{Root, is_refused, lacks_descriptors, longest_file, open, sync_folder};
