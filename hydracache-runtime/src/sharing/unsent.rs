@@ -66,7 +66,7 @@ impl Unsent {
         all.retain(|known| known.strong_count() > 0);
         all.push(Arc::downgrade(&unsent));
         #[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
-        at_exit::register();
+        engine.config().standby.afterwards(at_exit::register);
         unsent
     }
 

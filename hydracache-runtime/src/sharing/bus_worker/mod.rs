@@ -9,14 +9,14 @@
 
 mod guard;
 mod lag;
+mod launch;
 mod publisher;
 mod subscriber;
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::mpsc;
 use std::task::Poll;
-use std::thread::{self, ThreadId};
+use std::thread::ThreadId;
 use std::time::Duration;
 
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -154,18 +154,6 @@ fn start_bus_worker(
             format!("the cache `{name}` cannot use its bus, because there is no {what} for it: {error}");
         Error::new(ErrorKind::Backend, message)
     };
-    // The thread is started before the runtime is built. In the other order, a failure to start the
-    // thread would drop the runtime here, and tokio panics if that happens in an async task.
-    let (send, receive) = mpsc::channel::<(Runtime, BusWorker)>();
-    let work = move || {
-        if let Ok((runtime, worker)) = receive.recv() {
-            worker.run_on(runtime);
-        }
-    };
-    thread::Builder::new()
-        .name("hydracache-bus".into())
-        .spawn(work)
-        .map_err(|error| refuse("thread", error))?;
     let runtime =
         Builder::new_current_thread().enable_all().build().map_err(|error| refuse("runtime", error))?;
     let bus = bus(runtime.handle().clone());
@@ -193,8 +181,9 @@ fn start_bus_worker(
         positions,
         progress: Arc::clone(&progress),
     };
-    // None can fail: the thread waits in `recv`, and the builder calls this function once.
-    let _ = send.send((runtime, BusWorker { publisher, subscriber, receiver, unsent }));
+    launch::launch(engine, runtime, BusWorker { publisher, subscriber, receiver, unsent })
+        .map_err(|error| refuse("thread", error))?;
+    // Neither can fail: the builder calls this function once.
     let _ = super::unsent(engine).invalidations.set(Arc::clone(&queue));
     let _ = Sharing::start(engine).link.set(Link { queue, needs_thread, progress });
     Ok(())
