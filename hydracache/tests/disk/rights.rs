@@ -67,7 +67,9 @@ fn the_folder_of_another_user_is_not_used() {
     run(&home, || version(0));
     chown(file(&home, ""), Some(0), None).unwrap();
     for mode in [0o777, 0o700] {
-        walk(home.path()).iter().for_each(|path| set_mode(path, 0o777));
+        for path in walk(home.path()) {
+            set_mode(&path, 0o777);
+        }
         set_mode(&file(&home, ""), mode);
         assert_passes(in_role(unprivileged(home.path()), "reader", home.path()));
     }

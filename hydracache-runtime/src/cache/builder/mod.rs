@@ -402,10 +402,12 @@ impl LocalBuilder {
     }
 
     /// Loads each value that this cache is asked for once, whatever the second tier has (default `false`):
-    /// the `--refresh` of a command. That includes nested calls. Later calls and later runs get the new values.
+    /// the `--refresh` of a command. That includes nested calls. Later calls and later runs get the new
+    /// values.
     ///
-    /// The first use of a key invalidates it in the tier, with the values that were made of it. So there is no
-    /// stale value to fall back on if its load fails. The cache keeps 16 bytes for each key that it has used.
+    /// The first use of a key invalidates it in the tier, with the values that were made of it. So there is
+    /// no stale value to fall back on if its load fails. The cache keeps 16 bytes for each key that it has
+    /// used.
     ///
     /// ```
     /// let refresh = std::env::args().any(|argument| argument == "--refresh");

@@ -3,9 +3,9 @@
 //!
 //! The order in lists and maps does not count, because each process iterates a `HashSet` in its own order.
 //!
-//! The *outline* is the same, but has only the kind and the length of each long list of numbers. So it takes no
-//! time for each number. It looks only at the first element of a list. Writer and reader must therefore know
-//! from elsewhere how many numbers there are in such lists.
+//! The *outline* is the same, but has only the kind and the length of each long list of numbers. So it takes
+//! no time for each number. It looks only at the first element of a list. Writer and reader must therefore
+//! know from elsewhere how many numbers there are in such lists.
 
 use std::cell::Cell;
 

@@ -32,7 +32,8 @@ impl HydraCacheConfig {
     /// variables that are meant for other programs. With [`new`](Self::new) it reads none.
     ///
     /// Choose a prefix that the program uses for nothing else. Its case and a final `_` do not matter.
-    /// `HYDRACACHE_AUDIT` still applies, and `HYDRACACHE_ENABLED` to a cache that is built before the runtime.
+    /// `HYDRACACHE_AUDIT` still applies, and `HYDRACACHE_ENABLED` to a cache that is built before the
+    /// runtime.
     ///
     /// ```
     /// use hydracache_runtime::{HydraCacheConfig, Runtime};

@@ -9,8 +9,8 @@ use crate::sharing::second_tier::tier_problems;
 impl Runtime {
     /// What has kept values from being stored or found so far, as sentences for the user. Usually empty.
     ///
-    /// These are the problems of the second tiers, such as a full disk, and those of single functions, such as
-    /// a value that cannot be encoded. No call fails for them. So a command without a `tracing` subscriber
+    /// These are the problems of the second tiers, such as a full disk, and those of single functions, such
+    /// as a value that cannot be encoded. No call fails for them. So a command without a `tracing` subscriber
     /// prints them before it ends. The wording may change between releases.
     ///
     /// ```

@@ -1,9 +1,9 @@
 //! The file `markers`: a sparse table with a slot of 16 bytes for each hash of a name.
 //!
-//! Names may share a slot. The rule: **the marker of a name is something that its slot has held since the last
-//! invalidation of that name**. It is what the slot holds now, unless `pins.rs` knows an earlier state. Without
-//! a pin, an invalidation of one name also ends the values of the other, which only costs loads. Each kind of
-//! name has its own region, so that a key or an epoch never ends a whole tag or function.
+//! Names may share a slot. The rule: **the marker of a name is something that its slot has held since the
+//! last invalidation of that name**. It is what the slot holds now, unless `pins.rs` knows an earlier state.
+//! Without a pin, an invalidation of one name also ends the values of the other, which only costs loads. Each
+//! kind of name has its own region, so that a key or an epoch never ends a whole tag or function.
 //!
 //! A slot is only ever given a new value. So a read that is torn or damaged cannot return an earlier
 //! state, and neither can two writes that race.
@@ -201,8 +201,8 @@ impl Markers {
     /// Gives a slot its next state, and returns that with the pins of the other names. `None` if the lock has
     /// not excluded all others: the slot must then be overwritten.
     ///
-    /// A writer without the lock may come between the read and the write. So only the head is written: if that
-    /// writer has replaced the rest, the slot does not hold the returned state.
+    /// A writer without the lock may come between the read and the write. So only the head is written: if
+    /// that writer has replaced the rest, the slot does not hold the returned state.
     fn advance(
         &self,
         place: &Place,

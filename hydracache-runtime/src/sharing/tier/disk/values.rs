@@ -197,8 +197,8 @@ impl Values {
         self.in_own_subfolder(path, || remove(path))
     }
 
-    /// Creates or removes a file. Earlier releases left subfolders to root. The owner of the folder can neither
-    /// write to those nor delete them, but can move them out of the way.
+    /// Creates or removes a file. Earlier releases left subfolders to root. The owner of the folder can
+    /// neither write to those nor delete them, but can move them out of the way.
     fn in_own_subfolder<T>(&self, file: &Path, change: impl Fn() -> io::Result<T>) -> io::Result<T> {
         let move_aside = |folder: &Path| fs::rename(folder, beside(folder, ".foreign")).is_ok();
         change().or_else(|error| {
