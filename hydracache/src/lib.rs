@@ -9,8 +9,8 @@
 //!   a load that takes too long gets a second one beside it.
 //! - **Signatures stay as they are.** A function that returns `Result<T, sqlx::Error>` still does, and its
 //!   errors are passed through unchanged.
-//! - **A hit is cheap.** It decodes nothing, and without `bulk` it allocates only the clone of the value. It never yields
-//!   either, so a loop that polls a cached function needs a `sleep`.
+//! - **A hit is cheap.** It decodes nothing, and without `bulk` it allocates only the clone of the value. It
+//!   never yields either, so a loop that polls a cached function needs a `sleep`.
 //! - **Configuration errors are reported early**: by the compiler, or in one error at start-up that lists all
 //!   of them.
 //!
@@ -115,11 +115,11 @@
 //! | `tower` | `settings::ScopeLayer`, which chooses the caches of each request, and `tier::ServiceTier`, for middleware around a tier |
 //! | `test-util` | the module `testing` with a manual clock, a faulty bus and a tier in memory; `store_suite!`, `bus_suite!` and `tier_suite!` |
 //!
-//! Cargo unifies features, so HydraCache enables none that chooses libpq, SQLite or TLS for your program. There
-//! are three exceptions:
+//! Cargo unifies features, so HydraCache enables none that chooses libpq, SQLite or TLS for your program.
+//! There are three exceptions:
 //!
-//! - `http` and `redis` of `hydracache-cluster` enable `tls12` of rustls on x86-64 and ARM64. To allow only TLS
-//!   1.3, use `with_protocol_versions`.
+//! - `http` and `redis` of `hydracache-cluster` enable `tls12` of rustls on x86-64 and ARM64. To allow only
+//!   TLS 1.3, use `with_protocol_versions`.
 //! - `sea-orm-sqlite` bundles SQLite, as SeaORM itself does.
 //! - `lz4_flex` runs without `unsafe`, as with its default features.
 

@@ -1,3 +1,4 @@
-//! Writes to the source: invalidating at a commit, unconfirmed invalidations, and filling a cache without a stale value.
+//! Writes to the source: invalidating at a commit, unconfirmed invalidations, and filling a cache without a
+//! stale value.
 
 pub use hydracache_runtime::{AtCommit, CommitList, FillToken, NotConfirmed, WriteIntent};

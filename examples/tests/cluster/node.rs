@@ -87,9 +87,9 @@ pub(crate) fn now() -> u128 {
     Duration::try_from(now).expect("the computer has started in the past").as_nanos()
 }
 
-/// Lines of the form `kind key start version duration`, with times in nanoseconds. The kinds are `r` for a read,
-/// `c` and `u` for a confirmed and an unconfirmed write, and `l` for a new lease. Each line is in the file
-/// before the next operation begins, also if the process is killed.
+/// Lines of the form `kind key start version duration`, with times in nanoseconds. The kinds are `r` for a
+/// read, `c` and `u` for a confirmed and an unconfirmed write, and `l` for a new lease. Each line is in the
+/// file before the next operation begins, also if the process is killed.
 #[derive(Clone)]
 struct Log(Arc<Mutex<File>>);
 

@@ -36,8 +36,9 @@ pub(crate) fn no_read_is_stale_if_a_writer_is_cut_off() -> Result<(), Failed> {
     check(&report, &report.stale, 0)
 }
 
-/// Shows that the first test can fail. The survivor has founded the cluster, so it usually leads, and an election
-/// delays its backlog. The paused nodes may happen to have no old value, so several runs may be necessary.
+/// Shows that the first test can fail. The survivor has founded the cluster, so it usually leads, and an
+/// election delays its backlog. The paused nodes may happen to have no old value, so several runs may be
+/// necessary.
 pub(crate) fn leases_before_the_backlog_return_old_values() -> Result<(), Failed> {
     for _ in 0..10 {
         let mut cluster = Cluster::start(Some("OutageKeepsValues"))?;

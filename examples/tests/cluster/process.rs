@@ -173,7 +173,8 @@ impl Cluster {
         (0..NODES.len()).try_fold(since, |last, number| Ok(last.max(self.until(number, kind, since, 1)?)))
     }
 
-    /// Waits until a node has logged so many operations that began after `since`. Returns the start of the last.
+    /// Waits until a node has logged so many operations that began after `since`. Returns the start of the
+    /// last.
     fn until(&self, number: usize, kind: char, since: u128, count: usize) -> Result<u128, Failed> {
         let (node_id, end) = (NODES[number % NODES.len()], now() + TIMEOUT.as_nanos());
         while now() < end {

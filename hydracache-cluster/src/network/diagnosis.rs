@@ -11,7 +11,10 @@ pub(super) fn failure(status: &NodeStatus, directory: &Directory) -> Option<Stri
         )
     };
     let lost_votes = || {
-        let survivors = names(directory.nodes.iter().filter(|node| node.said.cluster.is_some()));
+        // A client has a position in the old log too.
+        let survivors = names(
+            directory.nodes.iter().filter(|node| node.said.cluster.is_some() || node.said.client.is_some()),
+        );
         format!(
             "too many voters have restarted without their logs, so the cluster can elect no leader; restart {survivors} \
              too, without a log file from before, and the nodes will found a new cluster. `log_file` on each node \

@@ -32,11 +32,12 @@ impl BusConnection for LeaderContact {
     }
 
     fn timed_out(&self) -> CacheError {
-        let cause = if self.can_confirm() {
-            "its leader is new, or a node is slow"
+        CacheError::Backend(if self.can_confirm() {
+            format!(
+                "the cluster has not confirmed it within {CONFIRM_WITHIN:?}; its leader is new, or a node is slow"
+            )
         } else {
-            "this node reaches no leader"
-        };
-        CacheError::Backend(format!("the cluster has not confirmed it within {CONFIRM_WITHIN:?}; {cause}"))
+            "this node reaches no leader of its cluster; its `/health` says why".to_owned()
+        })
     }
 }

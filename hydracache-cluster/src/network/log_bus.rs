@@ -19,8 +19,8 @@ use super::inputs::{Input, Inputs, Waker, stopped};
 use super::leader_contact::LeaderContact;
 use crate::core::Invalidations;
 
-/// About 10,000 tags, so that the backlog of an outage is one entry of the log. The protocol replaces more than
-/// 1 MiB by a flush.
+/// About 10,000 tags, so that the backlog of an outage is one entry of the log. The protocol replaces more
+/// than 1 MiB by a flush.
 const BATCH_BYTES: usize = 256 << 10;
 
 /// The invalidations of some log entries, for one cache.

@@ -41,6 +41,7 @@ async fn a_cache_that_is_switched_off_starts_alone_and_invalidates_later() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_start_that_fails_names_its_cure() {
     let [a, b, c] = three().await;
+    let _client = Node::start(settings("web", &[&a]).client()).await;
     drop((b, c));
     let (b, _c) = (settings("b", &[&a]).start().await.unwrap(), settings("c", &[&a]).start().await.unwrap());
     // It accepts connections and never answers.
@@ -48,7 +49,7 @@ async fn a_start_that_fails_names_its_cure() {
     let seed = silent.local_addr().unwrap().to_string();
     let laptop = settings("laptop", &[]).seed(&seed).start().await.unwrap();
     let (lost_votes, alone) = tokio::join!(error_of_start(&b), error_of_start(&laptop));
-    assert!(lost_votes.contains("restart `a`"), "{lost_votes}");
+    assert!(lost_votes.contains("restart `a`") && lost_votes.contains("`web`"), "{lost_votes}");
     assert!(a.cluster.failure().unwrap().contains("restart `a`"), "`/health` of the survivor says the same");
     assert!(alone.contains(&seed) && alone.contains("without seeds"), "{alone}");
 }

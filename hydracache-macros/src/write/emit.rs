@@ -168,6 +168,24 @@ impl Wrapping {
         }
     }
 
+    /// Adds `unconfirmed = "fail"`, if the attribute has it.
+    pub(crate) fn failing(mut self, option: Option<Span>, signature: &Signature) -> Self {
+        let Some((option, targets)) = option.zip(self.targets.as_mut()) else { return self };
+        let (span, output) = (generated(signature.span()), output_of(signature));
+        self.before.extend(
+            quote_spanned!(span=> let __targets = #targets; let __confirmations = __targets.confirmations();),
+        );
+        *targets = quote_spanned!(span=> __targets);
+        let (runtime, failure) = (runtime_at(span), quote_spanned!(generated(option)=> failure::<#output>()));
+        self.after_ok.extend(quote_spanned! {span=>
+            let __failure = __confirmations.#failure;
+            if let #runtime::Some(__failure) = __failure {
+                return __failure;
+            }
+        });
+        self
+    }
+
     /// The function with its own signature, and this around its body.
     pub(crate) fn emit(&self, signature: &Signature) -> TokenStream {
         let span = generated(signature.span());
@@ -305,14 +323,11 @@ fn publish(signature: &Signature) -> TokenStream {
     if signature.is_async() { quote!(.wait().await) } else { quote!(.wait_blocking()) }
 }
 
-/// A statement that waits, and with `unconfirmed = "fail"` returns the error.
+/// A statement that waits, and with `unconfirmed = "fail"` keeps the outcome.
 fn confirmed(wait: TokenStream, fails: Option<Span>, signature: &Signature) -> TokenStream {
-    let Some(span) = fails.map(generated) else { return quote!(#wait;) };
-    let (runtime, output) = (runtime_at(generated(signature.span())), output_of(signature));
-    quote_spanned! {span=>
-        if let #runtime::Some(__failure) = #wait.failure::<#output>() {
-            return __failure;
-        }
+    match fails {
+        None => quote!(#wait;),
+        Some(_) => quote_spanned!(generated(signature.span())=> __confirmations.add(#wait);),
     }
 }
 

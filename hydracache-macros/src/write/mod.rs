@@ -33,7 +33,7 @@ pub(crate) fn invalidates(attribute: TokenStream, item: TokenStream) -> TokenStr
         args.check(signature, errors);
         check_returns(args.returns, signature, errors);
         unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
-        Wrapping::of_invalidates(&args, signature)
+        Wrapping::of_invalidates(&args, signature).failing(args.fails_unconfirmed, signature)
     })
 }
 
@@ -49,7 +49,7 @@ pub(crate) fn cache_put(attribute: TokenStream, item: TokenStream) -> TokenStrea
         });
         check_returns(args.returns, signature, errors);
         unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
-        Wrapping::of_put(&args, signature)
+        Wrapping::of_put(&args, signature).failing(args.fails_unconfirmed, signature)
     })
 }
 

@@ -17,7 +17,9 @@ impl<'a> Quantity<'a> {
     /// Takes the first one off the text. Underscores may separate its digits.
     pub(crate) fn take(text: &mut &'a str) -> Result<Self, Cause> {
         if text.contains(',') {
-            return Err("a comma may separate decimals or thousands; use a point for decimals");
+            return Err(
+                "a comma is ambiguous; write decimals with a point, and thousands without a separator",
+            );
         }
         *text = text.strip_prefix('+').unwrap_or(text);
         let number = take_while(text, |letter| matches!(letter, '0'..='9' | '.' | '_')).replace('_', "");

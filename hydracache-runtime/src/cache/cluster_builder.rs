@@ -150,8 +150,8 @@ impl ClusterBuilder {
 
     /// Builds the cache and joins the cluster.
     ///
-    /// A cache that is switched off, for example by `HYDRACACHE_ENABLED=false`, returns at once and joins in the
-    /// background. Its invalidations reach the other nodes as soon as the cluster works.
+    /// A cache that is switched off, for example by `HYDRACACHE_ENABLED=false`, returns at once and joins in
+    /// the background. Its invalidations reach the other nodes as soon as the cluster works.
     ///
     /// # Errors
     ///

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::function::Values;
 use super::hot_cache::offer;
 use super::load::Pending;
-use super::locate::{Located, Missed, bypass, missed, reach, with};
+use super::locate::{Located, Missed, bypass, invalidate_if_off, missed, reach, with};
 use super::refresh::Due;
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
@@ -178,6 +178,9 @@ impl<'c> Search<'c> {
         let written = &CallKey::new(written, &site.stem);
         if self.declined {
             return self.miss(decline(site, self.cache, self.has_key.then_some(written)));
+        }
+        if self.request == Some(Request::Refresh) {
+            invalidate_if_off(site, self.cache, written);
         }
         with(site, self.cache, |located| match reach(site, located, written) {
             Err(bypass) => self.miss(Err(bypass)),

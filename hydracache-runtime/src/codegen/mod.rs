@@ -146,5 +146,5 @@ pub use crate::key::tag::{Tag, TagSet};
 pub use crate::key::{CacheKey, KeyBuf, KeySegment, SegmentWriter};
 pub use crate::load::error_sharing::{ErrorCloner, ErrorProbe, shared, unshared};
 pub use crate::load::value_hook::EntryOverrides;
-pub use published::{CarriesNotConfirmed, Confirmation, Published};
+pub use published::{CarriesNotConfirmed, Confirmation, Confirmations, Published};
 pub use writing::Writing;

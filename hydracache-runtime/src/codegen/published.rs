@@ -2,6 +2,8 @@
 
 use crate::audit::{replay_after_write, replay_after_write_blocking};
 use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
+use crate::engine::{Write, frame};
 use crate::invalidation::NotConfirmed;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -17,26 +19,26 @@ pub struct Confirmation(CacheResult<()>);
 impl Published {
     /// Waits for other processes.
     pub async fn wait(self) -> Confirmation {
-        let confirmation = self.wait_before_write().await;
+        let confirmation = Confirmation::new(self.publication().await);
         replay_after_write().await;
         confirmation
     }
 
     /// The same for `at = "before"`.
-    pub async fn wait_before_write(self) -> Confirmation {
-        Confirmation(self.publication().await)
+    pub async fn wait_before_write(self) {
+        Confirmation::new(self.publication().await);
     }
 
     /// The same in a blocking function.
     pub fn wait_blocking(self) -> Confirmation {
-        let confirmation = self.wait_blocking_before_write();
+        let confirmation = Confirmation::new(self.publication().wait_blocking());
         replay_after_write_blocking();
         confirmation
     }
 
     /// The same for `at = "before"`.
-    pub fn wait_blocking_before_write(self) -> Confirmation {
-        Confirmation(self.publication().wait_blocking())
+    pub fn wait_blocking_before_write(self) {
+        Confirmation::new(self.publication().wait_blocking());
     }
 
     /// Logs an error in this process, such as a key that is too long. It does not change the result.
@@ -50,9 +52,31 @@ impl Published {
 }
 
 impl Confirmation {
-    /// For `unconfirmed = "fail"`: what the function returns instead of its value.
-    pub fn failure<R: CarriesNotConfirmed>(self) -> Option<R> {
-        self.0.err().map(|cause| R::of(NotConfirmed(cause)))
+    /// Tells the writes around this one of a failure. Those include the later attributes of the same
+    /// function.
+    fn new(published: CacheResult<()>) -> Self {
+        if let Err(error) = &published {
+            frame::with_writes(|writes| writes.report_not_confirmed(error));
+        }
+        Self(published)
+    }
+}
+
+/// For `unconfirmed = "fail"`: the confirmations of a write, and of all writes inside it.
+#[derive(Debug)]
+pub struct Confirmations(pub(super) Arc<Write>);
+
+impl Confirmations {
+    /// Adds that of the write itself.
+    pub fn add(&self, own: Confirmation) {
+        if let Err(error) = own.0 {
+            self.0.not_confirmed.get_or_init(|| error);
+        }
+    }
+
+    /// What the function returns instead of its value.
+    pub fn failure<R: CarriesNotConfirmed>(&self) -> Option<R> {
+        self.0.not_confirmed.get().map(|cause| R::of(NotConfirmed(cause.clone())))
     }
 }
 

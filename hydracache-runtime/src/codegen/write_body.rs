@@ -5,7 +5,7 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
-use super::CallSite;
+use super::{CallSite, Confirmations};
 use crate::base::sync::{Arc, PlainMutex, block_on};
 use crate::engine::{Frame, Target, Write};
 use crate::invalidation::CacheInvalidation;
@@ -60,6 +60,11 @@ impl WriteTargets {
 
     pub(super) fn write(&self) -> Arc<Write> {
         Arc::clone(&self.write)
+    }
+
+    /// Call it before the body runs.
+    pub fn confirmations(&self) -> Confirmations {
+        Confirmations(self.write())
     }
 
     /// Runs a blocking body.

@@ -10,10 +10,12 @@
 //!
 //! The outcome of such a load is private: it is not stored, and no waiter gets it.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use smallvec::{SmallVec, smallvec};
 
+use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
@@ -72,11 +74,17 @@ pub(crate) struct Write {
     targets: Box<[Target]>,
     /// A task that the write has spawned may outlive it.
     is_running: AtomicBool,
+    /// Why an invalidation of this write, or of a write inside it, was not confirmed.
+    pub(crate) not_confirmed: OnceLock<Error>,
 }
 
 impl Write {
     pub(crate) fn begin(targets: impl Iterator<Item = Target>) -> Arc<Self> {
-        Arc::new(Self { targets: targets.collect(), is_running: AtomicBool::new(true) })
+        Arc::new(Self {
+            targets: targets.collect(),
+            is_running: AtomicBool::new(true),
+            not_confirmed: OnceLock::new(),
+        })
     }
 
     pub(crate) fn finish(&self) {
@@ -110,6 +118,13 @@ impl Writes {
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Tells each of them that a write inside it was not confirmed.
+    pub(crate) fn report_not_confirmed(&self, error: &Error) {
+        for write in &self.0 {
+            write.not_confirmed.get_or_init(|| error.clone());
+        }
     }
 
     /// Identifies the innermost write while somebody holds it.

@@ -56,7 +56,7 @@ impl Obstacle {
             Self::NotDecoded => (
                 "not_decoded",
                 "a value of another process is not used",
-                "That is expected while two releases run. Raise the `version` of a function when its type changes, so \
+                "That is expected after an update, and while two releases run. Raise the `version` of a function when its type changes, so \
                  that each release keeps its own values",
             ),
             Self::InnerValues => (

@@ -146,7 +146,7 @@ fn check_of_tier(tier: &TierStatus) -> Check {
         None => format!("{name} is not used, and {waiting} invalidations wait for it"),
     };
     let text = tier.limitations.iter().fold(text, |text, limitation| format!("{text}; {limitation}"));
-    let cure = "Values are loaded by each process, and others may return old ones for one `near_lease`. It is tried again by itself";
+    let cure = "This process loads its own values. Processes that still reach the tier return old values until this one reconnects, which it does by itself";
     Check { what: "tier", name: name.clone(), ok: *available, text, cure: (!available).then_some(cure) }
 }
 

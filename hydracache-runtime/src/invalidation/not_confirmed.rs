@@ -6,8 +6,9 @@ use crate::base::error::Error;
 
 /// The write has happened, but other processes may still return the old value.
 ///
-/// `#[invalidates]` and `#[cache_put]` return this error with `unconfirmed = "fail"`, through `From`. **Do not
-/// repeat the write.** The cache of this process is up to date, and sends the invalidation again by itself.
+/// `#[invalidates]` and `#[cache_put]` return this error with `unconfirmed = "fail"`, through `From`. **Do
+/// not repeat the write.** The cache of this process is up to date, and sends the invalidation again by
+/// itself.
 ///
 /// ```
 /// # use hydracache_runtime::NotConfirmed;

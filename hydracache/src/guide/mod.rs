@@ -86,6 +86,7 @@ pub mod production {}
 pub mod actix_diesel {}
 
 #[cfg(not(doctest))]
+/// [limits]: crate::limits#the-disk
 /// [values]: crate::value
 /// [`catch_up`]: crate::HydraCache::catch_up
 ///

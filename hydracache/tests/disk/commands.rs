@@ -148,3 +148,47 @@ fn problems_name_the_folder_or_the_function_once() {
         assert!(matches!(&problems[..], [one] if one.contains(expected)), "{problems:?}");
     }
 }
+
+#[cached(memory_only)]
+fn secret(id: u64) -> (u64, u64) {
+    (id, VERSION.get())
+}
+
+#[cached(bulk = ids, by = |row| row.0)]
+fn many(ids: &[u64]) -> Vec<(u64, u64)> {
+    ids.iter().map(|id| (*id, VERSION.get())).collect()
+}
+
+#[cached]
+fn derived() -> [u64; 2] {
+    [secret(0).1, many(&[0])[0].1]
+}
+
+#[test]
+fn refresh_all_also_ends_what_was_made_of_a_value_in_memory() {
+    let folder = tempdir().unwrap();
+    run(&folder, derived);
+    VERSION.set(2);
+    refreshing(&folder).sync_scope(|| {
+        for id in [0, 1, 0, 1] {
+            secret(id);
+            cache().catch_up_blocking().unwrap();
+        }
+        assert_eq!(secret::stats().loads, 2);
+    });
+    assert_eq!(run(&folder, derived), [2, 1]);
+}
+
+#[test]
+fn a_refresh_ends_the_stored_value_although_caching_is_switched_off() {
+    for setting in ["enabled = false", "caches.default.enabled = false"] {
+        let folder = tempdir().unwrap();
+        VERSION.set(1);
+        run(&folder, || (report(), derived()));
+        VERSION.set(2);
+        let off = Runtime::builder().config(hydracache::settings::HydraCacheConfig::from_toml(setting));
+        let off = off.cache(HydraCache::local().tier(DiskTier::open(&folder))).build().unwrap();
+        off.sync_scope(|| (row::refresh(0), many::refresh(&[0])));
+        assert_eq!(run(&folder, || (report(), derived())), (2, [2, 2]), "{setting}");
+    }
+}

@@ -12,7 +12,8 @@ use crate::support::{isolated, isolated_sync};
 /// Runs `work` on its own thread and fails if it hangs.
 fn assert_ends<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> R {
     let (done, end) = mpsc::channel();
-    // A cycle is found at a depth that grows with the stack. With the default size, that takes ten seconds of CPU time.
+    // A cycle is found at a depth that grows with the stack. With the default size, that takes ten seconds of
+    // CPU time.
     std::thread::Builder::new().stack_size(256 << 10).spawn(move || done.send(work()).unwrap()).unwrap();
     end.recv_timeout(Duration::from_secs(20))
         .expect("the work must end with an error instead of waiting for itself")

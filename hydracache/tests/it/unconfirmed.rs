@@ -75,6 +75,7 @@ async fn a_write_says_that_it_has_happened_but_was_not_confirmed() {
             assert!(text.starts_with("the write itself has happened"), "{text}");
         }
         assert_eq!(fare(1, 4), 4);
+        assert!(save_if_changed(Ok(0)).await.is_err(), "the option also covers the first attribute");
         for saved in all_writes(|| Err(SaveError::Refused)).await {
             assert_eq!(saved, Err(SaveError::Refused), "the error of the function comes first");
         }

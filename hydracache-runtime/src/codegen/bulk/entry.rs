@@ -6,7 +6,9 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
-use crate::codegen::locate::{Located, Missed, bypass_key, missed, ops_of, reach, warn_of, with};
+use crate::codegen::locate::{
+    Located, Missed, bypass_key, invalidate_if_off, missed, ops_of, reach, warn_of, with,
+};
 use crate::codegen::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
@@ -27,6 +29,8 @@ pub enum Look {
     InWindows,
     /// What a load needs.
     Skip,
+    /// The same for a `refresh`.
+    Refresh,
     /// Its address. Nothing is counted or tracked.
     Address,
 }
@@ -142,6 +146,9 @@ impl KeyEntry {
         let site = values.site;
         let written = written.map(|written| CallKey::new(written, &site.stem));
         let written = written.as_ref();
+        if let Some(written) = written.filter(|_| !declined && look == Look::Refresh) {
+            invalidate_if_off(site, cache, written);
+        }
         let (found, at) = match written.filter(|_| !declined) {
             None => (
                 Found::Nothing,
@@ -152,7 +159,7 @@ impl KeyEntry {
             }
             Some(written) => with(site, cache, |function| match reach(site, function, written) {
                 Err(bypass) => (Found::Nothing, Err(bypass)),
-                Ok((function, key)) if look == Look::Skip => {
+                Ok((function, key)) if matches!(look, Look::Skip | Look::Refresh) => {
                     (Found::Nothing, Ok(missed(&function, key, written, None)))
                 }
                 Ok((function, key)) => ask_store(&values, &function, key, written, look == Look::InWindows),

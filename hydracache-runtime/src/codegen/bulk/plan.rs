@@ -45,7 +45,7 @@ impl<K: BulkArgument> Plan<K> {
         let mut run = BulkRun::new(keys.len(), options);
         let (look, mode, reason) = match Request::take(site) {
             Some(Request::Renew) => return Self::of_renewal(keys, run, entry),
-            Some(Request::Refresh) => (Look::Skip, LoadMode::ForceReload, Reason::Refresh),
+            Some(Request::Refresh) => (Look::Refresh, LoadMode::ForceReload, Reason::Refresh),
             _ if caches_absence || site.refresh_options().has_windows() => {
                 (Look::InWindows, LoadMode::Shared, Reason::Miss)
             }

@@ -168,8 +168,8 @@ impl Runtime {
         submitted::functions().iter().copied().zip(&self.0.functions)
     }
 
-    /// Whether the configuration leaves caching on. With `HYDRACACHE_ENABLED=false` it does not, and a readiness
-    /// probe should not wait for the cluster.
+    /// Whether the configuration leaves caching on. With `HYDRACACHE_ENABLED=false` it does not, and a
+    /// readiness probe should not wait for the cluster.
     ///
     /// ```
     /// assert!(hydracache_runtime::Runtime::builder().build()?.is_enabled());

@@ -12,8 +12,8 @@ use crate::base::error::{CacheResult, Error};
 use crate::base::time::position::CachePosition;
 use crate::invalidation::CacheInvalidationMessage;
 
-/// The usual size of the strings in a batch. It suits transports with short messages: a `NOTIFY` of PostgreSQL
-/// carries 8,000 bytes.
+/// The usual size of the strings in a batch. It suits transports with short messages: a `NOTIFY` of
+/// PostgreSQL carries 8,000 bytes.
 pub const BATCH_BYTES: usize = 5 << 10;
 
 /// Carries invalidations from one cache to all other caches (invalidation bus, backplane).
@@ -104,8 +104,8 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     /// for each of them. Return `Some(5_000)` or more if the transport carries batches; every transport of
     /// [frames](crate::CacheInvalidationFrame) does.
     ///
-    /// All targets of a write are then one message, and so are all writes that wait. With `None`, the default,
-    /// each target is a message of its own until 64 messages wait.
+    /// All targets of a write are then one message, and so are all writes that wait. With `None`, the
+    /// default, each target is a message of its own until 64 messages wait.
     fn max_batch_bytes(&self) -> Option<usize> {
         None
     }

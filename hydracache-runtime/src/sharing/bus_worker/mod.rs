@@ -82,6 +82,7 @@ impl Link {
     /// Ends the waits for a `publish` that has not returned. Call it from another thread, because `publish`
     /// may block that of the bus.
     pub(super) fn fail_if_stalled(&self) {
+        self.queue.fail_overdue();
         self.queue.fail_if_stalled(STALL_TIMEOUT);
     }
 

@@ -133,7 +133,7 @@ impl SecondTier {
         if let Some(write) = self.without_markers(lookup) {
             return Some(TierAnswer::Load(write));
         }
-        lookup.reloads |= lookup.fingerprint.is_some() && self.refresh_once(lookup.key).await?;
+        lookup.reloads |= self.refresh_once(lookup.key).await?;
         let codec = engine.codec().id();
         let fingerprint = lookup.fingerprint.filter(|_| !is_private(lookup.key));
         let name = fingerprint.map(|fingerprint| self.names.value(fingerprint, codec, lookup.key));

@@ -17,7 +17,8 @@ use crate::nested::Dependencies;
 impl SecondTier {
     /// Lets a load begin without a call of the tier. `None` if it needs its markers now.
     pub(super) fn without_markers(&self, lookup: TierLookup<'_>) -> Option<RemoteWrite> {
-        (lookup.fingerprint.is_none() && !lookup.needs_markers && !lookup.overwrites).then_some(())?;
+        let changes_marker = lookup.overwrites || self.config.refreshes_all;
+        (lookup.fingerprint.is_none() && !lookup.needs_markers && !changes_marker).then_some(())?;
         let lease = self.config.tier.lease_of_all_changes()?;
         let names = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
         let seen = Some(SeenMarkers::unread(&names));

@@ -94,7 +94,8 @@ impl PublishQueue {
 
     fn append(&self, state: &mut State, write: CacheInvalidation) {
         state.bytes += memory_of(&write);
-        // The first target asks for the room of all, so that a write which fits into one message is not split.
+        // The first target asks for the room of all, so that a write which fits into one message is not
+        // split.
         let mut needed = encoded_len(&write);
         for one in write.into_each() {
             let bytes = mem::take(&mut needed).max(encoded_len(&one));
@@ -217,8 +218,8 @@ impl PublishQueue {
     /// The error for a call of the bus that has not returned.
     pub(crate) fn stalled(timeout: Duration) -> Error {
         Error::Backend(format!(
-            "the invalidation bus has not returned from `publish` within {timeout:?}; give the calls of its \
-             transport a timeout"
+            "the invalidation bus has not returned from `publish` within {timeout:?}; a transport of \
+             your own needs a timeout"
         ))
     }
 
