@@ -31,6 +31,10 @@ const LARGEST: u64 = 64 << 20;
 /// How many bytes of a slot the creation of a marker writes.
 const CREATED: usize = 12;
 
+/// A count tells the states of a slot within one millisecond apart, and wraps after about 2,000 steps. The
+/// steps are random, because a writer whose lock was deleted must not repeat the state of another writer.
+const LONGEST_STEP: u32 = 1 << 22;
+
 #[derive(Debug)]
 pub(super) struct Markers {
     named: NamedFile,
@@ -209,8 +213,10 @@ impl Markers {
         slot: Slot,
         locked: &Locked<'_>,
     ) -> io::Result<Option<(Slot, Bucket<'_>)>> {
-        let (mut new, count) = (slot, u16::from_le_bytes([slot[8], slot[9]]).wrapping_add(1));
-        new[..8].copy_from_slice(&Marker::changed().as_bytes()[..8]);
+        let (mut new, random) = (slot, *Marker::changed().as_bytes());
+        let count_of = |slot: &Slot| u32::from_le_bytes(std::array::from_fn(|at| slot[8 + at]));
+        let count = count_of(&slot).wrapping_add(1 + count_of(&random) % LONGEST_STEP);
+        new[..8].copy_from_slice(&random[..8]);
         new[8..HEAD].copy_from_slice(&count.to_le_bytes());
         let mut bucket = self.pins.bucket(place.offset, slot);
         bucket.follow(new, &place.ids());

@@ -8,7 +8,7 @@
 //! this file safe: torn, outdated or lost. It is never synced, and its errors are ignored.
 //!
 //! The file is a sparse row of buckets. Each lists the pins of several slots, the newest first. A pin has
-//! the id of the name (6 bytes), the head of the marker (10) and the checksum (8).
+//! the id of the name (6 bytes), the head of the marker (12) and the checksum (8).
 
 use std::io;
 
@@ -19,7 +19,7 @@ use super::system::{Access, NamedFile, Root, longest_file, read_at, set_length, 
 pub(super) const FILE: &str = "pins";
 
 /// How many bytes of a slot a change writes if it keeps pins. So the rest of a pinned marker is in the slot.
-pub(super) const HEAD: usize = 10;
+pub(super) const HEAD: usize = 12;
 
 const ID: usize = 6;
 const SIGNED: usize = ID + HEAD;

@@ -282,3 +282,20 @@ fn no_marker_returns_while_the_names_of_a_slot_race_and_the_lock_is_deleted() {
         }
     });
 }
+
+/// Two writers that have both read the slot before either has changed it, as after the deletion of the lock.
+#[test]
+fn two_changes_of_one_state_differ_in_more_than_their_time() {
+    let (tags, (tier, _)) = (tags_of_one_slot().0, started());
+    block_on(tier.create(&tags, HOUR)).unwrap();
+    let before = ["markers", "pins"].map(|name| (file(name), fs::read(file(name)).unwrap()));
+    let [first, second] = [(); 2].map(|()| {
+        for (path, bytes) in &before {
+            let file = fs::OpenOptions::new().write(true).open(path);
+            std::io::Write::write_all(&mut file.unwrap(), bytes).unwrap();
+        }
+        block_on(tier.change(&tags[..1], HOUR)).unwrap();
+        markers_of(&tier, &tags)[0].unwrap()
+    });
+    assert_ne!(first.as_bytes()[8..], second.as_bytes()[8..]);
+}
