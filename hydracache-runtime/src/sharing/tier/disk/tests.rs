@@ -295,7 +295,7 @@ fn two_changes_of_one_state_differ_in_more_than_their_time() {
             std::io::Write::write_all(&mut file.unwrap(), bytes).unwrap();
         }
         block_on(tier.change(&tags[..1], HOUR)).unwrap();
-        markers_of(&tier, &tags)[0].unwrap()
+        markers_of(&tier, &tags)[0]
     });
     assert_ne!(first.as_bytes()[8..], second.as_bytes()[8..]);
 }
