@@ -78,7 +78,7 @@ impl KnownContents {
         if let Some(known) = known.as_ref().filter(|known| began < known.until) {
             return Arc::clone(&known.contents);
         }
-        let contents = Arc::new(Contents::of(engine));
+        let contents = Arc::new(Contents::of(engine, MEASURING));
         let now = Instant::now();
         let until = now + MIN_AGE.max((now - began) * COST);
         *known = Some(Known { contents: Arc::clone(&contents), until });
@@ -87,7 +87,7 @@ impl KnownContents {
 }
 
 impl Contents {
-    fn of(engine: &Engine) -> Self {
+    fn of(engine: &Engine, measuring: Duration) -> Self {
         let (began, now) = (Instant::now(), engine.now());
         let (mut contents, mut census) = (Self::default(), Census::default());
         engine.visit(|key, entry, state| {
@@ -111,7 +111,7 @@ impl Contents {
             if share.examples.len() < EXAMPLES {
                 share.examples.push(key.to_owned());
             }
-            if share.measured > 0 && began.elapsed() > MEASURING {
+            if share.measured > 0 && began.elapsed() > measuring {
                 return;
             }
             let bytes = engine.size_of(key.as_str(), entry);
@@ -162,7 +162,7 @@ mod tests {
             }
             cache.put("raw", 1_u8, CacheOptions::new()).fire();
             cache.invalidate_key("users:3").fire();
-            let contents = Contents::of(&cache.engine);
+            let contents = Contents::of(&cache.engine, Duration::MAX);
             assert_eq!((contents.counts.live, contents.counts.stale, contents.counts.dead), (60, 0, 0));
             let share = |namespace| &contents.by_namespace[namespace];
             assert_eq!((share("users").entries, share("texts").entries, share("").entries), (29, 30, 1));

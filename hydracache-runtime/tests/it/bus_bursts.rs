@@ -5,7 +5,7 @@
 //! rates. `BURST` sets the number of invalidations.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use hydracache_runtime::{CacheEventKind, CacheInvalidationBus, HydraCache, InMemoryInvalidationBus};
 
@@ -34,7 +34,9 @@ async fn assert_no_flush(name: &str, bus: Arc<impl CacheInvalidationBus>, tags: 
     let queued = began.elapsed();
     // Enough only if the invalidations share messages.
     gate.let_pass(100 + tags as usize / 100);
-    soon(a.invalidate_tag("last").into_future()).await.unwrap();
+    // Its receipt would fail at once if this thread has kept the gate closed for ten seconds.
+    a.invalidate_tag("last").fire();
+    soon(a.drain(Duration::from_secs(60))).await.unwrap();
     assert_eq!(soon(last.recv()).await.unwrap().kind(), CacheEventKind::TagInvalidated);
     let rate = f64::from(tags) / began.elapsed().as_secs_f64();
     println!(
