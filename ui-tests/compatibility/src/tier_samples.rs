@@ -1,5 +1,5 @@
-//! Writes samples of the formats that `1ec29d25` is the first frozen release of: encoded values with a shape,
-//! records with many tags, markers with a time, the checkpoint of an outbox, and the folder of the disk tier.
+//! Writes samples of the formats since `1ec29d25`: encoded values with a shape or an outline, records with many
+//! tags, markers with a time, the checkpoint of an outbox, and the folder of the disk tier.
 
 use std::convert::Infallible;
 use std::fs;
@@ -17,6 +17,9 @@ use crate::samples::{profile, write_records};
 use crate::service::Service;
 use crate::shared_samples::{redis_records, with_tier};
 use crate::unique_name;
+
+/// The file of the pins, in the folder of a disk tier.
+pub const PINS: &str = "hydracache-disk-1/pins";
 
 /// From this length on, a value is compressed.
 const LARGE: usize = 100_000;
@@ -64,6 +67,22 @@ async fn table(source: char, length: usize) -> Row {
     Row { source, padding: " ".repeat(length) }
 }
 
+/// A list of numbers that is long enough to get an outline. Its 200 tags share slots with other tags.
+#[cached(name = "frozen.numbers", skip(source))]
+async fn numbers(source: char) -> Vec<u32> {
+    for id in 0..100 {
+        cell(id).await;
+    }
+    vec![source.into(); LARGE]
+}
+
+/// The source of the list of numbers.
+pub async fn read_numbers(cache: &HydraCache, source: char) -> Result<char> {
+    let numbers = runtime(cache)?.scope(numbers(source)).await;
+    anyhow::ensure!(numbers == vec![numbers[0]; LARGE], "the list has changed");
+    Ok(numbers[0].try_into()?)
+}
+
 /// The sources of a small and a large row, of a page that is made of the small row, and of an untagged value.
 pub async fn read_rows(cache: &HydraCache, source: char) -> Result<String> {
     let calls = async {
@@ -99,7 +118,8 @@ pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     write_records(&folder.join("redis_many_tags.txt"), tables)?;
     write_records(&folder.join("redis_markers.txt"), markers(redis).await?)?;
     write_checkpoint(folder, redis).await?;
-    write_disk(&folder.join("disk_functions")).await
+    write_disk(&folder.join("disk_functions")).await?;
+    write_pins(&folder.join("disk_pins")).await
 }
 
 /// A loaded value has one encoding. The value of a `put`, as in `values.txt`, has both.
@@ -163,6 +183,20 @@ async fn write_disk(folder: &Path) -> Result<()> {
     let cache = with_disk(folder);
     read_rows(&cache, 'a').await?;
     cache.invalidate_tag(format!("row:{LARGE}")).await?;
-    // It would keep the sample out of the repository.
+    remove_gitignore(folder)
+}
+
+/// A value that only its pins keep valid. A release without pins leaves no sample.
+async fn write_pins(folder: &Path) -> Result<()> {
+    let cache = with_disk(folder);
+    read_numbers(&cache, 'a').await?;
+    for id in 0..200 {
+        cache.invalidate_tag(format!("other:{id}")).await?;
+    }
+    if folder.join(PINS).exists() { remove_gitignore(folder) } else { Ok(fs::remove_dir_all(folder)?) }
+}
+
+/// That file would keep the sample out of the repository.
+fn remove_gitignore(folder: &Path) -> Result<()> {
     Ok(fs::remove_file(folder.join("hydracache-disk-1/.gitignore"))?)
 }

@@ -1,4 +1,4 @@
-//! Today's code uses what `1ec29d25` left in Redis and on the disk. The samples have the source `a`, and the
+//! Today's code uses what releases since `1ec29d25` left in Redis and on the disk. The samples have the source `a`, and the
 //! tests have the source `b`.
 
 use std::collections::HashMap;
@@ -12,7 +12,8 @@ use hydracache_cluster::RedisTier;
 use hydracache_compatibility::samples::{profile, read_records};
 use hydracache_compatibility::shared_samples::{toggle_server_id, with_tier};
 use hydracache_compatibility::tier_samples::{
-    Untagged, follow_and_read, markers, open_outbox, read_rows, read_tables, runtime, with_disk,
+    PINS, Untagged, follow_and_read, markers, open_outbox, read_numbers, read_rows, read_tables, runtime,
+    with_disk,
 };
 use hydracache_compatibility::unique_name;
 use redis::Commands as _;
@@ -135,6 +136,21 @@ async fn the_folder_of_the_disk_tier() {
         assert_eq!(read_rows(&with_disk(folder.path()), 'b').await.unwrap(), "abaa");
         with_disk(folder.path()).invalidate_tag("row:1").await.unwrap();
         assert_eq!(read_rows(&with_disk(folder.path()), 'c').await.unwrap(), "cbca");
+    }
+}
+
+#[tokio::test]
+async fn the_pins_of_the_disk_tier_and_the_outline_of_a_value() {
+    for sample in samples("disk_pins") {
+        let [whole, without_pins] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        copy_without_expiry(&sample, whole.path());
+        assert_eq!(read_numbers(&with_disk(whole.path()), 'b').await.unwrap(), 'a');
+        with_disk(whole.path()).invalidate_tag("a:1").await.unwrap();
+        assert_eq!(read_numbers(&with_disk(whole.path()), 'b').await.unwrap(), 'b');
+
+        copy_without_expiry(&sample, without_pins.path());
+        fs::remove_file(without_pins.path().join(PINS)).unwrap();
+        assert_eq!(read_numbers(&with_disk(without_pins.path()), 'b').await.unwrap(), 'b');
     }
 }
 
