@@ -14,6 +14,7 @@ use crate::cache::key_ops::{Found, KeyOps, LoadRequest};
 use crate::entry::Unfinished;
 use crate::entry::options::CacheOptions;
 use crate::key::tag::Tag;
+use crate::load::Execution;
 use crate::load::bulk::driver::{BulkBody, BulkDriver, Keys};
 use crate::load::bulk::{BulkOptions, BulkRun};
 use crate::load::error_sharing::ErrorCloner;
@@ -86,7 +87,8 @@ where
     Fut: Future<Output = Result<M, E>> + Send + 'static,
 {
     let keys = distinct(keys);
-    let mut run = BulkRun::new(keys.len(), BulkOptions { is_adoptable: true, ..BulkOptions::default() });
+    let mut run =
+        BulkRun::new(keys.len(), BulkOptions { execution: Execution::Adoptable, ..BulkOptions::default() });
     for key in &keys {
         let (tags, value_hook) = (|| (per_entry.tags)(key), per_entry.value_hook.as_ref());
         let request = LoadRequest { value_hook, tags: Some(&tags), ..LoadRequest::new(&options) };

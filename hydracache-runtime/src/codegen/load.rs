@@ -12,7 +12,7 @@ use super::request::Request;
 use super::{CachedFn, Description, OutputOf, Returned};
 use crate::audit::{Arguments, Told, before_body};
 use crate::base::error::Error;
-use crate::engine::{Claim, Initiator, LoadMode};
+use crate::engine::{Claim, LoadMode};
 use crate::entry::options::CacheOptions;
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
@@ -20,7 +20,7 @@ use crate::key::Key;
 use crate::key::KeyBuf;
 use crate::key::tag::Tag;
 use crate::load::driver::{Closure, Driver, Returns};
-use crate::load::{self, Bypass, Bypassed, Call, Execution, KeyOps, Run};
+use crate::load::{self, Bypass, Bypassed, Call, Execution, Run};
 
 /// A call that must load.
 pub struct Load<F, R = Once> {
@@ -191,7 +191,7 @@ impl Pending {
             if self.request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared };
         match self.values.call(self.miss, &mut options, mode) {
             Ok(call) => Run::miss(call, execution),
-            Err(bypassed) => Run::bypass(bypassed),
+            Err(bypassed) => Run::bypass(bypassed, execution),
         }
     }
 }
@@ -246,9 +246,7 @@ fn bypass_invalid(
 ) -> Option<Box<Bypass>> {
     let ops = ops_of(claim, site);
     ops.report_obstacle(Obstacle::InvalidCall, error);
-    if mode == LoadMode::ForceReload {
-        // The new value cannot be stored, but it shows that the cached one is outdated.
-        KeyOps::raw(&claim.engine).remove(claim.key.as_key(), Initiator::Caller).fire();
-    }
-    Bypass::begin(&ops, Some(claim.key.as_str()), None)
+    let key = claim.key.as_str();
+    let bypass = Bypass::begin(&ops, Some(key), None);
+    if mode == LoadMode::ForceReload { Some(Bypass::of_refresh(bypass, &ops, key)) } else { bypass }
 }

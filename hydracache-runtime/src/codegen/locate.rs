@@ -10,12 +10,11 @@ use crate::cache::HydraCache;
 use crate::cache::key_ops::{KeyOps, Namespace};
 use crate::engine::Function as _;
 use crate::engine::TaskScope;
-use crate::engine::{Claim, Engine, Initiator};
+use crate::engine::{Claim, Engine};
 use crate::event::{Count, Counters, Obstacle};
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::with_function;
-use crate::invalidation::CacheInvalidation;
 use crate::key::{CallKey, Key, KeyBuf, KeyRef, Through};
 use crate::load::{Bypass, Miss};
 use crate::memory::InsertionCount;
@@ -138,20 +137,21 @@ pub(super) fn reach<'a, 'k>(
     }
 }
 
-/// Call it before a `refresh`. With caching switched off its value is not stored, so it must end the old
-/// value, which other processes and later runs still use.
+/// The look-up of a `refresh`, which always misses.
 #[cold]
-pub(super) fn invalidate_if_off(site: &'static CallSite, cache: Option<&HydraCache>, written: &CallKey<'_>) {
-    with(site, cache, |function| {
-        let off =
-            function.filter(|function| function.state.is_bypassed() || function.engine.validity.is_off());
-        if let (Some(function), Ok(key)) = (off, written.stored()) {
-            function
-                .engine
-                .request(CacheInvalidation::Key(key.as_str().to_owned()), Initiator::Caller)
-                .fire();
+pub(super) fn refreshed(
+    site: &'static CallSite,
+    cache: Option<&HydraCache>,
+    written: &CallKey<'_>,
+) -> Missed {
+    with(site, cache, |function| match (function, written.stored()) {
+        (Some(function), Ok(key)) if function.state.is_bypassed() => {
+            Err(Some(Bypass::of_refresh(bypass(&function, Some(written)), &function.ops(), key.as_str())))
         }
-    });
+        (function, _) => {
+            reach(site, function, written).map(|(function, key)| missed(&function, key, written, None))
+        }
+    })
 }
 
 #[inline(never)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::function::Values;
 use super::hot_cache::offer;
 use super::load::Pending;
-use super::locate::{Located, Missed, bypass, invalidate_if_off, missed, reach, with};
+use super::locate::{Located, Missed, bypass, missed, reach, refreshed, with};
 use super::refresh::Due;
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
@@ -180,13 +180,10 @@ impl<'c> Search<'c> {
             return self.miss(decline(site, self.cache, self.has_key.then_some(written)));
         }
         if self.request == Some(Request::Refresh) {
-            invalidate_if_off(site, self.cache, written);
+            return self.miss(refreshed(site, self.cache, written));
         }
         with(site, self.cache, |located| match reach(site, located, written) {
             Err(bypass) => self.miss(Err(bypass)),
-            Ok((located, key)) if self.request == Some(Request::Refresh) => {
-                self.miss(Ok(missed(&located, key, written, None)))
-            }
             Ok((located, key)) => self.ask_store(&located, key, written, error),
         })
     }

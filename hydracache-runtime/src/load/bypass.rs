@@ -5,6 +5,7 @@ use std::task::{Context, Poll, ready};
 use super::admit::is_outdated_by_own_write;
 use super::key_ops::KeyOps;
 use super::leader::{depend_on_every_tag, entry_without_value};
+use super::published::{Publishing, invalidate_instead};
 use super::value_hook::ValueHook;
 use crate::base::sync::Arc;
 use crate::engine::answer::{Answer, Failure, Loaded};
@@ -13,6 +14,7 @@ use crate::engine::{Engine, EntrySpec, frame};
 use crate::entry::content::AnyValue;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
+use crate::entry::{Entry, Unfinished};
 use crate::key::tag::{EntryTags, Tag};
 use crate::load::loader_frame::LoaderFrame;
 
@@ -27,6 +29,8 @@ pub struct Bypass {
     spec: EntrySpec,
     lacks_tags: bool,
     has_value: bool,
+    /// For a `refresh`: the key whose cached value is outdated by the answer.
+    refreshes: Option<String>,
 }
 
 impl Bypass {
@@ -38,7 +42,18 @@ impl Bypass {
     /// Tracks the key, or all keys of the namespace. `since` is the stamp of an earlier snapshot that the
     /// read uses.
     pub(crate) fn begin(ops: &KeyOps<'_>, key: Option<&str>, since: Option<u64>) -> Option<Box<Self>> {
-        let engine = Self::is_needed().then(|| Arc::clone(ops.engine))?;
+        Self::is_needed().then(|| Self::new(ops, key, since))
+    }
+
+    /// Turns the result of [`begin`](Self::begin) into the record of a `refresh` of `key`.
+    pub(crate) fn of_refresh(begun: Option<Box<Self>>, ops: &KeyOps<'_>, key: &str) -> Box<Self> {
+        let mut bypass = begun.unwrap_or_else(|| Self::new(ops, Some(key), None));
+        bypass.refreshes = Some(key.to_owned());
+        bypass
+    }
+
+    fn new(ops: &KeyOps<'_>, key: Option<&str>, since: Option<u64>) -> Box<Self> {
+        let engine = Arc::clone(ops.engine);
         let (is_tracked, now) = (engine.begin_read().is_some(), engine.read_stamp());
         let read_stamp = ReadStamp { stamp: since.unwrap_or(now.stamp), ..now };
         let spec = EntrySpec { tags: EntryTags::new(ops.namespace_version()), ..EntrySpec::default() };
@@ -48,7 +63,7 @@ impl Bypass {
             None => engine.track_any_key(read_stamp.stamp, spec.tags.namespace_name()),
         }
         let key = key.map(str::to_owned);
-        Some(Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false }))
+        Box::new(Self { engine, read_stamp, key, spec, lacks_tags: false, has_value: false, refreshes: None })
     }
 
     pub(crate) fn add_tags(&mut self, tags: &[Tag]) {
@@ -100,10 +115,18 @@ impl Drop for Bypass {
 pub(crate) struct Bypassed(pub(crate) Option<(Box<Bypass>, Option<ValueHook>)>);
 
 impl Bypassed {
-    pub(super) fn finish(self, value: Option<&AnyValue>) {
-        if let (Some((bypass, hook)), Some(value)) = (self.0, value) {
+    /// The loader has succeeded. `value` is `None` for a key that a bulk loader has not found. After a
+    /// `refresh`, returns the cache whose invalidation the call must wait for.
+    pub(super) fn finish(self, value: Option<&AnyValue>) -> Option<Arc<Engine>> {
+        let (mut bypass, hook) = self.0?;
+        let refreshed = bypass.refreshes.take().map(|key| {
+            invalidate_instead(&bypass.engine, key);
+            Arc::clone(&bypass.engine)
+        });
+        if let Some(value) = value {
             bypass.finish(hook.as_ref(), value);
         }
+        refreshed
     }
 }
 
@@ -111,17 +134,30 @@ impl Bypassed {
 pub(crate) struct BypassRun {
     frame: LoaderFrame,
     record: Bypassed,
+    is_blocking: bool,
+    /// A `refresh` that waits, with its value. The loader holds a value only during one poll.
+    publishing: Option<(Publishing, Option<Arc<Entry>>)>,
 }
 
 impl BypassRun {
-    pub(super) fn new(record: Bypassed) -> Self {
-        Self { frame: LoaderFrame::bypassing(), record }
+    pub(super) fn new(record: Bypassed, is_blocking: bool) -> Self {
+        Self { frame: LoaderFrame::bypassing(), record, is_blocking, publishing: None }
     }
 
     pub(super) fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {
-        ready!(self.frame.call(|| loader.poll("".into(), context)));
-        std::mem::take(&mut self.record).finish(loader.value());
-        Poll::Ready(if loader.value().is_some() { Ok(Loaded::UNCACHED) } else { Err(Failure::Loader) })
+        if self.publishing.is_none() {
+            ready!(self.frame.call(|| loader.poll("".into(), context)));
+            let record = std::mem::take(&mut self.record);
+            let value = loader.value().ok_or(Failure::Loader)?;
+            self.publishing = record
+                .finish(Some(value))
+                .and_then(|engine| Publishing::begin(&engine, self.is_blocking))
+                .map(|publishing| (publishing, loader.take_value().map(Unfinished::without_expiry)));
+        }
+        let Some((publishing, entry)) = &mut self.publishing else {
+            return Poll::Ready(Ok(Loaded::UNCACHED));
+        };
+        publishing.poll(context).map(|()| Ok(Loaded { entry: entry.take(), ..Loaded::UNCACHED }))
     }
 
     pub(super) fn cancel(&mut self, body: &mut dyn Cancel) {

@@ -48,7 +48,7 @@ use std::task::{Context, Poll};
 use self::call::{Step, Unanswered};
 use self::key_ops::HitAction;
 use self::leader::{Loading, Place, Record};
-use self::published::Publishing;
+use self::published::{Publishing, invalidate_instead};
 use self::run::{Waiting, Watched};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
@@ -211,7 +211,9 @@ impl MissRun {
         if polled.is_ready() {
             self.unanswered.end();
             if Publishing::applies_to(&self.call)
-                && let Some(publishing) = Publishing::begin(&self.call.own.engine)
+                && matches!(polled, Poll::Ready(Ok(_)))
+                && let Some(publishing) =
+                    Publishing::begin(&self.call.own.engine, self.execution == Execution::Blocking)
                 && let Poll::Ready(Ok(loaded)) = polled
             {
                 return self.publish(Box::new((publishing, loaded)), context);
@@ -316,6 +318,9 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     }
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
+        _ if refresh.is_some() && engine.validity.is_off() => {
+            invalidate_instead(engine, key.as_str().to_owned());
+        }
         _ if refresh.is_some() && engine.holds_copies() => {
             if place == Place::Memory && has_value && !stored {
                 claim.record_discard(&entry);

@@ -1,33 +1,52 @@
-//! A `refresh` returns only when the second tier knows that older values are outdated, as an invalidation
+//! A `refresh` returns only when other processes know that older values are outdated, as an invalidation
 //! does.
 
 use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use super::call::Call;
-use crate::engine::{Engine, LoadMode};
-use crate::invalidation::Ticket;
+use crate::base::error::CacheResult;
+use crate::engine::{Engine, Initiator, LoadMode};
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
 
-pub(super) struct Publishing(Ticket);
+/// For a `refresh` whose answer cannot be stored, for example because caching is off. Other processes and
+/// later runs would still use the old value.
+#[cold]
+pub(super) fn invalidate_instead(engine: &Engine, key: String) {
+    engine.request(CacheInvalidation::Key(key), Initiator::Caller).fire();
+}
+
+pub(super) struct Publishing(Box<WriteReceipt>);
 
 impl Publishing {
     /// Whether the call must wait after its commit.
     #[inline]
     pub(super) fn applies_to(call: &Call) -> bool {
-        call.mode() == LoadMode::ForceReload && call.own.engine.holds_copies()
+        let engine = &call.own.engine;
+        call.mode() == LoadMode::ForceReload && (engine.holds_copies() || engine.validity.is_off())
     }
 
-    /// `None` if the tier has everything.
+    /// `None` if nothing is left to wait for. A blocking call waits here, because only a receipt knows
+    /// whether the bus needs the blocked thread.
     #[cold]
-    pub(super) fn begin(engine: &Engine) -> Option<Self> {
-        engine.remote()?.last_ticket().map(Self)
+    pub(super) fn begin(engine: &Engine, is_blocking: bool) -> Option<Self> {
+        let receipt = WriteReceipt::announced(Ok(()), Some(engine.remote()?.last_ticket()?));
+        if is_blocking {
+            log_failure(receipt.wait_blocking());
+            return None;
+        }
+        Some(Self(Box::new(receipt)))
     }
 
     pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        if let Err(error) = ready!(Pin::new(&mut self.0).poll(context)) {
-            // The queue warns once for the whole outage.
-            tracing::debug!(%error, "other processes may keep the value from before a `refresh` for a while");
-        }
-        Poll::Ready(())
+        Pin::new(&mut self.0).poll(context).map(log_failure)
+    }
+}
+
+fn log_failure(published: CacheResult<()>) {
+    if let Err(error) = published {
+        // The queue warns once for the whole outage.
+        tracing::debug!(%error, "other processes may keep the value from before a `refresh` for a while");
     }
 }

@@ -19,11 +19,12 @@ use crate::engine::flights::Progress;
 use crate::engine::loader::{Cancel, Loader};
 
 /// Where the loader of a call runs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Execution {
     /// On the thread of the caller, to its end.
     Blocking,
     /// In the task of the caller. It is cancelled with the caller.
+    #[default]
     InPlace,
     /// The same, but it continues in the background if the caller gives up.
     Adoptable,
@@ -50,8 +51,8 @@ impl Run {
         Self(State::Miss(run, (execution != Execution::Blocking).then(Watched::new)))
     }
 
-    pub(crate) fn bypass(record: Bypassed) -> Self {
-        Self(State::Bypass(Box::new(BypassRun::new(record))))
+    pub(crate) fn bypass(record: Bypassed, execution: Execution) -> Self {
+        Self(State::Bypass(Box::new(BypassRun::new(record, execution == Execution::Blocking))))
     }
 
     pub(super) fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer> {

@@ -29,9 +29,17 @@ struct Gated {
 
 impl Gated {
     fn new(needs: Option<ThreadId>) -> (Self, HydraCache) {
-        let permits = Arc::new(Semaphore::new(0));
-        let bus = Self { permits, arrived: Arc::default(), accepted: Arc::default(), needs };
+        let bus = Self::without_cache(needs);
         (bus.clone(), HydraCache::local().invalidation_bus(bus).build())
+    }
+
+    fn without_cache(needs: Option<ThreadId>) -> Self {
+        Self {
+            permits: Arc::new(Semaphore::new(0)),
+            arrived: Arc::default(),
+            accepted: Arc::default(),
+            needs,
+        }
     }
 
     /// Runs `call`, and accepts its invalidation only after that has arrived. Returns how many were accepted
@@ -128,6 +136,38 @@ fn a_thread_that_the_bus_needs_does_not_wait_for_it() {
     bus.permits.add_permits(1);
     cache.drain_blocking(TIMEOUT).unwrap();
     assert_eq!(bus.accepted.load(SeqCst), 1);
+}
+
+#[cfg(feature = "toml")]
+#[cached(bulk = ids)]
+fn plans(ids: &[u32]) -> std::collections::HashMap<u32, u32> {
+    ids.iter().map(|id| (*id, 2)).collect()
+}
+
+#[test]
+#[cfg(feature = "toml")]
+fn with_caching_off_a_blocking_refresh_waits_like_a_write() {
+    let refreshes: [fn(); 2] =
+        [|| assert_eq!(plan::refresh(1, 2), 2), || assert_eq!(plans::refresh(&[1])[&1], 2)];
+    for setting in ["enabled = false", "caches.default.enabled = false"] {
+        let switched_off = |needs| {
+            let bus = Gated::without_cache(needs);
+            let runtime = hydracache::Runtime::builder()
+                .config(hydracache::settings::HydraCacheConfig::from_toml(setting));
+            let runtime = runtime.named("side", HydraCache::local());
+            (bus.clone(), runtime.cache(HydraCache::local().invalidation_bus(bus)).build().unwrap())
+        };
+        for refresh in refreshes {
+            let (bus, caches) = switched_off(None);
+            assert_eq!(bus.accepted_during(|| caches.sync_scope(refresh)), 1, "{setting}");
+
+            let (bus, caches) = switched_off(Some(thread::current().id()));
+            caches.sync_scope(refresh);
+            assert_eq!(caches.default_cache().stats().unconfirmed_writes, 1, "{setting}");
+            bus.permits.add_permits(1);
+            caches.default_cache().drain_blocking(TIMEOUT).unwrap();
+        }
+    }
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! Writes samples of the formats since `1ec29d25`: encoded values with a shape or an outline, records with many
-//! tags, markers with a time, the checkpoint of an outbox, and the folder of the disk tier.
+//! Writes samples of the formats since `1ec29d25`: encoded values with a shape or an outline, records with
+//! many tags, markers with a time, the checkpoint of an outbox, and the folder of the disk tier.
 
 use std::convert::Infallible;
 use std::fs;

@@ -6,9 +6,7 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
-use crate::codegen::locate::{
-    Located, Missed, bypass_key, invalidate_if_off, missed, ops_of, reach, warn_of, with,
-};
+use crate::codegen::locate::{Located, Missed, bypass_key, missed, ops_of, reach, refreshed, warn_of, with};
 use crate::codegen::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
@@ -146,9 +144,6 @@ impl KeyEntry {
         let site = values.site;
         let written = written.map(|written| CallKey::new(written, &site.stem));
         let written = written.as_ref();
-        if let Some(written) = written.filter(|_| !declined && look == Look::Refresh) {
-            invalidate_if_off(site, cache, written);
-        }
         let (found, at) = match written.filter(|_| !declined) {
             None => (
                 Found::Nothing,
@@ -157,9 +152,10 @@ impl KeyEntry {
             Some(written) if look == Look::Address => {
                 (address(site, cache, written).map_or(Found::Nothing, Found::Address), Err(None))
             }
+            Some(written) if look == Look::Refresh => (Found::Nothing, refreshed(site, cache, written)),
             Some(written) => with(site, cache, |function| match reach(site, function, written) {
                 Err(bypass) => (Found::Nothing, Err(bypass)),
-                Ok((function, key)) if matches!(look, Look::Skip | Look::Refresh) => {
+                Ok((function, key)) if look == Look::Skip => {
                     (Found::Nothing, Ok(missed(&function, key, written, None)))
                 }
                 Ok((function, key)) => ask_store(&values, &function, key, written, look == Look::InWindows),

@@ -9,6 +9,7 @@ use crate::engine::{LoadMode, frame};
 use crate::event::Count;
 use crate::functions::call_site::CallSite;
 use crate::functions::runtime::with_function;
+use crate::load::Execution;
 use crate::load::batching::Reason;
 use crate::load::bulk::{BulkOptions, BulkRun};
 use crate::load::checks::is_extra_run;
@@ -40,8 +41,8 @@ impl<K: BulkArgument> Plan<K> {
         renew: &dyn Fn(Vec<K>) -> Option<Renewal>,
     ) -> Self {
         let keys = if keys.len() > 1 { distinct(keys) } else { keys };
-        let options =
-            BulkOptions { uses_policy: !site.shares_entries(), caches_absence, is_adoptable: false };
+        let execution = if site.is_async() { Execution::InPlace } else { Execution::Blocking };
+        let options = BulkOptions { uses_policy: !site.shares_entries(), caches_absence, execution };
         let mut run = BulkRun::new(keys.len(), options);
         let (look, mode, reason) = match Request::take(site) {
             Some(Request::Renew) => return Self::of_renewal(keys, run, entry),

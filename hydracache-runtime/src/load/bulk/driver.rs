@@ -45,7 +45,7 @@ impl<L, F, S, V> BulkBody<L, F, S, V> {
 pub(crate) struct BulkDriver<K, E, L, F, S, V> {
     keys: Keys<K, E>,
     body: BulkBody<L, F, S, V>,
-    /// For an [adoptable](super::BulkOptions::is_adoptable) run.
+    /// For an [adoptable](super::Execution::Adoptable) run.
     detach: Option<fn(&mut Self, BulkRun) -> BoxFuture<'static, ()>>,
 }
 

@@ -19,6 +19,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 
 use self::query::{Leaders, Query};
+use super::Execution;
 use super::background::{Background, NewTask};
 use super::call::{Step, Unanswered};
 use super::leader::Taken;
@@ -45,8 +46,7 @@ pub(crate) struct BulkOptions {
     pub(crate) uses_policy: bool,
     /// Whether a key that the loader leaves out is stored as absent.
     pub(crate) caches_absence: bool,
-    /// Whether a load continues in the background if the caller gives up.
-    pub(crate) is_adoptable: bool,
+    pub(crate) execution: Execution,
 }
 
 /// Steps 3 to 5 for the keys of one bulk call. A key is named by its position in the call. Call
@@ -72,7 +72,7 @@ pub(crate) struct BulkRun {
     /// `None` if no key has missed.
     watched: Option<Watched>,
     unanswered: Unanswered,
-    /// For a `refresh`: the cache whose second tier must know of it before it returns.
+    /// For a `refresh`: the cache that must have published it before it returns.
     refreshes_in: Option<Arc<Engine>>,
 }
 
@@ -203,8 +203,10 @@ impl BulkRun {
             let leaders = ready!(self.poll_leaders(loader.error(), context));
             watched.inspect(|watched| leaders.iter().for_each(|(_, leader)| watched.show_in(&leader.claim)));
             self.lead(leaders, loader)?
-        } else if let Some(publishing) =
-            self.refreshes_in.take().and_then(|engine| Publishing::begin(&engine))
+        } else if let Some(publishing) = self
+            .refreshes_in
+            .take()
+            .and_then(|engine| Publishing::begin(&engine, self.options.execution == Execution::Blocking))
         {
             Stage::Publishing(publishing)
         } else if let Some((failure, shared)) = self.failure.take() {
@@ -330,8 +332,8 @@ impl BulkRun {
             return Ok(Stage::Claiming);
         }
         let query = Query::start(leaders, self.options, loader)?;
-        let background =
-            self.options.is_adoptable.then(|| Box::new(Background::new(&query.claims[0].engine)));
+        let background = (self.options.execution == Execution::Adoptable)
+            .then(|| Box::new(Background::new(&query.claims[0].engine)));
         Ok(Stage::Loading(query, background))
     }
 
@@ -358,10 +360,12 @@ impl BulkRun {
         }
         for (at, record) in mem::take(&mut self.bypassed) {
             let row = loader.take_row(at);
-            record.finish(row.as_ref().map(Unfinished::value));
+            if let Some(engine) = record.finish(row.as_ref().map(Unfinished::value)) {
+                self.refreshes_in = Some(engine);
+            }
             self.entries[at] = row.map(Unfinished::without_expiry);
         }
-        Ok(None)
+        Ok(Some(Stage::Claiming))
     }
 
     /// The caller is gone. Returns a run with only the load, if that goes on without it. Otherwise cancels

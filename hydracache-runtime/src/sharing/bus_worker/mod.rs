@@ -71,7 +71,7 @@ impl Link {
 
     /// A ticket for the latest invalidation that is not published yet. `None` if all are.
     pub(super) fn last_ticket(&self) -> Option<Ticket> {
-        self.queue.last_ticket()
+        Some(self.queue.last_ticket()?.needing(self.needs_thread).counted_in(&self.unconfirmed))
     }
 
     /// The number of invalidations that are not published yet.

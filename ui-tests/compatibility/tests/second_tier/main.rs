@@ -7,6 +7,7 @@ mod ages;
 mod dependencies;
 mod outages;
 mod reads;
+mod refreshes;
 mod releases;
 mod support;
 mod writes;

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use hydracache::testing::ManualClock;
 use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
-use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime};
+use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime, RuntimeBuilder};
 use hydracache_cluster::RedisTier;
 use hydracache_compatibility::unique_name;
 use tempfile::TempDir;
@@ -43,6 +43,8 @@ pub(crate) struct Control {
     /// How much time the test has added since each value was written.
     added: Mutex<HashMap<String, Duration>>,
     pub(crate) writes: AtomicU64,
+    /// No invalidation reaches the tier while a test holds this lock for writing.
+    pub(crate) invalidations: tokio::sync::RwLock<()>,
 }
 
 /// Runs a test with each tier.
@@ -71,12 +73,16 @@ impl Shared {
     }
 
     pub(crate) fn process_with(&self, settings: LocalBuilder) -> Runtime {
+        self.builder(settings).build().unwrap()
+    }
+
+    pub(crate) fn builder(&self, settings: LocalBuilder) -> RuntimeBuilder {
         let tier: Box<dyn Tier> = match &self.place[..] {
             [url, prefix] => Box::new(RedisTier::connect(url.as_str()).prefix(prefix)),
             folder => Box::new(DiskTier::open(&folder[0])),
         };
         let cache = settings.tier(Controlled(tier, Arc::clone(&self.control))).tier_timeout(HUNG);
-        Runtime::builder().cache(cache).provide(Arc::clone(&self.source)).build().unwrap()
+        Runtime::builder().cache(cache).provide(Arc::clone(&self.source))
     }
 
     /// Runs a call in a new process, which ends afterwards.
@@ -148,6 +154,7 @@ impl Tier for Controlled {
     }
 
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        drop(self.1.invalidations.read().await);
         self.0.change(markers, ttl).await
     }
 
