@@ -246,7 +246,7 @@ fn bypass_invalid(
 ) -> Option<Box<Bypass>> {
     let ops = ops_of(claim, site);
     ops.report_obstacle(Obstacle::InvalidCall, error);
-    let key = claim.key.as_str();
-    let bypass = Bypass::begin(&ops, Some(key), None);
+    let key = Some(claim.key.as_str());
+    let bypass = Bypass::begin(&ops, key, None);
     if mode == LoadMode::ForceReload { Some(Bypass::of_refresh(bypass, &ops, key)) } else { bypass }
 }

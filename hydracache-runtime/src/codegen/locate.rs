@@ -144,13 +144,9 @@ pub(super) fn refreshed(
     cache: Option<&HydraCache>,
     written: &CallKey<'_>,
 ) -> Missed {
-    with(site, cache, |function| match (function, written.stored()) {
-        (Some(function), Ok(key)) if function.state.is_bypassed() => {
-            Err(Some(Bypass::of_refresh(bypass(&function, Some(written)), &function.ops(), key.as_str())))
-        }
-        (function, _) => {
-            reach(site, function, written).map(|(function, key)| missed(&function, key, written, None))
-        }
+    with(site, cache, |function| match function {
+        Some(function) if function.state.is_bypassed() => Err(bypass_refresh(&function, Some(written))),
+        _ => reach(site, function, written).map(|(function, key)| missed(&function, key, written, None)),
     })
 }
 
@@ -180,6 +176,15 @@ pub(super) fn bypass(function: &Located<'_>, key: Option<&CallKey<'_>>) -> Optio
         key.filter(|key| key.through() == Through::Pool).and_then(|key| key.stored().ok()).map(Key::as_str),
         key.and_then(CallKey::tag_of_case_variants).as_deref(),
     )
+}
+
+/// The same for a `refresh`. Without a key, any entry of the function may be the outdated one.
+#[cold]
+pub(super) fn bypass_refresh(function: &Located<'_>, key: Option<&CallKey<'_>>) -> Option<Box<Bypass>> {
+    let begun = bypass(function, key);
+    // A key that is too long has no entry.
+    let Ok(key) = key.map(CallKey::stored).transpose() else { return begun };
+    Some(Bypass::of_refresh(begun, &function.ops(), key.map(Key::as_str)))
 }
 
 #[cold]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::function::Values;
 use super::hot_cache::offer;
 use super::load::Pending;
-use super::locate::{Located, Missed, bypass, missed, reach, refreshed, with};
+use super::locate::{Located, Missed, bypass, bypass_refresh, missed, reach, refreshed, with};
 use super::refresh::Due;
 use super::request::Request;
 use super::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
@@ -168,18 +168,21 @@ impl<'c> Search<'c> {
         shows_age: bool,
     ) -> Self {
         let request = Request::take(values.site);
-        let (needs_age, has_key) =
-            (shows_age || request.is_some(), !declined || declined_has_key(values.site));
+        let (needs_age, has_key) = (
+            shows_age || request.is_some(),
+            !declined || declined_has_key(values.site, request == Some(Request::Refresh)),
+        );
         Self { values, cache, request, declined, in_windows, needs_age, has_key }
     }
 
     fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
         let site = self.values.site;
         let written = &CallKey::new(written, &site.stem);
+        let is_refresh = self.request == Some(Request::Refresh);
         if self.declined {
-            return self.miss(decline(site, self.cache, self.has_key.then_some(written)));
+            return self.miss(decline(site, self.cache, self.has_key.then_some(written), is_refresh));
         }
-        if self.request == Some(Request::Refresh) {
+        if is_refresh {
             return self.miss(refreshed(site, self.cache, written));
         }
         with(site, self.cache, |located| match reach(site, located, written) {
@@ -229,17 +232,21 @@ impl<'c> Search<'c> {
     }
 }
 
-/// Whether a call for which `when` or `enabled` is false must still write its key, for the loader around it.
-pub(super) fn declined_has_key(site: &CallSite) -> bool {
-    Bypass::is_needed() && !site.has_guarded_key()
+/// Whether a call for which `when` or `enabled` is false must still write its key: to invalidate it, or for
+/// the loader around the call.
+pub(super) fn declined_has_key(site: &CallSite, is_refresh: bool) -> bool {
+    (is_refresh || Bypass::is_needed()) && !site.has_guarded_key()
 }
 
-/// A call that bypasses the cache, because `when` or `enabled` is false.
+/// A call that bypasses the cache, because `when` or `enabled` is false, or because it is in a transaction.
 #[cold]
 pub(super) fn decline(
     site: &'static CallSite,
     cache: Option<&HydraCache>,
     key: Option<&CallKey<'_>>,
+    is_refresh: bool,
 ) -> Missed {
-    Err(with(site, cache, |function| bypass(&function?, key)))
+    // Without conditions the cause is a transaction, whose reads say nothing about the cached value.
+    let begin = if is_refresh && site.has_conditions() { bypass_refresh } else { bypass };
+    Err(with(site, cache, |function| begin(&function?, key)))
 }

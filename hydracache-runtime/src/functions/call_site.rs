@@ -240,6 +240,11 @@ impl CallSite {
         self.facts.settings
     }
 
+    /// Whether the attribute has `when` or `enabled`.
+    pub(crate) fn has_conditions(&self) -> bool {
+        self.facts.settings.iter().any(|(name, _)| matches!(*name, "when" | "enabled"))
+    }
+
     /// Whether the function uses the entries of another one (`entries`).
     pub(crate) fn shares_entries(&self) -> bool {
         self.facts.settings.iter().any(|(name, _)| *name == "entries")

@@ -15,6 +15,7 @@ use crate::entry::content::AnyValue;
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::{Entry, Unfinished};
+use crate::invalidation::CacheInvalidation;
 use crate::key::tag::{EntryTags, Tag};
 use crate::load::loader_frame::LoaderFrame;
 
@@ -29,8 +30,8 @@ pub struct Bypass {
     spec: EntrySpec,
     lacks_tags: bool,
     has_value: bool,
-    /// For a `refresh`: the key whose cached value is outdated by the answer.
-    refreshes: Option<String>,
+    /// For a `refresh`: what its answer outdates.
+    refreshes: Option<CacheInvalidation>,
 }
 
 impl Bypass {
@@ -45,10 +46,14 @@ impl Bypass {
         Self::is_needed().then(|| Self::new(ops, key, since))
     }
 
-    /// Turns the result of [`begin`](Self::begin) into the record of a `refresh` of `key`.
-    pub(crate) fn of_refresh(begun: Option<Box<Self>>, ops: &KeyOps<'_>, key: &str) -> Box<Self> {
-        let mut bypass = begun.unwrap_or_else(|| Self::new(ops, Some(key), None));
-        bypass.refreshes = Some(key.to_owned());
+    /// Turns the result of [`begin`](Self::begin) into the record of a `refresh` of the key, or of any key of
+    /// the namespace.
+    pub(crate) fn of_refresh(begun: Option<Box<Self>>, ops: &KeyOps<'_>, key: Option<&str>) -> Box<Self> {
+        let mut bypass = begun.unwrap_or_else(|| Self::new(ops, key, None));
+        bypass.refreshes = Some(match key {
+            Some(key) => CacheInvalidation::Key(key.to_owned()),
+            None => CacheInvalidation::Namespace(bypass.spec.tags.namespace_name().to_owned()),
+        });
         bypass
     }
 
@@ -119,8 +124,8 @@ impl Bypassed {
     /// `refresh`, returns the cache whose invalidation the call must wait for.
     pub(super) fn finish(self, value: Option<&AnyValue>) -> Option<Arc<Engine>> {
         let (mut bypass, hook) = self.0?;
-        let refreshed = bypass.refreshes.take().map(|key| {
-            invalidate_instead(&bypass.engine, key);
+        let refreshed = bypass.refreshes.take().map(|outdated| {
+            invalidate_instead(&bypass.engine, outdated);
             Arc::clone(&bypass.engine)
         });
         if let Some(value) = value {

@@ -61,6 +61,7 @@ use crate::entry::content::AnyValue;
 use crate::entry::load_policy::{Decision, LoadPolicy};
 use crate::entry::read::ReadError;
 use crate::entry::value::Format;
+use crate::invalidation::CacheInvalidation;
 use crate::key::KeyRef;
 use crate::nested::Written;
 
@@ -319,7 +320,7 @@ fn commit(leader: &mut Leader, record: Record) -> Arc<Entry> {
     claim.check_own_writes(stored || !has_value || matches!(place, Place::Tier | Place::Waiters));
     match place {
         _ if refresh.is_some() && engine.validity.is_off() => {
-            invalidate_instead(engine, key.as_str().to_owned());
+            invalidate_instead(engine, CacheInvalidation::Key(key.as_str().to_owned()));
         }
         _ if refresh.is_some() && engine.holds_copies() => {
             if place == Place::Memory && has_value && !stored {

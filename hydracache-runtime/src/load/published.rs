@@ -13,8 +13,8 @@ use crate::invalidation::receipt::WriteReceipt;
 /// For a `refresh` whose answer cannot be stored, for example because caching is off. Other processes and
 /// later runs would still use the old value.
 #[cold]
-pub(super) fn invalidate_instead(engine: &Engine, key: String) {
-    engine.request(CacheInvalidation::Key(key), Initiator::Caller).fire();
+pub(super) fn invalidate_instead(engine: &Engine, outdated: CacheInvalidation) {
+    engine.request(outdated, Initiator::Caller).fire();
 }
 
 pub(super) struct Publishing(Box<WriteReceipt>);

@@ -108,6 +108,26 @@ async fn page(id: u64, is_preview: bool) -> u64 {
     id
 }
 
+#[hydracache::test]
+async fn a_refresh_that_bypasses_the_cache_invalidates_its_key() {
+    for id in [1, 2, 3] {
+        page(id, false).await;
+    }
+    page::refresh(1, true).await;
+    pages::refresh(&Desk::default(), &[2]).await;
+    assert_eq!([1, 2, 3].map(page::peek), [None, None, Some(3)]);
+}
+
+#[hydracache::test]
+async fn such_a_refresh_invalidates_the_function_if_its_key_must_not_be_computed() {
+    price(1).await;
+    for refresh in [|| _ = share::refresh(0), || _ = shares::refresh(&[0])] {
+        share(5);
+        refresh();
+        assert_eq!((share::peek(5), price::peek(1)), (None, Some(1)));
+    }
+}
+
 #[deprecated]
 fn is_on() -> bool {
     true

@@ -407,7 +407,7 @@ impl LocalBuilder {
     ///
     /// The first use of a key invalidates it in the tier, with the values that were made of it. So there is
     /// no stale value to fall back on if its load fails. The cache keeps 16 bytes for each key that it has
-    /// used.
+    /// used. A cache that is not [`enabled`](Self::enabled) ignores this setting.
     ///
     /// ```
     /// let refresh = std::env::args().any(|argument| argument == "--refresh");

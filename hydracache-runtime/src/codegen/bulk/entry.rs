@@ -110,7 +110,8 @@ impl<F: CachedFn> Entries<'_, F> {
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let Description { values, format, .. } = self.function.describe();
         let mut written = values.site.stem.begin_key();
-        let has_key = !self.declined || (look != Look::Address && declined_has_key(values.site));
+        let has_key =
+            !self.declined || (look != Look::Address && declined_has_key(values.site, look == Look::Refresh));
         let mut lacks_key = has_key;
         while lacks_key {
             write_key(of_key, &mut written);
@@ -147,7 +148,11 @@ impl KeyEntry {
         let (found, at) = match written.filter(|_| !declined) {
             None => (
                 Found::Nothing,
-                if look == Look::Address { Err(None) } else { decline(site, cache, written) },
+                if look == Look::Address {
+                    Err(None)
+                } else {
+                    decline(site, cache, written, look == Look::Refresh)
+                },
             ),
             Some(written) if look == Look::Address => {
                 (address(site, cache, written).map_or(Found::Nothing, Found::Address), Err(None))

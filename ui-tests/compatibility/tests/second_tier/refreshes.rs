@@ -12,7 +12,7 @@ use crate::support::{HUNG, Shared, load, on, on_both};
 /// Runs inside the body, before the source is read.
 type Meanwhile<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
-#[cached(skip(tag, meanwhile), tags = ["tag:{tag}"])]
+#[cached(skip(tag, meanwhile), enabled = tag != "off", tags = ["tag:{tag}"])]
 async fn single(tag: &str, meanwhile: Meanwhile<'_>) -> Result<u64, &'static str> {
     meanwhile.await;
     load()
@@ -38,7 +38,9 @@ async fn read_both() -> (u64, Option<u64>) {
 /// Runs a test with each reason for which a process stores nothing. The tier has version 1.
 fn without_storing(test: impl AsyncFn(&Shared, &Runtime, &str)) {
     let too_long = "x".repeat(1 << 20);
-    for (setting, tag) in [("enabled = false", ""), ("caches.default.enabled = false", ""), ("", &too_long)] {
+    for (setting, tag) in
+        [("enabled = false", ""), ("caches.default.enabled = false", ""), ("", &too_long), ("", "off")]
+    {
         println!("with `{setting}`");
         on_both(async |shared| {
             shared.run(read_both()).await;
