@@ -122,7 +122,8 @@
 //!   TLS 1.3, use `with_protocol_versions`.
 //! - `sea-orm-sqlite` bundles SQLite, as SeaORM itself does.
 //! - `lz4_flex` runs without `unsafe`, as with its default features.
-
+//!
+#![cfg_attr(not(feature = "actuator"), doc = "[`actuator`]: #features")]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 // Generated code refers to `::hydracache`, also in the tests and examples of this crate.

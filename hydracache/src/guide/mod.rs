@@ -70,6 +70,7 @@ pub mod testing {}
 pub mod several_processes {}
 
 #[cfg(not(doctest))]
+#[cfg_attr(not(feature = "actuator"), doc = "[actuator]: crate#features")]
 /// [environment]: crate::settings::HydraCacheConfig
 /// [actuator]: crate::actuator
 /// [limits]: crate::limits
