@@ -7,7 +7,7 @@ use std::task::{Context, Waker};
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{HydraCache, Runtime, cached};
 
-use crate::support::{HUNG, Shared, load, on, on_both};
+use crate::support::{HUNG, Shared, load, on, on_both, until};
 
 /// Runs inside the body, before the source is read.
 type Meanwhile<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
@@ -91,5 +91,27 @@ fn a_failure_keeps_the_stored_value() {
         on(process, single::refresh(tag, nothing())).await.unwrap_err();
         on(process, many::refresh(tag, &[1])).await.unwrap_err();
         assert_eq!(shared.run(read_both()).await, (1, Some(1)));
+    });
+}
+
+#[test]
+fn a_refresh_that_is_cancelled_after_its_answer_still_invalidates() {
+    /// One poll is not enough: a refresh may wait for the tier before it runs the body.
+    async fn cancel_after_answer(shared: &Shared, refresh: impl Future) {
+        let _held = if shared.is_disk() { None } else { Some(shared.control.invalidations.write().await) };
+        let (mut refresh, before) = (pin!(refresh), shared.loads());
+        until(async || {
+            _ = refresh.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+            shared.loads() > before
+        })
+        .await;
+    }
+    without_storing(async |shared, process, tag| {
+        shared.set(2);
+        cancel_after_answer(shared, process.scope(single::refresh(tag, nothing()))).await;
+        process.default_cache().drain(HUNG).await.unwrap();
+        cancel_after_answer(shared, process.scope(many::refresh(tag, &[1]))).await;
+        process.default_cache().drain(HUNG).await.unwrap();
+        assert_eq!(shared.run(read_both()).await, (2, Some(2)));
     });
 }
