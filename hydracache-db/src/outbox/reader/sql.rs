@@ -75,6 +75,7 @@ fn postgres(cursor: &Cursor<'_>, server: bool) -> Statement {
     Statement::new(sql, values.collect::<Vec<_>>())
 }
 
+/// The limit is inside the join. Outside of it, the server would read and sort all unread rows for each page.
 fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
     let server = if server { "concat_ws(':', @@hostname, @@port, @@server_id)" } else { "null" };
     let sql = format!(
@@ -82,9 +83,10 @@ fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
          (trimmed > head.position or exists (select 1 from hydracache_outbox where id > ? or id < ?)), \
          (select cast(created_at as char) from hydracache_outbox_log where position = ?), \
          log.position, kind, cache, name, collection, origin, log.position, cast(created_at as char) \
-         from hydracache_outbox_head head left join hydracache_outbox_log log on \
-         log.position > greatest(cast(? as signed), ?) and log.position <= coalesce(cast(? as signed), head.position) \
-         where one = 1 order by log.position limit ?"
+         from hydracache_outbox_head head left join (\
+         select position, kind, cache, name, collection, origin, created_at from hydracache_outbox_log \
+         where position > greatest(cast(? as signed), ?) order by position limit ?) log \
+         on log.position <= coalesce(cast(? as signed), head.position) where one = 1 order by log.position"
     );
     let Cursor { from, to, last, after, floor } = *cursor;
     let values = [
@@ -94,8 +96,8 @@ fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
         last.0.into(),
         from.into(),
         after.0.into(),
-        to.into(),
         limit().into(),
+        to.into(),
     ];
     Statement::new(sql, values)
 }

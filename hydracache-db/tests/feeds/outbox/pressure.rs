@@ -9,7 +9,7 @@ use hydracache_runtime::{HydraCache, InMemoryInvalidationBus};
 use sqlx::Pool;
 use sqlx::mysql::MySqlPoolOptions;
 
-use crate::outbox::{Statements, cache, commit, follow, is_cached, process, trim};
+use crate::outbox::{Statements, cache, commit, follow, is_cached, process, servers, trim};
 
 pub(crate) async fn caches_of_one_process_apply_the_rows_of_each_other<DB: Statements>(pool: Pool<DB>) {
     let (writer, reader) = (process(), process());
@@ -32,15 +32,40 @@ async fn insert_rows<DB: Statements>(pool: &Pool<DB>, count: u32) {
     }
 }
 
-pub(crate) async fn a_relay_publishes_many_rows_in_a_short_time<DB: Statements>(pool: Pool<DB>) {
-    insert_rows(&pool, 20_000).await;
+fn relay<DB: Statements>(pool: Pool<DB>) -> OutboxRelay<DB> {
     let bus = Arc::new(InMemoryInvalidationBus::default());
     let cache = HydraCache::local().shared_invalidation_bus(bus).invalidation_node_id("relay").build();
-    let relay = OutboxRelay::new(pool).publish_for(&DbCache::new(cache, "db"));
+    OutboxRelay::new(pool).publish_for(&DbCache::new(cache, "db"))
+}
+
+pub(crate) async fn a_relay_publishes_many_rows_in_a_short_time<DB: Statements>(pool: Pool<DB>) {
+    insert_rows(&pool, 20_000).await;
+    let relay = relay(pool);
     let started = Instant::now();
     assert_eq!(relay.run_once().await.unwrap().published, 20_000);
-    // One second is the aim on an idle machine. Publishing row by row takes a minute.
+    // Publishing row by row takes a minute. Because of this limit, nextest runs no other test meanwhile.
     assert!(started.elapsed() < Duration::from_secs(15), "{:?}", started.elapsed());
+}
+
+#[tokio::test]
+async fn mysql_reads_a_backlog_in_linear_time() {
+    for url in [servers::mariadb().await, servers::mysql().await].into_iter().flatten() {
+        // The counter belongs to a connection.
+        let pool = MySqlPoolOptions::new().max_connections(1).connect(&url).await.unwrap();
+        outbox::migrate(&pool).await.unwrap();
+        insert_rows(&pool, 6_000).await;
+        // This only numbers the rows, which is not counted here.
+        assert_eq!(outbox::trim(&pool, Duration::from_hours(1)).await.unwrap(), 0);
+        let rows_read = async || {
+            let status = sqlx::query_as("show session status like 'Handler_read_next'");
+            let (_, count): (String, String) = status.fetch_one(&pool).await.unwrap();
+            count.parse::<u32>().unwrap()
+        };
+        let before = rows_read().await;
+        assert_eq!(relay(pool.clone()).run_once().await.unwrap().published, 6_000);
+        let read = rows_read().await - before;
+        assert!((6_000..12_000).contains(&read), "{url} has read {read} rows");
+    }
 }
 
 pub(crate) async fn old_rows_are_deleted_in_small_transactions<DB: Statements>(pool: Pool<DB>) {
@@ -68,7 +93,7 @@ pub(crate) async fn programs_can_migrate_at_the_same_time<DB: Statements>(pool: 
 /// since its start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_commits_succeed_with_snapshot_isolation() {
-    let Some(url) = crate::outbox::servers::mariadb().await else { return };
+    let Some(url) = servers::mariadb().await else { return };
     let pool = MySqlPoolOptions::new().max_connections(16).after_connect(|connection, _| {
         Box::pin(async move {
             sqlx::raw_sql("set session innodb_snapshot_isolation = on").execute(connection).await.map(drop)
