@@ -10,7 +10,7 @@ use sqlx::{MySql, MySqlPool};
 use crate::outbox::servers::proxy::Proxy;
 use crate::outbox::{NEVER, Statements, cache, commit, follow, following, is_cached, process, servers};
 
-async fn on_both_servers(test: impl AsyncFn(&str, &MySqlPool)) {
+pub(super) async fn on_both_servers(test: impl AsyncFn(&str, &MySqlPool)) {
     for url in [servers::mariadb().await, servers::mysql().await].into_iter().flatten() {
         let pool = MySqlPool::connect(&url).await.unwrap();
         outbox::migrate(&pool).await.unwrap();

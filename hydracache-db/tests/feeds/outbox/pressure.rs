@@ -9,6 +9,7 @@ use hydracache_runtime::{HydraCache, InMemoryInvalidationBus};
 use sqlx::Pool;
 use sqlx::mysql::MySqlPoolOptions;
 
+use crate::outbox::mysql::on_both_servers;
 use crate::outbox::{Statements, cache, commit, follow, is_cached, process, servers, trim};
 
 pub(crate) async fn caches_of_one_process_apply_the_rows_of_each_other<DB: Statements>(pool: Pool<DB>) {
@@ -49,10 +50,9 @@ pub(crate) async fn a_relay_publishes_many_rows_in_a_short_time<DB: Statements>(
 
 #[tokio::test]
 async fn mysql_reads_a_backlog_in_linear_time() {
-    for url in [servers::mariadb().await, servers::mysql().await].into_iter().flatten() {
+    on_both_servers(async |url, _| {
         // The counter belongs to a connection.
-        let pool = MySqlPoolOptions::new().max_connections(1).connect(&url).await.unwrap();
-        outbox::migrate(&pool).await.unwrap();
+        let pool = MySqlPoolOptions::new().max_connections(1).connect(url).await.unwrap();
         insert_rows(&pool, 6_000).await;
         // This only numbers the rows, which is not counted here.
         assert_eq!(outbox::trim(&pool, Duration::from_hours(1)).await.unwrap(), 0);
@@ -65,7 +65,8 @@ async fn mysql_reads_a_backlog_in_linear_time() {
         assert_eq!(relay(pool.clone()).run_once().await.unwrap().published, 6_000);
         let read = rows_read().await - before;
         assert!((6_000..12_000).contains(&read), "{url} has read {read} rows");
-    }
+    })
+    .await;
 }
 
 pub(crate) async fn old_rows_are_deleted_in_small_transactions<DB: Statements>(pool: Pool<DB>) {
