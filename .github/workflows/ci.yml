@@ -42,6 +42,20 @@ jobs:
       - run: git config --global --add safe.directory "$PWD" && apt-get update
       - run: .ci/run ${{ matrix.part }}
 
+  stable:
+    name: with current stable Rust
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      RUSTUP_TOOLCHAIN: stable
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install stable --profile minimal
+      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
+      - run: cargo xtask test --quick
+      # A new compiler must not warn about generated code.
+      - run: .ci/check-packages
+
   other-systems:
     strategy:
       fail-fast: false

@@ -11,7 +11,7 @@
 //!
 //! Services that run Redis or Valkey can use those instead: the feature `redis` adds `RedisTier`, a second
 //! tier behind the memory of each process, and `RedisBus`, which shares invalidations only. `NatsBus` does
-//! the same over NATS.
+//! the same over NATS. For Redis alone, use the feature `redis` of `hydracache`, which compiles no raft.
 //!
 //! | module | contents |
 //! |---|---|
@@ -33,8 +33,6 @@
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-#[cfg(any(feature = "http", feature = "nats", feature = "redis"))]
-mod background;
 pub mod core;
 mod deprecated;
 mod error;
@@ -61,24 +59,10 @@ mod network;
 ///
 #[doc = include_str!("operation.md")]
 pub mod operation {}
-#[cfg(feature = "nats")]
-mod nats_bus;
-#[cfg(any(feature = "nats", feature = "redis"))]
-mod numbered_stream;
 pub mod raft;
-#[cfg(feature = "redis")]
-mod redis_bus;
-#[cfg(feature = "redis")]
-mod redis_server;
-#[cfg(feature = "redis")]
-mod redis_tier;
 pub mod registry;
 mod self_managed;
 pub mod storage;
-#[cfg(any(feature = "nats", feature = "redis"))]
-mod time_limit;
-#[cfg(any(feature = "http", feature = "redis"))]
-mod tls_provider;
 #[cfg(feature = "http")]
 mod transport;
 
@@ -91,15 +75,13 @@ pub use error::{Error, ErrorKind};
 #[doc(hidden)]
 pub use fault_injection::{Planted, PlantedBug, plant, planted};
 #[cfg(feature = "nats")]
-pub use nats_bus::NatsBus;
+#[doc(inline)]
+pub use hydracache_cluster_clients::NatsBus;
+#[cfg(feature = "redis")]
+#[doc(inline)]
+pub use hydracache_cluster_clients::{RedisBus, RedisCredentials, RedisServer, RedisTier};
 #[cfg(feature = "http")]
 pub use network::{ClusterTls, HydraCluster, HydraClusterBuilder, NodeStatus};
-#[cfg(feature = "redis")]
-pub use redis_bus::RedisBus;
-#[cfg(feature = "redis")]
-pub use redis_server::{RedisCredentials, RedisServer};
-#[cfg(feature = "redis")]
-pub use redis_tier::RedisTier;
 pub use self_managed::admission_bridge::ClusterAdmissionBridge;
 #[cfg(feature = "http")]
 pub use self_managed::{chitchat, http};

@@ -1,8 +1,10 @@
 //! The invalidation bus, which passes invalidations on to other caches.
 //!
-//! [`sharing`](crate::sharing) says when to use one. `hydracache-cluster` has buses over Redis and NATS, and
-//! `hydracache-db` has one over a table.
+//! [`sharing`](crate::sharing) says when to use one. The feature `redis` adds `RedisBus`. `hydracache-cluster`
+//! has a bus over NATS, and `hydracache-db` one over a table.
 
+#[cfg(feature = "redis")]
+pub use hydracache_cluster_clients::RedisBus;
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::bus_suite;
 pub use hydracache_runtime::{

@@ -1,8 +1,10 @@
 //! The second tier, a store behind the memory that several processes share.
 //!
-//! [`sharing`](crate::sharing) says when to use one. `RedisTier` of the crate `hydracache-cluster` implements
+//! [`sharing`](crate::sharing) says when to use one. `RedisTier` (feature `redis`) implements
 //! [`Tier`] for Redis and Valkey, and `DiskTier` for [a folder](crate::guide::disk).
 
+#[cfg(feature = "redis")]
+pub use hydracache_cluster_clients::{RedisCredentials, RedisServer, RedisTier};
 #[cfg(feature = "test-util")]
 pub use hydracache_runtime::tier_suite;
 #[cfg(feature = "disk")]

@@ -7,7 +7,7 @@ mod hidden;
 mod listing;
 mod rustdoc;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -16,9 +16,12 @@ use anyhow::{Context as _, ensure};
 use crate::{release, workspace};
 use rustdoc::Features;
 
-/// The published crates.
+/// The crates that programs depend on.
 const CRATES: [&str; 5] =
     ["hydracache", "hydracache-cluster", "hydracache-db", "hydracache-macros", "hydracache-runtime"];
+
+/// A crate that `hydracache-cluster` re-exports with the same paths. So its items are in the lists of that one.
+const CLIENTS: &str = "hydracache-cluster-clients";
 
 /// The folder of the lists, in the workspace.
 const LISTS: &str = "ui-tests/compatibility/api";
@@ -105,7 +108,15 @@ fn with_all_features(root: &Path) -> anyhow::Result<Vec<Items>> {
 }
 
 fn items(root: &Path, features: Features) -> anyhow::Result<Vec<Items>> {
-    rustdoc::write_json(root, &CRATES, features)?.iter().map(|json| listing::items(json)).collect()
+    // Earlier releases lack it.
+    let has_clients = workspace::members(root)?.iter().any(|package| package.name == CLIENTS);
+    let crates: Vec<_> = CRATES.into_iter().chain(has_clients.then_some(CLIENTS)).collect();
+    let mut lists = BTreeMap::<_, Items>::new();
+    for (&name, json) in crates.iter().zip(rustdoc::write_json(root, &crates, features)?) {
+        let list = if name == CLIENTS { "hydracache-cluster" } else { name };
+        lists.entry(list).or_default().extend(listing::items(&json)?);
+    }
+    Ok(CRATES.iter().filter_map(|name| lists.remove(name)).collect())
 }
 
 fn recorded() -> anyhow::Result<Vec<Api>> {

@@ -15,7 +15,7 @@ const MAIN_FEATURES: [&[&str]; 5] = [
     &["hydracache/actuator", "hydracache-db/sqlx-postgres", "hydracache-cluster/http"],
     &["hydracache/disk", "hydracache-db/diesel-sqlite", "hydracache-cluster/redis"],
     &["hydracache-db/diesel-async-postgres", "hydracache-cluster/nats"],
-    &["hydracache-db/sea-orm-sqlite"],
+    &["hydracache/redis", "hydracache-db/sea-orm-sqlite"],
 ];
 
 /// Runs `cargo check` without features, with the default features, and with each single feature.

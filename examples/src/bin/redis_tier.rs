@@ -14,8 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use hydracache::tier::RedisTier;
 use hydracache::{HydraCache, Runtime, cached, invalidates};
-use hydracache_cluster::RedisTier;
 
 /// The source that both processes read: a file with the name of an airport.
 #[cached(name = "airports.name", key = "airport:{icao}", tags = ["airports"], skip(folder))]

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderValue;
+use hydracache_cluster_clients::__private::Background;
 use hydracache_runtime::{ClusterGeneration, ClusterMembership};
 use tokio::net::{TcpListener, lookup_host};
 use tokio::runtime::{Builder, Handle};
@@ -30,7 +31,6 @@ use super::server;
 use super::shared::{Shared, StaleAnswers};
 use super::status::NodeStatus;
 use super::tls::{ClusterTls, Configs};
-use crate::background::Background;
 use crate::core::{Peer, ProcessId, ReadGate};
 use crate::error::{Error, ErrorKind};
 use crate::registry::Registry;

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use hydracache_cluster_clients::__private::Background;
 use hydracache_runtime::{
     CacheError, CacheInvalidationBus, CacheResult, ClusterBuilder, ClusterCandidate, ClusterControlPlane,
     ClusterGeneration, ClusterLease, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterNode,
@@ -21,7 +22,6 @@ use super::peer_loads::{Answering, PeerLoads};
 use super::shared::Shared;
 use super::status::NodeStatus;
 use super::{clock, diagnosis};
-use crate::background::Background;
 use crate::core::{LEASE, TICK};
 use crate::registry::Registry;
 

@@ -61,15 +61,19 @@ fn documented_user(server: &Server, name: &str, keys: &str, source: &str) -> Str
 fn the_documented_rights_are_enough() {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };
-        let tier =
-            documented_user(&server, "tier", "~{hydracache}:*", include_str!("../../src/redis_tier/mod.rs"));
+        let tier = documented_user(
+            &server,
+            "tier",
+            "~{hydracache}:*",
+            include_str!("../../clients/src/redis_tier/mod.rs"),
+        );
         assert_eq!(limitations(&tier), [""; 0]);
         server.set("maxmemory", "1");
         assert_the_bus_works(&documented_user(
             &server,
             "bus",
             "~hydracache:*",
-            include_str!("../../src/redis_bus.rs"),
+            include_str!("../../clients/src/redis_bus.rs"),
         ));
         assert_eq!(server.command(&["ACL", "LOG"]), "*0\r\n");
     });

@@ -11,6 +11,8 @@ struct Row {
     optional: &'static [&'static str],
 }
 
+const CLIENTS: &str = "hydracache-cluster/clients";
+
 const USER_OF_THE_FACADE: &[&str] = &["hydracache"];
 
 const USER_OF_DATABASES: &[&str] = &["hydracache", "hydracache-db"];
@@ -28,12 +30,9 @@ const TABLE: &[Row] = &[
         ours: &["hydracache", "hydracache-runtime", "hydracache-macros"],
         optional: &[],
     },
-    Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[] },
-    Row {
-        folder: "hydracache",
-        ours: &["hydracache-macros", "hydracache-runtime"],
-        optional: &["hydracache-cluster"],
-    },
+    Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[CLIENTS] },
+    Row { folder: CLIENTS, ours: &["hydracache-runtime"], optional: &[] },
+    Row { folder: "hydracache", ours: &["hydracache-macros", "hydracache-runtime"], optional: &[CLIENTS] },
     Row { folder: "ui-tests", ours: USER_OF_DATABASES, optional: &[] },
     Row { folder: "ui-tests/compatibility", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "ui-tests/discovery/application", ours: USER_OF_LIBRARIES, optional: &[] },
@@ -68,6 +67,9 @@ const IO_FAMILIES: &[&str] = &[
     "tokio-postgres",
 ];
 
+/// These need `protoc`, and have security advisories.
+const RAFT_FAMILIES: &[&str] = &["protobuf", "raft"];
+
 /// The features of tokio with sockets.
 const SOCKET_FEATURES: &[&str] = &["net", "full"];
 
@@ -82,6 +84,7 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
                 runtime_manifest(member, &mut found);
                 tokio_without_sockets(member, &mut found);
             }
+            "hydracache" | CLIENTS => without_raft(member, &mut found),
             _ => {}
         }
     }
@@ -135,6 +138,12 @@ fn runtime_manifest(member: &Member, found: &mut Vec<Violation>) {
     }
 }
 
+fn without_raft(member: &Member, found: &mut Vec<Violation>) {
+    for dependency in shipped(member).filter(|dependency| is_in(RAFT_FAMILIES, &dependency.name)) {
+        found.push(violation(member, &dependency.name, "a user of Redis must compile no raft"));
+    }
+}
+
 fn tokio_without_sockets(member: &Member, found: &mut Vec<Violation>) {
     let rule = "the runtime must use tokio without network features";
     for feature in SOCKET_FEATURES {
@@ -170,7 +179,11 @@ fn graph_without_io(graph: &Graph, found: &mut Vec<Violation>) {
 }
 
 fn does_io(package: &str) -> bool {
-    IO_FAMILIES.iter().any(|family| {
+    is_in(IO_FAMILIES, package)
+}
+
+fn is_in(families: &[&str], package: &str) -> bool {
+    families.iter().any(|family| {
         package.strip_prefix(family).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
     })
 }

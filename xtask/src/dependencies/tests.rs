@@ -43,7 +43,7 @@ fn the_intended_dependencies_are_allowed() {
     let facade = vec![
         ours("hydracache-macros"),
         ours("hydracache-runtime"),
-        optional(ours("hydracache-cluster")),
+        optional(ours("hydracache-cluster/clients")),
         optional(outside("axum")),
     ];
     let members = vec![
@@ -90,9 +90,11 @@ fn development_dependencies_count() {
 }
 
 #[test]
-fn database_and_cluster_are_optional_in_the_facade() {
-    let facade = member("hydracache", vec![ours("hydracache-cluster")]);
-    assert_eq!(broken(facade), ["hydracache -> hydracache-cluster"]);
+fn redis_is_optional_in_the_facade_and_brings_no_raft() {
+    let clients = "hydracache-cluster/clients";
+    let facade = member("hydracache", vec![ours(clients), optional(ours("hydracache-cluster"))]);
+    assert_eq!(broken(facade), [&format!("hydracache -> {clients}"), "hydracache -> hydracache-cluster"]);
+    assert_eq!(broken(member(clients, vec![optional(outside("raft"))])), [format!("{clients} -> raft")]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ use diesel::r2d2::ConnectionManager;
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::connection::CommitHook;
 use hydracache::prelude::*;
-use hydracache_cluster::RedisTier;
+use hydracache::tier::RedisTier;
 
 fn variable(name: &str) -> Result<String, String> {
     env::var(name).map_err(|_| format!("set {name} to the URL of the server"))

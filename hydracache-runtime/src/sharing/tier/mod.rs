@@ -46,7 +46,7 @@ const DEFAULT_MAX_TTL: Duration = Duration::from_hours(24);
 
 /// A store behind the memory of a cache that several processes share (second tier, L2).
 ///
-/// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `RedisTier` in `hydracache-cluster` is the
+/// Pass it to [`LocalBuilder::tier`](crate::LocalBuilder::tier). `hydracache::tier::RedisTier` is the
 /// implementation for Redis and Valkey, and `DiskTier` (feature `disk`) that for a folder. `tier_suite!`
 /// (feature `test-util`) tests your own.
 ///

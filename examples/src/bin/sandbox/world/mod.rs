@@ -15,8 +15,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use hydracache::tier::RedisTier;
 use hydracache::{CacheStats, HydraCache, InMemoryInvalidationBus, LocalBuilder};
-use hydracache_cluster::RedisTier;
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 

@@ -15,7 +15,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The login at a server, for [`RedisServer::credentials`](crate::RedisServer::credentials).
 ///
 /// ```
-/// let login = hydracache_cluster::RedisCredentials::new("a token").user("orders");
+/// # use hydracache_cluster_clients::RedisCredentials;
+/// let login = RedisCredentials::new("a token").user("orders");
 /// assert!(!format!("{login:?}").contains("a token"));
 /// ```
 #[derive(Clone)]

@@ -54,7 +54,7 @@ const SENTINEL_PORT: &str = ":26379";
 /// address, for the `hostname` that the cluster announces for it, or for a host of the URL.
 ///
 /// ```
-/// use hydracache_cluster::{RedisServer, RedisTier};
+/// # use hydracache_cluster_clients::{RedisServer, RedisTier};
 ///
 /// # fn example() -> std::io::Result<RedisTier> {
 /// let server = RedisServer::new("rediss://cache.example.com").authority(std::fs::read("authority.pem")?);
@@ -97,7 +97,7 @@ impl RedisServer {
     /// closes it, a new one is opened.
     ///
     /// ```
-    /// use hydracache_cluster::{RedisCredentials, RedisServer, RedisTier};
+    /// # use hydracache_cluster_clients::{RedisCredentials, RedisServer, RedisTier};
     ///
     /// async fn token() -> std::io::Result<String> {
     ///     Ok("from your secret manager".to_owned())

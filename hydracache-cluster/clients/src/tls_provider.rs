@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rustls::crypto::CryptoProvider;
 
 /// The provider that the program has installed, else that of its features of rustls, else Graviola.
-pub(crate) fn provider() -> Result<Arc<CryptoProvider>, String> {
+pub fn provider() -> Result<Arc<CryptoProvider>, String> {
     let built_in = || of_features().or_else(graviola).map(Arc::new);
     CryptoProvider::get_default().cloned().or_else(built_in).ok_or_else(|| {
         "TLS needs a provider of cryptography on this processor; add `rustls` with the feature `aws_lc_rs` or `ring` to \

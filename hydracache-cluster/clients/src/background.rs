@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 
 /// The thread. Dropping it stops the thread and all its tasks.
 #[derive(Debug)]
-pub(crate) struct Background {
+pub struct Background {
     runtime: Handle,
     stop: Arc<Notify>,
 }
@@ -21,7 +21,8 @@ impl Background {
         Self::start_with(name, Builder::new_current_thread())
     }
 
-    pub(crate) fn start_with(name: &str, mut runtime: Builder) -> io::Result<Self> {
+    /// Builds this runtime on a new thread.
+    pub fn start_with(name: &str, mut runtime: Builder) -> io::Result<Self> {
         runtime.thread_name(name).enable_all();
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
@@ -51,8 +52,7 @@ impl Background {
     }
 
     /// Awaits work whose tasks and sockets belong to this runtime.
-    #[cfg(feature = "http")]
-    pub(crate) async fn inside<F: Future>(&self, work: F) -> F::Output {
+    pub async fn inside<F: Future>(&self, work: F) -> F::Output {
         let mut work = std::pin::pin!(work);
         std::future::poll_fn(|context| {
             let _in_runtime = self.runtime.enter();
