@@ -1,5 +1,5 @@
 //! Settings from the environment or a file, and the caches that a [`Runtime`](crate::Runtime) uses.
 
-pub use hydracache_runtime::{HydraCacheConfig, RuntimeCache};
+pub use hydracache_runtime::{EnterGuard, HydraCacheConfig, RuntimeCache};
 #[cfg(feature = "tower")]
 pub use hydracache_runtime::{ScopeFuture, ScopeLayer, ScopeService};

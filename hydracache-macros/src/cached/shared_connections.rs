@@ -15,8 +15,10 @@ const OTHER_TRAITS: &str = "Fn FnMut FnOnce AsyncFn AsyncFnMut AsyncFnOnce Futur
 /// An argument that the runtime must ask.
 pub(crate) struct SharedConnection<'a> {
     pub(crate) argument: &'a Argument,
-    /// Its bounds say that it is a connection of SeaORM. The names of other traits are too common.
+    /// Its bounds say that it is a connection of SeaORM or sqlx. The names of other traits are too common.
     pub(crate) is_declared: bool,
+    /// Its type tells nothing, but it may have `is_autocommit`, as in rusqlite.
+    pub(crate) may_autocommit: bool,
     /// For a `dyn ConnectionTrait`: the number of pointers before it.
     pub(crate) pointers_to_dyn: Option<usize>,
 }
@@ -36,7 +38,9 @@ impl Signature {
             let bounds = self.bounds_of(&ty);
             let words = words_of(&quote!(#ty #bounds));
             let has = |wanted: &str| words.iter().any(|word| word == wanted);
-            let is_declared = has("ConnectionTrait");
+            let is_declared = has("ConnectionTrait")
+                || (opaque(&argument.ty).is_some() && is_executor(&ty))
+                || is_executor(&bounds);
             let is_generic = opaque(&argument.ty).is_some()
                 || self.type_parameters().any(|name| mentions(&ty, &name.to_string()))
                 || is_parameter_of_block(&argument.ty);
@@ -47,7 +51,13 @@ impl Signature {
                 || (!OTHER_TRAITS.split_whitespace().any(has)
                     && (is_generic || is_named_like_one(&argument.ty)));
             let pointers_to_dyn = pointers_to_dyn(&argument.ty).filter(|_| is_declared);
-            is_asked.then_some(SharedConnection { argument, is_declared, pointers_to_dyn })
+            let may_autocommit = !is_asked && is_borrowed_connection(argument);
+            (is_asked || may_autocommit).then_some(SharedConnection {
+                argument,
+                is_declared,
+                may_autocommit,
+                pointers_to_dyn,
+            })
         })
     }
 
@@ -64,7 +74,7 @@ impl Signature {
             }
             for predicate in generics.where_clause.iter().flat_map(|clause| &clause.predicates) {
                 if let WherePredicate::Type(predicate) = predicate
-                    && mentions(ty, &predicate.bounded_ty.to_token_stream().to_string())
+                    && mentions(ty, &referent(&predicate.bounded_ty).to_token_stream().to_string())
                 {
                     predicate.bounds.to_tokens(&mut all);
                 }
@@ -72,6 +82,29 @@ impl Signature {
         }
         all
     }
+}
+
+/// `T` in `&T`, for a bound such as `for<'e> &'e T: Executor<'e>`.
+fn referent(ty: &Type) -> &Type {
+    if let Type::Reference(reference) = ty { &reference.elem } else { ty }
+}
+
+/// Whether bounds name an executor of sqlx. Unlike other traits with these names, each has a lifetime.
+fn is_executor(bounds: &TokenStream) -> bool {
+    let text = bounds.to_string().replace(char::is_whitespace, "");
+    !words_of(bounds).iter().any(|word| word.contains("Fn"))
+        && (text.contains("Executor<'") || text.contains("Acquire<'"))
+}
+
+/// `DatabaseConnection` is the pool of SeaORM.
+fn is_borrowed_connection(argument: &Argument) -> bool {
+    let (name, ty) = (&argument.name, &argument.ty);
+    let words = words_of(&quote!(#name #ty));
+    let is_shared = matches!(ty, Type::Reference(_))
+        || ["Arc", "Rc"].iter().any(|pointer| type_argument(ty, pointer).is_some());
+    is_shared
+        && words.iter().any(|word| word.to_lowercase().contains("conn"))
+        && !words.iter().any(|word| word == "DatabaseConnection")
 }
 
 /// An attribute on a method does not see the generics of its block. They are named like `C` or `DB`.
@@ -121,12 +154,15 @@ mod tests {
             ("fn f<Db>(db: &Db) where Db: sea_orm::ConnectionTrait", Some((true, None))),
             ("fn f(db: &(dyn ConnectionTrait + Send))", Some((true, Some(1)))),
             ("fn f(db: &Arc<dyn ConnectionTrait>)", Some((true, Some(2)))),
-            ("fn f<'e>(db: impl PgExecutor<'e>)", Some((false, None))),
+            ("fn f<'e>(db: impl PgExecutor<'e>)", Some((true, None))),
+            ("fn f<E>(db: &E) where for<'e> &'e E: Executor<'e>", Some((true, None))),
+            ("fn f(tasks: &impl Executor)", Some((false, None))),
+            ("fn f(db: &rusqlite::Connection)", Some((false, None))),
             ("fn f(&self, db: &C)", Some((false, None))),
             ("fn f(db: Option<&DatabaseTransaction>)", Some((false, None))),
             ("fn f(db: &AppTx)", Some((false, None))),
             ("fn f(tx: Arc<Mutex<Transaction<Sqlite>>>)", Some((false, None))),
-            ("fn f((db, id): (impl PgExecutor<'_> + Into<A>, u8))", Some((false, None))),
+            ("fn f((db, id): (impl PgExecutor<'_> + Into<A>, u8))", Some((true, None))),
             ("fn f(tx: AppTx)", None),
             ("fn f(db: &DatabaseConnection, pool: &PgPool, repository: &dyn Repository)", None),
             ("fn f<F: Fn(u64)>(name: impl Into<String>, then: F, id: u64)", None),

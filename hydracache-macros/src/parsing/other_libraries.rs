@@ -1,14 +1,13 @@
 //! The options of other libraries, for errors that name ours.
 
 /// Other names of our options.
-pub(super) const SYNONYMS: [(&str, &str); 8] = [
+pub(super) const SYNONYMS: [(&str, &str); 7] = [
     ("time", "ttl"),
     ("expire", "ttl"),
     ("expires", "ttl"),
     ("expire_after", "ttl"),
     ("time_to_live", "ttl"),
     ("time_to_idle", "idle"),
-    ("sync_writes", "single_flight"),
     ("condition", "when"),
 ];
 
@@ -16,6 +15,9 @@ pub(super) const SYNONYMS: [(&str, &str); 8] = [
 pub(super) fn instead_of(option: &str) -> Option<&'static str> {
     Some(match option {
         "ttl_secs" => "write `ttl = \"60s\"`",
+        "sync_writes" => {
+            "remove it, because callers share a load by default; if a slow load must never run twice, write `hedge = false`"
+        }
         "ttl_millis" => "write `ttl = \"250ms\"`",
         "refresh" | "time_refresh" => "write `idle = \"60s\"` instead of the time to live",
         "expires" => "write `ttl = |value| value.expires_in`",

@@ -185,6 +185,15 @@ pub(crate) fn is_copy(ty: &Type) -> bool {
     }
 }
 
+/// Whether a type is an integer or a string, or a slice of them. Keys write these as `Display` does.
+pub(crate) fn is_number_or_text(ty: &Type) -> bool {
+    match ty {
+        Type::Reference(reference) => is_number_or_text(&reference.elem),
+        Type::Slice(slice) => is_number_or_text(&slice.elem),
+        _ => is_one_of(ty, "u8 u16 u32 u64 u128 usize i8 i16 i32 i64 i128 isize str String"),
+    }
+}
+
 /// Whether a type is surely `Clone`.
 pub(crate) fn is_clone(ty: &Type) -> bool {
     is_copy(ty) || is_one_of(ty, "String")

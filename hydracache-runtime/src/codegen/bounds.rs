@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::base::error::LoadError;
 use crate::cache::HydraCache;
 use crate::codegen::Writing;
+use crate::entry::value::CacheValue;
 use crate::key::tag::{Tag, TagList};
 
 /// An expression that is used as a tag.
@@ -182,6 +183,9 @@ impl<T, E> GivenResult for Result<T, E> {}
 
 /// Requires a return type that can hold an error.
 pub fn can_fail<R: GivenResult>() {}
+
+/// Requires a value that can leave the process.
+pub fn has_serde<V: CacheValue>() {}
 
 /// A return type that `returns` calls a `Result`.
 #[diagnostic::on_unimplemented(

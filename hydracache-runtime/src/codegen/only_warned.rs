@@ -43,6 +43,9 @@ only_warned! {
     [T: OnlyWarned, const N: usize] [T; N];
 }
 
+#[cfg(feature = "url")]
+impl OnlyWarned for url::Url {}
+
 /// All tuples, because no bound can say that any of the members is such a type.
 macro_rules! tuples {
     () => {};

@@ -50,11 +50,11 @@ impl InTier {
     }
 
     fn ask(&self) -> BoxFuture<'static, ()> {
-        let Self { engine, key, values: Values { site, format, .. }, tags, answer } = self.clone();
+        let Self { engine, key, values, tags, answer } = self.clone();
         Box::pin(async move {
-            let fingerprint = format.fingerprint(site.version());
+            let fingerprint = values.format.fingerprint(values.site.version());
             let write =
-                before_write(&engine, (key.as_str(), &tags), fingerprint, site.has_tags_of_value()).await;
+                before_write(&engine, (key.as_str(), &tags), fingerprint, values.may_add_tags()).await;
             *answer.lock() = write;
         })
     }

@@ -144,6 +144,9 @@ impl Claim {
     /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a
     /// second load at the moment in which the first one fails.
     pub(crate) fn overdue_at(&self, hedge_delay: HedgeDelay) -> Tick {
+        if self.policy.never_hedges {
+            return leaves_at(self.read_stamp.at.plus(self.policy.wait_timeout), self.deadline());
+        }
         if self.is_parked() {
             return self.read_stamp.at;
         }

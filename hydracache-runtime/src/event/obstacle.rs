@@ -12,6 +12,8 @@ pub(crate) enum Obstacle {
     NotStored,
     ExpiresWhileLoading,
     NotEncoded,
+    NoSerde,
+    NoWeight,
     NotDecoded,
     InnerValues,
     Followed,
@@ -52,6 +54,17 @@ impl Obstacle {
                 "a value stays in the memory of this process",
                 "Cache a type that serde writes and reads back whole. If a skipped or masked field does not matter, write a \
                  `PartialEq` that ignores it. To accept this, add `memory_only`",
+            ),
+            Self::NoSerde => (
+                "no_serde",
+                "the values of a function stay out of the second tier",
+                "Derive both traits, or add them to the bounds of a generic type. For an `Arc`, enable the feature `rc` of serde. \
+                 To accept this, add `memory_only`",
+            ),
+            Self::NoWeight => (
+                "no_weight",
+                "a loaded value is not stored",
+                "State its bytes, as in `weight = |value| value.len() as u32`, or derive serde's traits for its type",
             ),
             Self::NotDecoded => (
                 "not_decoded",

@@ -44,6 +44,11 @@ impl TagTemplate {
         Self(text.chars().map(Piece::Char).collect())
     }
 
+    /// Any string that begins with this text.
+    pub(crate) fn starting_with(text: &str) -> Self {
+        Self(text.chars().map(Piece::Char).chain([Piece::Any]).collect())
+    }
+
     /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can
     /// create any tag, and probably those whose literals it contains.
     pub(crate) fn all_of(written: &str) -> Vec<Self> {

@@ -109,7 +109,7 @@ impl Insight {
         // The journal may reach back less far than the window.
         let covered = recent.first().map_or(self.started_at, |first| first.at.max(self.started_at));
         let minutes = now.duration_since(covered).unwrap_or_default().as_secs_f64().max(1.0) / 60.0;
-        let tags: Vec<_> = site.tag_templates().iter().flat_map(|tag| TagTemplate::all_of(tag)).collect();
+        let tags = site.carried_tags();
         let mut times: HashMap<Place, (u64, String, &'static str)> = HashMap::new();
         let (ended, ending) = self.entries_ended(site, &recent);
         for event in recent

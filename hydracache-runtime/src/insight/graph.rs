@@ -133,13 +133,7 @@ fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator
         writer.targets().iter().filter(move |target| submitted::means(writer, target, site)).map(|target| {
             Link { through: target, scope: if target.starts_with("all(") { "function" } else { "key" } }
         });
-    let carried: Vec<_> = site
-        .tag_templates()
-        .iter()
-        .chain(site.module_tags())
-        .flat_map(|tag| TagTemplate::all_of(tag))
-        .filter(|tag| !tag.is_unknown())
-        .collect();
+    let carried: Vec<_> = site.carried_tags().into_iter().filter(|tag| !tag.is_unknown()).collect();
     let tags = writer.tags().iter().filter(move |tag| {
         let tag = TagTemplate::new(tag);
         !tag.is_unknown() && carried.iter().any(|carried| carried.meets(&tag))

@@ -171,7 +171,11 @@ fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
     let (ttl, better) = (spell(float(ttl) * 1e6), round_up(gap * 10.0));
     let hit = if totals.hits * 100 < totals.calls { "Never" } else { "Rarely" };
     let text = format!("{hit} hit: its TTL of {ttl} ends before the next use");
-    let variable = variable_of_function(facts.subject.site()?.name(), "ttl");
+    let variable = variable_of_function(
+        facts.subject.state()?.prefix_of_variables(),
+        facts.subject.site()?.name(),
+        "ttl",
+    );
     let cure = format!(
         "Uses are {} apart. A TTL of {better} would hit: restart with `{variable}={}`, or change the attribute",
         spell(gap),

@@ -4,6 +4,7 @@
 
 mod access;
 mod actix;
+mod advice;
 mod client;
 mod elsewhere;
 mod events;

@@ -168,3 +168,32 @@ async fn a_cache_in_a_cluster_takes_its_settings() {
     let late = joined("77").await.config(serde_json::from_value(capacity("5")).unwrap()).build().unwrap_err();
     assert!(late.to_string().contains("after `config`"), "{late}");
 }
+
+#[test]
+fn a_name_with_dots_needs_no_quotes() {
+    let runtime =
+        configured(json!({"functions": {"config": {"plain": {"enabled": false}}}})).build().unwrap();
+    runtime.sync_scope(|| assert_eq!((plain(1), plain::peek(1)), (1, None)));
+}
+
+#[test]
+fn a_limit_in_bytes_holds_beside_one_in_entries() {
+    for (cache, settings) in [
+        (HydraCache::local(), json!({"max_capacity": 100_000, "max_bytes": "1MiB"})),
+        (HydraCache::local().max_bytes(1 << 20), json!({"max_capacity": 100_000})),
+    ] {
+        let logged = crate::support::warnings(|| {
+            let runtime =
+                configured(json!({"caches": {"texts": settings}})).named("texts", cache).build().unwrap();
+            let (cache, keys) = (runtime.cache("texts").unwrap(), (0..1_000).map(|id| id.to_string()));
+            keys.clone()
+                .for_each(|key| cache.put(&key, "x".repeat(4 << 10), hydracache::CacheOptions::new()).fire());
+            let kept = keys.filter(|key| cache.peek::<String>(key).unwrap().is_some()).count();
+            assert!((100..256).contains(&kept), "{kept}");
+        });
+        assert!(
+            matches!(&logged[..], [one] if one.contains("`caches.texts.max_capacity` is ignored")),
+            "{logged:?}"
+        );
+    }
+}

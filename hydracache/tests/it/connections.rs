@@ -199,3 +199,32 @@ fn first<'a, T: ?Sized>(#[cfg(any())] absent: &mut Conn, rows: &'a mut [&'a mut 
 fn a_write_may_take_any_other_mutable_reference() {
     isolated_sync(|| assert_eq!(*first(&mut [&mut 7], &mut 0), 7));
 }
+
+/// `ui-tests/older-drivers` has the same with rusqlite.
+struct LiteConnection(bool);
+
+impl LiteConnection {
+    fn is_autocommit(&self) -> bool {
+        self.0
+    }
+}
+
+#[hydracache::cached(skip(db))]
+fn is_committed(db: &LiteConnection) -> bool {
+    db.0
+}
+
+#[hydracache::cached(skip(db))]
+fn behind_guard(db: &std::sync::MutexGuard<'_, LiteConnection>) -> bool {
+    db.0
+}
+
+#[hydracache::test]
+async fn a_shared_connection_is_asked_for_autocommit() {
+    for state in [false, true, false, true] {
+        let db = std::sync::Mutex::new(LiteConnection(state));
+        let db = db.lock().unwrap();
+        assert_eq!([is_committed(&db), behind_guard(&db)], [state; 2]);
+    }
+    assert_eq!([is_committed::stats().hits, behind_guard::stats().hits], [1; 2]);
+}

@@ -72,3 +72,26 @@ mod tower {
         assert_eq!((loads, answer::stats().loads), ([0, 1], 0));
     }
 }
+
+#[hydracache::cached(skip(fixture))]
+async fn row_of_test(fixture: u8) -> u8 {
+    fixture
+}
+
+#[tokio::test]
+async fn a_guard_covers_spawned_tasks_until_it_is_dropped() {
+    let _outer = hydracache::Runtime::isolated().enter();
+    row_of_test(0).await;
+    for fixture in [1, 2] {
+        let _cache = hydracache::Runtime::isolated().enter();
+        assert_eq!(tokio::spawn(row_of_test(fixture)).await.unwrap(), fixture);
+        assert_eq!(hydracache::spawn_blocking(row_of_test::peek).await.unwrap(), Some(fixture));
+    }
+    assert_eq!(row_of_test::peek(), Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[should_panic(expected = "covers one thread")]
+async fn a_guard_refuses_a_runtime_with_several_threads() {
+    let _cache = hydracache::Runtime::isolated().enter();
+}

@@ -182,3 +182,21 @@ fn a_call_in_the_destructor_of_a_thread_local_keeps_its_scope_and_its_dependenci
         assert_eq!(version_page(), 1);
     });
 }
+
+/// The address of a local in the innermost call. Each level takes 64 KiB.
+#[hydracache::cached]
+#[allow(clippy::large_stack_arrays, reason = "it uses up the stack")]
+fn stack_address(levels: u8) -> usize {
+    let buffer = [0_u8; 64 << 10];
+    let here = std::hint::black_box(&buffer).as_ptr().addr();
+    if levels == 0 { here } else { stack_address(levels - 1) }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn nested_calls_first_use_a_quarter_of_the_stack_of_their_thread() {
+    let used = |levels| isolated_sync(|| stack_address::uncached(0).wrapping_sub(stack_address(levels)));
+    let thread = thread::Builder::new().stack_size(64 << 20).spawn(move || [100, 255].map(used));
+    let [shallow, deep] = thread.unwrap().join().unwrap();
+    assert!(shallow < 16 << 20 && deep > 63 << 20, "{shallow}, {deep}");
+}

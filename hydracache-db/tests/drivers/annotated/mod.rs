@@ -4,3 +4,4 @@ mod behind_generics;
 mod on_diesel;
 mod on_diesel_async;
 mod on_sqlx;
+mod wrapped_executor;

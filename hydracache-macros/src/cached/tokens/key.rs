@@ -15,7 +15,7 @@ use crate::cached::args::{Args, Receiver};
 use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
 use crate::parsing::template::{self, Piece};
-use crate::parsing::types::opaque;
+use crate::parsing::types::{is_number_or_text, opaque};
 use crate::parsing::values::words_of;
 
 /// The string of a key or a tag.
@@ -38,8 +38,8 @@ enum Part {
     Raw(String),
     /// A reference to a value, which becomes one escaped segment.
     Segment(TokenStream, Span),
-    /// A statement that writes the name of a type.
-    Type(TokenStream),
+    /// A statement that writes the name of a type, or a placeholder of a tag.
+    Statement(TokenStream),
 }
 
 impl Written {
@@ -79,7 +79,7 @@ fn statements(parts: &[Part]) -> TokenStream {
     for part in parts {
         match part {
             Part::Raw(part) => text.push_str(part),
-            Part::Type(statement) => {
+            Part::Statement(statement) => {
                 statements.extend((!text.is_empty()).then(|| raw(&std::mem::take(&mut text))));
                 statements.extend(statement.clone());
             }
@@ -98,9 +98,22 @@ pub(crate) fn raw(text: &str) -> TokenStream {
     quote_spanned!(generated(Span::call_site())=> __key.push_raw(#text);)
 }
 
-/// A statement that writes one escaped value.
-pub(crate) fn segment(value: &TokenStream, span: Span) -> TokenStream {
-    quote_spanned!(generated(span)=> __key.push_segment(&(#value));)
+/// A statement that writes one escaped value into a tag.
+pub(crate) fn placeholder(value: &TokenStream, span: Span) -> TokenStream {
+    compared(&quote_spanned!(generated(span)=> &(#value)), span)
+}
+
+/// The same for a reference. The runtime compares the text with what `format!` would write.
+fn compared(value: &TokenStream, span: Span) -> TokenStream {
+    let runtime = runtime_at(span);
+    quote_spanned! {generated(span)=>
+        match #value {
+            __part => {
+                use #runtime::probes::*;
+                __key.push_placeholder(__part, #runtime::Placeholder(__part).__display());
+            }
+        };
+    }
 }
 
 /// How the code that writes the string gets the arguments.
@@ -151,7 +164,7 @@ pub(crate) fn of_template(
     signature: &Signature,
     errors: &mut Errors,
 ) -> Written {
-    let mut segments = Segments::new(signature, arguments);
+    let mut segments = Segments { is_tag: true, ..Segments::new(signature, arguments) };
     segments.template(literal, errors);
     segments.written
 }
@@ -163,7 +176,7 @@ pub(super) fn of_placeholder(
     signature: &Signature,
     errors: &mut Errors,
 ) -> Written {
-    let mut segments = Segments::new(signature, arguments);
+    let mut segments = Segments { is_tag: true, ..Segments::new(signature, arguments) };
     segments.placeholder(expr, errors);
     segments.written
 }
@@ -173,6 +186,7 @@ struct Segments<'a> {
     arguments: Arguments<'a>,
     written: Written,
     begun: bool,
+    is_tag: bool,
 }
 
 impl<'a> Segments<'a> {
@@ -187,7 +201,7 @@ impl<'a> Segments<'a> {
             shown: String::new(),
             has_type_marks: false,
         };
-        Self { signature, arguments, written, begun: false }
+        Self { signature, arguments, written, begun: false, is_tag: false }
     }
 
     fn separate(&mut self) {
@@ -214,7 +228,9 @@ impl<'a> Segments<'a> {
     fn type_name(&mut self, function: &TokenStream, arguments: &TokenStream) {
         let span = generated(self.signature.span());
         let runtime = runtime_at(span);
-        self.written.parts.push(Part::Type(quote_spanned!(span=> #runtime::#function(#arguments __key);)));
+        self.written
+            .parts
+            .push(Part::Statement(quote_spanned!(span=> #runtime::#function(#arguments __key);)));
     }
 
     /// Adds the types that callers choose, and that have no name in the signature.
@@ -305,7 +321,13 @@ impl<'a> Segments<'a> {
         let expr = self.in_scope_of_function(expr);
         self.record(&expr);
         let value = self.reference(&expr);
-        self.written.parts.push(Part::Segment(value, expr.span()));
+        let is_primitive =
+            |argument: &Argument| whole(&expr) == Some(&argument.name) && is_number_or_text(&argument.ty);
+        self.written.parts.push(if self.is_tag && !self.signature.arguments.iter().any(is_primitive) {
+            Part::Statement(compared(&value, expr.span()))
+        } else {
+            Part::Segment(value, expr.span())
+        });
     }
 
     /// Lets a placeholder name an argument also if the template comes from outside of the macro that defines

@@ -55,6 +55,13 @@ fn shape(said: Option<Returns>, signature: &Signature) -> Option<&'static str> {
     }
 }
 
+/// Whether the return type is taken for a value only because no probe can tell.
+pub(super) fn may_hide_result(said: Option<Returns>, signature: &Signature) -> bool {
+    said.is_none()
+        && shape(said, signature) == Some("Plain")
+        && signature.output_type.as_ref().is_some_and(|output| !is_plain(output))
+}
+
 /// Whether the return type may be a `Result` of the value alone, without its source and age.
 pub(crate) fn may_be_result(said: Option<Returns>, signature: &Signature) -> bool {
     matches!(shape(said, signature), Some("Fallible") | None)

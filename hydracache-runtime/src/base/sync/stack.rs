@@ -1,13 +1,17 @@
 //! A stack that grows with nested loads. Each level of a memoized recursion needs several kilobytes.
 //!
-//! A loader on a segment has at least the stack that the outermost loader had on its thread.
+//! Nested loads first use a quarter of what the thread has left, because an embedded interpreter such as V8 takes any other
+//! stack for an overflow. A loader on a segment has at least the stack that the outermost loader had on its thread.
 
 use std::cell::Cell;
 
 use super::thread_stack;
 
-/// How much of the thread's own stack nested loads use. The innermost loader lacks that much at most.
+/// How much of the thread's own stack nested loads use before they ask for its size.
 const ON_THREAD: usize = 32 << 10;
+
+/// What a thread is assumed to have if the system does not say: the default of macOS, which is the least.
+const ASSUMED_STACK: usize = 512 << 10;
 
 /// How much of each stack segment they use.
 const ON_SEGMENT: usize = 2 << 20;
@@ -62,7 +66,7 @@ pub(crate) fn grow_stack<R>(loader: impl FnOnce() -> R) -> R {
         return loader();
     }
     let (mut loader, mut result) = (Some(loader), None);
-    nest_on_new_segment(&mut || {
+    nest_beyond_limit(&mut || {
         if let Some(loader) = loader.take() {
             result = Some(loader());
         }
@@ -95,9 +99,14 @@ fn stay_on_segment() -> Option<Option<Restore>> {
 }
 
 #[cold]
-fn nest_on_new_segment(work: &mut dyn FnMut()) {
+fn nest_beyond_limit(work: &mut dyn FnMut()) {
     let Nesting { outermost, segments, .. } =
         NESTING.get().expect("the outermost loader stays on its thread");
+    let limit = outermost.saturating_sub(thread_stack::below(outermost).unwrap_or(ASSUMED_STACK) / 4);
+    if segments == 0 && (limit..outermost).contains(&here()) {
+        NESTING.set(Some(Nesting { outermost, limit, segments }));
+        return work();
+    }
     // Memory that is never touched costs only addresses.
     let of_thread = thread_stack::below(outermost).unwrap_or(1 << 30);
     on_new_segment(of_thread.next_multiple_of(ON_SEGMENT) + ON_SEGMENT, &mut || {

@@ -12,7 +12,7 @@ use crate::key::{case_variant, is_within, zones};
 /// it.
 pub const MAX_TAG_BYTES: usize = 4096;
 
-/// The maximum number of tags of one entry, besides those that the cache adds itself.
+/// The maximum number of tags of one entry, besides those that come from its value or from the cache itself.
 pub const MAX_TAGS: usize = 1000;
 
 /// The most tags that the cache and `hydracache-db` add to those of the caller.
@@ -56,6 +56,7 @@ pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
 
 /// Returns an error if an entry with this many stored forms has more than [`MAX_TAGS`] tags. `exactly`
 /// returns how many of them are [`counted`], and how many the caller has given.
+#[inline]
 pub(super) fn check_count(forms: usize, exactly: impl FnOnce() -> (usize, usize)) -> Result<(), Error> {
     let exceeded = (forms > MAX_TAGS).then(exactly).filter(|(counted, _)| *counted > MAX_TAGS);
     let Some((_, given)) = exceeded else { return Ok(()) };

@@ -5,6 +5,7 @@
 
 mod ages;
 mod dependencies;
+mod entities;
 mod outages;
 mod reads;
 mod refreshes;

@@ -7,8 +7,17 @@ use crate::support::{Shared, on_both};
 /// The sources of: a caller of a new version, a caller of a new body, a new body, one with a stated version, one with
 /// another format, a function with a lower `ttl`, and its caller.
 fn run(shared: &Shared, release: u8, source: u64) -> String {
+    run_with(shared, release, source, None)
+}
+
+fn run_with(shared: &Shared, release: u8, source: u64, stock: Option<&str>) -> String {
     let program = if release == 1 { env!("CARGO_BIN_EXE_shop-1") } else { env!("CARGO_BIN_EXE_shop-2") };
-    let output = Command::new(program).args(&shared.place).arg(source.to_string()).output().unwrap();
+    let output = Command::new(program)
+        .envs(stock.map(|task| ("SHOP_STOCK", task)))
+        .args(&shared.place)
+        .arg(source.to_string())
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
@@ -45,6 +54,17 @@ fn in_a_random_history_of_deploys_and_rollbacks_no_run_gets_a_value_of_the_other
                 assert_eq!(sources[unchanged.clone()], theirs[unchanged], "run {number} has loaded again");
             }
             before = Some((release, sources));
+        }
+    });
+}
+
+#[test]
+fn invalidations_pass_between_builds_with_and_without_serde_for_a_type() {
+    on_both(async |shared| {
+        for (source, reader, writer) in [(10, 1, 2), (20, 2, 1), (30, 1, 2)] {
+            assert_eq!(run_with(&shared, reader, source, Some("read")), source.to_string());
+            assert_eq!(run_with(&shared, reader, 0, Some("read")), source.to_string(), "the value is stored");
+            run_with(&shared, writer, 0, Some("write"));
         }
     });
 }

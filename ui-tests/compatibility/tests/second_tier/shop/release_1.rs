@@ -30,6 +30,9 @@ fn lowered(source: u64) -> u64 {
     source
 }
 
+#[derive(Clone, serde::Serialize, serde::Deserialize)]
+struct Stock(u64);
+
 fn main() {
     run::run();
 }

@@ -31,6 +31,9 @@ fn lowered(source: u64) -> u64 {
     source
 }
 
+#[derive(Clone)]
+struct Stock(u64);
+
 fn main() {
     run::run();
 }

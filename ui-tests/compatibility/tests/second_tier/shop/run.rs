@@ -5,7 +5,7 @@ use std::time::Duration;
 use hydracache::{DiskTier, HydraCache, Runtime, cached};
 use hydracache_cluster::RedisTier;
 
-use crate::{changed, formatted, lowered, rate, stated};
+use crate::{Stock, changed, formatted, lowered, rate, stated};
 
 #[cached(name = "invoice", skip(source), version = 1)]
 fn invoice(depth: u8, by_body: bool, source: u64) -> u64 {
@@ -21,6 +21,17 @@ fn inherits(source: u64) -> u64 {
     lowered(source)
 }
 
+/// Only in release 1 does the type have serde.
+#[cached(name = "stock", skip(source))]
+fn stock(id: u8, source: u64) -> Stock {
+    Stock(source)
+}
+
+#[cached(name = "offer", skip(source))]
+fn offer(source: u64) -> u64 {
+    stock(1, source).0
+}
+
 pub(crate) fn run() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let cache = HydraCache::local().tier_timeout(Duration::from_mins(1));
@@ -31,6 +42,11 @@ pub(crate) fn run() {
     };
     Runtime::builder().cache(cache).install().expect("the settings are valid");
     let source = arguments[arguments.len() - 1].parse().expect("it is a number");
+    match std::env::var("SHOP_STOCK").as_deref() {
+        Ok("read") => return print!("{}", offer(source)),
+        Ok(_) => return stock::invalidate(1).fire(),
+        Err(_) => {}
+    }
     let (of_version, of_body) = (invoice(3, false, source), invoice(3, true, source));
     print!(
         "{:?}",

@@ -1,0 +1,154 @@
+//! The entry of a function has the tags of the entities in its value.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use hydracache::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use crate::support::isolated_sync;
+
+#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "member", collection = "members", tags = ["club:{club}"])]
+struct Member {
+    #[hydracache(id)]
+    id: u64,
+    club: u8,
+}
+
+fn rows(count: u64) -> Vec<Member> {
+    (0..count).map(|id| Member { id, club: 3 }).collect()
+}
+
+#[cached]
+fn one(id: usize) -> Result<Option<Member>, String> {
+    if id == 99 { Err("down".into()) } else { Ok(rows(2).get(id).cloned()) }
+}
+
+#[cached(tags = ["member:{id}"])]
+fn stated(id: usize) -> Option<Box<Member>> {
+    rows(2).get(id).cloned().map(Box::new)
+}
+
+#[cached]
+fn list(count: u64) -> Arc<[Member]> {
+    rows(count).into()
+}
+
+#[cached(tags = |clubs| ["first:{count}:{clubs.len()}"])]
+fn by_club(count: u64) -> BTreeMap<u8, Vec<Member>> {
+    BTreeMap::from([(3, rows(count))])
+}
+
+#[cached(bulk = ids, none = "cache")]
+fn many(ids: &[u64]) -> HashMap<u64, Member> {
+    rows(2).into_iter().filter(|row| ids.contains(&row.id)).map(|row| (row.id, row)).collect()
+}
+
+#[cached]
+fn generic(count: impl Into<u64> + KeySegment) -> Vec<Member> {
+    rows(count.into())
+}
+
+#[derive(Clone)]
+struct Page<T> {
+    items: Vec<T>,
+}
+
+#[cached(tags = |page| hydracache::entity_tags(&page.items))]
+fn page(count: u64) -> Page<Member> {
+    Page { items: rows(count) }
+}
+
+#[cached(when = false)]
+fn bypassed() -> Vec<Member> {
+    rows(2)
+}
+
+#[cached]
+fn outer(bypasses: bool) -> usize {
+    if bypasses { bypassed().len() } else { list(5_000).len() }
+}
+
+#[cached]
+fn survives_error() -> bool {
+    one(99).is_err()
+}
+
+#[cache_put(list(count))]
+fn save(count: u64) -> Arc<[Member]> {
+    rows(count).into()
+}
+
+fn invalidate(tag: &str) {
+    Runtime::current().default_cache().invalidate_tag(tag).fire();
+}
+
+/// The call hits until one of `ending` is invalidated.
+#[track_caller]
+fn assert_tags<T>(call: fn() -> T, ending: &[&str], harmless: &[&str]) {
+    let is_miss = || {
+        let misses = || Runtime::current().default_cache().stats().misses;
+        let before = misses();
+        call();
+        misses() > before
+    };
+    let ended = isolated_sync(|| {
+        assert_eq!([is_miss(), is_miss()], [true, false]);
+        let ends = |tag: &&str| {
+            invalidate(tag);
+            is_miss()
+        };
+        ending.iter().chain(harmless).copied().filter(ends).collect::<Vec<_>>()
+    });
+    assert_eq!(ended, ending);
+}
+
+#[test]
+fn each_container_shows_its_entities() {
+    let (own, others) = (&["member:1", "members", "club:3"], &["member:9000", "club:4"]);
+    assert_tags(|| one(1), own, &["member:0"]);
+    assert_tags(|| stated(1), own, others);
+    assert_tags(|| by_club(2), &["member:1", "first:2:1"], others);
+    assert_tags(|| many(&[1]), own, &["member:0"]);
+    assert_tags(|| generic(2_u8), own, others);
+    assert_tags(|| outer(true), own, others);
+}
+
+#[test]
+fn a_long_list_hits() {
+    let (own, others) = (&["member:4999", "members"], &["member:5000"]);
+    assert_tags(|| list(5_000), own, others);
+    assert_tags(|| page(5_000), own, others);
+    assert_tags(|| outer(false), own, &["other"]);
+    assert_tags(|| list(20_001), &["member:20000", "any other tag"], &[]);
+}
+
+#[test]
+fn an_insert_ends_an_outcome_without_entities() {
+    assert_tags(|| one(7), &["member:7", "members"], &[]);
+    assert_tags(|| many(&[7]), &["member:7", "members"], &[]);
+    assert_tags(survives_error, &["member:99"], &[]);
+    assert_tags(|| list(0), &["club:3", "members"], &[]);
+    assert_tags(|| stated(7), &["member:7", "members"], &["member:8"]);
+    assert_tags(|| page(0), &["members"], &["other"]);
+}
+
+#[test]
+fn a_value_that_a_write_stores_has_the_tags() {
+    isolated_sync(|| {
+        save(5_000);
+        list::put(1, rows(5_000).into()).fire();
+        assert!(list::peek(5_000).is_some() && list::peek(1).is_some());
+        invalidate("member:4999");
+        assert!(list::peek(5_000).is_none() && list::peek(1).is_none());
+    });
+}
+
+#[test]
+fn a_gap_in_a_change_feed_clears_these_functions() {
+    let cleared = format!("{:?}", hydracache_runtime::db_support::functions_with_tags().collect::<Vec<_>>());
+    for site in [one::SITE, generic::SITE] {
+        assert!(cleared.contains(site.prefix().trim_end_matches(':')), "{site}");
+    }
+}
