@@ -1,7 +1,7 @@
 //! The invalidation bus, which passes invalidations on to other caches.
 //!
-//! [`sharing`](crate::sharing) says when to use one. The feature `redis` adds `RedisBus`. `hydracache-cluster`
-//! has a bus over NATS, and `hydracache-db` one over a table.
+//! [`sharing`](crate::sharing) says when to use one. The feature `redis` adds `RedisBus`.
+//! `hydracache-cluster` has a bus over NATS, and `hydracache-db` one over a table.
 
 #[cfg(feature = "redis")]
 pub use hydracache_cluster_clients::RedisBus;

@@ -20,7 +20,8 @@ use rustdoc::Features;
 const CRATES: [&str; 5] =
     ["hydracache", "hydracache-cluster", "hydracache-db", "hydracache-macros", "hydracache-runtime"];
 
-/// A crate that `hydracache-cluster` re-exports with the same paths. So its items are in the lists of that one.
+/// A crate that `hydracache-cluster` re-exports with the same paths. So its items are in the lists of that
+/// one.
 const CLIENTS: &str = "hydracache-cluster-clients";
 
 /// The folder of the lists, in the workspace.

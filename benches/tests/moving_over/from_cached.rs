@@ -78,7 +78,7 @@ pairs! {
     duration: cached(ttl = "Duration::from_secs(60)") => cached(ttl = Duration::from_secs(60)), [1, 1, 2, 2];
     idle: cached(ttl_secs = 60, refresh = true) => cached(idle = "60s"), [1, 1, 2, 2];
     convert: cached(key = "u32", convert = { id % 10 }) => cached(key = id % 10), [1; 4];
-    by_key: cached(sync_writes = "by_key") => cached(), [1, 1, 2, 2];
+    by_key: cached(sync_writes = "by_key") => cached(hedge = false), [1, 1, 2, 2];
     unsynchronized: cached(sync_writes = false) => cached(single_flight = false), [1, 1, 2, 2];
     forced: cached(force_refresh = { id == 0 }) => cached(when = id != 0), [1, 2, 3, 3];
     alone: cached(companions = false) => cached(handle = none), [1, 1, 2, 2];

@@ -1,7 +1,7 @@
 //! Asks a shared connection for `is_autocommit`, without a dependency on its crate.
 //!
-//! A transaction of rusqlite dereferences to its `Connection`, so the type of the argument tells nothing. In each step here,
-//! an inherent method takes precedence over that of a trait.
+//! A transaction of rusqlite dereferences to its `Connection`, so the type of the argument tells nothing. In
+//! each step here, an inherent method takes precedence over that of a trait.
 
 use std::ops::Deref;
 

@@ -1,4 +1,5 @@
-//! Compares the placeholders of tags with what `format!` would write. A hit writes no tags, and so pays nothing.
+//! Compares the placeholders of tags with what `format!` would write. A hit writes no tags, and so pays
+//! nothing.
 
 use std::fmt::{Display, Write as _};
 

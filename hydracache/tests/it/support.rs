@@ -139,7 +139,8 @@ pub(crate) fn warnings(work: impl FnOnce()) -> Vec<String> {
             });
         }
     }
-    // With only one subscriber, `tracing` lets a thread that has none disable a log statement for all threads.
+    // With only one subscriber, `tracing` lets a thread that has none disable a log statement for all
+    // threads.
     let _second = tracing::Dispatch::new(tracing_subscriber::registry());
     // The first runtime of a process warns of functions with the same name.
     drop(runtime());

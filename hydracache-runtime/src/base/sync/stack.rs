@@ -1,7 +1,8 @@
 //! A stack that grows with nested loads. Each level of a memoized recursion needs several kilobytes.
 //!
-//! Nested loads first use a quarter of what the thread has left, because an embedded interpreter such as V8 takes any other
-//! stack for an overflow. A loader on a segment has at least the stack that the outermost loader had on its thread.
+//! Nested loads first use a quarter of what the thread has left, because an embedded interpreter such as V8
+//! takes any other stack for an overflow. A loader on a segment has at least the stack that the outermost
+//! loader had on its thread.
 
 use std::cell::Cell;
 
