@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-use hydracache::{Cached, HydraCache, RuntimeBuilder, Source};
+use hydracache::{Cached, Source};
 
 use super::runtime;
 
@@ -26,10 +26,6 @@ fn after_expiry<T>(call: impl Fn() -> T) -> T {
         assert!(start.elapsed() < Duration::from_secs(30), "the value does not expire");
         std::thread::yield_now();
     }
-}
-
-pub(super) fn with_small_cache(runtime: RuntimeBuilder) -> RuntimeBuilder {
-    runtime.named("small", HydraCache::local().max_capacity(100))
 }
 
 /// Puts both attributes on the function, and checks each.
@@ -85,7 +81,7 @@ pairs! {
 }
 
 pair! {
-    size: cached(max_size = 100) => cached(cache = "small"),
+    size: cached(max_size = 100) => cached(max_capacity = 100),
     { fn get(id: u32) -> u32 { run(id) } },
     get(0) == get(0) && (0..500).chain(0..500).map(get).max() >= Some(900)
 }

@@ -24,5 +24,5 @@ fn all_rust_code_of_the_tables_is_tested() {
 
 /// Caches for one test.
 fn runtime() -> hydracache::Runtime {
-    from_cached::with_small_cache(hydracache::Runtime::builder()).build().unwrap()
+    hydracache::Runtime::builder().build().unwrap()
 }

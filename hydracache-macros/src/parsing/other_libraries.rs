@@ -22,10 +22,9 @@ pub(super) fn instead_of(option: &str) -> Option<&'static str> {
         "refresh" | "time_refresh" => "write `idle = \"60s\"` instead of the time to live",
         "expires" => "write `ttl = |value| value.expires_in`",
         "convert" => "write the key itself into `key`, instead of its type: `key = \"{tenant}:{id}\"`",
-        "max_size" | "size" | "unbound" | "ty" | "create" => {
-            "functions share a cache of 10,000 entries; for another one write `cache = \"users\"`, and at \
-             start-up `Runtime::builder().named(\"users\", HydraCache::local().max_capacity(100))`"
-        }
+        "max_size" | "size" => "write `max_capacity = 100`",
+        "unbound" => "write `max_capacity = \"unlimited\"`",
+        "ty" | "create" => "remove it; for a size of its own, write `max_capacity = 100`",
         "result" => "remove it; only `Ok` is cached, unless you write `errors = \"5s\"`",
         "cache_err" => "write `errors = \"5s\"`",
         "option" => "write `none = \"skip\"`",

@@ -136,7 +136,8 @@ impl Engine {
         key: KeyRef<'_>,
         entry: Option<&Entry>,
     ) {
-        if watched.samples(key.hash()) {
+        // The sample is about the capacity of the common store.
+        if watched.samples(key.hash()) && self.memory.partitions.of(key.as_key()).is_none() {
             self.tell(&Fact::Access { key, entry });
         }
         self.emit(kind, CacheEventOrigin::Local, key.as_key(), entry);

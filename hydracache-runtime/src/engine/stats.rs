@@ -107,7 +107,7 @@ impl Engine {
 
     pub(crate) fn stats(&self) -> CacheStats {
         let mut displaced = Displaced::default();
-        self.memory.store().collect(&mut displaced);
+        self.memory.common().collect(&mut displaced);
         self.release(displaced);
         let mut stats = CacheStats::default();
         let functions = self.tally.functions.lock();
@@ -138,11 +138,11 @@ impl Engine {
         let stats = self.stats();
         CacheDiagnostics {
             name: self.config.name.clone(),
-            estimated_entries: self.memory.store().len() as u64,
+            estimated_entries: self.memory.len() as u64,
             live_entries: live,
             stale_entries: stale,
             dead_entries: dead,
-            weight: self.memory.store().weight(),
+            weight: self.memory.common().weight(),
             capacity: self.config.capacity,
             tags,
             detached_loads: self.flights.detached.0.load(Ordering::Relaxed),

@@ -24,12 +24,21 @@ const DYNAMIC: usize = 48;
 /// A string up to this length may be a serialized id or date, which does not allocate.
 const SHORT_TEXT: usize = 64;
 
-/// Deeper parts are not counted, so that the stack cannot overflow.
-const MAX_DEPTH: u32 = 512;
+/// How many levels of a value are counted.
+#[derive(Clone, Copy)]
+pub(crate) struct Depth(u32);
+
+impl Depth {
+    /// As many as the stack allows.
+    pub(crate) const ALL: Self = Self(512);
+
+    /// For values that may share parts with each other. Following all of those can take exponential time.
+    pub(crate) const SHALLOW: Self = Self(5);
+}
 
 /// The bytes that a value needs, with its allocations.
-pub(super) fn of<T: Serialize>(value: &T) -> usize {
-    let size = Scale { depth: 0, known: ("", 0) }.part(value);
+pub(super) fn of<T: Serialize>(value: &T, Depth(depth): Depth) -> usize {
+    let size = Scale { depth, known: ("", 0) }.part(value);
     size.inline.saturating_add(size.heap)
 }
 
@@ -43,6 +52,7 @@ struct Size {
 
 #[derive(Clone, Copy)]
 struct Scale {
+    /// The levels that are left.
     depth: u32,
     /// The name and the size of the nearest type whose size is exact. A tree contains itself.
     known: (&'static str, usize),
@@ -70,14 +80,14 @@ struct Parts {
 impl Scale {
     fn part<T: Serialize + ?Sized>(self, part: &T) -> Size {
         let kind = (type_name::<T>(), size_of_val(part));
-        let shown = if self.depth < MAX_DEPTH { part.serialize(self.inside(&kind)) } else { Err(fmt::Error) };
+        let shown = if self.depth > 0 { part.serialize(self.inside(&kind)) } else { Err(fmt::Error) };
         self.corrected(&kind, needs_drop::<T>(), &shown)
     }
 
     /// The scale for the content of a part with this type name and size.
     #[inline]
     fn inside(self, &(name, exact): &(&'static str, usize)) -> Self {
-        Self { depth: self.depth + 1, known: if name.starts_with('&') { self.known } else { (name, exact) } }
+        Self { depth: self.depth - 1, known: if name.starts_with('&') { self.known } else { (name, exact) } }
     }
 
     #[inline]

@@ -20,6 +20,7 @@ pub(crate) enum Obstacle {
     NameCollision,
     Arguments,
     InvalidatesItself,
+    LargeRecursion,
     LostContext,
     MayBeTransaction,
     UnknownCondition,
@@ -97,6 +98,11 @@ impl Obstacle {
                 "invalidates_itself",
                 "a loader invalidates or overwrites what it has read, so its value is never stored",
                 "Move the write out of the cached function, or put the read into `untracked(..)`",
+            ),
+            Self::LargeRecursion => (
+                "large_recursion",
+                "a recursion cannot keep all its states, and may load them many times",
+                "If it is slow, give the function a larger `max_capacity` or `max_bytes`, or `max_capacity = \"unlimited\"`",
             ),
             Self::LostContext => (
                 "lost_context",

@@ -22,10 +22,10 @@ impl Insight {
         };
         let mut all = vec![
             gauge("hydracache_entries", "Entries in the cache, including expired ones.", |engine| {
-                engine.memory.store().len() as u64
+                engine.memory.len() as u64
             }),
             gauge("hydracache_weight", "The used part of the capacity: entries or bytes.", |engine| {
-                engine.memory.store().weight()
+                engine.memory.common().weight()
             }),
             gauge("hydracache_capacity", "The capacity: entries or bytes. 0 if unknown.", |engine| {
                 engine.config().capacity

@@ -9,6 +9,7 @@ use smol_str::SmolStr;
 use super::contents::{Largest, Share};
 use super::functions::mean_load;
 use super::numbers::{float, millis, rounded, unix_millis};
+use super::own_size::OwnSizeReport;
 use super::what_if::{Capacity, WhatIfReport};
 use super::{Insight, Watched};
 use crate::base::time::clock::Tick;
@@ -45,6 +46,8 @@ struct MemoryReport {
     entries: u64,
     weight_bytes: u64,
     saved_ms: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    own_size: Option<OwnSizeReport>,
 }
 
 #[derive(Debug, Serialize)]
@@ -89,7 +92,7 @@ impl Insight {
     pub fn caches(&self) -> Vec<CacheSummary> {
         let summary = |known: &Watched| CacheSummary {
             name: known.name.clone(),
-            entries: known.cache.engine.memory.store().len() as u64,
+            entries: known.cache.engine.memory.len() as u64,
             hit_ratio: known.cache.stats().hit_ratio().map(rounded),
         };
         self.caches.iter().map(summary).collect()
@@ -114,7 +117,7 @@ impl Insight {
         loads.truncate(RUNNING);
         Some(CacheReport {
             diagnostics: CacheDiagnostics { name: name.to_owned(), ..diagnostics },
-            policy: engine.memory.store().policy_name(),
+            policy: engine.memory.common().policy_name(),
             weight_bytes: contents.bytes,
             capacity: Capacity::of(engine, 1.0),
             what_if: known.what_if.report(engine),
@@ -151,6 +154,7 @@ impl Insight {
                     entries: share.entries,
                     weight_bytes: share.bytes,
                     saved_ms: millis(saved),
+                    own_size: OwnSizeReport::of(&known.cache.engine, namespace),
                 }
             })
             .collect();

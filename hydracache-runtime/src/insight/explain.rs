@@ -247,7 +247,7 @@ fn author(event: &JournalEvent) -> Option<AuthorReport> {
 /// Looks for a key in the store, among the running loads, and in the records.
 fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
     let (now, recorder) = (engine.now(), observe(engine));
-    let stored = engine.memory.store().peek(key);
+    let stored = engine.memory.peek(key);
     let stored = stored.filter(|entry| !entry.stored.is_failure());
     let state = stored.as_ref().map(|entry| engine.state_of(entry, now));
     let facts = stored.as_ref().map(|entry| FoundEntry {
@@ -271,7 +271,7 @@ fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
         reason: dead.or(reason).or(removed.as_ref().map(|removed| removed.reason)),
         entry: facts.or_else(|| {
             let removed = removed?;
-            let bytes = engine.config().in_bytes.then_some(u64::from(removed.entry.weight));
+            let bytes = engine.is_in_bytes(key.as_key()).then_some(u64::from(removed.entry.weight));
             Some(FoundEntry { facts: removed.entry, removed: Some(removed.at), bytes })
         }),
     }

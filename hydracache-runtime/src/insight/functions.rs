@@ -9,6 +9,7 @@ use super::authors::InvalidatedBy;
 use super::history::Window;
 use super::nested::Neighbours;
 use super::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
+use super::own_size::OwnSizeReport;
 use super::reloads::ReloadReport;
 use super::subject::Subject;
 use super::totals::Totals;
@@ -79,6 +80,8 @@ pub struct FunctionDetails {
     marks: Vec<MarkReport>,
     entries: u64,
     weight_bytes: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    own_size: Option<OwnSizeReport>,
     reloads: ReloadReport,
     invalidated_by: Vec<InvalidatedBy>,
     #[serde(flatten)]
@@ -207,6 +210,7 @@ impl Insight {
             marks: self.mark_reports(),
             entries: share.map_or(0, |share| share.entries),
             weight_bytes: share.map_or(0, |share| share.bytes),
+            own_size: cache.and_then(|cache| OwnSizeReport::of(&cache.cache.engine, namespace)),
             reloads: cache
                 .map(|cache| cache.reloads.report(&cache.cache.engine, namespace, gap))
                 .unwrap_or_default(),

@@ -100,9 +100,9 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
     let text = if engine.validity.is_off() {
         format!("{name} is switched off")
     } else if config.capacity == 0 {
-        format!("{name} holds {} entries", engine.memory.store().len())
+        format!("{name} holds {} entries", engine.memory.len())
     } else {
-        format!("{name} {:.0}% full", 100.0 * float(engine.memory.store().weight()) / float(config.capacity))
+        format!("{name} {:.0}% full", 100.0 * float(engine.memory.common().weight()) / float(config.capacity))
     };
     let mut checks = vec![Check { what: "cache", name: name.clone(), ok: true, text, cure: None }];
     if let Some(tier) = tier_status(engine) {

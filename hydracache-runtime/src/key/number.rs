@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use foldhash::{fast, quality};
 use once_cell::race::OnceBox;
 
-use super::bytes::has_byte;
+use super::bytes::{has_byte, namespace_print};
 use super::{in_other_versions, stored};
 
 /// The most digits of a `u64`.
@@ -22,8 +22,9 @@ static STEM_HASHER: LazyLock<fast::RandomState> = LazyLock::new(fast::RandomStat
 /// The text before the number in the keys of one function.
 #[derive(Debug)]
 pub(crate) struct Stem {
-    text: Box<str>,
+    pub(super) text: Box<str>,
     hash: u64,
+    pub(super) namespace_print: u8,
     /// Whether the program has other versions of the function.
     pub(super) has_other_versions: bool,
 }
@@ -35,6 +36,7 @@ impl Stem {
         let is_plain = text.len() + DIGITS < stored::HEAD_BYTES && !has_byte(text, b'(');
         (is_plain && !text.ends_with(|last: char| last.is_ascii_digit())).then(|| Self {
             text: text.into(),
+            namespace_print: namespace_print(text),
             hash: STEM_HASHER.hash_one(text),
             has_other_versions: in_other_versions(text).next().is_some(),
         })

@@ -155,6 +155,15 @@ impl Dependencies {
         self.caches.iter().flat_map(OfCache::copies)
     }
 
+    /// Whether an entry is valid and fresh with these exactly as long as with `other`.
+    pub(crate) fn can_stand_for(&self, other: &Self) -> bool {
+        let facts = |Self { caches, first_end, least_end, stale_end, is_incomplete, is_private }: &Self| {
+            (caches.len(), *first_end, *least_end, *stale_end, *is_incomplete, *is_private)
+        };
+        facts(self) == facts(other)
+            && self.caches.iter().zip(&other.caches).all(|(own, other)| own.can_stand_for(other))
+    }
+
     /// Whether nothing was read.
     pub(crate) fn is_empty(&self) -> bool {
         self.all().next().is_none()

@@ -29,7 +29,7 @@ mod replaced;
 mod version_table;
 
 pub(crate) use dependencies::Dependencies;
-pub(crate) use names::{Kind, Name, Written, name_prefix};
+pub(crate) use names::{Kind, Name, Written, has_prefix, name_prefix};
 pub(crate) use of_cache::OfCache;
 pub(crate) use reads::Reads;
 pub(crate) use recent_changes::Changed;

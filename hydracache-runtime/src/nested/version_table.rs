@@ -71,7 +71,7 @@ impl KeyVersionTable {
         self.keeps_exact_names.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn keeps_exact_names(&self) -> bool {
+    pub(crate) fn keeps_exact_names(&self) -> bool {
         self.keeps_exact_names.load(Ordering::Relaxed)
     }
 

@@ -91,6 +91,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::TargetsOneByOne
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
+            | PlantedBug::WriteLeavesPinned
             | PlantedBug::NumberBeforeVersion
             | PlantedBug::HotCacheIgnoresSubscribers => true,
             _ => nested::COVERED.contains(&bug),

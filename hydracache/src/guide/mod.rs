@@ -12,6 +12,7 @@
 //! 10. [actix-web with Diesel](actix_diesel)
 //! 11. [Values for the next run](disk)
 //! 12. [GraphQL without a data loader](graphql)
+//! 13. [Memoizing computations](computations)
 
 // Pages with `not(doctest)` need extra crates or features. The package of the examples runs them.
 
@@ -99,3 +100,9 @@ pub mod disk {}
 ///
 #[doc = include_str!("graphql.md")]
 pub mod graphql {}
+
+/// [values]: crate::value
+/// [nested]: crate::nested
+///
+#[doc = include_str!("computations.md")]
+pub mod computations {}

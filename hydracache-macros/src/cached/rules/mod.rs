@@ -25,6 +25,7 @@ pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     }
     check_result(args, signature, errors);
     check_tier_only(args, errors);
+    check_size(args, errors);
     check_without_effect(args, errors);
     loader::check(args, signature, errors);
     bulk::check(args, signature, errors);
@@ -74,6 +75,18 @@ fn check_tier_only(args: &Args, errors: &mut Errors) {
             );
             errors.at(span, message);
         }
+    }
+}
+
+fn check_size(args: &Args, errors: &mut Errors) {
+    let Some(span) = args.span_of("max_bytes") else { return };
+    if args.span_of("max_capacity").is_some() {
+        errors.at(span, "a function has one size: remove `max_capacity` or `max_bytes`");
+    } else if args.memory_only && args.span_of("weight").is_none() {
+        errors.at(
+            span,
+            "`max_bytes` cannot measure a `memory_only` value: add its bytes, as in `weight = |value| value.len() as u32`",
+        );
     }
 }
 

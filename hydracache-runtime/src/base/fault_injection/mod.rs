@@ -104,4 +104,6 @@ crate::__planted_bugs! {
     KeyJoinsStartedBatch,
     /// The loader around a call learns nothing of an outcome without a value.
     FailureWithoutRecord,
+    /// A write of a key leaves the entry that a recursion has pinned.
+    WriteLeavesPinned,
 }

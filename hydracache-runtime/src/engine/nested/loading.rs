@@ -1,15 +1,13 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
+use super::Recursions;
 use crate::base::sync::Arc;
 use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
 use crate::entry::Entry;
 use crate::event::Obstacle;
 use crate::key::version_of;
-use crate::nested::{Dependencies, Recursions, name_prefix};
-
-/// The number of values that a recursion may keep in a small cache that is bounded in entries.
-const KEPT_AT_LEAST: u64 = 16_384;
+use crate::nested::{Dependencies, name_prefix};
 
 /// From this many queries of one function in one loader, the live page warns.
 const MANY_QUERIES: u32 = 10;
@@ -25,7 +23,7 @@ impl Claim {
     /// What the loader has read. Call it after the loader has returned.
     #[inline]
     pub(crate) fn dependencies(&self) -> Option<Arc<Dependencies>> {
-        let all = self.reads.get()?.seal();
+        let all = self.share_dependencies(self.reads.get()?.seal());
         for other in all.others() {
             other.add_dependent(self.engine.id(), || Arc::downgrade(&self.engine) as _);
         }
@@ -78,14 +76,14 @@ impl Claim {
         }
     }
 
-    fn recursions_in(&self, outer: Option<&Recursions<Arc<Entry>>>) -> &Recursions<Arc<Entry>> {
+    fn recursions_in(&self, outer: Option<&Recursions>) -> &Recursions {
         self.recursions.get_or_init(|| {
             Box::new(Recursions::new(outer, self.engine.id(), name_prefix(self.key.as_str())))
         })
     }
 
     #[inline]
-    fn recursion(&self) -> Option<&Recursions<Arc<Entry>>> {
+    pub(super) fn recursion(&self) -> Option<&Recursions> {
         self.recursions
             .get()
             .filter(|all| all.is_deep(self.write != 0 && version_of(self.key.as_str()).is_some()))
@@ -99,16 +97,6 @@ impl Claim {
     /// recursion, whatever was invalidated since.
     pub(crate) fn shares_recursion_with(&self, load: &Self) -> bool {
         self.recursion().zip(load.recursions.get()).is_some_and(|(own, other)| own.is_same(other))
-    }
-
-    /// For an entry that was not stored. A recursion may use half as much memory as the cache.
-    pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
-        let config = self.engine.config();
-        let limit = if config.in_bytes { config.capacity / 2 } else { config.capacity.max(KEPT_AT_LEAST) };
-        // An entry without a weight was too large.
-        if let Some(recursion) = self.recursion().filter(|_| entry.weight() > 0) {
-            recursion.keep(&self.key, Arc::clone(entry), entry.weight(), limit);
-        }
     }
 
     #[inline]

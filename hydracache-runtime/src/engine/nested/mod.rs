@@ -2,6 +2,7 @@
 
 mod loading;
 mod reading;
+mod states;
 mod tracking;
 mod writing;
 
@@ -10,6 +11,7 @@ use crate::base::sync::Arc;
 use crate::nested::{Dependent, KeyVersionTable};
 
 pub(crate) use reading::track_stale;
+pub(super) use states::Recursions;
 pub(crate) use tracking::tracked_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 

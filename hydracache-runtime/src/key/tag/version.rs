@@ -14,11 +14,35 @@ pub(super) const PENDING: u64 = u64::MAX - 1;
 pub(crate) struct TagVersion {
     text: SmolStr,
     last_invalidated: AtomicU64,
+    /// Only that of a namespace is used.
+    pub(crate) stale_window: StaleWindow,
+}
+
+/// The longest stale window that the readers of some entries have asked for, in nanoseconds.
+#[derive(Debug, Default)]
+pub(crate) struct StaleWindow(std::sync::atomic::AtomicU64);
+
+impl StaleWindow {
+    #[inline]
+    pub(crate) fn get(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    #[inline]
+    pub(crate) fn extend_to(&self, nanos: u64) {
+        if nanos > self.get() {
+            self.0.fetch_max(nanos, Ordering::Relaxed);
+        }
+    }
 }
 
 impl TagVersion {
     pub(crate) fn new(text: &str, last_invalidated: u64) -> Self {
-        Self { text: SmolStr::new(text), last_invalidated: AtomicU64::new(last_invalidated) }
+        Self {
+            text: SmolStr::new(text),
+            last_invalidated: AtomicU64::new(last_invalidated),
+            stale_window: StaleWindow::default(),
+        }
     }
 
     #[inline]

@@ -1,7 +1,7 @@
 //! The store for [`Eviction::S3Fifo`](crate::Eviction::S3Fifo), based on quick_cache.
 //!
-//! It is divided into shards, each with its part of the capacity. So an entry can be at most as large as a
-//! shard.
+//! It is divided into shards, each with its part of the capacity. Large entries would fill them unevenly, so a
+//! store in bytes has several only if `max_entry_bytes` rules those out.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,6 +16,9 @@ use crate::key::{KeyRef, StoreKey};
 /// The part of a shard for frequently used ("hot") entries. It also limits the size of one entry.
 const HOT_SHARE: f64 = 0.97;
 
+/// A shard has room for this many of the largest entries.
+const PER_SHARD: u64 = 1_024;
+
 pub(crate) struct S3FifoStore {
     cache: Cache<StoreKey, Arc<Entry>, ByWeight, KeyHash, CollectEvicted>,
     max_entry_weight: u64,
@@ -28,8 +31,8 @@ impl S3FifoStore {
             .weight_capacity(capacity.weight)
             .estimated_items_capacity(capacity.estimated_entries)
             .hot_allocation(HOT_SHARE);
-        if let Some(shards) = capacity.shards_for_bytes() {
-            options.shards(shards);
+        if let Some(shards) = capacity.shards_for_bytes(capacity.min_entry_weight.saturating_mul(PER_SHARD)) {
+            options.shards(usize::try_from(shards).unwrap_or(1));
         }
         let options = options.build().expect("capacity and estimate are always given");
         let cache = Cache::with_options(options, ByWeight, KeyHash, CollectEvicted);

@@ -30,7 +30,7 @@ pub(crate) fn put_in_tier(
     let (ticket, resolver) = ticket(invalidated.position().clone());
     let put = Put {
         key: key.to_owned(),
-        kept: tier.keep(&entry, engine.now(), engine.longest_stale_window(), 0),
+        kept: tier.keep(&entry, engine.now(), engine.stale_window(&entry.tags).get(), 0),
         encoder: Encoder::new(engine, None),
         entry,
     };

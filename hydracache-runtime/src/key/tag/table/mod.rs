@@ -115,9 +115,11 @@ impl TagTable {
         self.shards.iter().for_each(|shard| shard.lock().remove_unused());
     }
 
-    /// Forgets the invalidations up to this number, except for the latest ones.
-    pub(super) fn forget_until(&self, number: u64) {
-        self.shards.iter().for_each(|shard| shard.lock().forget_until(number));
+    /// In one shard, forgets unused versions, and the invalidations up to this number except for the latest.
+    pub(super) fn forget_until(&self, shard: usize, number: u64) {
+        let mut shard = self.shards[shard].lock();
+        shard.remove_unused();
+        shard.forget_until(number);
     }
 
     /// Forgets all names. Nothing may be invalidated afterwards.
@@ -265,10 +267,10 @@ mod tests {
         }
         let last = |text| table.last_invalidated(table.hash(text), text);
         assert_eq!([last("1"), last("other")], [1, 0]);
-        table.forget_until(5_000);
+        (0..SHARDS).for_each(|shard| table.forget_until(shard, 5_000));
         assert!((1..=5_000).contains(&last("1")) && (1..=5_000).contains(&last("other")));
         assert_eq!(last("5001"), 5_001);
-        table.forget_until(u64::MAX);
+        (0..SHARDS).for_each(|shard| table.forget_until(shard, u64::MAX));
         assert_eq!(table.most_remembered(), KEPT);
     }
 

@@ -3,7 +3,7 @@
 import { bar, flow, split } from '../charts.js';
 import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, table } from '../components.js';
 import { h } from '../dom.js';
-import { bytes, count, duration, percent, period, plural, rate, spell } from '../format.js';
+import { bytes, count, duration, fill, percent, period, plural, rate, spell } from '../format.js';
 
 export const functionView = {
   title: ({ argument }) => argument,
@@ -196,6 +196,7 @@ function definition(fn) {
       ['Cache', fn.cache],
       ['Entries', !fn.query && count(fn.entries)],
       ['Memory', !fn.query && bytes(fn.weight_bytes)],
+      ['Own size', fn.own_size != null && fill(fn.own_size)],
     ],
     'rows',
   );
@@ -208,7 +209,7 @@ function definition(fn) {
     ['key', `"${fn.key}"`],
     ['tags', tags],
     ['ttl', fn.ttl_ms != null && `"${duration(fn.ttl_ms).replace('\u00a0', '').replace('min', 'm')}"`],
-    ...Object.entries(fn.options).map(([name, value]) => [name, value === 'true' ? null : `"${value}"`]),
+    ...Object.entries(fn.options).map(([name, value]) => [name, value === 'true' ? null : /^[\d_]+$/.test(value) ? value : `"${value}"`]),
   ];
   const text = lines
     .filter(([, value]) => value !== false)

@@ -1,9 +1,9 @@
 //! What more memory would bring, and who uses what there is.
 
 import { bar } from '../charts.js';
-import { area, empty, functionLink, functionPath, keyLink, shortName, table } from '../components.js';
+import { area, empty, functionLink, functionPath, keyLink, prose, shortName, table } from '../components.js';
 import { h } from '../dom.js';
-import { bytes, count, duration, percent, rate } from '../format.js';
+import { bytes, count, duration, fill, percent, rate } from '../format.js';
 
 export const memory = {
   title: () => 'Memory',
@@ -25,12 +25,19 @@ const ofCache = (cache, named) => [
 const capacity = ({ capacity_bytes: size, capacity_entries: entries }) =>
   size != null ? bytes(size) : `${count(entries)} entries`;
 
+/** Functions with a size of their own do not use the capacity. */
+const commonBytes = ({ weight_bytes: all, functions }) =>
+  functions.reduce((rest, fn) => rest - (fn.own_size ? fn.weight_bytes : 0), all);
+
 const used = (cache) =>
   cache.capacity_entries == null
-    ? `${bytes(cache.weight_bytes)} of ${capacity(cache)} used`
-    : `${count(cache.weight)} of ${capacity(cache)} used, about ${bytes(cache.weight_bytes)}`;
+    ? `${bytes(commonBytes(cache))} of ${capacity(cache)} used`
+    : `${count(cache.weight)} of ${capacity(cache)} used, about ${bytes(commonBytes(cache))}`;
 
 const TIMES = { 0.5: 'Half', 1: 'Now', 2: 'Twice', 4: 'Four times' };
+
+const ownSizeHint = () =>
+  h('p', { class: 'quiet' }, prose('To give one function room of its own, set its `max_capacity` or `max_bytes`.'));
 
 function whatIf(cache) {
   const question = 'What would more memory bring?';
@@ -45,6 +52,7 @@ function whatIf(cache) {
         { class: 'quiet' },
         `The simulation started when you opened this page and needs about ${left} s of traffic.`,
       ),
+      ownSizeHint(),
     );
   }
   const most = Math.max(...sizes.map((size) => size.misses_per_s));
@@ -69,6 +77,7 @@ function whatIf(cache) {
     { question, level: 1, aside, answer: advice(sizes) },
     table({ label: 'Simulated cache sizes', columns, rows: sizes, keyOf: (size) => size.times, kind: 'plain what-if' }),
     h('p', { class: 'quiet' }, 'Simulated from a sample of live traffic; accurate to about 2 points.'),
+    ownSizeHint(),
   );
 }
 
@@ -86,6 +95,8 @@ function advice(sizes) {
 
 // ------------------------------------------------------------------------------------------- who uses it?
 
+const OWN_SIZE = { label: 'Own size', kind: 'number wide', cell: (fn) => (fn.own_size ? fill(fn.own_size) : '–') };
+
 function users({ functions, weight_bytes: all }) {
   const rows = functions.filter((fn) => fn.entries).sort((a, b) => b.weight_bytes - a.weight_bytes);
   const question = 'Who uses it?';
@@ -96,6 +107,7 @@ function users({ functions, weight_bytes: all }) {
     { label: 'Memory', kind: 'number', cell: (fn) => bytes(fn.weight_bytes) },
     { label: 'Share of memory', kind: 'bars short wide', cell: (fn) => bar(fn.weight_bytes / most) },
     { label: 'Entries', kind: 'number wide', cell: (fn) => count(fn.entries) },
+    ...(rows.some((fn) => fn.own_size) ? [OWN_SIZE] : []),
     {
       label: 'Saved per MB',
       kind: 'number',

@@ -1,0 +1,202 @@
+//! The *states* of a recursion: the values that it has loaded. It keeps them until its outermost call returns,
+//! because one that branches takes exponential time if they are evicted.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::claim::Claim;
+use crate::engine::{Engine, untracked_sync};
+use crate::entry::{Depth, Entry};
+use crate::event::Obstacle;
+use crate::key::tag::TagVersion;
+use crate::key::{version_of, without_version};
+use crate::memory::store::Displaced;
+use crate::memory::{Pins, Size};
+use crate::nested::{Dependencies, Kind, has_prefix, name_prefix};
+
+/// What the recursions of a cache may keep, if that is bounded in entries.
+const MAX_BYTES: u64 = 1 << 30;
+
+/// The estimated memory of a state besides its value.
+const STATE_BYTES: u64 = 400;
+
+/// One in this many values is measured. A prime, so that it does not follow the rows of a table.
+const MEASURED: u64 = 61;
+
+/// Later states depend on their whole function, and not on the states that they have read.
+const EXACT_STATES: u64 = 4_096;
+
+pub(in crate::engine) type Recursions = crate::nested::Recursions<Arc<Entry>, States>;
+
+/// What the loads of one function in one recursion share.
+#[derive(Default)]
+pub(in crate::engine) struct States {
+    count: AtomicU64,
+    /// In the unit of their [`Room`].
+    weight: AtomicU64,
+    /// The bytes of the last value that was measured.
+    value_bytes: AtomicU64,
+    pins: PlainMutex<Option<Pins>>,
+    /// Loads that have lost their caller may go on, but pin nothing.
+    has_ended: AtomicBool,
+    /// The version of all keys of the function, after [`EXACT_STATES`].
+    all_keys: OnceLock<Arc<TagVersion>>,
+    /// From then on most states have the same dependencies: these.
+    usual: PlainMutex<Option<Arc<Dependencies>>>,
+}
+
+impl States {
+    #[inline(never)]
+    fn end(&self) {
+        self.has_ended.store(true, Relaxed);
+        let _dropped_after_the_lock = self.pins.lock().take();
+    }
+}
+
+/// What limits the states of a recursion.
+#[derive(Clone, Copy)]
+enum Room {
+    OfFunction(Size),
+    /// The `max_bytes` of the cache.
+    OfCache(u64),
+    Default,
+}
+
+impl Room {
+    fn size(self) -> Size {
+        match self {
+            Self::OfFunction(size) => size,
+            Self::OfCache(bytes) => Size::Bytes(bytes),
+            Self::Default => Size::Bytes(MAX_BYTES),
+        }
+    }
+
+    /// How much may be kept outside the store.
+    fn spare(self) -> u64 {
+        if let Self::OfCache(bytes) = self { bytes / 2 } else { self.size().weight() }
+    }
+
+    fn weigh(self, entry: &Entry, states: &States) -> u64 {
+        match self {
+            Self::Default => STATE_BYTES + states.value_bytes.load(Relaxed),
+            _ => entry.weight().into(),
+        }
+    }
+}
+
+impl Claim {
+    /// `None` unless the load is inside another one of its function.
+    #[inline]
+    fn as_state(&self) -> Option<&Recursions> {
+        self.recursions.get().filter(|all| all.is_deep(self.tags.have_namespace()))
+    }
+
+    fn room(&self) -> Room {
+        match (self.engine.memory.partitions.of(self.key.as_key()), self.engine.config()) {
+            (Some(own), _) => Room::OfFunction(own.size),
+            // The capacity of a custom store is not known.
+            (None, config) if config.in_bytes && config.capacity == 0 => Room::OfCache(MAX_BYTES),
+            (None, config) if config.in_bytes => Room::OfCache(config.capacity),
+            (None, _) => Room::Default,
+        }
+    }
+
+    /// Call it right after the entry was stored, under the same lock of its key.
+    #[inline]
+    pub(in crate::engine) fn pin_state(&self, entry: &Arc<Entry>, displaced: &mut Displaced) {
+        self.as_state().inspect(|recursions| self.pin(recursions, entry, displaced));
+    }
+
+    fn pin(&self, recursions: &Recursions, entry: &Arc<Entry>, displaced: &mut Displaced) {
+        let (room, owner) = (self.room(), recursions.outermost_states());
+        let mut pins = owner.pins.lock();
+        if !matches!(room, Room::OfFunction(_)) && !owner.has_ended.load(Relaxed) {
+            let pins = pins.get_or_insert_with(|| self.engine.memory.new_pins());
+            pins.add(self.key.clone(), entry, room.weigh(entry, recursions.states()));
+            pins.trim(room.spare(), |entry| displaced.take(entry));
+        }
+    }
+
+    /// For an entry that was not stored.
+    pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
+        // An entry without a weight was too large.
+        if let Some(recursions) = self.recursion().filter(|_| entry.weight() > 0) {
+            let room = self.room();
+            recursions.keep(
+                &self.key,
+                Arc::clone(entry),
+                room.weigh(entry, recursions.states()),
+                room.spare(),
+            );
+        }
+    }
+
+    /// Unpins the states, if this is the outermost load. Call it without a lock.
+    #[inline]
+    pub(in crate::engine) fn end_recursion(&self) {
+        self.recursions.get().filter(|all| all.is_outermost()).inspect(|all| all.states().end());
+    }
+
+    /// Call it for an outcome that may be cached, after the waiters were woken.
+    #[inline]
+    pub(crate) fn count_state(&self, entry: &Entry) {
+        self.as_state().inspect(|recursions| self.count_in(recursions.states(), entry));
+    }
+
+    fn count_in(&self, states: &States, entry: &Entry) {
+        let (room, count) = (self.room(), states.count.fetch_add(1, Relaxed) + 1);
+        if count == EXACT_STATES {
+            self.depend_on_all_keys(states);
+        }
+        // Up to its capacity, the cache holds values of any size anyway.
+        let beyond = count.checked_sub(self.engine.config().capacity);
+        if matches!(room, Room::Default) && beyond.is_some_and(|beyond| beyond % MEASURED == 1) {
+            states.value_bytes.store(self.measure(entry), Relaxed);
+        }
+        let weight = room.weigh(entry, states);
+        let before = states.weight.fetch_add(weight, Relaxed);
+        if (before..before + weight).contains(&room.size().weight()) {
+            let (limit, unit) =
+                (room.size().weight(), if room.size().is_in_bytes() { "bytes" } else { "entries" });
+            let why = format_args!("{count} states exceed the limit of {limit} {unit}");
+            self.report_obstacle(Obstacle::LargeRecursion, &why);
+        }
+    }
+
+    /// Nobody has asked for this call of `Serialize`, so its panic must not reach the caller.
+    fn measure(&self, entry: &Entry) -> u64 {
+        let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
+        let shown = || if entry.stored.is_failure() { None } else { catch_unwind(weigh).ok()?.ok() };
+        let bytes = || shown().unwrap_or(size_of_val(&entry.stored)) as u64;
+        self.settings.weight.map_or_else(bytes, u64::from).min(MAX_BYTES)
+    }
+
+    #[cold]
+    fn depend_on_all_keys(&self, states: &States) {
+        let key = self.key.as_str();
+        // A second tier needs the exact names.
+        if let Some(table) = self.engine.known_version_table().filter(|table| !table.keeps_exact_names())
+            && version_of(key).is_some()
+        {
+            let _ = states.all_keys.set(table.version(Kind::KeyPrefix, name_prefix(&without_version(key))));
+        }
+    }
+
+    /// The version on which the loader depends in place of that of `key`, in a large recursion.
+    #[inline]
+    pub(super) fn version_of_all_keys(&self, engine: &Engine, key: &str) -> Option<&Arc<TagVersion>> {
+        let mut all = self.recursions.get()?.states_in(engine.id());
+        all.find_map(|(prefix, states)| states.all_keys.get().filter(|_| has_prefix(key, prefix)))
+    }
+
+    /// Returns those of an earlier state instead, if they are the same.
+    pub(super) fn share_dependencies(&self, own: Arc<Dependencies>) -> Arc<Dependencies> {
+        let states = self.recursions.get().map(Recursions::states);
+        let Some(states) = states.filter(|states| states.all_keys.get().is_some()) else { return own };
+        let mut usual = states.usual.lock();
+        usual.take_if(|usual| !usual.can_stand_for(&own));
+        Arc::clone(usual.get_or_insert(own))
+    }
+}

@@ -1,0 +1,118 @@
+//! [`Pinned`]: entries that stay readable after their eviction, because a running recursion needs them.
+//!
+//! An entry is pinned when it is stored, and unpinned by each write of its key. So invalidations reach it like
+//! any other, and the stores need not know of it.
+
+use std::collections::VecDeque;
+// The locks of keys order what matters, so the models need not see this.
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use hashbrown::HashTable;
+
+use super::store::{Keyed, Visitor};
+use crate::base::sync::{Arc, PlainMutex, shards};
+use crate::entry::Entry;
+use crate::key::{KeyRef, StoreKey};
+
+const SHARDS: usize = shards(64);
+
+/// A shard keeps room for this many entries.
+const SPARE: usize = 16;
+
+/// The pinned entries of one cache.
+#[derive(Debug)]
+pub(super) struct Pinned {
+    shards: [PlainMutex<HashTable<Keyed>>; SHARDS],
+    /// Those of all [`Pins`]. While it is 0, the shards are empty.
+    bytes: AtomicU64,
+}
+
+impl Pinned {
+    pub(super) fn new() -> Self {
+        Self { shards: [const { PlainMutex::new(HashTable::new()) }; SHARDS], bytes: AtomicU64::new(0) }
+    }
+
+    #[inline]
+    pub(super) fn bytes(&self) -> u64 {
+        self.bytes.load(Ordering::Acquire)
+    }
+
+    #[inline(never)]
+    pub(super) fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        self.shard(key.hash()).lock().find(key.hash(), |one| one.has(key)).map(|one| Arc::clone(&one.entry))
+    }
+
+    #[inline(never)]
+    pub(super) fn remove(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        self.take(key.hash(), |one| one.has(key))
+    }
+
+    /// Visits one shard. Returns `false` after the last one.
+    pub(super) fn visit_step(&self, at: &mut usize, each: Visitor<'_>) -> bool {
+        let Some(shard) = self.shards.get(*at) else { return false };
+        let all: Vec<_> = shard.lock().iter().cloned().collect();
+        Keyed::visit_all(&all, each);
+        *at += 1;
+        true
+    }
+
+    fn take(&self, hash: u64, is_it: impl Fn(&Keyed) -> bool) -> Option<Arc<Entry>> {
+        let mut shard = self.shard(hash).lock();
+        let (taken, _) = shard.find_entry(hash, is_it).ok()?.remove();
+        let needed = shard.len().max(SPARE);
+        if shard.capacity() > 8 * needed {
+            shard.shrink_to(needed, Keyed::hash);
+        }
+        Some(taken.entry)
+    }
+
+    fn shard(&self, hash: u64) -> &PlainMutex<HashTable<Keyed>> {
+        &self.shards[(hash >> 44) as usize % SHARDS]
+    }
+}
+
+/// What one recursion has pinned. Dropping it unpins that, and may drop values.
+pub(crate) struct Pins {
+    table: Arc<Pinned>,
+    /// The oldest first.
+    own: VecDeque<Pin>,
+}
+
+struct Pin {
+    hash: u64,
+    /// Tells the entry from a later one of its key.
+    reading: u64,
+    bytes: u64,
+}
+
+impl Pins {
+    pub(super) fn new(table: &Arc<Pinned>) -> Self {
+        Self { table: Arc::clone(table), own: VecDeque::new() }
+    }
+
+    /// Call it right after the entry was inserted, under the same lock of its key.
+    pub(crate) fn add(&mut self, key: StoreKey, entry: &Arc<Entry>, bytes: u64) {
+        let (hash, bytes) = (key.hash_value(), bytes.max(1));
+        self.table.bytes.fetch_add(bytes, Ordering::AcqRel);
+        self.own.push_back(Pin { hash, reading: entry.reading, bytes });
+        self.table.shard(hash).lock().insert_unique(hash, Keyed::new(key, Arc::clone(entry)), Keyed::hash);
+    }
+
+    /// Unpins its oldest entries while all recursions together have more than `limit` bytes.
+    #[inline]
+    pub(crate) fn trim(&mut self, limit: u64, mut unpinned: impl FnMut(Arc<Entry>)) {
+        while self.table.bytes() > limit
+            && let Some(Pin { hash, reading, bytes }) = self.own.pop_front()
+        {
+            let entry = self.table.take(hash, |one| one.hash() == hash && one.entry.reading == reading);
+            self.table.bytes.fetch_sub(bytes, Ordering::AcqRel);
+            entry.into_iter().for_each(&mut unpinned);
+        }
+    }
+}
+
+impl Drop for Pins {
+    fn drop(&mut self) {
+        self.trim(0, drop);
+    }
+}

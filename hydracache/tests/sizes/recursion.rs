@@ -1,0 +1,144 @@
+//! A recursion keeps its states until its outermost call returns.
+
+use std::collections::HashSet;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+
+use futures_util::FutureExt as _;
+use hydracache::store::Eviction;
+use hydracache::{HydraCache, Runtime, cached};
+
+use super::{cache, entries, runtime};
+
+fn small() -> Runtime {
+    runtime(HydraCache::local().max_capacity(8))
+}
+
+/// The states that were loaded.
+type Grid = Mutex<HashSet<(u32, u32)>>;
+
+#[cached(skip(grid))]
+fn walk(grid: &Grid, x: u32, y: u32) -> u64 {
+    assert!(grid.lock().unwrap().insert((x, y)), "{x}, {y} is loaded twice");
+    let before = [x.checked_sub(1).map(|x| (x, y)), y.checked_sub(1).map(|y| (x, y))];
+    before.into_iter().flatten().map(|(x, y)| walk(grid, x, y)).min().map_or(0, |steps| steps + 1)
+}
+
+#[test]
+fn each_state_is_loaded_once_and_then_the_capacity_holds() {
+    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+        runtime(HydraCache::local().eviction(eviction).max_capacity(32)).sync_scope(|| {
+            assert_eq!(walk(&Grid::default(), 5, 99), 104);
+            let readable = (0..600).filter(|n| walk::peek(n / 100, n % 100).is_some()).count();
+            assert!(readable <= 32 && entries() <= 32, "{eviction:?}: {readable}");
+            assert_eq!((walk::stats().loads, walk::stats().not_stored), (600, 0));
+        });
+    }
+}
+
+#[test]
+fn the_result_of_a_large_recursion_is_stored_and_ends_with_any_state() {
+    #[cached]
+    fn count(node: u32) -> u32 {
+        if node >= 4_096 { 1 } else { count(2 * node) + count(2 * node + 1) }
+    }
+    runtime(HydraCache::local()).sync_scope(|| {
+        assert_eq!((count(1), count::peek(1)), (4_096, Some(4_096)));
+        count::put(8_191, 2).fire();
+        assert_eq!((count::peek(4_095), count::peek(4_094), count::peek(2_048)), (None, None, Some(2)));
+        assert_eq!(count(1), 4_097);
+    });
+}
+
+#[test]
+fn functions_that_call_each_other_keep_their_states() {
+    #[cached]
+    fn mine(left: u32) -> u32 {
+        assert!(mine::stats().loads <= 41, "a state is loaded twice");
+        (0..left).map(theirs).max().unwrap_or(0)
+    }
+    #[cached]
+    fn theirs(left: u32) -> u32 {
+        (0..left).map(mine).max().unwrap_or(0) + 1
+    }
+    small().sync_scope(|| assert_eq!(mine(40), 20));
+}
+
+#[test]
+fn an_invalidation_reaches_a_state_that_was_evicted() {
+    #[cached(independent, key = "{n}", tags = ["step:{n}"])]
+    fn step(n: u64, source: &AtomicU64, change: fn()) -> u64 {
+        if n > 0 {
+            return source.load(SeqCst);
+        }
+        (1..100).for_each(|n| _ = step(n, source, change));
+        source.store(1, SeqCst);
+        assert_eq!(step(50, source, change), 0, "the state is kept");
+        let runtime = Runtime::current();
+        std::thread::spawn(move || runtime.sync_scope(change)).join().unwrap();
+        (100..200).for_each(|n| _ = step(n, source, change));
+        step(50, source, change)
+    }
+    let changes: [fn(); 7] = [
+        || step::invalidate(50).fire(),
+        || step::expire(50).fire(),
+        || step::put(50, 1).fire(),
+        || step::clear().fire(),
+        || cache().invalidate_tag("step:50").fire(),
+        || cache().invalidate_prefix(step::key(50)).fire(),
+        || cache().flush().fire(),
+    ];
+    assert_eq!(changes.map(|change| small().sync_scope(|| step(0, &AtomicU64::new(0), change))), [1; 7]);
+}
+
+#[test]
+fn a_recursion_that_returns_panics_or_is_dropped_frees_its_states() {
+    #[cached(memory_only, weight = |_| 1, skip(alive, end), adopt = false)]
+    async fn part(n: u32, alive: &Arc<()>, end: &str) -> Arc<()> {
+        if n == 0 {
+            for n in 1..=100 {
+                Box::pin(part(n, alive, end)).await;
+            }
+            assert_ne!(end, "panics");
+            if end == "hangs" {
+                std::future::pending::<()>().await;
+            }
+        }
+        alive.clone()
+    }
+    for end in ["returns", "panics", "hangs"] {
+        let (runtime, alive) = (small(), Arc::new(()));
+        drop(std::panic::AssertUnwindSafe(runtime.scope(part(0, &alive, end))).catch_unwind().now_or_never());
+        assert_eq!(Arc::strong_count(&alive), 1 + 8, "{end}");
+    }
+}
+
+#[test]
+fn beyond_its_memory_a_recursion_drops_old_states_and_reports_that_once() {
+    /// Each state seems to have a copy of `text`.
+    #[cached(skip(text))]
+    fn copies(n: u32, text: &Arc<str>) -> (usize, Arc<str>) {
+        (1..if n == 0 { 1_000 } else { 0 }).for_each(|n| _ = copies(n, text));
+        (Arc::strong_count(text), text.clone())
+    }
+    for (cache, most) in
+        [(HydraCache::local().max_capacity(8), 256 + 20), (HydraCache::local().max_bytes(80 << 20), 30)]
+    {
+        runtime(cache).sync_scope(|| {
+            let (alive, _) = copies(0, &"x".repeat(4 << 20).into());
+            assert!((most / 2..=most).contains(&alive), "{alive} states");
+            assert_eq!(copies::stats().not_stored, 1);
+        });
+    }
+}
+
+#[test]
+fn states_that_share_their_parts_are_not_measured_in_full() {
+    #[derive(serde::Serialize, serde::Deserialize)]
+    struct Tree(Vec<Arc<Self>>);
+    #[cached]
+    fn tree(height: u32) -> Arc<Tree> {
+        Arc::new(Tree(if height == 0 { Vec::new() } else { vec![tree(height - 1), tree(height - 1)] }))
+    }
+    small().sync_scope(|| assert_eq!((tree(200).0.len(), tree::stats().loads), (2, 201)));
+}
