@@ -6,6 +6,7 @@ use lexopt::{Arg, Parser, ValueExt as _};
 
 use crate::rounds::Effort;
 use crate::rows::instructions::CHILD;
+use crate::rows::shapes::limits;
 use crate::rows::writes::WRITER;
 use crate::rows::{ROWS, Row};
 
@@ -17,6 +18,10 @@ pub(crate) enum Command {
     Help,
     /// Draw the chart again.
     Chart,
+    /// Compare the instructions of calls with their limits.
+    Limits,
+    /// Run one of those calls, as a child process under valgrind.
+    CountedShape(String),
     /// Measure rows, each in a child process.
     Table {
         rows: Vec<Row>,
@@ -44,7 +49,8 @@ pub(crate) fn help() -> String {
         "Compares HydraCache with other caches and prints the results as Markdown.\n\n\
          --only <row>  measure only this row; can be repeated\n\
          --quick       fewer rounds, fewer entries, one trace: rough figures in about a minute\n\
-         --write       also write the results to benches/README.md, and draw the chart\n\
+         --write       also write the results to both READMEs, and draw the chart\n\
+         --limits      only count instructions with valgrind, and fail above their limits\n\
          --chart       only draw benches/calls.svg again, from benches/README.md\n\nRows:\n{}\n",
         rows.join("\n")
     )
@@ -60,6 +66,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Com
             Arg::Long("quick") => effort = Effort::QUICK,
             Arg::Long("write") => write = true,
             Arg::Long("chart") => return Ok(Command::Chart),
+            Arg::Long("limits") => return Ok(Command::Limits),
+            Arg::Long(limits::CHILD) => return Ok(Command::CountedShape(parser.value()?.string()?)),
             Arg::Long(child) if child == SECTION => section = true,
             Arg::Long("help") | Arg::Short('h') => return Ok(Command::Help),
             Arg::Long(child) if child == CHILD => {
@@ -73,9 +81,6 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Com
     if let Some(unknown) = only.iter().find(|&name| ROWS.iter().all(|row| row.name != name)) {
         let known: Vec<_> = ROWS.iter().map(|row| row.name).collect();
         return Err(format!("there is no row `{unknown}`; the rows are: {}", known.join(", ")).into());
-    }
-    if write && !only.is_empty() {
-        return Err("`--write` needs all rows: remove `--only`".into());
     }
     let wanted = |row: &Row| only.is_empty() || only.iter().any(|name| name == row.name);
     let mut rows: Vec<Row> = ROWS.into_iter().filter(wanted).collect();
@@ -112,7 +117,6 @@ mod tests {
     #[test]
     fn invalid_arguments_are_rejected() {
         assert!(parsed(&["--only", "hits"]).err().unwrap().contains("there is no row `hits`"));
-        assert!(parsed(&["--write", "--only", "hit"]).err().unwrap().contains("needs all rows"));
         assert!(parsed(&["--fast"]).is_err() && parsed(&["--section"]).is_err());
     }
 

@@ -4,11 +4,12 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use crate::rows::service::TITLE;
+use crate::readme::main_table;
+use crate::rows::shapes::TITLE;
 
-/// The chart shows the first lines of the table, which are those of one thread, and its first columns.
-const WORKLOADS: usize = 3;
-const CACHES: usize = 5;
+/// The chart shows the first lines of the table, which are the hits with short keys.
+const WORKLOADS: usize = 4;
+const CACHES: usize = 3;
 
 // Sizes in pixels.
 const WIDTH: f64 = 760.0;
@@ -40,12 +41,12 @@ fn draw(results: &str) -> Result<String, String> {
                 shapes,
                 "<text x=\"{before}\" y=\"{text}\" text-anchor=\"end\">{name}</text>\
                  <rect{class} x=\"{NAMES}\" y=\"{top}\" width=\"{length:.1}\" height=\"{BAR}\" rx=\"2\"/>\
-                 <text x=\"{after:.1}\" y=\"{text}\">{value:.1}</text>"
+                 <text x=\"{after:.1}\" y=\"{text}\">{value:.0}</text>"
             );
             top += LINE;
         }
     }
-    let (title, height) = (format!("{TITLE}: time as a multiple of quick_cache, less is better"), top + 8.0);
+    let (title, height) = (format!("{TITLE}: nanoseconds, less is better"), top + 8.0);
     Ok(format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" \
          font-family=\"system-ui, sans-serif\" font-size=\"13\">\n\
@@ -60,13 +61,12 @@ fn draw(results: &str) -> Result<String, String> {
 type Group = (String, Vec<(String, f64)>);
 
 fn read(results: &str) -> Option<Vec<Group>> {
-    let lines = results[results.find(&format!("### {TITLE}"))?..].lines();
     let cells =
         |line: &str| line.trim_matches('|').split('|').map(|cell| cell.trim().replace('`', "")).collect();
-    let mut table = lines.skip_while(|line| !line.starts_with('|')).map(cells);
+    let mut table = main_table(results)?.map(cells);
     let header: Vec<String> = table.next()?;
     let group = |line: Vec<String>| {
-        let bar = |at: usize| Some((header.get(at)?.clone(), line.get(at)?.parse().ok()?));
+        let bar = |at: usize| Some((header.get(at)?.clone(), line.get(at)?.replace(',', "").parse().ok()?));
         let mut bars: Vec<(String, f64)> = (1..=CACHES).map(bar).collect::<Option<_>>()?;
         bars.sort_by(|one, other| one.1.total_cmp(&other.1));
         Some((line.first()?.clone(), bars))

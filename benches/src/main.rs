@@ -5,6 +5,9 @@
 //! - `rounds`: runs the contestants in turns and collects the times.
 //! - `table`: formats the results as Markdown.
 
+// `derive(KeySegment)` takes the last package named `hydracache` in the manifest. Only the tests need that one.
+extern crate hydracache as public_hydracache;
+
 mod allocator;
 mod arguments;
 mod chart;
@@ -42,6 +45,8 @@ fn run() -> Result<(), String> {
     match arguments::parse(env::args_os().skip(1)).map_err(|error| error.to_string())? {
         Command::Help => print!("{}", arguments::help()),
         Command::Chart => chart::write()?,
+        Command::Limits => rows::shapes::limits::check()?,
+        Command::CountedShape(name) => rows::shapes::limits::run_counted(&name)?,
         Command::Counted { contestant, operations } => {
             rows::instructions::run_counted(&contestant, operations)?;
         }
@@ -52,7 +57,7 @@ fn run() -> Result<(), String> {
         Command::Table { rows, effort, write } => {
             let report = report(&rows, effort)?;
             if write {
-                readme::write(&report)?;
+                readme::write(&report, rows.len() == rows::ROWS.len())?;
                 chart::write()?;
             }
         }

@@ -20,6 +20,20 @@ impl Record {
     }
 }
 
+/// A row with two strings.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Customer {
+    pub(crate) id: u64,
+    name: String,
+    city: String,
+}
+
+impl Customer {
+    pub(crate) fn of(id: u64) -> Self {
+        Self { id, name: "Example Trading".to_owned(), city: "Springfield".to_owned() }
+    }
+}
+
 /// The error type of loaders. They never fail, but some caches require a `Result`.
 pub(crate) type Failure = std::fmt::Error;
 

@@ -7,13 +7,18 @@ pub(crate) const EXPONENT: f64 = 0.99;
 /// An endless, repeatable sequence of ids. The `n`th of `keys` ids is about `n` times less frequent than the
 /// first, and popular ids are far apart.
 pub(crate) fn ids(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
+    ranks(keys, seed).map(|rank| rank * 2_654_435_761 % 1_000_000_007)
+}
+
+/// The same by their popularity, from 0.
+pub(crate) fn ranks(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
     let weights = (1..=keys).map(|rank| as_f64(rank).powf(-EXPONENT));
     let sums: Vec<f64> =
         weights.scan(0.0, |sum, weight| Some(*sum + weight).inspect(|next| *sum = *next)).collect();
     let (mut random, total) = (fastrand::Rng::with_seed(seed), sums[sums.len() - 1]);
     std::iter::repeat_with(move || {
         let drawn = random.f64() * total;
-        sums.partition_point(|sum| *sum < drawn) as u64 * 2_654_435_761 % 1_000_000_007
+        sums.partition_point(|sum| *sum < drawn) as u64
     })
 }
 

@@ -19,6 +19,9 @@ const TIMED: usize = 50;
 /// A time is the least of this many builds.
 const ROUNDS: usize = 3;
 
+/// The most bytes that the first cached function may add to a stripped binary.
+const FIRST_FUNCTION_BYTES: f64 = 2_100_000.0;
+
 /// Fails if the LLVM IR of a form has grown past its limit.
 pub(crate) fn check() -> anyhow::Result<()> {
     let mut package = Package::write()?;
@@ -53,12 +56,24 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let (ours, peer) = (cost(&mut package, &OURS, goal)?, cost(&mut package, &PEER, goal)?);
         println!("| {title} | {ours:.0} | {peer:.0} | {:.2} |", ours / peer);
     }
-    let mut first = |form: &Form| -> anyhow::Result<f64> {
-        Ok(package.measure(form, 1, Goal::Size)? - package.measure(form.uncached(), 1, Goal::Size)?)
-    };
-    let (ours, peer) = (first(&OURS)?, first(&PEER)?);
+    let (ours, peer) = (first_function(&mut package, &OURS)?, first_function(&mut package, &PEER)?);
     println!("| bytes for the first function | {ours:.0} | {peer:.0} | {:.2} |\n", ours / peer);
     check()
+}
+
+/// Fails if the fixed cost of the library has grown past its limit.
+pub(crate) fn check_first_function() -> anyhow::Result<()> {
+    let bytes = first_function(&mut Package::write()?, &OURS)?;
+    println!("the first function adds {bytes} bytes; the limit is {FIRST_FUNCTION_BYTES}");
+    ensure!(
+        bytes <= FIRST_FUNCTION_BYTES,
+        "the first function adds too much; reach optional parts through a pointer that only their option sets"
+    );
+    Ok(())
+}
+
+fn first_function(package: &mut Package, form: &Form) -> anyhow::Result<f64> {
+    Ok(package.measure(form, 1, Goal::Size)? - package.measure(form.uncached(), 1, Goal::Size)?)
 }
 
 /// What one more function of this form costs, above the same function without a cache.

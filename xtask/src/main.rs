@@ -4,6 +4,7 @@ mod build_time;
 mod cli;
 mod comments;
 mod compatibility;
+mod costs;
 mod dependencies;
 mod features;
 mod layers;

@@ -82,8 +82,9 @@ pub(crate) fn runtime_with_named(
     cache: HydraCache,
     given: &[(&str, HydraCache)],
 ) -> hydracache::RuntimeBuilder {
-    let names = ["misses", "audited", "alone", "watched", "strings", "shared", "s3_fifo", "node"].into_iter();
-    names.fold(Runtime::builder().cache(cache), |runtime, name| {
+    let names =
+        ["misses", "audited", "alone", "watched", "strings", "shared", "s3_fifo", "node", "recursion"];
+    names.into_iter().fold(Runtime::builder().cache(cache), |runtime, name| {
         let given = given.iter().find(|(known, _)| *known == name);
         runtime.named(name, given.map_or_else(|| HydraCache::local().build(), |(_, cache)| cache.clone()))
     })

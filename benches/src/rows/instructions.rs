@@ -4,7 +4,6 @@
 //! by `n`.
 
 use std::env;
-use std::io;
 use std::process::{Command, Stdio};
 
 use crate::contestant::ContestantSpec;
@@ -93,19 +92,18 @@ fn per_operation(name: &str, operations: u64) -> Result<f64, String> {
 }
 
 fn of_one_run(name: &str, operations: u64) -> Result<u64, String> {
-    let run = || -> io::Result<String> {
-        let output = Command::new("valgrind")
-            .args(["--tool=callgrind", "--callgrind-out-file=/dev/null"])
-            .arg(env::current_exe()?)
-            .arg(format!("--{CHILD}"))
-            .args([name, &operations.to_string()])
-            .stdout(Stdio::null())
-            .output()?;
-        Ok(String::from_utf8_lossy(&output.stderr).into_owned())
-    };
-    let report = run().map_err(|error| format!("cannot run valgrind: {error}"))?;
-    collected(&report).ok_or_else(|| {
-        format!("unexpected output of valgrind: {}", report.lines().last().unwrap_or("nothing"))
+    count(Command::new("valgrind"), &[&format!("--{CHILD}"), name, &operations.to_string()])
+}
+
+/// The instructions of this program with these arguments.
+pub(super) fn count(mut valgrind: Command, arguments: &[&str]) -> Result<u64, String> {
+    valgrind.args(["--tool=callgrind", "--callgrind-out-file=/dev/null"]).stdout(Stdio::null());
+    let output = env::current_exe().and_then(|program| valgrind.arg(program).args(arguments).output());
+    let output = output.map_err(|error| format!("cannot run valgrind: {error}"))?;
+    let report = String::from_utf8_lossy(&output.stderr);
+    collected(&report).filter(|_| output.status.success()).ok_or_else(|| {
+        eprintln!("{report}");
+        format!("the run under valgrind has failed: {}", output.status)
     })
 }
 

@@ -15,7 +15,8 @@ pub(crate) mod instructions;
 mod memory;
 mod miss;
 mod overtaken;
-pub(crate) mod service;
+mod service;
+pub(crate) mod shapes;
 mod tags;
 mod tier;
 pub(crate) mod writes;
@@ -30,7 +31,8 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 18] = [
+pub(crate) const ROWS: [Row; 19] = [
+    Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",

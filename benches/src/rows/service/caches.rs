@@ -8,10 +8,9 @@ use std::time::Duration;
 use cached::{ConcurrentCached as _, ConcurrentCachedAsync as _};
 use foyer_memory::{CacheBuilder, S3FifoConfig};
 use hydracache::{Runtime, Tag};
-use serde::{Deserialize, Serialize};
 
 use super::replay::{LOADS, Turn, WAITS};
-use crate::workload::wait_once;
+use crate::workload::{Customer, wait_once};
 
 pub(super) const CAPACITY: usize = 32_768;
 const TTL: Duration = Duration::from_secs(3600);
@@ -34,19 +33,12 @@ impl Player {
     }
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-struct Customer {
-    id: u64,
-    name: String,
-    city: String,
-}
-
 async fn load(id: u64) -> Result<Customer, Infallible> {
     if WAITS.get() {
         wait_once().await;
     }
     LOADS.set(LOADS.get() + 1);
-    Ok(Customer { id, name: "Example Trading".to_owned(), city: "Springfield".to_owned() })
+    Ok(Customer::of(id))
 }
 
 /// The compiler must not leave out the clone of the row.

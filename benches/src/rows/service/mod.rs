@@ -15,9 +15,6 @@ use crate::rounds::{Effort, Figures};
 use crate::table::Section;
 use crate::zipf::EXPONENT;
 
-/// How the title of the section begins that the chart shows.
-pub(crate) const TITLE: &str = "A call in a service";
-
 const WORKLOADS: [Workload; 5] = [
     Workload::reads("25,000 keys, which all fit", 25_000),
     Workload::reads("100,000 keys", 100_000),
@@ -31,7 +28,7 @@ const WORKLOADS: [Workload; 5] = [
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
-    let mut section = Section::new(format!("{TITLE}: Zipf keys, a TTL and a tag"));
+    let mut section = Section::new("A call in a service: Zipf keys, a TTL and a tag");
     section.note(format!(
         "Each cache holds {} entries. Keys follow Zipf {EXPONENT}, the value has two strings, and the loader is trivial. The \
          peers use the argument as their key and have no tags, so they always remove the key; quick_cache and foyer have no TTL either. Times are the \

@@ -1,0 +1,197 @@
+//! A function for each shape of arguments, in each cache. quick_cache borrows its keys; `cached` must own them.
+
+#![allow(unused_variables, reason = "the arguments are only keys")]
+
+use std::cell::Cell;
+use std::convert::Infallible;
+use std::hint::black_box;
+use std::sync::LazyLock;
+
+use ::cached::ConcurrentCached as _;
+use ::cached::macros::{concurrent_cached, once};
+use hydracache::{KeySegment, cached};
+use quick_cache::sync::Cache;
+
+use super::case::{Call, LOADS, Who};
+use crate::contestant::block_on;
+use crate::workload::Customer;
+
+pub(super) const CAPACITY: usize = 32_768;
+
+static PAGE: LazyLock<String> = LazyLock::new(|| "<p>some words of a page</p>".repeat(1_850));
+
+thread_local! {
+    /// The id of the running call, so that no loader has to parse its arguments.
+    static ID: Cell<u64> = const { Cell::new(0) };
+}
+
+fn load() -> Customer {
+    LOADS.set(LOADS.get() + 1);
+    Customer::of(ID.get())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, KeySegment)]
+enum Order {
+    Newest,
+    Cheapest,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, KeySegment)]
+struct Filter {
+    shop: u32,
+    page: u16,
+    size: u16,
+    order: Order,
+    in_stock: bool,
+}
+
+#[allow(clippy::cast_possible_truncation, reason = "an id has 24 bits")]
+impl Call<'_> {
+    fn tenant(self) -> u32 {
+        self.id as u32 % 512
+    }
+
+    fn filter(self) -> Filter {
+        let order = if self.id & 1 == 0 { Order::Newest } else { Order::Cheapest };
+        let (shop, page) = ((self.id >> 6) as u32, (self.id >> 2) as u16 % 16);
+        Filter { shop, page, size: 50, order, in_stock: self.id & 2 == 0 }
+    }
+}
+
+#[derive(Hash)]
+struct Pair<'a>(u32, &'a str);
+
+impl quick_cache::Equivalent<(u32, String)> for Pair<'_> {
+    fn equivalent(&self, key: &(u32, String)) -> bool {
+        self.0 == key.0 && self.1 == key.1
+    }
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::newest", ttl = "1h", tags = ["customers"])]
+async fn newest() -> Customer {
+    load()
+}
+
+#[once(ttl_secs = 3600)]
+async fn peer_newest() -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::by_id", ttl = "1h", tags = ["customer:{id}"])]
+async fn by_id(id: u64) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600)]
+async fn peer_by_id(id: u64) -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::by_mail", ttl = "1h", tags = ["customer:{mail}"])]
+async fn by_mail(mail: &str) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600, key = "String", convert = { mail.to_owned() })]
+async fn peer_by_mail(mail: &str) -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::in_tenant", ttl = "1h", tags = ["tenant:{tenant}"])]
+async fn in_tenant(tenant: u32, mail: &str) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600, key = "(u32, String)", convert = { (tenant, mail.to_owned()) })]
+async fn peer_in_tenant(tenant: u32, mail: &str) -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::search", ttl = "1h", tags = ["shop:{filter.shop}"])]
+async fn search(filter: Filter) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600)]
+async fn peer_search(filter: Filter) -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::of_text", ttl = "1h", tags = ["pages"])]
+async fn of_text(page: String) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600)]
+async fn peer_of_text(page: String) -> Customer {
+    load()
+}
+
+#[cached(crate = ::hydracache, name = "back_office::shop::of_bytes", ttl = "1h", tags = ["pages"])]
+async fn of_bytes(page: Vec<u8>) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600)]
+async fn peer_of_bytes(page: Vec<u8>) -> Customer {
+    load()
+}
+
+/// Makes all calls in one task, and checks their results. A closure would add a future to each.
+macro_rules! read_all {
+    ($call:ident in $calls:ident, $read:expr) => {
+        block_on(async {
+            for &$call in $calls {
+                ID.set($call.id);
+                assert!(black_box($read).id == $call.id, "the value of another key");
+            }
+        })
+    };
+}
+
+/// Defines a function that plays calls. After the two attributes come the keys of quick_cache.
+macro_rules! shape {
+    ($name:ident($call:ident): $ours:ident | $peer:ident $arguments:tt, $Key:ty, $owned:expr, $borrowed:expr) => {
+        pub(super) fn $name(who: Who, calls: &[Call<'_>]) {
+            static QUICK: LazyLock<Cache<$Key, Customer>> = LazyLock::new(|| Cache::new(CAPACITY));
+            match who {
+                Who::Ours => read_all!($call in calls, $ours $arguments.await),
+                Who::Cached => read_all!($call in calls, $peer $arguments.await),
+                Who::Quick => read_all!($call in calls, match QUICK.get($borrowed) {
+                    Some(found) => found,
+                    None => {
+                        let load = async { Ok::<_, Infallible>(load()) };
+                        let Ok(loaded) = QUICK.get_or_insert_async(&$owned, load).await;
+                        loaded
+                    }
+                }),
+            }
+        }
+    };
+}
+
+shape!(none(call): newest | peer_newest(), (), (), &());
+shape!(number(call): by_id | peer_by_id(call.id), u64, call.id, &call.id);
+shape!(string(call): by_mail | peer_by_mail(call.mail), String, call.mail.to_owned(), call.mail);
+shape!(pair(call): in_tenant | peer_in_tenant(call.tenant(), call.mail),
+    (u32, String), (call.tenant(), call.mail.to_owned()), &Pair(call.tenant(), call.mail));
+shape!(of_struct(call): search | peer_search(call.filter()), Filter, call.filter(), &call.filter());
+shape!(long_text(call): of_text | peer_of_text(PAGE.clone()), String, PAGE.clone(), &black_box(PAGE.clone()));
+shape!(long_bytes(call): of_bytes | peer_of_bytes(PAGE.clone().into_bytes()),
+    Vec<u8>, PAGE.clone().into_bytes(), &black_box(PAGE.clone().into_bytes()));
+
+pub(super) fn put(who: Who, calls: &[Call<'_>]) {
+    static QUICK: LazyLock<Cache<u64, Customer>> = LazyLock::new(|| Cache::new(CAPACITY));
+    if PEER_BY_ID.get().is_none() {
+        number(Who::Cached, &calls[..1]);
+    }
+    let peer = PEER_BY_ID.get().expect("the first call has created the cache");
+    for call in calls {
+        ID.set(call.id);
+        match who {
+            Who::Ours => by_id::put(call.id, load()).fire(),
+            Who::Cached => drop(peer.cache_set(call.id, load())),
+            Who::Quick => QUICK.insert(call.id, load()),
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! `cargo xtask check-costs`: the limits on the size of a program, and on the instructions of a call.
+
+use crate::servers::{self, Kind};
+use crate::{build_time, workspace};
+
+const VALGRIND: Kind = Kind::tool("Valgrind", "valgrind", "valgrind", || servers::has_program("valgrind"));
+
+/// Prints all figures, also after one has exceeded its limit.
+pub(crate) fn check() -> anyhow::Result<()> {
+    servers::install(&[&VALGRIND])?;
+    let calls = workspace::cargo(&["run", "--release", "--package=hydracache-benches", "--", "--limits"]);
+    workspace::run(calls).and(build_time::check_first_function())
+}
