@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+#[path = "../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
+
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
@@ -84,5 +87,5 @@ async fn the_metrics_take_less_than_20_ms() {
         assert!(text.contains(misses), "{}", text.lines().take(20).collect::<Vec<_>>().join("\n"));
     }
     println!("the fastest of ten took {fastest:?}");
-    assert!(fastest < LIMIT, "{fastest:?}");
+    assert!(fastest < speed::limit(LIMIT), "{fastest:?}");
 }

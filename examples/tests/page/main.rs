@@ -9,6 +9,8 @@ mod audit;
 mod browser;
 #[cfg(feature = "sandbox")]
 mod sandbox;
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
 
 use std::time::Duration;
 
@@ -20,7 +22,7 @@ const VIEWS: [&str; 6] =
 
 /// Limits for the first visit.
 const BYTES: f64 = 200_000.0;
-const FIRST_PAINT_MS: f64 = 1_000.0;
+const FIRST_PAINT: Duration = Duration::from_secs(1);
 
 #[tokio::test]
 async fn the_first_visit_is_short_and_loads_nothing_from_elsewhere() {
@@ -42,7 +44,8 @@ async fn the_first_visit_is_short_and_loads_nothing_from_elsewhere() {
         let paint = "performance.getEntriesByName('first-contentful-paint')[0]";
         browser.until(paint).await;
         let painted = browser.value(&format!("{paint}.startTime")).await;
-        assert!(painted.as_f64().unwrap() < FIRST_PAINT_MS, "the first content came after {painted} ms");
+        let painted = Duration::from_secs_f64(painted.as_f64().unwrap() / 1e3);
+        assert!(painted < speed::limit(FIRST_PAINT), "the first content came after {painted:?}");
     })
     .await;
 }

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::SeqCst;
+use std::task::Poll;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -12,7 +13,7 @@ use hydracache::{CacheOptions, HydraCache, Runtime, cached, invalidates};
 
 use crate::entrances::{ENTRANCES, LAG, Seen, TTL};
 use crate::places::Place;
-use crate::support::{cache, poll_once, until};
+use crate::support::{block_on, cache, until};
 use crate::world::{Cell, Outcome, World, start};
 
 /// For a cell whose entrance lacks what the rule needs.
@@ -287,7 +288,10 @@ pub(crate) fn deep_recursion_is_dropped(cell: Cell) {
     let world = World::new(cell);
     world.row.holds.store(true, SeqCst);
     let mut call = Box::pin(world.nodes.far.scope(async { (cell.entrance().read)(DEPTH_OF_DROP).await }));
-    until("the last level waits", || poll_once(&mut call).is_pending() && !world.row.holds.load(SeqCst));
+    block_on(std::future::poll_fn(|context| {
+        assert!(call.as_mut().poll(context).is_pending(), "the last level waits");
+        if world.row.holds.load(SeqCst) { Poll::Pending } else { Poll::Ready(()) }
+    }));
     drop(call);
     assert_eq!(world.far(inner(cell.entrance, false)), world.old, "the deepest key is free again");
 }

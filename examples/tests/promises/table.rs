@@ -2,12 +2,13 @@
 
 use std::env;
 use std::process::Command;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 
 use crate::entrances::ENTRANCES;
 use crate::places::{Place, small_thread};
 use crate::support::HUNG;
-use crate::world::{Cell, Outcome};
+use crate::world::{Cell, LOWEST_LEVEL, Outcome};
 
 mod all {
     pub(super) use crate::loaders::*;
@@ -82,6 +83,14 @@ const IMPOSSIBLE: &[(&str, &str)] = &[
     ("audit_checks_what_was_found/bulk|batch|manual|database/*/Owner", "each node loads these for itself"),
 ];
 
+/// Slow cells that run only in the soak, or by their name. A dropped call never gets its outcome, and the
+/// disk repeats what the other tier shows.
+const ONLY_IN_SOAK: &[&str] = &[
+    "deep_recursion_is_dropped/*/Error|Absence/*",
+    "deep_recursion_is_dropped/*/Bypass/Tier|Disk|Owner",
+    "deep_recursion_runs/*/Error|Absence|Bypass/Disk",
+];
+
 fn cells(rule: &str) -> Vec<(String, Cell)> {
     let mut cells = Vec::new();
     for (entrance, name) in ENTRANCES.iter().map(|entrance| entrance.name).enumerate() {
@@ -106,12 +115,16 @@ fn is_possible(cell: &str) -> bool {
     !IMPOSSIBLE.iter().any(|(pattern, _)| matches(pattern, cell))
 }
 
+fn is_left_to_soak(cell: &str) -> bool {
+    env::var_os("HYDRACACHE_ALL_CELLS").is_none() && ONLY_IN_SOAK.iter().any(|pattern| matches(pattern, cell))
+}
+
 /// Runs all cells of a rule, and names each one that fails.
 fn check(rule: &str, run: fn(Cell)) {
     let only = env::var("PROMISES_CELL").unwrap_or_default();
+    let is_wanted = |name: &str| if only.is_empty() { !is_left_to_soak(name) } else { name.contains(&only) };
     let mut failures = Vec::new();
-    for (name, cell) in cells(rule).into_iter().filter(|(name, _)| is_possible(name) && name.contains(&only))
-    {
+    for (name, cell) in cells(rule).into_iter().filter(|(name, _)| is_possible(name) && is_wanted(name)) {
         // A stack overflow ends the process, and with it the report of all other tests.
         let may_abort = rule.starts_with("deep_") && name != only;
         let result = if may_abort { in_process(rule, &name) } else { in_thread(run, cell) };
@@ -126,8 +139,12 @@ fn in_thread(run: fn(Cell), cell: Cell) -> Result<(), String> {
         let _running = running;
         run(cell);
     });
-    if ended.recv_timeout(HUNG) == Err(RecvTimeoutError::Timeout) {
-        return Err("hangs".to_owned());
+    let mut level = LOWEST_LEVEL.load(SeqCst);
+    while ended.recv_timeout(HUNG) == Err(RecvTimeoutError::Timeout) {
+        let before = std::mem::replace(&mut level, LOWEST_LEVEL.load(SeqCst));
+        if level == before {
+            return Err("hangs".to_owned());
+        }
     }
     thread.join().map_err(|panic| panic.downcast().map_or_else(|_| "panics".to_owned(), |text| *text))
 }

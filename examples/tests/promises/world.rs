@@ -46,6 +46,9 @@ impl Cell {
     }
 }
 
+/// The progress of a deep recursion, which has a process of its own.
+pub(crate) static LOWEST_LEVEL: AtomicU64 = AtomicU64::new(u64::MAX);
+
 /// The row 0. Each other row is the one before it, read through the cache.
 pub(crate) struct OneRow {
     entrance: &'static Entrance,
@@ -88,6 +91,7 @@ impl OneRow {
 impl Source for OneRow {
     fn query(self: Arc<Self>, id: u64) -> BoxFuture<'static, Seen> {
         if id > 0 {
+            LOWEST_LEVEL.fetch_min(id, SeqCst);
             return (self.entrance.read)(id - 1);
         }
         let replacement = self.replacements.lock().unwrap().pop();

@@ -52,7 +52,8 @@ fn a_frozen_server_costs_no_call_more_than_its_timeout() {
         source.store(1, Ordering::SeqCst);
         let begin = Instant::now();
         process.cache.invalidate_tag("numbers").await.unwrap_err();
-        assert!(begin.elapsed() < 3 * TIMEOUT + NOISE, "an invalidation took {:?}", begin.elapsed());
+        let took = begin.elapsed();
+        assert!(took < crate::speed::limit(3 * TIMEOUT + NOISE), "an invalidation took {took:?}");
         assert_eq!(process.read("key").await, 1);
         server.thaw();
         process.until(true).await;

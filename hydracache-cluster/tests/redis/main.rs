@@ -27,6 +27,8 @@ mod reports;
 mod server;
 mod shared;
 mod slow_loads;
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
 mod support;
 mod tls;
 mod topology;

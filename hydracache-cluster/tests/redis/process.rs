@@ -11,7 +11,7 @@ use hydracache_runtime::{CacheOptions, HydraCache, Tier, TierStatus};
 /// How long a call of the tier may take.
 pub(crate) const TIMEOUT: Duration = Duration::from_millis(100);
 
-/// What a busy machine may add to a timeout. The promise itself is 10 milliseconds.
+/// What the scheduler may add to a timeout. The promise itself is 10 milliseconds.
 pub(crate) const NOISE: Duration = Duration::from_millis(400);
 
 /// A timeout that only a broken server reaches.
@@ -55,7 +55,7 @@ impl Process {
         };
         let value = self.cache.get_or_load(key, CacheOptions::new().tag("numbers"), load).await.unwrap();
         assert!(
-            self.status().failures == 0 || begin.elapsed() < TIMEOUT + NOISE,
+            self.status().failures == 0 || begin.elapsed() < crate::speed::limit(TIMEOUT + NOISE),
             "a call took {:?}",
             begin.elapsed()
         );

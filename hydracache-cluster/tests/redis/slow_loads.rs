@@ -79,8 +79,8 @@ fn a_killed_loader_costs_about_a_second() {
     let killed = Instant::now();
     run(async {
         cache.get_or_insert_with("key", CacheOptions::new(), || ready(1_u32)).await.unwrap();
-        // With room for a busy machine, but well below the life of the claim.
-        assert!(killed.elapsed() < Duration::from_secs(4), "{:?}", killed.elapsed());
+        // Well below the life of the claim.
+        assert!(killed.elapsed() < crate::speed::limit(Duration::from_secs(4)), "{:?}", killed.elapsed());
         until(async || cache.tier_status().unwrap().stores == 1).await;
     });
 }

@@ -19,9 +19,11 @@ const LEASE: Duration = Duration::from_secs(1);
 pub(crate) async fn change(here: &Process, there: &Process, to: u32) {
     here.source.store(to, Ordering::SeqCst);
     while here.cache.invalidate_tag("numbers").await.is_err() {}
-    let begin = Instant::now();
+    // The start of a read counts, because this thread may pause after it.
+    let (begin, mut asked_after) = (Instant::now(), std::time::Duration::ZERO);
     while there.read("key").await != to {
-        assert!(begin.elapsed() < LEASE + NOISE, "an old value was returned after the lease");
+        assert!(asked_after < LEASE + NOISE, "an old value was returned after the lease");
+        asked_after = begin.elapsed();
     }
     assert_eq!(here.read("key").await, to);
 }
@@ -175,7 +177,7 @@ fn processes_from_before_and_after_the_first_replica_share_their_values() {
             assert_ne!(primary.info("master_replid"), id);
             let (after, begin) = (Process::patient(primary.tier(), &source), Instant::now());
             while after.status().hits == 0 {
-                assert!(begin.elapsed() < 10 * LEASE, "they do not share values");
+                assert!(begin.elapsed() < crate::speed::limit(10 * LEASE), "they do not share values");
                 let key = unique();
                 before.share(&key).await;
                 after.read(&key).await;

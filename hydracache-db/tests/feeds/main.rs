@@ -9,3 +9,5 @@ mod outbox;
 mod pg_change_feed;
 #[path = "../servers/mod.rs"]
 mod servers;
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;

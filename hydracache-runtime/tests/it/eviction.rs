@@ -1,5 +1,8 @@
 //! Eviction: the capacity is respected, evictions are counted exactly, and no read returns a wrong value.
 
+#[path = "../support/speed.rs"]
+mod speed;
+
 use std::sync::Arc;
 use std::thread;
 
@@ -106,10 +109,10 @@ async fn dropping_a_cache_drops_its_values(eviction: Eviction) {
     }
     assert_eq!(Arc::strong_count(&share), 101);
     drop(cache);
-    let began = std::time::Instant::now();
+    let (began, limit) = (std::time::Instant::now(), speed::limit(std::time::Duration::from_secs(2)));
     while Arc::strong_count(&share) > 1 {
         let left = Arc::strong_count(&share) - 1;
-        assert!(began.elapsed().as_secs() < 2, "{left} values were not dropped with their cache");
+        assert!(began.elapsed() < limit, "{left} values were not dropped with their cache");
         thread::yield_now();
     }
 }

@@ -151,9 +151,12 @@ fn race(has_bug: bool, calls: u64) -> u64 {
     };
     let mut children: Vec<Child> = (0..).take(PROCESSES.try_into().unwrap()).map(start).collect();
     for step in 1..=20 {
-        let began = Instant::now();
+        let (mut seen, mut seen_at) = (0, Instant::now());
         while numbers.sum(Row::Calls) < step * calls / 20 && numbers.sum(Row::Stale) == 0 {
-            assert!(began.elapsed() < HUNG, "the processes make no progress");
+            if numbers.sum(Row::Calls) > seen {
+                (seen, seen_at) = (numbers.sum(Row::Calls), Instant::now());
+            }
+            assert!(seen_at.elapsed() < HUNG, "the processes make no progress");
             // Only to leave them the cores.
             std::thread::sleep(std::time::Duration::from_millis(10));
         }

@@ -20,6 +20,8 @@ pub(super) const ONLY_IN_SOAK: &[&[&str]] = &[
     REPEATED_DATABASE_RACES,
     REPEATED_PRESSURE_RACES,
     REPEATED_PLANTED_BUGS,
+    LONG_CHAIN,
+    FULL_OUTBOX,
     SIMULATED_SIZES,
     STRIPPED_BUILD,
 ];
@@ -55,6 +57,12 @@ const REPEATED_PRESSURE_RACES: &[&str] = &[
 /// The test command finds this bug on SQLite.
 const REPEATED_PLANTED_BUGS: &[&str] = &["invalidates_first_on_postgres", "invalidates_first_on_mariadb"];
 
+/// The test command has a shorter one. The time grows with the square of the length.
+const LONG_CHAIN: &[&str] = &["a_chain_of_1000_values"];
+
+/// It only compares times.
+const FULL_OUTBOX: &[&str] = &["a_full_outbox_does_not_slow"];
+
 const SIMULATED_SIZES: &[&str] = &["the_simulation_is_close_to_caches_of_that_size"];
 
 const STRIPPED_BUILD: &[&str] = &["in_a_build_that_removes_unused_code"];
@@ -71,6 +79,7 @@ pub(super) const PARTS: &[Part] = &[
     Part { needs_servers: true, ..part("tiers", TIERS) },
     Part { needs_servers: true, ..part("databases", DATABASES) },
     part("upgrade", UPGRADE),
+    Part { needs_servers: true, ..part("speed", SPEED) },
     part("benchmarks", BENCHMARKS),
 ];
 
@@ -120,6 +129,9 @@ const CLUSTER: &[Job] = &[
 ];
 
 const TIERS: &[Job] = &[
+    Job::tests("deep recursions with each outcome in each place", "promises", &["table::deep_recursion"])
+        .count("HYDRACACHE_ALL_CELLS", 1),
+    Job::tests("a long chain of dependent values", "second_tier", LONG_CHAIN),
     Job::tests("reads over a Redis that loses keys", "redis", &["race::reads_with"])
         .count("HYDRACACHE_TIER_READS", 100_000),
     Job::tests("reads over a server that evicts or moves names", "redis", &["pressure_race"])
@@ -146,7 +158,27 @@ const DATABASES: &[Job] = &[
 const UPGRADE: &[Job] =
     &[Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100)];
 
+/// The limits that need an idle machine.
+const SPEED: &[Job] = &[
+    timed("the first paint of the page", "page", &["the_first_visit_is_short"]),
+    timed("the metrics of 500 functions", "many_functions", &[]),
+    timed(
+        "the timeout of an audit, and the end of a cache",
+        "it",
+        &["a_sample_keeps_the_timeout", "dropping_a_cache_drops_its_values"],
+    ),
+    timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
+    timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
+    timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),
+    Job::tests("writes to a full outbox", "feeds", FULL_OUTBOX),
+];
+
+const fn timed(what: &'static str, program: &'static str, filters: &'static [&'static str]) -> Job {
+    Job::tests(what, program, filters).count("HYDRACACHE_SPEED_LIMITS", 1)
+}
+
 const BENCHMARKS: &[Job] = &[
+    Job::xtask("the limits on instructions and on the size of a program", &["check-costs"]),
     Job::tests("the harness of the benchmarks", "hydracache-benches", &[]),
     Job::tests("what the page on moving over says of other caches", "moving_over", &[]),
 ];

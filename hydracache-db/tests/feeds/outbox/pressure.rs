@@ -11,6 +11,7 @@ use sqlx::mysql::MySqlPoolOptions;
 
 use crate::outbox::mysql::on_both_servers;
 use crate::outbox::{Statements, cache, commit, follow, is_cached, process, servers, trim};
+use crate::speed;
 
 pub(crate) async fn caches_of_one_process_apply_the_rows_of_each_other<DB: Statements>(pool: Pool<DB>) {
     let (writer, reader) = (process(), process());
@@ -40,12 +41,14 @@ fn relay<DB: Statements>(pool: Pool<DB>) -> OutboxRelay<DB> {
 }
 
 pub(crate) async fn a_relay_publishes_many_rows_in_a_short_time<DB: Statements>(pool: Pool<DB>) {
-    insert_rows(&pool, 20_000).await;
+    // Both are several pages.
+    let rows: u16 = if speed::is_checked() { 20_000 } else { 2_500 };
+    insert_rows(&pool, rows.into()).await;
     let relay = relay(pool);
     let started = Instant::now();
-    assert_eq!(relay.run_once().await.unwrap().published, 20_000);
-    // Publishing row by row takes a minute. Because of this limit, nextest runs no other test meanwhile.
-    assert!(started.elapsed() < Duration::from_secs(15), "{:?}", started.elapsed());
+    assert_eq!(relay.run_once().await.unwrap().published, u64::from(rows));
+    // Publishing row by row takes a minute.
+    assert!(started.elapsed() < speed::limit(Duration::from_secs(15)), "{:?}", started.elapsed());
 }
 
 #[tokio::test]

@@ -140,7 +140,8 @@ async fn a_feed_reads_each_row_once_during_a_long_transaction() {
     for _ in 0..10 {
         service.feed.caught_up().await.unwrap();
     }
-    assert!(started.elapsed() < first, "20 passes took {:?}, the first ones {first:?}", started.elapsed());
+    let took = started.elapsed();
+    assert!(took < crate::speed::limit(first), "20 passes took {took:?}, the first ones {first:?}");
     long.commit().await.unwrap();
     service.feed.caught_up().await.unwrap();
     assert_eq!(service.feed.status().applied, 50_001);

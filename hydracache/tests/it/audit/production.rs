@@ -1,5 +1,8 @@
 //! The dry run, and samples.
 
+#[path = "../../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
+
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
@@ -178,7 +181,7 @@ async fn a_sample_keeps_the_timeout_of_its_function() {
             assert_eq!(impatient(true).await.unwrap(), 7);
         }
         assert_eq!(impatient::stats().audit_loads, 5);
-        assert!(began.elapsed() < 5 * SECOND, "each sample has waited for a second");
+        assert!(began.elapsed() < speed::limit(5 * SECOND), "each sample has waited for a second");
     };
     audited(Audit::one_in(1)).0.scope(calls).await;
 }

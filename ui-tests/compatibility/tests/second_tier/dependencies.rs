@@ -16,13 +16,23 @@ fn step(number: u64) -> u64 {
 
 #[test]
 fn a_chain_of_1000_values_is_stored_and_ends_with_its_first() {
+    check_chain(1_000);
+}
+
+/// It has more dependencies than the 256 that a recursion keeps in memory.
+#[test]
+fn a_chain_of_320_values_is_stored_and_ends_with_its_first() {
+    check_chain(320);
+}
+
+fn check_chain(length: u64) {
     on_both(async |shared| {
         for version in [1, 2] {
             shared.set(version);
-            assert_eq!(shared.run(async { step(1_000) }).await, version);
-            assert_eq!(shared.run(async { (step(1_001), step::stats().loads) }).await, (version, 1));
+            assert_eq!(shared.run(async { step(length) }).await, version);
+            assert_eq!(shared.run(async { (step(length + 1), step::stats().loads) }).await, (version, 1));
             shared.run(async { step::invalidate(0).await }).await.unwrap();
-            assert_eq!(shared.run(async { [300, 1_000, 1_001].map(step::find) }).await, [None; 3]);
+            assert_eq!(shared.run(async { [300, length, length + 1].map(step::find) }).await, [None; 3]);
         }
     });
 }
