@@ -8,7 +8,7 @@ use crate::readme::main_table;
 use crate::rows::shapes::TITLE;
 
 /// The chart shows the first lines of the table, which are the hits with short keys.
-const WORKLOADS: usize = 4;
+const WORKLOADS: usize = 5;
 const CACHES: usize = 3;
 
 // Sizes in pixels.

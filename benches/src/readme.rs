@@ -11,9 +11,6 @@ const END: &str = "<!-- end -->";
 
 const HEADING: &str = "\n### ";
 
-/// The lines of the first table that the project's README shows, with the two of its header.
-const HEADLINES: usize = 11;
-
 /// Replaces all results, or only the sections of the report.
 pub(crate) fn write(report: &str, is_complete: bool) -> Result<(), String> {
     let results = edit("README.md", |text| {
@@ -59,7 +56,7 @@ pub(crate) fn main_table(results: &str) -> Option<impl Iterator<Item = &str>> {
 }
 
 fn headlines(results: &str) -> Option<String> {
-    Some(main_table(results)?.take(HEADLINES).collect::<Vec<_>>().join("\n"))
+    Some(main_table(results)?.collect::<Vec<_>>().join("\n"))
 }
 
 /// Replaces the text between the markers. `None` if a marker is missing.

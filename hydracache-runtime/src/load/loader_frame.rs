@@ -4,6 +4,7 @@
 //! loader: the closure, each poll of its future, and the drop of that future.
 
 use tracing::Span;
+use tracing::level_filters::LevelFilter;
 
 use crate::base::sync::Arc;
 use crate::base::sync::stack::grow_stack;
@@ -41,6 +42,10 @@ impl LoaderFrame {
     /// Opens the span of a load. It costs nothing unless a subscriber wants it.
     #[inline]
     pub(super) fn open_span(&mut self, claim: &Claim) {
+        // With the feature `log` of tracing, which sqlx enables, even a disabled span has a cost.
+        if LevelFilter::current() < LevelFilter::INFO {
+            return;
+        }
         self.span = tracing::info_span!(
             "cache.load",
             cache.name = claim.engine.config().name,

@@ -17,8 +17,10 @@ use crate::table::Section;
 /// The title of the section that the project's README and its chart show.
 pub(crate) const TITLE: &str = "A call, by its arguments";
 
+/// Misses come after the hits of their function, because they fill the caches of the peers.
 const CASES: [Case; 10] = [
     Case::new("a hit without arguments", Pattern::OneKey(20_000), functions::none),
+    Case::new("a hit with a number", Pattern::Hits, functions::number).at_most(850),
     Case::new("a hit with a string", Pattern::Hits, functions::string).at_most(1_200),
     Case::new("a hit with a number and a string", Pattern::Hits, functions::pair),
     Case::new("a hit with a struct of five fields", Pattern::Hits, functions::of_struct).at_most(1_650),
@@ -27,7 +29,6 @@ const CASES: [Case; 10] = [
     Case::new("a miss with a number", Pattern::Misses, functions::number).at_most(8_200),
     Case::new("a `put` with a number", Pattern::Puts, functions::put).at_most(4_300),
     Case::new("a level of a recursion", Pattern::Recursion, recursion::play).at_most(28_000),
-    Case::new("a hit with a number", Pattern::Hits, functions::number).at_most(850),
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
