@@ -5,7 +5,8 @@
 //! - `rounds`: runs the contestants in turns and collects the times.
 //! - `table`: formats the results as Markdown.
 
-// `derive(KeySegment)` takes the last package named `hydracache` in the manifest. Only the tests need that one.
+// `derive(KeySegment)` takes the last package named `hydracache` in the manifest. Only the tests need that
+// one.
 extern crate hydracache as public_hydracache;
 
 mod allocator;

@@ -1,4 +1,5 @@
-//! A function for each shape of arguments, in each cache. quick_cache borrows its keys; `cached` must own them.
+//! A function for each shape of arguments, in each cache. quick_cache borrows its keys; `cached` must own
+//! them.
 
 #![allow(unused_variables, reason = "the arguments are only keys")]
 
