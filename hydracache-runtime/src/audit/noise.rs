@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use super::tree::Tree;
+use crate::base::sort::sort_by;
 
 /// What programs put between the items of a collection that they join. Leaves are printed with `Debug`.
 const SEPARATORS: [&str; 7] = [",", ";", "|", "&", "\\n", "\\t", " "];
@@ -41,14 +42,14 @@ fn are_close(one: &str, other: &str, is_single: bool) -> bool {
 
 fn characters(text: &str) -> Vec<char> {
     let mut all: Vec<char> = text.chars().collect();
-    all.sort_unstable();
+    sort_by(&mut all, Ord::cmp);
     all
 }
 
 fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
     let is_around = |c: char| c.is_whitespace() || "\"\\[]{}()".contains(c);
     let mut items: Vec<_> = text.split(separator).map(|item| item.trim_matches(is_around)).collect();
-    items.sort_unstable();
+    sort_by(&mut items, Ord::cmp);
     items
 }
 

@@ -6,6 +6,8 @@ use std::fmt::{self, Error};
 
 use serde::ser::{self, Serialize};
 
+use crate::base::sort::sort_by;
+
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tree {
     Leaf(String),
@@ -29,7 +31,7 @@ impl Tree {
             Self::Parts(_, parts) => parts.iter_mut().for_each(|(_, part)| part.sort()),
             Self::List(items) => {
                 items.iter_mut().for_each(Self::sort);
-                items.sort_unstable();
+                sort_by(items, Ord::cmp);
             }
         }
     }
@@ -70,7 +72,7 @@ impl Builder {
     }
 
     fn sorted(mut self) -> Tree {
-        self.parts.sort_unstable();
+        sort_by(&mut self.parts, Ord::cmp);
         Tree::Parts(self.variant, self.parts)
     }
 }

@@ -1,7 +1,8 @@
 //! Small unique numbers for threads. The number of an exited thread is reused.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::sync::{Mutex, PoisonError};
 
 /// The number of a thread that has none yet, or that is exiting.
@@ -9,11 +10,11 @@ pub(super) const NONE: usize = 0;
 
 /// Numbers of exited threads, and the next number that was never used.
 struct Free {
-    returned: BTreeSet<usize>,
+    returned: BinaryHeap<Reverse<usize>>,
     next: usize,
 }
 
-static FREE: Mutex<Free> = Mutex::new(Free { returned: BTreeSet::new(), next: NONE + 1 });
+static FREE: Mutex<Free> = Mutex::new(Free { returned: BinaryHeap::new(), next: NONE + 1 });
 
 fn with_free<R>(work: impl FnOnce(&mut Free) -> R) -> R {
     work(&mut FREE.lock().unwrap_or_else(PoisonError::into_inner))
@@ -27,14 +28,15 @@ impl Drop for Held {
     fn drop(&mut self) {
         // Later updates on this thread, from other destructors, go to the shared stripe.
         let _ = NUMBER.try_with(|number| number.set(NONE));
-        with_free(|free| free.returned.insert(self.0));
+        with_free(|free| free.returned.push(Reverse(self.0)));
     }
 }
 
 thread_local! {
     static NUMBER: Cell<usize> = const { Cell::new(NONE) };
     static HELD: Held = Held(with_free(|free| {
-        free.returned.pop_first().unwrap_or_else(|| {
+        let lowest = free.returned.pop().map(|Reverse(number)| number);
+        lowest.unwrap_or_else(|| {
             free.next += 1;
             free.next - 1
         })

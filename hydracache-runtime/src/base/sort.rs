@@ -1,0 +1,44 @@
+//! A stable sort for code that rarely runs. Those of `std` add up to 20 kB to a binary for each use.
+
+use std::cmp::Ordering;
+
+pub(crate) fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+    let mut sources = order(items.len(), &|one, other| compare(&items[one], &items[other]));
+    for first in 0..items.len() {
+        // Follows one cycle of the permutation, and marks its places as done.
+        let mut at = first;
+        loop {
+            let source = std::mem::replace(&mut sources[at], at);
+            if source == first {
+                break;
+            }
+            items.swap(at, source);
+            at = source;
+        }
+    }
+}
+
+pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
+    sort_by(items, |one, other| key(one).cmp(&key(other)));
+}
+
+/// The positions of the items, that of the least one first.
+#[inline(never)]
+fn order(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
+    let mut positions: Vec<_> = (0..count).collect();
+    positions.sort_by(|one, other| compare(*one, *other));
+    positions
+}
+
+#[cfg(test)]
+mod tests {
+    proptest::proptest! {
+        #[test]
+        fn it_sorts_like_the_standard_library(mut items: Vec<u8>) {
+            let mut expected = items.clone();
+            expected.sort_by_key(|item| item / 8);
+            super::sort_by_key(&mut items, |item| item / 8);
+            assert_eq!(items, expected);
+        }
+    }
+}
