@@ -1,6 +1,7 @@
 //! [`TagPass`]: checks all entries, and then forgets the invalidated tags that none of them needs.
 //!
-//! The sweeper does that. If it falls behind, each writer of a tag takes one step, so the record stays bounded.
+//! The sweeper does that. If it falls behind, each writer of a tag takes one step, so the record stays
+//! bounded.
 
 use super::Engine;
 use crate::key::tag::Fill;

@@ -2,8 +2,6 @@
 
 use std::sync::OnceLock;
 
-use super::call_site::CallSite;
-use crate::cache::HydraCache;
 use crate::engine::{Engine, Function, untracked_sync};
 use crate::memory::Size;
 
@@ -23,15 +21,6 @@ pub(crate) enum OwnSize {
 }
 
 impl OwnSize {
-    pub(super) fn of_attribute(site: &CallSite) -> Self {
-        let is_in_bytes = site.settings().iter().any(|(name, _)| *name == "max_bytes");
-        site.facts.size.map_or(Self::None, |evaluate| Self::OfAttribute {
-            evaluate,
-            known: OnceLock::new(),
-            is_in_bytes,
-        })
-    }
-
     /// `None` without a size.
     pub(super) fn is_in_bytes(&self) -> Option<bool> {
         match self {
@@ -57,18 +46,5 @@ impl OwnSize {
             Self::Configured(size) => size,
         };
         engine.memory.partitions.add(function.namespace_name(), *size);
-    }
-
-    /// The problem of a function whose values are counted in bytes, but cannot be measured.
-    pub(super) fn problem(&self, site: &CallSite, cache: Option<&HydraCache>) -> Option<String> {
-        (site.says_memory_only() && !site.has_weight()).then_some(())?;
-        let bounded = match self.is_in_bytes() {
-            Some(is_in_bytes) => is_in_bytes.then(|| "it".to_owned())?,
-            None => format!("its cache `{}`", cache.filter(|cache| cache.engine.config().in_bytes)?.name()),
-        };
-        Some(format!(
-            "{site} is `memory_only`, but {bounded} is bounded in bytes and cannot measure the values; add a `weight` \
-             to the attribute"
-        ))
     }
 }

@@ -1,7 +1,7 @@
 //! [`Pinned`]: entries that stay readable after their eviction, because a running recursion needs them.
 //!
-//! An entry is pinned when it is stored, and unpinned by each write of its key. So invalidations reach it like
-//! any other, and the stores need not know of it.
+//! An entry is pinned when it is stored, and unpinned by each write of its key. So invalidations reach it
+//! like any other, and the stores need not know of it.
 
 use std::collections::VecDeque;
 // The locks of keys order what matters, so the models need not see this.

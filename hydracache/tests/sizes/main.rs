@@ -1,6 +1,7 @@
 //! Sizes of functions and caches: they hold, and their room goes to values that are still needed.
 //!
-//! A program of its own, because a runtime with `max_bytes` refuses the `memory_only` functions of other tests.
+//! A program of its own, because a runtime with `max_bytes` refuses the `memory_only` functions of other
+//! tests.
 
 #![cfg(all(feature = "test-util", feature = "toml"))]
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]

@@ -1,9 +1,9 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
-use super::Recursions;
 use crate::base::sync::Arc;
 use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
+use crate::engine::recursion::Recursions;
 use crate::entry::Entry;
 use crate::event::Obstacle;
 use crate::key::version_of;

@@ -11,7 +11,6 @@ use crate::base::sync::Arc;
 use crate::nested::{Dependent, KeyVersionTable};
 
 pub(crate) use reading::track_stale;
-pub(super) use states::Recursions;
 pub(crate) use tracking::tracked_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 

@@ -1,19 +1,19 @@
-//! The *states* of a recursion: the values that it has loaded. It keeps them until its outermost call returns,
-//! because one that branches takes exponential time if they are evicted.
+//! The *states* of a recursion: the values that it has loaded. It keeps them until its outermost call
+//! returns, because one that branches takes exponential time if they are evicted.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
 
-use crate::base::sync::{Arc, PlainMutex};
+use crate::base::sync::Arc;
 use crate::engine::claim::Claim;
+use crate::engine::recursion::{Recursions, States};
 use crate::engine::{Engine, untracked_sync};
 use crate::entry::{Depth, Entry};
 use crate::event::Obstacle;
 use crate::key::tag::TagVersion;
 use crate::key::{version_of, without_version};
+use crate::memory::Size;
 use crate::memory::store::Displaced;
-use crate::memory::{Pins, Size};
 use crate::nested::{Dependencies, Kind, has_prefix, name_prefix};
 
 /// What the recursions of a cache may keep, if that is bounded in entries.
@@ -27,33 +27,6 @@ const MEASURED: u64 = 61;
 
 /// Later states depend on their whole function, and not on the states that they have read.
 const EXACT_STATES: u64 = 4_096;
-
-pub(in crate::engine) type Recursions = crate::nested::Recursions<Arc<Entry>, States>;
-
-/// What the loads of one function in one recursion share.
-#[derive(Default)]
-pub(in crate::engine) struct States {
-    count: AtomicU64,
-    /// In the unit of their [`Room`].
-    weight: AtomicU64,
-    /// The bytes of the last value that was measured.
-    value_bytes: AtomicU64,
-    pins: PlainMutex<Option<Pins>>,
-    /// Loads that have lost their caller may go on, but pin nothing.
-    has_ended: AtomicBool,
-    /// The version of all keys of the function, after [`EXACT_STATES`].
-    all_keys: OnceLock<Arc<TagVersion>>,
-    /// From then on most states have the same dependencies: these.
-    usual: PlainMutex<Option<Arc<Dependencies>>>,
-}
-
-impl States {
-    #[inline(never)]
-    fn end(&self) {
-        self.has_ended.store(true, Relaxed);
-        let _dropped_after_the_lock = self.pins.lock().take();
-    }
-}
 
 /// What limits the states of a recursion.
 #[derive(Clone, Copy)]
