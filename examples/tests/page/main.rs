@@ -186,6 +186,21 @@ async fn a_tier_on_the_disk_is_shown_with_its_size_and_hits() {
 }
 
 #[tokio::test]
+async fn a_function_with_its_own_size_is_shown_with_how_full_it_is() {
+    Browser::test_with(&[("HYDRACACHE_FUNCTIONS__AIRPORTS_RANK__MAX_CAPACITY", "3")], async |browser| {
+        for (view, more) in [("functions/airports.rank", ""), ("memory", "max_capacity[^]*")] {
+            browser.show(view).await;
+            browser
+                .until(&format!("/{more}Own size[^]*3 of 3 entries/i.test(document.body.innerText)"))
+                .await;
+            assert_eq!(browser.problems().await, [""; 0]);
+        }
+        browser.keep_picture("own-size").await;
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn pause_and_theme() {
     Browser::test(async |browser| {
         browser.click("Live").await;

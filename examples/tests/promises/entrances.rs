@@ -16,6 +16,7 @@ use hydracache::{
 use hydracache_db::DbCache;
 use serde::{Deserialize, Serialize};
 
+use crate::places::Place;
 use crate::support::{block_on, cache};
 
 pub(crate) const TTL: Duration = Duration::from_mins(1);
@@ -259,25 +260,28 @@ async fn manual_row(id: u64) -> Seen {
 }
 
 /// Provides what the entrances need. The `DbCache` must exist before a write, or its tags do not reach it.
-pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>) -> RuntimeBuilder {
-    let (mut database, mut runtime) = (DbCache::new(cache.clone(), "db"), Runtime::builder());
+pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>, place: Place) -> RuntimeBuilder {
+    let (mut database, mut settings) = (DbCache::new(cache.clone(), "db"), String::new());
+    let names = [
+        "row",
+        "grouped",
+        "blocking_row",
+        "blocking_grouped",
+        "repository.row",
+        "repository.grouped",
+        rows::NAME,
+        grouped_rows::NAME,
+        merged_rows::NAME,
+        merged_grouped_rows::NAME,
+    ];
     if source.lags() {
-        let names = [
-            "row",
-            "grouped",
-            "blocking_row",
-            "blocking_grouped",
-            "repository.row",
-            "repository.grouped",
-            rows::NAME,
-            grouped_rows::NAME,
-            merged_rows::NAME,
-            merged_grouped_rows::NAME,
-        ];
-        let settings = names.map(|name| format!("functions.{name:?}.lag = \"{LAG:?}\"\n")).concat();
-        (database, runtime) =
-            (database.with_replica_lag(LAG), runtime.config(HydraCacheConfig::from_toml(&settings)));
+        settings.extend(names.map(|name| format!("functions.{name:?}.lag = \"{LAG:?}\"\n")));
+        database = database.with_replica_lag(LAG);
     }
+    if place == Place::Sized {
+        settings.extend(names.map(|name| format!("functions.{name:?}.max_capacity = 64\n")));
+    }
+    let runtime = Runtime::builder().config(HydraCacheConfig::from_toml(&settings));
     runtime.cache(cache).provide(source).provide(Arc::new(database)).provide(Arc::new(Repository))
 }
 

@@ -225,11 +225,11 @@ async fn play(seed: u64, place: Place, fault: Option<Fault>) -> Vec<String> {
     let cache = || HydraCache::local().max_capacity(if seed.is_multiple_of(3) { 12 } else { 1_000 });
     let mut nodes = Nodes::new(place, cache(), HydraCache::local(), &(program.clone() as _));
     for _ in 0..ROUNDS {
-        if place != Place::Memory && program.random(8) == 0 {
+        if !place.has_one_node() && program.random(8) == 0 {
             settle().await;
             nodes.restart_near(cache());
         }
-        let runtime = runtime_of(nodes.near.default_cache().clone(), program.clone());
+        let runtime = runtime_of(nodes.near.default_cache().clone(), program.clone(), place);
         let runtime = runtime.provide(program.clone()).build().unwrap();
         let steps = (0..=program.random(6)).map(|_| tokio::spawn(runtime.scope(program.clone().step(fault))));
         let mut round = join_all(steps);
@@ -247,7 +247,8 @@ async fn play(seed: u64, place: Place, fault: Option<Fault>) -> Vec<String> {
 
 #[test]
 fn a_cached_program_returns_what_it_would_without_a_cache() {
-    let histories = [(0..16, Place::Memory), (16..24, Place::Tier), (24..28, Place::Disk)];
+    let histories =
+        [(0..16, Place::Memory), (16..24, Place::Tier), (24..28, Place::Disk), (28..32, Place::Sized)];
     let histories = histories.into_iter().flat_map(|(seeds, place)| seeds.map(move |seed| (seed, place)));
     let first_wrong =
         |(seed, place)| Some(format!("seed {seed}, {place:?}: {}", play(seed, place, None).first()?));

@@ -36,6 +36,8 @@ pub(crate) fn small_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Place {
     Memory,
+    /// In memory, and each annotated entrance has a size of its own.
+    Sized,
     Tier,
     Disk,
     Redis,
@@ -43,9 +45,15 @@ pub(crate) enum Place {
 }
 
 impl Place {
+    pub(crate) fn has_one_node(self) -> bool {
+        matches!(self, Self::Memory | Self::Sized)
+    }
+
     /// All of them, without Redis if there is no server.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
-        [Self::Memory, Self::Tier, Self::Disk, Self::Owner].into_iter().chain(redis().map(|_| Self::Redis))
+        [Self::Memory, Self::Sized, Self::Tier, Self::Disk, Self::Owner]
+            .into_iter()
+            .chain(redis().map(|_| Self::Redis))
     }
 }
 
@@ -88,7 +96,7 @@ impl Nodes {
             let ((clock, lifetimes, bus), mut real_tier) = (&shared, None);
             let local = settings.clock(clock.clone());
             let cache = match place {
-                Place::Memory => local.build(),
+                Place::Memory | Place::Sized => local.build(),
                 Place::Tier => local.tier(TimedTier(Arc::new(tier.clone()), lifetimes.clone())).build(),
                 Place::Disk | Place::Redis => {
                     let real: Arc<dyn Tier> = match &path {
@@ -111,12 +119,12 @@ impl Nodes {
                     TOKIO.block_on(builder.start()).unwrap()
                 }
             };
-            let runtime = runtime_of(cache, source.clone()).build().unwrap();
+            let runtime = runtime_of(cache, source.clone(), place).build().unwrap();
             runtime.serve_peers();
             (runtime, real_tier)
         };
         let (near, of_near) = node("near", near);
-        let (far, of_far) = if place == Place::Memory { (near.clone(), None) } else { node("far", far) };
+        let (far, of_far) = if place.has_one_node() { (near.clone(), None) } else { node("far", far) };
         Self {
             near,
             far,

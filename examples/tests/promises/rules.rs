@@ -137,7 +137,7 @@ pub(crate) fn lifetime_is_passed_on(cell: Cell) {
     let world = filled(cell, false);
     let new = world.row.set(Outcome::Value, 2);
     world.nodes.advance(TTL.saturating_sub(LEASE));
-    if cell.place == Place::Memory {
+    if cell.place.has_one_node() {
         assert_eq!(world.near(outer(cell.entrance, false)), world.old, "the outer entry lives as long");
     }
     world.nodes.advance(2 * LEASE);
@@ -258,15 +258,27 @@ pub(crate) fn refresh_fences_a_slower_load(cell: Cell) {
     assert_eq!(world.far(async { refresh(0).await }), new);
     // The new entry must not be all that keeps the old outcome out.
     world.far(async {
-        for other in (0..).map(|number| format!("other:{number}")).take_while(|_| is_cached(0)) {
-            cache().put(&other, 0_u8, CacheOptions::new()).await.unwrap();
-            cache().get::<u8>(&other).await.unwrap();
+        let views = competitors(cell.place);
+        for (number, view) in views.iter().cycle().enumerate().take_while(|_| is_cached(0)) {
+            let other = format!("other-{number}");
+            view.put(&other, 0, CacheOptions::new()).await.unwrap();
+            view.get(&other).await.unwrap();
         }
     });
     world.row.release.notify_one();
     slow.join().unwrap();
     world.far(expect(cell, false, new, "after the slow load"));
     world.near(expect(cell, false, new, "after the slow load, on the other node"));
+}
+
+/// The views whose entries can evict a row. With a size, only those of its own function can.
+fn competitors(place: Place) -> Vec<hydracache::TypedCache<u8>> {
+    if place != Place::Sized {
+        return vec![cache().typed("other")];
+    }
+    let functions = Runtime::current().registry().functions();
+    let of_rows = functions.filter(|site| site.tag_templates().iter().any(|tag| tag.starts_with("row:")));
+    of_rows.map(|site| cache().typed(site.namespace())).collect()
 }
 
 pub(crate) fn load_has_a_span(cell: Cell) {

@@ -67,6 +67,7 @@ const ON_REDIS: &[&str] = &[
 /// Patterns of `rule/entrance/outcome/place`, each with its reason. `*` is any name, and `|` separates names.
 const IMPOSSIBLE: &[(&str, &str)] = &[
     ("*/bulk|batch/Bypass/*", "a bulk function takes no `when`"),
+    ("*/manual|database/*/Sized", "only an annotated function has a size"),
     ("*/manual/Bypass/*", "a call by hand has no condition, and fails where an attribute would bypass"),
     ("*/database/Bypass/*", "a query bypasses the cache only in the transaction of a driver"),
     ("value_tag_reaches_outer/manual/*/*", "`CacheOptions` takes no closure of the value"),
@@ -167,8 +168,9 @@ fn each_reason_excuses_a_cell_and_each_rule_runs_in_each_place() {
     for (pattern, reason) in IMPOSSIBLE {
         assert!(names.iter().any(|name| matches(pattern, name)), "no cell is left for \"{reason}\"");
     }
-    for pattern in
-        RULES.iter().flat_map(|rule| ["Memory", "Tier", "Disk", "Owner"].map(|at| format!("{rule}/*/*/{at}")))
+    for pattern in RULES
+        .iter()
+        .flat_map(|rule| ["Memory", "Sized", "Tier", "Disk", "Owner"].map(|at| format!("{rule}/*/*/{at}")))
     {
         assert!(
             names.iter().any(|name| matches(&pattern, name) && is_possible(name)),
