@@ -1,5 +1,5 @@
-//! The recipe of the guide for `#[sqlx::test]`, with a server. The attribute compiles the drivers a second time, so this test
-//! is not in the workspace.
+//! The recipe of the guide for `#[sqlx::test]`, with a server. The attribute compiles the drivers a second
+//! time, so this test is not in the workspace.
 
 use hydracache::prelude::*;
 use sqlx::SqlitePool;

@@ -16,10 +16,10 @@ mod idle_is_a_number {
     }
 }
 
-mod idle_is_an_expression {
+mod idle_is_no_duration {
     use hydracache::cached;
 
-    #[cached(idle = std::time::Duration::from_secs(30))]
+    #[cached(idle = id)]
     fn f(id: u64) -> u64 {
         id
     }

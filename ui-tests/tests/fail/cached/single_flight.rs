@@ -28,7 +28,7 @@ mod wait_timeout_is_longer_than_a_clock_counts {
 mod wait_timeout_without_single_flight {
     use hydracache::cached;
 
-    #[cached(single_flight = false, wait_timeout = "1s")]
+    #[cached(single_flight = false, wait_timeout = "1s", hedge = false)]
     async fn f(id: u64) -> Result<u64, String> {
         Ok(id)
     }

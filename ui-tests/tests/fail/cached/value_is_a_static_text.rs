@@ -1,6 +1,6 @@
 use hydracache::cached;
 
-#[cached]
+#[cached(tier_only)]
 fn f(id: u64) -> &'static str {
     if id == 0 { "none" } else { "some" }
 }

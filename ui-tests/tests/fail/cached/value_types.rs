@@ -13,7 +13,7 @@ mod value_has_nothing_of_serde {
     #[derive(Clone)]
     struct Pattern(String);
 
-    #[cached]
+    #[cached(tier_only)]
     async fn f(text: &str) -> Pattern {
         Pattern(text.to_owned())
     }
@@ -55,7 +55,7 @@ mod value_is_not_deserialize {
         id: u64,
     }
 
-    #[cached]
+    #[cached(tier_only)]
     fn f(id: u64) -> Option<User> {
         Some(User { id })
     }
@@ -80,7 +80,7 @@ mod value_is_not_serialize {
         id: u64,
     }
 
-    #[cached]
+    #[cached(tier_only)]
     async fn f(id: u64) -> Result<User, String> {
         Ok(User { id })
     }

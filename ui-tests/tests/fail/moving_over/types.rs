@@ -12,4 +12,5 @@ struct Session;
 
 fn main() {
     HydraCache::local().build().typed::<Session>("sessions");
+    let _ = hydracache::entity_tags(&Session);
 }
