@@ -59,8 +59,9 @@ impl Target {
         }
         let (path, span) = (&self.path, generated(self.path.span()));
         let function = format_ident!("{function}", span = span);
-        // Through an alias, so that the compiler reports a missing type.
-        quote_spanned!(span=> type __Handle = #path; __Handle {}.#function())
+        // Through an alias, so that the compiler reports a missing type. Only a handle with entries of its
+        // own has `clear`.
+        quote_spanned!(span=> type __Handle = #path; let _ = __Handle::clear; __Handle {}.#function(__Handle::SITE))
     }
 
     fn is_method(&self) -> bool {

@@ -18,7 +18,28 @@ pub(crate) fn borrowed(ty: &Type) -> Option<TokenStream> {
 
 /// The first part of a type that borrows from something that is `'static`.
 pub(crate) fn borrowed_static(ty: &Type) -> Option<TokenStream> {
-    first_reference(ty, |lifetime| lifetime.is_some_and(|lifetime| lifetime.ident == "static"))
+    let mut ty = ty.clone();
+    OwnedCows.visit_type_mut(&mut ty);
+    first_reference(&ty, |lifetime| lifetime.is_some_and(|lifetime| lifetime.ident == "static"))
+}
+
+/// Removes the lifetime of each `Cow`, which serde reads as an owned value.
+struct OwnedCows;
+
+impl VisitMut for OwnedCows {
+    fn visit_path_segment_mut(&mut self, segment: &mut syn::PathSegment) {
+        if segment.ident == "Cow"
+            && let syn::PathArguments::AngleBracketed(arguments) = &mut segment.arguments
+        {
+            arguments.args = arguments
+                .args
+                .iter()
+                .filter(|it| !matches!(it, GenericArgument::Lifetime(_)))
+                .cloned()
+                .collect();
+        }
+        visit_mut::visit_path_segment_mut(self, segment);
+    }
 }
 
 /// The first `impl Trait` in a type.

@@ -1,6 +1,5 @@
 //! Operations on all entries of an annotated function.
 
-use super::Handle;
 use super::locate::{no_cache, with};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
@@ -28,14 +27,14 @@ pub fn pending_all(site: &'static CallSite, cache: Option<&HydraCache>) -> Pendi
 }
 
 /// Gives `pending_all` to the handles that do not choose their cache by an expression.
-pub trait AllEntries<Output>: Handle<Output> + Sized {
+pub trait AllEntries: Sized {
     /// The invalidation of all entries of the function.
-    fn pending_all(self) -> PendingInvalidation {
-        pending_all(Self::describe().values.site, None)
+    fn pending_all(self, site: &'static CallSite) -> PendingInvalidation {
+        pending_all(site, None)
     }
 }
 
-impl<H: Handle<Output>, Output> AllEntries<Output> for H {}
+impl<H> AllEntries for H {}
 
 /// An invalidation in the cache of a function.
 pub(super) fn pending_of(

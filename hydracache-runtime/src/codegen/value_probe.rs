@@ -8,6 +8,7 @@ use std::marker::PhantomData;
 
 use super::audit::CanCompare as _;
 use super::{Description, Returned};
+use crate::entry::cached::Cached;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
 use crate::functions::call_site::CallSite;
 use crate::functions::entities::{Entities, EntityType};
@@ -20,6 +21,13 @@ pub struct ValueProbe<V>(PhantomData<V>);
 impl<V: CacheValue> ValueProbe<V> {
     /// Whether the value can be encoded.
     pub const HAS_SERDE: bool = true;
+}
+
+impl<T> ValueProbe<Cached<T>> {
+    /// A compiler error. As a value, it would report the source and age of its load in each hit.
+    pub const HAS_SERDE: bool = panic!(
+        "`#[cached]` cannot see `Cached` behind an alias: write the return type as `Result<Cached<T>, E>` or `Cached<T>`"
+    );
 }
 
 impl<V: Entities + 'static> ValueProbe<V> {

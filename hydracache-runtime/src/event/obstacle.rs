@@ -16,6 +16,7 @@ pub(crate) enum Obstacle {
     NoWeight,
     NotDecoded,
     InnerValues,
+    EveryTag,
     Followed,
     NameCollision,
     Arguments,
@@ -33,6 +34,7 @@ pub(crate) enum Obstacle {
 
 impl Obstacle {
     /// Its name in reports, its effect, and the fix. Backticks mark code.
+    #[allow(clippy::too_many_lines, reason = "a table with one row for each obstacle")]
     pub(crate) fn facts(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::InvalidCall => (
@@ -79,6 +81,12 @@ impl Obstacle {
                 "If it may lag behind what it reads, add `independent` and a `ttl`, or put single calls into \
                  `untracked(..)`",
             ),
+            Self::EveryTag => (
+                "kept_from_tier",
+                "a value stays out of the second tier",
+                "Give the function that returns no value a tag that an insert invalidates: for an entity, that of its id or \
+                 of its collection. Split a list with more than 20,000 tags",
+            ),
             Self::Followed => (
                 "owner_not_asked",
                 "each node loads the key by itself",
@@ -123,8 +131,8 @@ impl Obstacle {
             Self::UnaskedKey => (
                 "unasked_key",
                 "a bulk load has returned a key that nobody asked for, so the keys that it left out are not cached as absent",
-                "If the source ignores case, add `ignore_case` to the entity, or use `IgnoreCase` in the key. Otherwise return \
-                 only the requested keys",
+                "Return each row under the key that was requested. In a `DbCache`, add `ignore_case` to an entity whose source \
+                 ignores case",
             ),
             Self::TwoBodies => (
                 "two_bodies",

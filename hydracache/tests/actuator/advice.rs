@@ -130,9 +130,6 @@ cured_by_options! {
     kept_from_tier in with_tier(), "`independent` and a `ttl`": () => (independent, ttl = "1h")
         fn call() -> u8 { never_stored(); 1 }
         async |_, _| call().await;
-    unasked_key in local(), "`IgnoreCase`": (bulk = names, none = "cache") => (bulk = names, none = "cache", key = hydracache::IgnoreCase(names))
-        fn call(names: &[String]) -> HashMap<String, u8> { names.iter().map(|name| (name.to_lowercase(), 1)).collect() }
-        async |_, _| call(&["Ada".to_owned()]).await;
     wait_timeout in local(), "raise `wait_timeout`": (skip(clock), wait_timeout = "1s") => (skip(clock), wait_timeout = "1m")
         fn call(clock: &ManualClock) -> u8 {
             for _ in 0..9 {
@@ -161,6 +158,18 @@ async fn a_loader_that_invalidates_itself_is_cured() {
             .contains("`untracked(..)`")
     );
     assert_eq!(advice(local(), async |_, _| reads_and_writes(false)).await, HashMap::new());
+}
+
+#[cached(bulk = names, none = "cache")]
+fn by_name(as_requested: bool, names: &[String]) -> HashMap<String, u8> {
+    names.iter().map(|name| (if as_requested { name.clone() } else { name.to_lowercase() }, 1)).collect()
+}
+
+#[tokio::test]
+async fn a_row_under_another_key_is_cured() {
+    let warned = advice(local(), async |_, _| by_name(false, &["Ada".to_owned()])).await;
+    assert!(warned["unasked_key"].contains("under the key that was requested"));
+    assert_eq!(advice(local(), async |_, _| by_name(true, &["Ada".to_owned()])).await, HashMap::new());
 }
 
 #[cached(ttl = "1s")]

@@ -60,6 +60,21 @@ fn page(count: u64) -> Page<Member> {
     Page { items: rows(count) }
 }
 
+#[cached]
+fn with_gap() -> std::borrow::Cow<'static, [Option<Member>]> {
+    vec![rows(1).pop(), None].into()
+}
+
+#[cached(tags = ["members"])]
+fn by_email() -> Option<Member> {
+    None
+}
+
+#[cached(tags = |page| page.items.iter().flat_map(hydracache::entity_tags).chain(["members".into()]))]
+fn any_container(count: u64) -> Page<Member> {
+    Page { items: rows(count) }
+}
+
 #[cached(when = false)]
 fn bypassed() -> Vec<Member> {
     rows(2)
@@ -131,6 +146,9 @@ fn an_insert_ends_an_outcome_without_entities() {
     assert_tags(survives_error, &["member:99"], &[]);
     assert_tags(|| list(0), &["club:3", "members"], &[]);
     assert_tags(|| stated(7), &["member:7", "members"], &["member:8"]);
+    assert_tags(with_gap, &["member:7"], &[]);
+    assert_tags(by_email, &["members"], &["other"]);
+    assert_tags(|| any_container(0), &["members"], &["other"]);
     assert_tags(|| page(0), &["members"], &["other"]);
 }
 

@@ -125,3 +125,23 @@ fn a_public_function_returns_a_type_of_its_crate() {
         assert!(private::row::peek(1).is_none());
     });
 }
+
+#[cached]
+fn cow() -> std::borrow::Cow<'static, str> {
+    "a".into()
+}
+
+#[test]
+fn a_static_cow_has_serde() {
+    assert!(!cow::SITE.is_memory_only());
+}
+
+#[cached]
+async fn with_lifetimes() -> Result<Arc<dyn Fn() -> u8 + Send + Sync>, &'static str> {
+    Ok(Arc::new(|| 7))
+}
+
+#[hydracache::test]
+async fn a_call_with_lifetimes_in_its_types_can_be_spawned() {
+    assert_eq!(tokio::spawn(async { with_lifetimes().await.unwrap()() }).await.unwrap(), 7);
+}

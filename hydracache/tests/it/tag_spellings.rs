@@ -45,7 +45,7 @@ fn both_spellings_are_named_once() {
         isolated_sync(|| {
             formatted();
             [7, 8, 7].map(Id).into_iter().for_each(restock);
-        })
+        });
     });
     assert_eq!(logged.len(), 1, "{logged:?}");
     for part in ["`article:7`", "`article:007`", "Tag::entity(\"article\", id)"] {

@@ -11,10 +11,19 @@ use crate::lease::{Marker, Near, SeenMarkers};
 use crate::nested::{Dependencies, Kind, Name, name_prefix};
 use crate::sharing::tier::Names;
 
+/// A record counts its markers in 16 bits, and those of inner values need room too.
+const MAX_TAGS: usize = 45_000;
+
+pub(super) const EVERY_TAG: &str =
+    "it depends on every tag: it, or a call in its loader, has no value to take tags from, or too many";
+
 impl SecondTier {
     /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the
     /// tier.
     pub(super) fn inner_names(&self, entry: &Entry) -> Result<BTreeSet<String>, &'static str> {
+        if entry.tags.count() > MAX_TAGS {
+            return Err("it has too many tags for one record");
+        }
         let mut markers = BTreeSet::new();
         let Some(all) = entry.dependencies().filter(|_| !planted(PlantedBug::RecordWithoutDependencies))
         else {
@@ -29,7 +38,7 @@ impl SecondTier {
                 Kind::Tag => _ = markers.insert(self.names.tag(text)),
                 // Each key has their markers.
                 Kind::Flush | Kind::Namespace => {}
-                Kind::AnyTag => return Err("its loader makes a call that returns no value, and so no tags"),
+                Kind::AnyTag => return Err(EVERY_TAG),
                 Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => unreachable!("the names are exact"),
             }
         }
