@@ -1,33 +1,63 @@
-//! Runs the programs of the README, and of the pages of the guide that need more than `hydracache`.
+//! Runs the examples of the README and of the manual.
 
 #![cfg(doctest)]
 
 #[doc = include_str!("../../README.md")]
 mod readme {}
 
-#[doc = include_str!("../../hydracache/src/guide/service.md")]
+#[doc = include_str!("../../docs/guide/first_cache.md")]
+mod first_cache {}
+
+#[doc = include_str!("../../docs/guide/service.md")]
 mod service {}
 
-#[doc = include_str!("../../hydracache/src/guide/databases.md")]
+#[doc = include_str!("../../docs/guide/repository_methods.md")]
+mod repository_methods {}
+
+#[doc = include_str!("../../docs/guide/invalidation.md")]
+mod invalidation {}
+
+#[doc = include_str!("../../docs/guide/databases.md")]
 mod databases {}
 
-#[doc = include_str!("../../hydracache/src/guide/testing.md")]
+#[doc = include_str!("../../docs/guide/slow_source.md")]
+mod slow_source {}
+
+#[doc = include_str!("../../docs/guide/testing.md")]
 mod testing {}
 
 #[cfg(feature = "redis")]
-#[doc = include_str!("../../hydracache/src/guide/several_processes.md")]
+#[doc = include_str!("../../docs/guide/several_processes.md")]
 mod several_processes {}
 
-#[doc = include_str!("../../hydracache/src/guide/production.md")]
+#[doc = include_str!("../../docs/guide/production.md")]
 mod production {}
 
-#[cfg(all(feature = "actix", feature = "diesel"))]
-#[doc = include_str!("../../hydracache/src/guide/actix_diesel.md")]
-mod actix_diesel {}
-
-#[doc = include_str!("../../hydracache/src/guide/disk.md")]
+#[doc = include_str!("../../docs/guide/disk.md")]
 mod disk {}
 
+#[doc = include_str!("../../docs/guide/computations.md")]
+mod computations {}
+
+#[cfg(all(feature = "actix", feature = "diesel"))]
+#[doc = include_str!("../../docs/guide/actix_diesel.md")]
+mod actix_diesel {}
+
 #[cfg(all(feature = "graphql", feature = "sea-orm"))]
-#[doc = include_str!("../../hydracache/src/guide/graphql.md")]
+#[doc = include_str!("../../docs/guide/graphql.md")]
 mod graphql {}
+
+#[doc = include_str!("../../docs/reference/attributes.md")]
+mod attributes {}
+
+#[doc = include_str!("../../docs/reference/audit.md")]
+mod audit {}
+
+#[doc = include_str!("../../docs/reference/nested.md")]
+mod nested {}
+
+#[doc = include_str!("../../docs/reference/sharing.md")]
+mod sharing {}
+
+#[doc = include_str!("../../docs/reference/values.md")]
+mod values {}

@@ -44,20 +44,7 @@ mod fault_injection;
 #[cfg(feature = "http")]
 mod network;
 #[cfg(feature = "http")]
-/// [`serve_stale`]: crate::HydraClusterBuilder::serve_stale
-/// [`is_ready`]: crate::HydraCluster::is_ready
-/// [`needs_restart`]: crate::HydraCluster::needs_restart
-/// [`stop`]: crate::HydraCluster::stop
-/// [`ClusterTls`]: crate::ClusterTls
-/// [five]: crate::HydraClusterBuilder::voters
-/// [`founders`]: crate::HydraClusterBuilder::founders
-/// [Certificates]: crate::ClusterTls
-/// [token]: crate::HydraClusterBuilder::token
-/// [log file]: crate::HydraClusterBuilder::log_file
-/// [`client`]: crate::HydraClusterBuilder::client
-/// [`status`]: crate::HydraCluster::status
-///
-#[doc = include_str!("operation.md")]
+/// How to deploy, watch and recover a cluster: see `docs/operations/cluster.md` in the repository.
 pub mod operation {}
 pub mod raft;
 pub mod registry;

@@ -184,15 +184,7 @@ pub use hydracache_runtime::{CacheEntity, HydraCache, IgnoreCase, RefreshOptions
 pub use query::{DbMany, DbQuery, PreparedQuery, PreparedQueryPolicy, QueryCachePolicy};
 pub use transaction::{BeginTransaction, DbTransaction, DriverTransaction, Invalidations};
 
-/// [`PoolExhausted`]: crate::DbErrorKind::PoolExhausted
-/// [`queue_for_connection`]: crate::queue_for_connection
-/// [`RefreshPolicy`]: crate::RefreshPolicy
-/// [outbox]: crate::outbox
-/// [PostgreSQL]: crate::postgres
-/// [`postgres::triggers`]: crate::postgres::triggers
-/// [`DbTransaction`]: crate::DbTransaction
-///
-#[doc = include_str!("docs/production.md")]
+/// Pools, followers, triggers and permissions: see `docs/operations/databases.md` in the repository.
 pub mod production {}
 
 /// What `#[derive(HydraCacheEntity)]` generates paths to, in crates that depend on this one but not on

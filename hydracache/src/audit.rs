@@ -1,9 +1,5 @@
-//! [`audit_loads`]: crate::CacheStats::audit_loads
-//! [`LocalBuilder::audit`]: crate::LocalBuilder::audit
-//! [`audit_report`]: crate::HydraCache::audit_report
-//! [`AuditCoverage`]: crate::audit::AuditCoverage
-//! [limits]: crate::limits#the-audit
+//! The audit compares hits with their source, and so finds the invalidation that somebody forgot.
 //!
-#![doc = include_str!("docs/audit.md")]
+//! See `docs/reference/audit.md` in the repository.
 
 pub use hydracache_runtime::{Audit, AuditCoverage, AuditFinding, AuditReport, AuditedFunction};

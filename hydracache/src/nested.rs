@@ -1,11 +1,5 @@
-//! [`limits`]: crate::limits
-//! [`CacheOptions::independent`]: crate::CacheOptions::independent
-//! [`untracked`]: crate::nested::untracked
-//! [`untracked_sync`]: crate::nested::untracked_sync
-//! [`tracked`]: crate::nested::tracked
-//! [`tracked_sync`]: crate::nested::tracked_sync
-//! [`sharing`]: crate::sharing
+//! Cached functions that call each other: an invalidation reaches what was made of the old value.
 //!
-#![doc = include_str!("docs/nested.md")]
+//! See `docs/reference/nested.md` in the repository.
 
 pub use hydracache_runtime::{tracked, tracked_sync, untracked, untracked_sync};

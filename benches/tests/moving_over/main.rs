@@ -10,7 +10,7 @@ mod from_others;
 fn all_rust_code_of_the_tables_is_tested() {
     let dense = |code: &str| code.replace([' ', '\n', '\\'], "").replace(",crate=::hydracache", "");
     let tests = dense(concat!(include_str!("from_cached.rs"), include_str!("from_others.rs")));
-    let page = include_str!("../../../hydracache/src/docs/moving_over.md");
+    let page = include_str!("../../../docs/reference/moving_over.md");
     let (rust, other_languages) = page.split_once("# From Spring").unwrap();
     for (text, first_column) in [(rust, 0), (other_languages, 1)] {
         let rows = text.lines().filter(|line| line.starts_with("| `"));

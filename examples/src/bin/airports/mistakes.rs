@@ -212,7 +212,7 @@ async fn finds(audit: Audit, mistake: &'static str, case: Case, is_test: bool) -
 
 #[tokio::test]
 async fn each_mode_finds_what_the_documentation_says() {
-    let page = include_str!("../../../../hydracache/src/docs/audit.md");
+    let page = include_str!("../../../../docs/reference/audit.md");
     let table = page.lines().skip_while(|line| !line.starts_with("| mistake |")).skip(2);
     let rows: Vec<Vec<&str>> =
         table.map_while(|line| Some(line.strip_prefix('|')?.split('|').map(str::trim).collect())).collect();

@@ -108,8 +108,9 @@ async fn followers_that_race_number_each_row_once() {
 async fn the_documented_rights_are_enough() {
     on_both_servers(async |_, pool| {
         let user = servers::unique("u");
-        let grants =
-            include_str!("../../../src/docs/production.md").lines().filter(|line| line.starts_with("grant "));
+        let grants = include_str!("../../../../docs/operations/databases.md")
+            .lines()
+            .filter(|line| line.starts_with("grant "));
         MySql::run(
             pool,
             &format!("create user {user}; {}", grants.collect::<String>().replace("service", &user)),
