@@ -56,6 +56,9 @@ mod audit {}
 #[doc = include_str!("../../docs/reference/nested.md")]
 mod nested {}
 
+#[doc = include_str!("../../docs/reference/replicas.md")]
+mod replicas {}
+
 #[doc = include_str!("../../docs/reference/sharing.md")]
 mod sharing {}
 

@@ -15,12 +15,12 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`core`] | the protocol: leases, final invalidations, messages |
-//! | [`raft`] | the log of the cluster and its members, on top of the crate `raft` |
-//! | [`registry`] | the nodes of the cluster, as the log contains them |
+//! | [`core`] | internals: the protocol, with leases, final invalidations, messages |
+//! | [`raft`] | internals: the log of the cluster and its members, on top of the crate `raft` |
+//! | [`registry`] | internals: the nodes of the cluster, as the log contains them |
 //! | [`storage`] | where a member keeps its log |
 //!
-//! With the feature `http`, the page `operation` says how to run a cluster in production. For programs that
+//! `docs/operations/cluster.md` in the repository says how to run a cluster in production. For programs that
 //! manage their cluster themselves, the module `http` reads values from the caches of other members, and
 //! `chitchat` finds them.
 //!

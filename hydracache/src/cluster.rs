@@ -5,11 +5,14 @@
 //! the traits for a cluster of your own, and [`InMemoryCluster`] for tests.
 
 pub use hydracache_runtime::{
-    ChitchatStyleDiscovery, ClusterBuilder, ClusterCandidate, ClusterChange, ClusterControlPlane,
-    ClusterDiagnostics, ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease,
-    ClusterLifecycle, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent,
-    ClusterMembershipEvents, ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics,
-    ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, InMemoryCluster,
+    ClusterBuilder, ClusterCandidate, ClusterChange, ClusterControlPlane, ClusterDiagnostics,
+    ClusterDiscovery, ClusterDiscoveryDiagnostics, ClusterGeneration, ClusterLease, ClusterLifecycle,
+    ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterMembershipEvent, ClusterMembershipEvents,
+    ClusterNode, ClusterNodes, ClusterOwner, ClusterOwnershipDiagnostics, ClusterPeerFetch,
+    ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, InMemoryCluster,
     InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
-    RaftStyleMetadataControlPlane,
 };
+
+// Names of earlier releases.
+#[doc(hidden)]
+pub use hydracache_runtime::{ChitchatStyleDiscovery, RaftStyleMetadataControlPlane};

@@ -11,7 +11,7 @@ use diesel::connection::{InstrumentationEvent, SimpleConnection, set_default_ins
 use diesel::prelude::*;
 use diesel::r2d2::{ConnectionManager, Pool};
 use hydracache::{HydraCache, HydraCacheEntity};
-use hydracache_db::diesel::DieselCache;
+use hydracache_db::diesel::DbCache;
 use schema::airports;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ struct Airport {
 #[derive(Clone)]
 struct Airports {
     pool: Connections,
-    cache: DieselCache,
+    cache: DbCache,
 }
 
 impl Airports {
@@ -117,7 +117,7 @@ async fn main() -> Result<(), BoxError> {
     set_default_instrumentation(|| Some(Box::new(count)))?;
     let folder = tempfile::tempdir()?;
     let pool = open(&folder.path().join("airports.sqlite"))?;
-    let service = Airports { pool, cache: DieselCache::new(HydraCache::local().build(), "airports") };
+    let service = Airports { pool, cache: DbCache::new(HydraCache::local().build(), "airports") };
 
     println!("1,000 concurrent requests for 4 different codes:");
     let codes = ["EGLL", "KJFK", "EDDF", "????"];

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use hydracache::HydraCache;
-use hydracache_db::sea_orm::{SeaOrmCache, SeaOrmSelect, sea_orm};
+use hydracache_db::sea_orm::{DbCache, SeaOrmSelect, sea_orm};
 use sea_orm::entity::prelude::*;
 use sea_orm::{ConnectOptions, Database, QueryOrder};
 use serde::{Deserialize, Serialize};
@@ -41,7 +41,7 @@ use airports::{ActiveModel, Column, Entity as Airports, Model as Airport};
 /// A typical service. Each method reads through the cache.
 struct Service {
     db: DatabaseConnection,
-    cache: SeaOrmCache,
+    cache: DbCache,
 }
 
 type CacheResult<T> = hydracache_db::Result<T>;
@@ -101,7 +101,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     db.set_metric_callback(move |query| {
         counter.fetch_add(usize::from(query.statement.sql.starts_with("SELECT")), Ordering::Relaxed);
     });
-    let cache = SeaOrmCache::new(HydraCache::local().build(), "service");
+    let cache = DbCache::new(HydraCache::local().build(), "service");
     let service = Service { db, cache };
     let query_count = || queries.load(Ordering::Relaxed);
 

@@ -1,4 +1,4 @@
-//! The protocol of the cluster: when may a process answer from its cache?
+//! Internals: the protocol of the cluster: when may a process answer from its cache?
 //!
 //! **After `invalidate` has returned successfully on any node, no node returns an older value to a read that
 //! begins afterwards.** That holds with lost and delayed messages, crashes, pauses, and clocks that drift by

@@ -201,7 +201,7 @@ impl HydraClusterBuilder {
 
     /// Makes this node a client: it keeps no log, and gets invalidations in batches from a member (default:
     /// it is a member). They are just as final, and cost the leader far less; see
-    /// [`operation`](crate::operation#large-clusters).
+    /// "Large clusters" in `docs/operations/cluster.md`.
     ///
     /// A client needs [`seeds`](Self::seeds), and the members must reach its port. Whether it owns keys is a
     /// separate choice: [`member_cache`](HydraCluster::member_cache) or

@@ -1,4 +1,4 @@
-//! The log that all members share, on top of the crate `raft`. No other module names that crate.
+//! Internals: the log that all members share, on top of the crate `raft`. No other module names that crate.
 //!
 //! The public types are what a member saves, sends, and starts from. [`Member`](crate::core::Member) uses the
 //! rest.

@@ -1,5 +1,5 @@
-//! Who belongs to the cluster, as the log orders it. Every member that has applied the log up to a position
-//! has the same registry.
+//! Internals: who belongs to the cluster, as the log orders it. Every member that has applied the log up to a
+//! position has the same registry.
 //!
 //! The members of the [raft group](crate::raft::Members) are not the same: that is who keeps the log. The
 //! registry contains all nodes with a cache, and the owners of keys are chosen among them.

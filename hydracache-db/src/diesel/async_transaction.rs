@@ -56,9 +56,9 @@ impl DbCache {
     /// # #[cfg(feature = "diesel-async-postgres")]
     /// # mod example {
     /// use hydracache_db::diesel::diesel_async::{AsyncPgConnection, RunQueryDsl};
-    /// use hydracache_db::diesel::{DbError, DieselCache, diesel};
+    /// use hydracache_db::diesel::{DbError, DbCache, diesel};
     ///
-    /// async fn rename(users: &DieselCache, connection: &mut AsyncPgConnection) -> Result<(), DbError> {
+    /// async fn rename(users: &DbCache, connection: &mut AsyncPgConnection) -> Result<(), DbError> {
     ///     users
     ///         .transaction_async(connection, async |connection, invalidations| {
     ///             diesel::sql_query("update users set name = 'Grace' where id = 42").execute(connection).await?;

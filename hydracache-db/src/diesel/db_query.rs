@@ -47,10 +47,10 @@ impl<T: CacheValue> DbQuery<T> {
     /// The same as [`diesel_one`](Self::diesel_one).
     ///
     /// ```
-    /// use hydracache_db::diesel::{DieselCache, diesel};
+    /// use hydracache_db::diesel::{DbCache, diesel};
     /// use diesel::OptionalExtension;
     ///
-    /// # async fn example(queries: DieselCache) -> hydracache_db::diesel::Result<()> {
+    /// # async fn example(queries: DbCache) -> hydracache_db::diesel::Result<()> {
     /// let nobody = queries
     ///     .entity::<String>("user", 7)
     ///     .diesel_optional(|| Err::<String, _>(diesel::NotFound).optional())

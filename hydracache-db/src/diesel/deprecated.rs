@@ -8,6 +8,7 @@ use super::async_source::DieselAsyncSource;
 use crate::boxed::BoxError;
 #[cfg(feature = "diesel-async")]
 use crate::boxed::BoxFuture;
+use crate::cache::DbCache;
 use crate::error::Result;
 use crate::query::former_trait;
 
@@ -36,3 +37,6 @@ former_trait!(DieselAsyncQueryExt {
     fn diesel_load_all['a, 'q, S, Q](on: S, query: Q) -> [BoxFuture<'a, Result<Vec<T>>>]
     where ['q: 'a, S: DieselAsyncSource<'q> + 'a, Q: LoadQuery<'q, S::Connection, T> + Send + 'q];
 });
+
+/// Another name of [`DbCache`]. It works without a warning.
+pub type DieselCache = DbCache;

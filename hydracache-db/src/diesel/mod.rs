@@ -9,11 +9,11 @@
 //! The closure must own its data, so it takes a connection from a pool itself:
 //!
 //! ```
-//! use hydracache_db::diesel::{DieselCache, diesel};
+//! use hydracache_db::diesel::{DbCache, diesel};
 //! use hydracache_runtime::HydraCache;
 //!
 //! # async fn example() -> hydracache_db::diesel::Result<()> {
-//! let queries = DieselCache::new(HydraCache::local().build(), "diesel");
+//! let queries = DbCache::new(HydraCache::local().build(), "diesel");
 //! let user_name = queries
 //!     .entity::<String>("user", 42)
 //!     .collection_tag("users")
@@ -77,12 +77,11 @@ pub use self::backend::DieselBackend;
 #[cfg(feature = "diesel-async")]
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use self::deprecated::DieselAsyncQueryExt;
+#[doc(hidden)]
+pub use self::deprecated::DieselCache;
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use self::deprecated::DieselQueryExt;
 pub use crate::{
     CacheEntity, DbCache, DbError, DbErrorKind, DbQuery, HydraCacheEntity, Invalidations,
     PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, Result,
 };
-
-/// The name of [`DbCache`] for programs that use Diesel.
-pub type DieselCache = DbCache;

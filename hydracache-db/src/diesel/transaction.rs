@@ -47,10 +47,10 @@ impl DbCache {
     /// # #[cfg(feature = "diesel-sqlite")]
     /// # fn example() -> hydracache_db::diesel::Result<()> {
     /// use diesel::prelude::*;
-    /// use hydracache_db::diesel::{DbError, DieselCache, diesel};
+    /// use hydracache_db::diesel::{DbError, DbCache, diesel};
     /// use hydracache_runtime::HydraCache;
     ///
-    /// let users = DieselCache::new(HydraCache::local().build(), "users");
+    /// let users = DbCache::new(HydraCache::local().build(), "users");
     /// let mut connection = SqliteConnection::establish(":memory:").expect("an in-memory database opens");
     /// users.transaction(&mut connection, |connection, invalidations| {
     ///     diesel::sql_query("create table users (id integer primary key, name text)").execute(connection)?;

@@ -14,12 +14,12 @@ use crate::query::DbQuery;
 /// [`queue_for_query`](super::queue_for_query), so that abandoned loads do not keep a busy pool busy.
 ///
 /// ```
-/// use hydracache_db::sea_orm::{SeaOrmCache, sea_orm};
+/// use hydracache_db::sea_orm::{DbCache, sea_orm};
 /// use hydracache_runtime::HydraCache;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> hydracache_db::sea_orm::Result<()> {
-/// let queries = SeaOrmCache::new(HydraCache::local().build(), "seaorm");
+/// let queries = DbCache::new(HydraCache::local().build(), "seaorm");
 /// let user_name = queries
 ///     .entity::<String>("user", 42)
 ///     .collection_tag("users")

@@ -1,6 +1,7 @@
 //! Names of earlier releases.
 
 use crate::boxed::BoxError;
+use crate::cache::DbCache;
 use crate::error::Result;
 use crate::query::former_trait;
 
@@ -29,3 +30,6 @@ former_trait!(SeaOrmQueryExt {
         Fut: Future<Output = std::result::Result<Vec<T>, E>> + Send + 'static,
     ];
 });
+
+/// Another name of [`DbCache`]. It works without a warning.
+pub type SeaOrmCache = DbCache;

@@ -21,7 +21,7 @@
 //! Use one [`DbCache`] for each database: keys and tags contain the names of tables, not of servers.
 //!
 //! ```
-//! use hydracache_db::sea_orm::{SeaOrmCache, SeaOrmSelect, sea_orm};
+//! use hydracache_db::sea_orm::{DbCache, SeaOrmSelect, sea_orm};
 //! use hydracache_runtime::HydraCache;
 //! use sea_orm::entity::prelude::*;
 //! use sea_orm::{ActiveValue::Set, QueryOrder};
@@ -47,7 +47,7 @@
 //! use users::Entity as Users;
 //!
 //! # async fn example(db: sea_orm::DatabaseConnection) -> hydracache_db::Result<()> {
-//! let cache = SeaOrmCache::new(HydraCache::local().build(), "shop");
+//! let cache = DbCache::new(HydraCache::local().build(), "shop");
 //! let ada = Users::find_by_id(42).cached(&cache).one(&db).await?;
 //! let all = Users::find().order_by_asc(users::Column::Name).cached(&cache).all(&db).await?;
 //!
@@ -78,6 +78,8 @@ mod transaction;
 pub use ::sea_orm;
 
 pub use self::cached_select::CachedSelect;
+#[doc(hidden)]
+pub use self::deprecated::SeaOrmCache;
 #[allow(deprecated, reason = "for programs of earlier releases")]
 pub use self::deprecated::SeaOrmQueryExt;
 pub use self::pool::queue_for_query;
@@ -87,6 +89,3 @@ pub use crate::{
     CacheEntity, DbCache, DbError, DbErrorKind, DbQuery, DbTransaction, HydraCacheEntity,
     PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, Result,
 };
-
-/// The name of [`DbCache`] for programs that use SeaORM.
-pub type SeaOrmCache = DbCache;

@@ -5,8 +5,8 @@
 //! and add its invalidations to the whole transaction.
 //!
 //! ```compile_fail,E0277
-//! # use hydracache_db::sea_orm::{Result, SeaOrmCache, sea_orm};
-//! # async fn example(cache: SeaOrmCache, db: sea_orm::DatabaseConnection) -> Result<()> {
+//! # use hydracache_db::sea_orm::{Result, DbCache, sea_orm};
+//! # async fn example(cache: DbCache, db: sea_orm::DatabaseConnection) -> Result<()> {
 //! let tx = cache.begin(&db).await?;
 //! let inner = cache.begin(&*tx).await?;
 //! # Ok(())

@@ -3,7 +3,8 @@
 //!
 //! A load can hang, for example on a dead connection. Without hedging, all callers of the key would wait for
 //! it until their wait timeout expires. The first value to arrive is stored. If a later load fails, for
-//! example because the first one has the last connection, the other callers wait for the first one again.
+//! example because the first one has the last connection, the other callers wait for the first one again,
+//! until it is [`MUCH_LONGER`] times as old as at that failure.
 //!
 //! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the
 //! exception: the newest one is cancelled to make room. So each new caller gets a load of its own, while the

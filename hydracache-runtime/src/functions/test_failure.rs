@@ -14,7 +14,7 @@ thread_local! {
 pub(super) struct TestFailure(Arc<OnceLock<String>>);
 
 impl TestFailure {
-    /// Makes the current thread one of the test.
+    /// Reports mistakes on this thread to this test.
     pub(super) fn enter_thread(&self) {
         OF_THREAD.set(Some(self.clone()));
     }

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The page `operation` of hydracache-cluster says what to do.
+# Alert rules for Prometheus. docs/operations/cluster.md of HydraCache says what to do.
 groups:
   - name: hydracache
     rules:
