@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hydracache_runtime::db_support::{
-    KeyBuf, add_namespace, count_as, functions_with_tags, invalidate_exactly, is_key_of_function, publish_too,
+    KeyBuf, add_namespace, count_as, functions_with_tags, in_any_namespace, invalidate_exactly,
+    is_key_of_function, publish_too,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -193,7 +194,7 @@ impl DbCache {
     pub fn clear(&self) -> WriteReceipt {
         let list = CommitList::new();
         for what in self.namespace_invalidations() {
-            list.add(self.cache(), what);
+            list.add_exactly(self.cache(), &what);
         }
         self.published(list.commit(), || self.namespace_invalidations())
     }
@@ -213,7 +214,7 @@ impl DbCache {
         let Some(publish) = &self.0.publish else { return applied };
         let list = CommitList::new();
         for one in what() {
-            list.add(self.cache(), one);
+            list.add_exactly(self.cache(), &one);
         }
         publish_too(self.cache(), applied, publish(list))
     }
@@ -233,6 +234,11 @@ impl DbCache {
         text.push_raw(&self.0.tag_prefix);
         text.push_raw(tag);
         Tag::from(text.as_str())
+    }
+
+    /// Both forms in which an entry has a tag.
+    pub(crate) fn entry_tags(&self, tag: &Tag) -> [Tag; 2] {
+        [self.tag(tag.as_str()), in_any_namespace(tag.as_str())]
     }
 
     /// A key of the namespace, as the cache stores it.

@@ -259,9 +259,9 @@ async fn manual_row(id: u64) -> Seen {
     seen(result.map_err(|error| error.downcast_ref::<Failure>().unwrap().clone()))
 }
 
-/// Provides what the entrances need. The `DbCache` must exist before a write, or its tags do not reach it.
+/// Provides what the entrances need.
 pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>, place: Place) -> RuntimeBuilder {
-    let (mut database, mut settings) = (DbCache::new(cache.clone(), "db"), String::new());
+    let mut settings = String::new();
     let names = [
         "row",
         "grouped",
@@ -276,17 +276,22 @@ pub(crate) fn runtime_of(cache: HydraCache, source: Arc<dyn Source>, place: Plac
     ];
     if source.lags() {
         settings.extend(names.map(|name| format!("functions.{name:?}.lag = \"{LAG:?}\"\n")));
-        database = database.with_replica_lag(LAG);
     }
     if place == Place::Sized {
         settings.extend(names.map(|name| format!("functions.{name:?}.max_capacity = 64\n")));
     }
     let runtime = Runtime::builder().config(HydraCacheConfig::from_toml(&settings));
-    runtime.cache(cache).provide(source).provide(Arc::new(database)).provide(Arc::new(Repository))
+    runtime.cache(cache).provide(source).provide(Arc::new(Repository))
 }
 
-fn database() -> Arc<DbCache> {
-    Runtime::current().provided().unwrap()
+/// A node that has not called this has no `DbCache`.
+pub(crate) fn database() -> DbCache {
+    let database = DbCache::new(cache(), "db");
+    if Runtime::current().provided::<dyn Source>().unwrap().lags() {
+        database.with_replica_lag(LAG)
+    } else {
+        database
+    }
 }
 
 async fn database_row(id: u64) -> Seen {

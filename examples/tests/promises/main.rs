@@ -4,6 +4,8 @@
 //! function in `rules.rs` or `loaders.rs`, and one line in `table.rs`. A new way to call the cache is one
 //! item of `ENTRANCES`, which the random histories use too.
 //!
+//! `writers.rs` does the same for each way to write, and `write_rules.rs` has the promises of single ones.
+//!
 //! `PROMISES_CELL="read_back/bulk"` runs only the cells whose name contains this text.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
@@ -21,4 +23,6 @@ mod table;
 mod waiting;
 mod watched_bus;
 mod world;
+mod write_rules;
+mod writers;
 mod writes;

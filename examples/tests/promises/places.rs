@@ -21,7 +21,7 @@ use tempfile::TempDir;
 
 use crate::entrances::{Source, runtime_of};
 use crate::support::{HUNG, block_on, until};
-use crate::watched_bus::WatchedBus;
+use crate::watched_bus::{AfterMessage, WatchedBus};
 
 /// Runs the buses and the loads whose callers have left.
 pub(crate) static TOKIO: LazyLock<tokio::runtime::Runtime> = LazyLock::new(|| {
@@ -42,6 +42,8 @@ pub(crate) enum Place {
     Disk,
     Redis,
     Owner,
+    /// The nodes share only invalidations. It matters to writers alone.
+    Bus,
 }
 
 impl Place {
@@ -49,7 +51,7 @@ impl Place {
         matches!(self, Self::Memory | Self::Sized)
     }
 
-    /// All of them, without Redis if there is no server.
+    /// Those of readers, without Redis if there is no server.
     pub(crate) fn all() -> impl Iterator<Item = Self> {
         [Self::Memory, Self::Sized, Self::Tier, Self::Disk, Self::Owner]
             .into_iter()
@@ -97,7 +99,10 @@ impl Nodes {
             let local = settings.clock(clock.clone());
             let cache = match place {
                 Place::Memory | Place::Sized => local.build(),
-                Place::Tier => local.tier(TimedTier(Arc::new(tier.clone()), lifetimes.clone())).build(),
+                Place::Bus => local.shared_invalidation_bus(bus.clone()).build(),
+                Place::Tier => local
+                    .tier(TimedTier(Arc::new(tier.clone()), lifetimes.clone(), bus.after_message.clone()))
+                    .build(),
                 Place::Disk | Place::Redis => {
                     let real: Arc<dyn Tier> = match &path {
                         Some(folder) => Arc::new(DiskTier::open(folder)),
@@ -105,7 +110,7 @@ impl Nodes {
                     };
                     real_tier = Some(Arc::clone(&real));
                     let cache = local
-                        .tier(TimedTier(Arc::clone(&real), lifetimes.clone()))
+                        .tier(TimedTier(Arc::clone(&real), lifetimes.clone(), bus.after_message.clone()))
                         .tier_timeout(HUNG)
                         .build();
                     until("the tier answers", || block_on(real.read(None, &[])).is_ok());
@@ -155,6 +160,20 @@ impl Nodes {
         until("the bus has delivered", || self.bus.is_applied());
     }
 
+    /// Runs `read` on `far` after each message of `write`.
+    pub(crate) fn between_messages(&self, read: fn(), write: impl FnOnce()) {
+        let (far, tier) = (self.far.clone(), self.tiers[1].clone());
+        self.bus.after_message.set(Some(Box::new(move || {
+            if let Some(tier) = &tier {
+                block_on(tier.read(None, &[])).unwrap();
+            }
+            far.sync_scope(read);
+        })));
+        write();
+        self.deliver();
+        self.bus.after_message.set(None);
+    }
+
     pub(crate) fn advance(&self, time: Duration) {
         self.deliver();
         self.lifetimes.lock().unwrap().values_mut().for_each(|left| *left = left.saturating_sub(time));
@@ -167,7 +186,7 @@ type Lifetimes = Arc<Mutex<HashMap<Bytes, Duration>>>;
 
 /// A tier whose values expire by the clock of the test instead of the real one.
 #[derive(Debug)]
-struct TimedTier(Arc<dyn Tier>, Lifetimes);
+struct TimedTier(Arc<dyn Tier>, Lifetimes, Arc<AfterMessage>);
 
 #[async_trait]
 impl Tier for TimedTier {
@@ -197,7 +216,13 @@ impl Tier for TimedTier {
     }
 
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
-        self.0.change(markers, ttl).await
+        self.0.change(markers, ttl).await?;
+        self.2.run();
+        Ok(())
+    }
+
+    async fn change_at_once(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        self.0.change_at_once(markers, ttl).await
     }
 
     async fn change_from(

@@ -215,11 +215,6 @@ pub(crate) fn lifetime_counts_from_the_load(cell: Cell) {
     assert_eq!(world.near(both()), [new; 2], "after the ttl of the first load");
 }
 
-/// In a cluster, a `refresh` is about its own node.
-fn nodes_that_a_refresh_reaches(cell: Cell, world: &World) -> Vec<&Runtime> {
-    [&world.nodes.far].into_iter().chain((cell.place != Place::Owner).then_some(&world.nodes.near)).collect()
-}
-
 pub(crate) fn refresh_reaches_outer(cell: Cell) {
     let (world, refresh) = (filled(cell, false), cell.entrance().refresh.expect(MISSING));
     let new = world.row.set(Outcome::Value, 2);
@@ -228,16 +223,18 @@ pub(crate) fn refresh_reaches_outer(cell: Cell) {
     if cell.outcome == Outcome::Bypass {
         world.nodes.advance(2 * LEASE);
     }
-    for node in nodes_that_a_refresh_reaches(cell, &world) {
+    for node in [&world.nodes.far, &world.nodes.near] {
         world.on(node, expect(cell, false, new, "after the refresh"));
     }
-    assert_eq!(world.row.queries.load(SeqCst), queries, "the nodes share the new value");
+    if cell.place != Place::Owner || cell.entrance().has_owner {
+        assert_eq!(world.row.queries.load(SeqCst), queries, "the nodes share the new value");
+    }
 }
 
 pub(crate) fn refresh_beats_an_older_load_elsewhere(cell: Cell) {
     let (world, refresh) = (World::new(cell), cell.entrance().refresh.expect(MISSING));
-    let nodes = nodes_that_a_refresh_reaches(cell, &world);
-    let slow = world.start_slow(nodes[nodes.len() - 1], outer(cell.entrance, false).boxed());
+    let nodes = [&world.nodes.far, &world.nodes.near];
+    let slow = world.start_slow(&world.nodes.near, outer(cell.entrance, false).boxed());
     let new = world.row.set(Outcome::Value, 2);
     assert_eq!(world.far(async { refresh(0).await }), new);
     world.row.release.notify_one();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
-    apply_from_elsewhere, apply_to_memory, cache_id, is_same_cache, request,
+    apply_from_elsewhere, apply_to_memory, cache_id, in_any_namespace, is_same_cache, request,
 };
 use hydracache_runtime::{CacheInvalidation, HydraCache, Tag, WriteReceipt};
 
@@ -71,7 +71,7 @@ impl Targets {
         self.namespaces.push(db.clone());
     }
 
-    /// Adds a cache with results of annotated functions.
+    /// Adds a whole cache: its annotated functions, and the queries of all its namespaces.
     pub(super) fn add_cache(&mut self, cache: &HydraCache) {
         self.follow(cache);
         self.of_functions.push(cache.clone());
@@ -123,7 +123,11 @@ impl Targets {
             let invalidations: Vec<_> = if is_table {
                 vec![CacheInvalidation::Flush]
             } else {
-                row.of_functions().map(of_tag).collect()
+                row.in_namespace()
+                    .map(|tag| in_any_namespace(tag.as_str()))
+                    .chain(row.of_functions())
+                    .map(of_tag)
+                    .collect()
             };
             let cache = cache.clone();
             invalidations.into_iter().map(move |invalidation| (cache.clone(), invalidation))
@@ -162,12 +166,12 @@ impl Targets {
     /// Applies a row in this process and publishes it on the bus of each cache.
     pub(super) fn publish(&self, record: &OutboxRecord) -> Vec<WriteReceipt> {
         let invalidations = self.invalidations(record).into_iter();
-        invalidations.map(|(cache, invalidation)| request(&cache, invalidation)).collect()
+        invalidations.map(|(cache, invalidation)| request(&cache, &invalidation)).collect()
     }
 
     /// Invalidates everything in this process and on the bus of each cache.
     pub(super) fn publish_flush(&self) -> Vec<WriteReceipt> {
-        self.caches.iter().map(|cache| request(cache, CacheInvalidation::Flush)).collect()
+        self.caches.iter().map(|cache| request(cache, &CacheInvalidation::Flush)).collect()
     }
 
     /// Invalidates everything, because nobody knows what unread rows concern.

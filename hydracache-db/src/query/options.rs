@@ -44,7 +44,7 @@ impl QueryOptions {
 
     /// The options as the cache expects them, with the tags in the namespace of `db`.
     pub(crate) fn options_in(&self, db: &DbCache) -> CacheOptions {
-        self.options.clone().or_lag(db.lag()).tags(self.tags.iter().map(|tag| db.tag(tag.as_str())))
+        self.options.clone().or_lag(db.lag()).tags(self.tags.iter().flat_map(|tag| db.entry_tags(tag)))
     }
 
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
@@ -54,7 +54,7 @@ impl QueryOptions {
             overrides.none(row.is_none());
             let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));
             if let Some(tags) = tags {
-                overrides.tags(tags.into_iter().map(|tag| db.tag(tag.as_str())));
+                overrides.tags(tags.into_iter().flat_map(|tag| db.entry_tags(&tag)));
             }
         })
         .tagging(self.is_found_by_column)

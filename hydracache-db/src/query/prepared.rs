@@ -268,15 +268,12 @@ impl<T: CacheValue> Prepared<T> {
 
     fn tags(&self, id: &impl KeySegment) -> Vec<Tag> {
         let Some(entity) = &self.policy.entity else { return Vec::new() };
-        let mut tags = if self.policy.ignore_case {
+        let tags = if self.policy.ignore_case {
             Tag::all_of_entity(entity, EntityId(id))
         } else {
             Tag::all_of_entity(entity, id)
         };
-        for tag in &mut tags {
-            *tag = self.db.tag(tag.as_str());
-        }
-        tags
+        tags.iter().flat_map(|tag| self.db.entry_tags(tag)).collect()
     }
 
     /// Starts a read after a miss. Not inlined, to keep the code of a hit small.

@@ -14,18 +14,16 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::UnconfirmedWrite;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
-use crate::invalidation::CacheInvalidation;
 use crate::key::tag::Tag;
 
 /// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
 /// time for each, and no cache with functions that have such a tag is missed.
 pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -> PendingInvalidation {
-    let what = CacheInvalidation::Tag(tag.as_str().to_owned());
     let runtime = Runtime::current();
-    let pending = match (cache, choice) {
-        (Some(cache), _) => PendingInvalidation::in_all([cache].into_iter(), &what),
+    match (cache, choice) {
+        (Some(cache), _) => PendingInvalidation::of_tag(tag, &mut [cache].into_iter(), None),
         (None, CacheChoice::Named(name)) => match runtime.cache(name) {
-            Some(cache) => PendingInvalidation::in_all([cache].into_iter(), &what),
+            Some(cache) => PendingInvalidation::of_tag(tag, &mut [cache].into_iter(), None),
             None => PendingInvalidation::new(Err(Error::new(
                 ErrorKind::Configuration,
                 format!(
@@ -35,9 +33,8 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
                 ),
             ))),
         },
-        (None, _) => PendingInvalidation::in_all(runtime.caches(), &what),
-    };
-    pending.and(|engine| engine.in_db_namespaces(tag.as_str()))
+        (None, _) => PendingInvalidation::of_tag(tag, &mut runtime.caches(), runtime.expression_caches()),
+    }
 }
 
 /// Invalidates after a write. If the guard is dropped without an outcome, it invalidates too, because the

@@ -1,11 +1,13 @@
 //! A cache whose entries are copies of the values of a second tier. Writes and new entries read this, so it
 //! is not behind [`Remote`](super::Remote).
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use super::{Engine, ReadStamp};
-use crate::base::sync::{Arc, AtomicU64, Ordering};
+use crate::base::sync::{Arc, AtomicU64};
 use crate::base::time::clock::nanos;
+use crate::key::{Key, may_be_of_function};
 use crate::lease::{CopyUse, Near, SeenMarkers};
 
 #[derive(Debug)]
@@ -16,25 +18,20 @@ pub(crate) struct Copies {
     pub(crate) unqueued: AtomicU64,
     /// The sequence number of the latest `catch_up`.
     pub(crate) caught_up: Arc<std::sync::atomic::AtomicU64>,
-}
-
-/// An invalidation that has begun. Dropped when it is queued for the tier.
-#[must_use = "keep it until the invalidation is announced"]
-pub(crate) struct Unqueued<'a>(Option<&'a Copies>);
-
-impl Drop for Unqueued<'_> {
-    fn drop(&mut self) {
-        if let Some(copies) = self.0 {
-            copies.unqueued.fetch_sub(1, Ordering::Release);
-        }
-    }
+    /// Such entries lack the namespace of the function, so only a search finds them.
+    pub(crate) has_raw_keys_of_functions: OnceLock<()>,
 }
 
 impl Engine {
     /// Only the builder calls it.
     pub(crate) fn hold_copies(&self, lease: Duration) -> &Arc<Copies> {
         self.copies.get_or_init(|| {
-            Arc::new(Copies { lease, unqueued: AtomicU64::new(0), caught_up: Arc::default() })
+            Arc::new(Copies {
+                lease,
+                unqueued: AtomicU64::new(0),
+                caught_up: Arc::default(),
+                has_raw_keys_of_functions: OnceLock::new(),
+            })
         })
     }
 
@@ -44,17 +41,20 @@ impl Engine {
         self.copies.get().is_some() && !self.validity.is_off()
     }
 
-    /// Call it before an invalidation begins in memory, and drop the result after
-    /// [`announced`](Self::announced).
-    ///
-    /// A read that begins in between would find the old value in the tier, and its copy would count as newer
-    /// than the invalidation.
-    pub(crate) fn begin_invalidation(&self) -> Unqueued<'_> {
-        let copies = self.copies.get();
-        if let Some(copies) = copies {
-            copies.unqueued.fetch_add(1, Ordering::Release);
+    /// Also if the cache is switched off.
+    #[inline]
+    pub(crate) fn has_second_tier(&self) -> bool {
+        self.copies.get().is_some()
+    }
+
+    /// Call it for each key that is used without a namespace.
+    #[inline]
+    pub(crate) fn note_raw_key(&self, key: Key<'_>) {
+        if let Some(copies) = self.copies.get()
+            && may_be_of_function(key.as_str())
+        {
+            copies.has_raw_keys_of_functions.get_or_init(|| ());
         }
-        Unqueued(copies.map(|copies| &**copies))
     }
 
     /// Until when an entry may be used without asking the second tier. `None` without a second tier.

@@ -11,9 +11,7 @@ use crate::base::sync::Arc;
 use crate::entry::cached::Source;
 use crate::entry::value::Format;
 use crate::entry::{Entry, Unfinished};
-use crate::invalidation::receipt::WriteReceipt;
 use crate::invalidation::{CacheInvalidation, Ticket};
-use crate::key::StoreKey;
 use crate::lease::{CopyUse, SeenMarkers};
 
 /// The other processes of a cache. No method is called under a lock of the engine.
@@ -116,15 +114,18 @@ pub(crate) trait WriteTarget: Send + Sync {
 
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
 
-    /// Announces the key, and stores the value if no other write of the key has overlapped. `claim` is that
-    /// of its load.
+    /// Call it just before the key is published, and then [`overwrite`](Self::overwrite).
+    fn expect_overwrite(&self);
+
+    /// Stores the value if no other write of the key has overlapped. `claim` is that of its load.
     fn overwrite(
         self: Box<Self>,
         engine: &Arc<Engine>,
         claim: Option<&Claim>,
-        entry: (&StoreKey, &Arc<Entry>),
+        entry: Arc<Entry>,
         copy_use: CopyUse,
-    ) -> WriteReceipt;
+        published: Option<Ticket>,
+    );
 
     /// Removes what the tier holds: the load has shown that there is no value to cache.
     fn refuse(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
@@ -147,21 +148,6 @@ impl Engine {
     #[inline]
     pub(crate) fn remote(&self) -> Option<&dyn Remote> {
         self.remote.get().map(|remote| &**remote)
-    }
-
-    /// Tells the other processes that a key has a new value, which is given if they may have it.
-    pub(crate) fn overwritten(
-        self: &Arc<Self>,
-        key: &StoreKey,
-        value: Option<(RemoteWrite, &Arc<Entry>)>,
-        claim: Option<&Claim>,
-    ) -> WriteReceipt {
-        match value {
-            Some((RemoteWrite { target: Some(target), copy_use, .. }, entry)) => {
-                target.overwrite(self, claim, (key, entry), copy_use)
-            }
-            _ => self.announced(Ok(()), || CacheInvalidation::Key(key.as_str().to_owned())),
-        }
     }
 
     /// Only the first call creates it.

@@ -76,7 +76,7 @@ impl Engine {
     pub(crate) fn end_other_variants(&self, key: &str) {
         if without_zones(key).len() < key.len() {
             // Also in a second tier, from which the old values would return.
-            self.request(CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
+            self.invalidate_and_publish(&CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
         } else {
             self.remove_other_zones(key.into(), Initiator::Caller);
         }

@@ -9,7 +9,7 @@ use super::runtime::{INSTALLED, Runtime};
 use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
-use crate::engine::all_engines;
+use crate::engine::{all_engines, register_entities};
 
 /// Decides as long as no runtime is installed.
 static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
@@ -34,6 +34,7 @@ impl LocalBuilder {
     /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
+        register_entities(super::submitted::entity_names());
         let cache = self.start()?;
         if !cache.engine.config().is_standalone && !is_caching_enabled() {
             cache.engine.switch_off();

@@ -71,7 +71,12 @@ impl CacheInvalidation {
 
     /// The number of invalidations, for counters.
     pub(crate) fn count(&self) -> u64 {
-        self.each().len() as u64
+        self.each().iter().filter(|one| !one.is_internal()).count() as u64
+    }
+
+    /// Whether the cache has added it to what the caller asked for.
+    pub(crate) fn is_internal(&self) -> bool {
+        matches!(self, Self::Tag(tag) if crate::key::tag::is_internal(tag))
     }
 }
 

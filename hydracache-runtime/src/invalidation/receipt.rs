@@ -54,13 +54,19 @@ impl<T> WriteReceipt<T> {
         Self { local: Some(local), published: SmallVec::new() }
     }
 
-    pub(crate) fn announced(local: CacheResult<T>, published: Option<Ticket>) -> Self {
+    pub(crate) fn with_ticket(local: CacheResult<T>, published: Option<Ticket>) -> Self {
         Self { local: Some(local), published: published.into_iter().collect() }
     }
 
     /// A ticket for the publication, if there is one.
     pub(crate) fn ticket(&self) -> Option<Ticket> {
         self.published.last().cloned()
+    }
+
+    /// For the write of one cache.
+    pub(crate) fn into_parts(mut self) -> (CacheResult<T>, Option<Ticket>) {
+        let ticket = self.published.pop();
+        (self.local(), ticket)
     }
 
     pub(crate) fn map<R>(self, change: impl FnOnce(T) -> R) -> WriteReceipt<R> {

@@ -6,16 +6,8 @@ use std::task::{Context, Poll};
 
 use super::call::Call;
 use crate::base::error::CacheResult;
-use crate::engine::{Engine, Initiator, LoadMode};
-use crate::invalidation::CacheInvalidation;
+use crate::engine::{Engine, LoadMode};
 use crate::invalidation::receipt::WriteReceipt;
-
-/// For a `refresh` whose answer cannot be stored, for example because caching is off. Other processes and
-/// later runs would still use the old value.
-#[cold]
-pub(super) fn invalidate_instead(engine: &Engine, outdated: CacheInvalidation) {
-    engine.request(outdated, Initiator::Caller).fire();
-}
 
 pub(super) struct Publishing(Box<WriteReceipt>);
 
@@ -23,15 +15,14 @@ impl Publishing {
     /// Whether the call must wait after its commit.
     #[inline]
     pub(super) fn applies_to(call: &Call) -> bool {
-        let engine = &call.own.engine;
-        call.mode() == LoadMode::ForceReload && (engine.holds_copies() || engine.validity.is_off())
+        call.mode() == LoadMode::ForceReload
     }
 
     /// `None` if nothing is left to wait for. A blocking call waits here, because only a receipt knows
     /// whether the bus needs the blocked thread.
     #[cold]
     pub(super) fn begin(engine: &Engine, is_blocking: bool) -> Option<Self> {
-        let receipt = WriteReceipt::announced(Ok(()), Some(engine.remote()?.last_ticket()?));
+        let receipt = WriteReceipt::with_ticket(Ok(()), Some(engine.remote()?.last_ticket()?));
         if is_blocking {
             log_failure(receipt.wait_blocking());
             return None;

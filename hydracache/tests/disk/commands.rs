@@ -165,7 +165,7 @@ fn derived() -> [u64; 2] {
 }
 
 #[test]
-fn refresh_all_also_ends_what_was_made_of_a_value_in_memory() {
+fn refresh_all_keeps_what_was_made_of_a_value_in_memory() {
     let folder = tempdir().unwrap();
     run(&folder, derived);
     VERSION.set(2);
@@ -176,7 +176,7 @@ fn refresh_all_also_ends_what_was_made_of_a_value_in_memory() {
         }
         assert_eq!(secret::stats().loads, 2);
     });
-    assert_eq!(run(&folder, derived), [2, 1]);
+    assert_eq!(run(&folder, derived), [1, 1]);
 }
 
 #[test]

@@ -50,7 +50,8 @@ fn check_long(tag: &str) -> Result<(), Error> {
 pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     let may_be_own =
         |tag: &&str| [DB_PREFIX, case_variant::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));
-    let (own, given): (Vec<_>, Vec<_>) = forms.filter(|form| !has_escapes(form)).partition(may_be_own);
+    let (own, given): (Vec<_>, Vec<_>) =
+        forms.filter(|form| !has_escapes(form) && !super::is_internal(form)).partition(may_be_own);
     given.len() + own.len().saturating_sub(OWN_TAGS)
 }
 

@@ -109,6 +109,9 @@ impl Leader {
         });
         let (entry, fits) = built.map_or_else(|(entry, _)| (entry, false), |entry| (entry, true));
         found.record.inspect(|id| entry.set_record(*id));
+        if found.life.is_manually_expired {
+            entry.end_freshness(found.life.fresh_until);
+        }
         let is_of_use = claim.engine.now() < entry.end(claim.policy.keep());
         let is_wanted = fits && is_of_use && !lacks_tags && matches!(wanted, Ok(true));
         let is_stored = is_wanted

@@ -14,7 +14,7 @@ use crate::base::time::clock::{Tick, nanos};
 use crate::engine::{EntrySpec, Life};
 use crate::entry::Entry;
 use crate::key::Definition;
-use crate::key::tag::{MAX_TAGS, counted};
+use crate::key::tag::{MAX_TAGS, counted, is_internal};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
 use crate::nested::Name;
 use crate::sharing::tier::{History, TierRead, Token, Value};
@@ -56,7 +56,12 @@ impl Reader<'_> {
     pub(super) fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
         let Some(history) = &value.history else {
             // An earlier release keeps a value only while it is fresh.
-            return Some(Life { loaded_at: read_at, fresh_until: read_at.plus(nanos(remaining)), read_at });
+            return Some(Life {
+                loaded_at: read_at,
+                fresh_until: read_at.plus(nanos(remaining)),
+                read_at,
+                is_manually_expired: false,
+            });
         };
         let loaded_at = read_at.minus(history.kept_for.saturating_sub(nanos(remaining)));
         let fresh_until = loaded_at.plus(history.fresh_for.min(history.kept_for));
@@ -64,6 +69,7 @@ impl Reader<'_> {
             loaded_at,
             fresh_until,
             read_at,
+            is_manually_expired: history.replaced_body == super::expire::EXPIRED,
         })
     }
 
@@ -131,7 +137,15 @@ impl SecondTier {
         if !planted(PlantedBug::NoMarkerCheck) {
             // Also if the value has no such marker: it was stored by a version of the program with other
             // tags.
-            if !declared.iter().all(|name| stored(name).is_some_and(|marker| current(name) == Some(marker))) {
+            let holds = |name: &String| match stored(name) {
+                Some(marker) => current(name) == Some(marker),
+                // The queries of releases before 0.1.14 lack the second form of their tags.
+                None => {
+                    self.names.tag_of(name).is_some_and(is_internal)
+                        && !current(name).is_some_and(|it| it.is_change())
+                }
+            };
+            if !declared.iter().all(holds) {
                 return None;
             }
             let (names, expected): (Vec<_>, Vec<_>) =

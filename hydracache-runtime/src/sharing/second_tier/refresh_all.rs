@@ -1,37 +1,66 @@
-//! [`refresh_all`](crate::LocalBuilder::refresh_all): the first use of a key invalidates it in the tier.
+//! [`refresh_all`](crate::LocalBuilder::refresh_all): the first use of a key loads it, whatever the tier has.
 //!
-//! Only replacing its value would leave the values that were made of it, and lose to an older load of another
-//! process. The memory needs no invalidation, because it has nothing of a key before its first use.
+//! The stored value stays until the load has succeeded. If the new value differs, the marker of the key changes too. That ends the
+//! values that were made of the old one, and older loads of other processes.
 
+use bytes::Bytes;
 use foldhash::HashSet;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::SecondTier;
+use crate::lease::Marker;
+use crate::sharing::tier::{Record, TierRead};
 
-/// The hashes of the markers of the keys that were invalidated.
+/// The hashes of the keys that were loaded or written.
 pub(super) type Refreshed = HashSet<u128>;
 
+#[derive(Debug)]
+pub(super) struct FirstUse {
+    key: String,
+    /// The bytes of the stored value, unless the key was invalidated since.
+    stored: Option<Bytes>,
+}
+
 impl SecondTier {
-    /// Call it before the markers of a key are read. Returns whether this is its first use, which must not
-    /// take a value of another process. `None` if the tier must not be read.
-    pub(super) async fn refresh_once(&self, key: &str) -> Option<bool> {
-        if !self.config.refreshes_all {
-            return Some(false);
-        }
-        let marker = self.names.key(key);
-        let hash = xxh3_128(marker.as_bytes());
-        if self.refreshed.lock().contains(&hash) {
-            return Some(false);
-        }
-        self.call(self.config.tier.change(&[marker], self.config.marker_ttl())).await.ok()?;
-        self.refreshed.lock().insert(hash);
-        Some(true)
+    /// Whether a call must not take the stored value of this key.
+    pub(super) fn must_refresh(&self, key: &str) -> bool {
+        self.config.refreshes_all && !self.refreshed.lock().contains(&xxh3_128(key.as_bytes()))
     }
 
-    /// For a key that was invalidated in another way.
+    pub(super) fn first_use(&self, key: &str, read: &TierRead) -> FirstUse {
+        let marker = self.names.key(key);
+        let is_current =
+            |(name, seen): &(String, Marker)| *name == marker && read.markers.contains(&Some(*seen));
+        let stored = match read.value.as_ref().and_then(|(stored, _)| Record::read(stored)) {
+            Some(Record::Value(value)) if value.markers.iter().any(is_current) => Some(value.payload),
+            _ => None,
+        };
+        FirstUse { key: key.to_owned(), stored }
+    }
+
+    /// The load has an answer. Updates `markers`, or returns `None` if another write has overlapped.
+    pub(super) async fn end_first_use(
+        &self,
+        FirstUse { key, stored }: FirstUse,
+        payload: Option<&Bytes>,
+        markers: &mut [(String, Marker)],
+    ) -> Option<()> {
+        let own = self.names.key(&key);
+        let (_, marker) = markers.iter_mut().find(|(name, _)| *name == own)?;
+        let new = if payload.is_some() && payload == stored.as_ref() {
+            Some(*marker)
+        } else {
+            self.call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl())).await.ok()?
+        };
+        self.count_as_refreshed(&key);
+        *marker = new?;
+        Some(())
+    }
+
+    /// The tier has no older value of this key any more.
     pub(super) fn count_as_refreshed(&self, key: &str) {
         if self.config.refreshes_all {
-            self.refreshed.lock().insert(xxh3_128(self.names.key(key).as_bytes()));
+            self.refreshed.lock().insert(xxh3_128(key.as_bytes()));
         }
     }
 }

@@ -17,8 +17,9 @@ use crate::nested::Dependencies;
 impl SecondTier {
     /// Lets a load begin without a call of the tier. `None` if it needs its markers now.
     pub(super) fn without_markers(&self, lookup: TierLookup<'_>) -> Option<RemoteWrite> {
-        let changes_marker = lookup.overwrites || self.config.refreshes_all;
-        (lookup.fingerprint.is_none() && !lookup.needs_markers && !changes_marker).then_some(())?;
+        if lookup.fingerprint.is_some() || lookup.needs_markers || lookup.overwrites {
+            return None;
+        }
         let lease = self.config.tier.lease_of_all_changes()?;
         let names = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
         let seen = Some(SeenMarkers::unread(&names));

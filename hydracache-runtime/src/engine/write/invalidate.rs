@@ -5,14 +5,13 @@
 
 use std::iter;
 
-use super::Shard;
-use super::{Change, Engine, Initiator, ReadStamp};
-use super::{Fact, Scope};
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
+use crate::engine::{AsOne, Change, Engine, Fact, Initiator, ReadStamp, Scope, Shard};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
+use crate::invalidation::CacheInvalidation;
 use crate::key::Key;
 use crate::key::tag;
 use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
@@ -34,13 +33,13 @@ impl Engine {
 
     /// Removes a key of an annotated function in the other versions of the function.
     #[inline]
-    pub(super) fn remove_other_versions(&self, key: Key<'_>, by: Initiator<'_>) {
+    pub(in crate::engine) fn remove_other_versions(&self, key: Key<'_>, by: Initiator<'_>) {
         for other in key.in_other_versions() {
             self.remove_one(self.key(&other), by);
         }
     }
 
-    pub(super) fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
+    pub(in crate::engine) fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let removed = self.locked(key, |shard, displaced| {
             shard.record_write(key, self.validity.next_seq());
             self.take_out(key, by, displaced)
@@ -52,7 +51,7 @@ impl Engine {
     }
 
     /// Removes a key from the store and emits the event. Call it under the lock of the key.
-    pub(super) fn take_out(
+    pub(in crate::engine) fn take_out(
         &self,
         key: KeyRef<'_>,
         by: Initiator<'_>,
@@ -71,7 +70,7 @@ impl Engine {
 
     /// Removes the entry of a key if its source was read before `read_stamp`. Fills that began before this
     /// call are refused, because their values are older too. Call it under the lock of the key.
-    pub(super) fn take_out_older(
+    pub(in crate::engine) fn take_out_older(
         &self,
         shard: &mut Shard,
         key: KeyRef<'_>,
@@ -138,13 +137,17 @@ impl Engine {
             let _writing = self.writing(Written::Tag(&form));
             self.end_tag(&form);
         }
+        if tag::is_internal(tag) {
+            self.tell_checkers(Scope::Tag, tag.into(), by);
+            return Ok(());
+        }
         self.tally.direct.increment(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag.into(), None, by);
         self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
     }
 
-    pub(super) fn end_tag(&self, form: &str) {
+    pub(in crate::engine) fn end_tag(&self, form: &str) {
         let fill = self.validity.invalidate_tag(form);
         self.sweep.record_dead();
         if fill != tag::Fill::Roomy {
@@ -177,6 +180,8 @@ impl Engine {
     /// found in the store, and a load that returns later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
+        // The search removes one entry after the other.
+        let _as_one = AsOne::of(&self.invalidating, &[CacheInvalidation::Prefix(prefix.to_owned())]);
         let _writing = self.writing(Written::Prefix(prefix));
         self.tally.direct.increment(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
@@ -236,7 +241,7 @@ impl Engine {
 
     /// As [`remove_entry`](Self::remove_entry), for an expired entry. Emits `Expired` unless that event was
     /// emitted before.
-    pub(super) fn remove_expired(&self, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
+    pub(in crate::engine) fn remove_expired(&self, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
         self.remove_if_same(key, entry, None, || {
             entry.tell_expiry_once().then_some(Change { kind: CacheEventKind::Expired, by: Initiator::Sweep })
         })

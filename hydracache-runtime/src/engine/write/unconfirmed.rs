@@ -6,9 +6,9 @@
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::{Engine, Initiator};
 use crate::base::sync::{Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
+use crate::engine::{Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::key::Key;
 use crate::key::tag::{EntryTags, forms};
@@ -33,7 +33,7 @@ impl UnconfirmedWrite {
 
 /// The unconfirmed writes of one cache.
 #[derive(Debug, Default)]
-pub(super) struct UnconfirmedWrites {
+pub(in crate::engine) struct UnconfirmedWrites {
     /// Spares loads the lock.
     has_abandoned: std::sync::atomic::AtomicBool,
     state: PlainMutex<State>,
@@ -114,7 +114,7 @@ impl Engine {
     }
 
     /// Repeats the invalidations whose time limit has passed, and forgets their writes.
-    pub(super) fn expire_unconfirmed_writes(&self) {
+    pub(in crate::engine) fn expire_unconfirmed_writes(&self) {
         // In models no write expires, and they cannot schedule a thread that waits for this lock.
         let _ending = (!cfg!(hydracache_shuttle)).then(|| self.unconfirmed_writes.ending.lock());
         if self.unconfirmed_writes.state.lock().repeats.is_empty() {

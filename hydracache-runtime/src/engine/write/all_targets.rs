@@ -5,7 +5,8 @@ use std::ptr;
 
 use smallvec::SmallVec;
 
-use super::{AsOne, Engine, Initiator};
+use super::WriteKind;
+use crate::engine::{AsOne, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -14,26 +15,28 @@ use crate::invalidation::receipt::WriteReceipt;
 ///
 /// If a store of the user panics, the panic continues after all targets are applied and published.
 pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
-    let _as_one = AsOne::new(targets.iter().map(|(engine, what, _)| (&engine.invalidating, *what)));
+    let targets = targets.iter().filter(|(engine, what, _)| !what.is_internal() || engine.may_have_queries());
+    let _as_one = AsOne::new(targets.clone().map(|(engine, what, _)| (&engine.invalidating, *what)));
     let mut messages = SmallVec::<[(&Engine, _, Vec<CacheInvalidation>); 1]>::new();
     let (mut local, mut panicked) = (Ok(()), None);
     for &(engine, what, by) in targets {
         let at = messages.iter().position(|(known, ..)| ptr::eq(*known, engine)).unwrap_or_else(|| {
-            messages.push((engine, engine.begin_invalidation(), Vec::new()));
+            messages.push((engine, engine.pause_tier_reads(), Vec::new()));
             messages.len() - 1
         });
         let applied = catch_unwind(AssertUnwindSafe(|| engine.carry_out(what, by))).unwrap_or_else(|panic| {
             panicked = Some(panic);
             Ok(())
         });
-        if applied.is_ok() && engine.remote().is_some() {
+        if applied.is_ok() && engine.must_publish(WriteKind::SourceChanged) {
             messages[at].2.extend_from_slice(what.each());
         }
         local = local.and(applied);
     }
     let mut receipt = WriteReceipt::new(local);
-    for (engine, _unqueued, all) in messages.into_iter().filter(|(.., all)| !all.is_empty()) {
-        receipt = receipt.and(engine.announced(Ok(()), || CacheInvalidation::Batch(all)));
+    for (engine, _pause, all) in messages.into_iter().filter(|(.., all)| !all.is_empty()) {
+        receipt = receipt
+            .and(WriteReceipt::with_ticket(Ok(()), engine.publish_change(CacheInvalidation::Batch(all))));
     }
     panicked.map_or(receipt, |panic| resume_unwind(panic))
 }
