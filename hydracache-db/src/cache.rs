@@ -259,13 +259,13 @@ impl DbCache {
     }
 
     /// A tag in the namespace, and that of annotated functions.
-    fn meanings_of(&self, tag: &str) -> [Tag; 2] {
-        [self.tag(tag), Tag::from(tag)]
+    fn meanings_of(&self, tag: &str) -> Vec<Tag> {
+        self.tags_of(&Written::collection(tag)).collect()
     }
 
     /// What the invalidation of a tag means in the cache.
     pub(crate) fn tag_invalidations(&self, tag: &str) -> Vec<CacheInvalidation> {
-        self.meanings_of(tag).map(|tag| CacheInvalidation::Tag(tag.to_string())).into()
+        self.meanings_of(tag).iter().map(|tag| CacheInvalidation::Tag(tag.to_string())).collect()
     }
 
     /// What the invalidation of a key means in the cache.

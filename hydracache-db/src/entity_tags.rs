@@ -4,8 +4,11 @@
 //! So lists carry a tag of their own, besides the tag of the collection, which lists and entities share.
 
 pub(crate) use hydracache_runtime::db_support::list_tag;
-use hydracache_runtime::db_support::tags_of_id;
+use hydracache_runtime::db_support::{members_tag, tags_of_id};
 use hydracache_runtime::{CacheEntity, KeySegment, Tag};
+
+/// A longer tag may leave no room for the prefix of its [`members_tag`].
+const LONGEST_COLLECTION: usize = 1024;
 
 /// What a write has changed. It concerns one namespace, and the annotated functions on the same cache.
 #[derive(Debug)]
@@ -36,6 +39,9 @@ impl Written {
 
     /// The tags of annotated functions. Their lists have the tag of the collection.
     pub(crate) fn of_functions(&self) -> impl Iterator<Item = Tag> {
-        self.tags.iter().cloned().chain(self.collection.as_deref().map(Tag::from))
+        let may_be_collection =
+            |tag: &&Tag| !tag.as_str().contains(':') && tag.as_str().len() <= LONGEST_COLLECTION;
+        let members = self.tags.iter().filter(may_be_collection).map(|tag| members_tag(tag.as_str()));
+        self.tags.iter().cloned().chain(self.collection.as_deref().map(Tag::from)).chain(members)
     }
 }

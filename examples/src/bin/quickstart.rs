@@ -16,7 +16,7 @@ const AIRPORTS: &str = include_str!("../../data/airports.csv");
 
 /// A cached value needs `Clone`, because a hit returns a clone.
 ///
-/// It also needs the traits of serde, so that a cache can send it to other processes as bytes.
+/// With the traits of serde, a cache can also send it to other processes as bytes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Airport {
     icao: String,
@@ -28,7 +28,9 @@ struct Airport {
 ///
 /// The key contains only `icao`, which selects the airport. `file` is the data source and not part of the
 /// key.
-#[cached(name = "airports.find", skip(file), ttl = "10m")]
+///
+/// This program counts its searches, so `hedge = false` forbids a second one beside a search that is unusually slow.
+#[cached(name = "airports.find", skip(file), ttl = "10m", hedge = false)]
 async fn find_airport(file: &str, icao: &str) -> Result<Option<Airport>, csv::Error> {
     // Yields once, as real I/O does, so that concurrent callers can run.
     tokio::task::yield_now().await;

@@ -78,9 +78,7 @@ impl Reader {
         let load = || async { Ok::<_, std::io::Error>(version()) };
         match self {
             Function => book(1).await,
-            Manual => {
-                cache().get_or_load_with("shelf:1", CacheOptions::new().tag("book:1"), load).await.unwrap()
-            }
+            Manual => cache().get_or_load("shelf:1", CacheOptions::new().tag("book:1"), load).await.unwrap(),
             Query => database().entity("book", 1).load(load).await.unwrap(),
             List => database().collection("books").load(load).await.unwrap(),
         }
@@ -126,8 +124,7 @@ async fn feed() {
         sqlx::sqlite::SqliteConnectOptions::new().filename(folder.path().join("db")).create_if_missing(true);
     let pool = sqlx::SqlitePool::connect_with(file).await.unwrap();
     outbox::migrate(&pool).await.unwrap();
-    let insert =
-        "insert into hydracache_outbox (kind, name, collection) values ('entity', 'book:1', 'books')";
+    let insert = "insert into hydracache_outbox (kind, name, collection) values ('row', 'book:1', 'books')";
     sqlx::query(insert).execute(&pool).await.unwrap();
     OutboxRelay::new(pool).publish_for_cache(&cache()).run_once().await.unwrap();
 }
@@ -169,7 +166,7 @@ writers! {
     &[Function] => book::refresh(1).await;
 
     &[Manual] => cache().remove("shelf:1").await.unwrap();
-    &[Manual] => cache().expire("shelf:1").await.unwrap();
+    &[Manual] => cache().expire_key("shelf:1").await.unwrap();
     ALL => cache().invalidate_tag("book:1").await.unwrap();
     &[Manual] => cache().invalidate_prefix("shelf").await.unwrap();
     &[Query, List] => cache().invalidate_namespace("db").await.unwrap();

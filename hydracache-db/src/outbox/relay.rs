@@ -68,7 +68,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
         self
     }
 
-    /// Publishes the rows for a cache. Rows that a trigger wrote need [`publish_for`](Self::publish_for).
+    /// Publishes the rows for a whole cache: its annotated functions, and each `DbCache` on it.
     pub fn publish_for_cache(mut self, cache: &HydraCache) -> Self {
         self.targets.add_cache(cache);
         self
@@ -120,11 +120,11 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
 
     /// Publishes rows in their order and waits until each bus has confirmed them.
     async fn publish(&self, rows: &[Row], relayed: &mut Relayed) -> Result<()> {
-        let mut receipts = Vec::with_capacity(rows.len());
+        let (mut receipts, mut all) = (Vec::new(), Vec::new());
         for row in rows {
             let sent = match &row.record {
                 Ok(record) if record.kind == OutboxKind::Message => continue,
-                Ok(record) => self.targets.publish(record),
+                Ok(record) => self.targets.invalidations(record),
                 Err(_unknown_kind) => {
                     relayed.unknown += 1;
                     receipts.extend(self.targets.publish_flush());
@@ -133,8 +133,9 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
             };
             relayed.published += u64::from(!sent.is_empty());
             relayed.unknown += u64::from(sent.is_empty());
-            receipts.extend(sent);
+            all.extend(sent);
         }
+        receipts.push(hydracache_runtime::db_support::request_all(&all));
         confirmed(receipts).await
     }
 

@@ -3,11 +3,12 @@
 use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
-    apply_from_elsewhere, apply_to_memory, cache_id, in_any_namespace, is_same_cache, request,
+    apply_from_elsewhere, apply_to_memory, as_one, cache_id, in_any_namespace, is_same_cache, request,
 };
 use hydracache_runtime::{CacheInvalidation, HydraCache, Tag, WriteReceipt};
 
 use super::origin::is_already_applied;
+use super::reader::Row;
 use super::{OutboxKind, OutboxRecord};
 use crate::cache::DbCache;
 use crate::entity_tags::Written;
@@ -101,7 +102,7 @@ impl Targets {
     }
 
     /// The invalidations of a row, each with its cache.
-    fn invalidations(&self, record: &OutboxRecord) -> Vec<(HydraCache, CacheInvalidation)> {
+    pub(super) fn invalidations(&self, record: &OutboxRecord) -> Vec<(HydraCache, CacheInvalidation)> {
         if let Some(invalidation) = record.invalidation() {
             let has_name = |cache: &&HydraCache| record.cache.as_deref() == Some(cache.name());
             let named: Vec<_> = self.caches.iter().filter(has_name).collect();
@@ -163,10 +164,18 @@ impl Targets {
         applied
     }
 
-    /// Applies a row in this process and publishes it on the bus of each cache.
-    pub(super) fn publish(&self, record: &OutboxRecord) -> Vec<WriteReceipt> {
-        let invalidations = self.invalidations(record).into_iter();
-        invalidations.map(|(cache, invalidation)| request(&cache, &invalidation)).collect()
+    /// Makes the rows act as one, because they may be of one transaction. Keep the result until all are applied.
+    pub(super) fn as_one(&self, rows: &[Row], own_rows_too: bool) -> impl Send + use<> {
+        let mut all = Vec::new();
+        for record in
+            rows.iter().flat_map(|row| &row.record).filter(|record| record.kind != OutboxKind::Message)
+        {
+            let is_due = |cache: &HydraCache| {
+                own_rows_too || !is_already_applied(record.origin.as_deref(), cache_id(cache))
+            };
+            all.extend(self.invalidations(record).into_iter().filter(|(cache, _)| is_due(cache)));
+        }
+        as_one(&all)
     }
 
     /// Invalidates everything in this process and on the bus of each cache.

@@ -27,7 +27,7 @@ pub(super) fn invalidate(tables: &[WatchedTable], changes: &Changes) {
     if changes.is_empty() {
         for table in tables {
             table.db.clear().fire();
-            functions_with_tags().for_each(|function| request(table.db.cache(), function).fire());
+            functions_with_tags().for_each(|function| request(table.db.cache(), &function).fire());
         }
     }
     for (table, row) in changes {

@@ -51,8 +51,7 @@ impl Signature {
                 || (!OTHER_TRAITS.split_whitespace().any(has)
                     && (is_generic || is_named_like_one(&argument.ty)));
             let pointers_to_dyn = pointers_to_dyn(&argument.ty).filter(|_| is_declared);
-            let points_to_connection = has("Deref") && has("Connection") && !is_declared;
-            let may_autocommit = points_to_connection || (!is_asked && is_borrowed_connection(argument));
+            let may_autocommit = !is_asked && is_borrowed_connection(argument);
             (is_asked || may_autocommit).then_some(SharedConnection {
                 argument,
                 is_declared,
@@ -101,7 +100,6 @@ fn is_executor(bounds: &TokenStream) -> bool {
 fn is_borrowed_connection(argument: &Argument) -> bool {
     let (name, ty) = (&argument.name, &argument.ty);
     let words = words_of(&quote!(#name #ty));
-    let ty = type_argument(ty, "Option").unwrap_or(ty);
     let is_shared = matches!(ty, Type::Reference(_))
         || ["Arc", "Rc"].iter().any(|pointer| type_argument(ty, pointer).is_some());
     is_shared

@@ -37,6 +37,7 @@ impl SeenTags {
 
     pub(super) fn add(&self, entry: &Entry) {
         for tag in entry.tags.names() {
+            let tag = tag.strip_prefix(crate::key::tag::ANY_DB).unwrap_or(tag);
             self.tags.add(tag);
             self.first_segments.add(first_segment(tag));
         }

@@ -127,7 +127,35 @@ fn both_keys(cache: &HydraCache) {
     targets.commit().fire();
 }
 
+/// A page and its row have one prefix. The search removes the row only after it has stopped the running loads.
+fn read_during_a_prefix() {
+    let (cache, source) =
+        (HydraCache::local().max_capacity(64).clock(ManualClock::new()).build(), Arc::new(AtomicU64::new(0)));
+    let (reader, of_row) = (cache.clone(), Arc::clone(&source));
+    let page = move || {
+        let (inner, source) = (reader.clone(), Arc::clone(&of_row));
+        let row = async move {
+            inner
+                .get_or_insert_with(
+                    "tenant:7:row",
+                    CacheOptions::new(),
+                    || async move { source.load(SeqCst) },
+                )
+                .await
+        };
+        block_on(reader.get_or_load("tenant:7:page", independent(), || row)).unwrap()
+    };
+    cache.put("tenant:7:row", 0_u64, CacheOptions::new()).fire();
+    source.store(1, SeqCst);
+    let racing = page.clone();
+    let racing = thread::spawn(move || _ = racing());
+    cache.invalidate_prefix("tenant:7").fire();
+    join([racing]);
+    assert_eq!(page(), 1, "a stale value");
+}
+
 hold! {
+    a_prefix_acts_as_one: read_during_a_prefix;
     a_remove_reaches_the_reader_of_an_error: race(&[0, 0, 0], failing, remove);
     the_targets_of_a_write_act_as_one: race(&[0, 0], independent, both_keys);
     a_remove_reaches_two_levels: race(&[0, 0], CacheOptions::new, remove);
@@ -141,6 +169,7 @@ hold! {
 }
 
 notice! {
+    a_prefix_in_steps_is_noticed: TargetsOneByOne, read_during_a_prefix;
     an_error_without_a_record_is_noticed: FailureWithoutRecord, race(&[0, 0, 0], failing, remove);
     targets_in_turn_are_noticed: TargetsOneByOne, race(&[0, 0], independent, both_keys);
     a_change_that_is_recorded_too_early_is_noticed: RecordedBeforeChange, race(&[0, 0], CacheOptions::new, remove);

@@ -160,7 +160,7 @@ async fn a_loader_that_invalidates_itself_is_cured() {
     assert_eq!(advice(local(), async |_, _| reads_and_writes(false)).await, HashMap::new());
 }
 
-#[cached(bulk = names, none = "cache")]
+#[cached(bulk = names, none = "cache", skip(as_requested))]
 fn by_name(as_requested: bool, names: &[String]) -> HashMap<String, u8> {
     names.iter().map(|name| (if as_requested { name.clone() } else { name.to_lowercase() }, 1)).collect()
 }

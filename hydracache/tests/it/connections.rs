@@ -219,29 +219,12 @@ fn behind_guard(db: &std::sync::MutexGuard<'_, LiteConnection>) -> bool {
     db.0
 }
 
-#[hydracache::cached(skip(db))]
-fn in_option(db: Option<&LiteConnection>) -> bool {
-    db.unwrap().0
-}
-
-mod lite {
-    pub(super) type Connection = super::LiteConnection;
-}
-
-#[hydracache::cached(skip(db))]
-fn behind_pointer(db: &impl std::ops::Deref<Target = lite::Connection>) -> bool {
-    db.0
-}
-
 #[hydracache::test]
 async fn a_shared_connection_is_asked_for_autocommit() {
     for state in [false, true, false, true] {
         let db = std::sync::Mutex::new(LiteConnection(state));
         let db = db.lock().unwrap();
-        assert_eq!(
-            [is_committed(&db), behind_guard(&db), in_option(Some(&db)), behind_pointer(&db)],
-            [state; 4]
-        );
+        assert_eq!([is_committed(&db), behind_guard(&db)], [state; 2]);
     }
     assert_eq!([is_committed::stats().hits, behind_guard::stats().hits], [1; 2]);
 }

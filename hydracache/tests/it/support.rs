@@ -143,7 +143,7 @@ pub(crate) fn warnings(work: impl FnOnce()) -> Vec<String> {
     // threads.
     let _second = tracing::Dispatch::new(tracing_subscriber::registry());
     // The first runtime of a process warns of functions with the same name.
-    drop(runtime());
+    drop(Runtime::builder().build());
     let all = Arc::default();
     tracing::subscriber::with_default(tracing_subscriber::registry().with(Collect(Arc::clone(&all))), work);
     std::mem::take(&mut all.lock().unwrap())

@@ -15,7 +15,7 @@ use crate::invalidation::receipt::WriteReceipt;
 ///
 /// If a store of the user panics, the panic continues after all targets are applied and published.
 pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
-    let targets = targets.iter().filter(|(engine, what, _)| !what.is_internal() || engine.may_have_queries());
+    let targets = targets.iter().filter(|(engine, what, _)| !engine.is_needless(what));
     let _as_one = AsOne::new(targets.clone().map(|(engine, what, _)| (&engine.invalidating, *what)));
     let mut messages = SmallVec::<[(&Engine, _, Vec<CacheInvalidation>); 1]>::new();
     let (mut local, mut panicked) = (Ok(()), None);
