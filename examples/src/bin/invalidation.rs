@@ -14,9 +14,9 @@ use tokio::sync::Notify;
 
 const AIRPORTS: &str = include_str!("../../data/airports.csv");
 
-/// `HydraCacheEntity` defines the tags of an airport: `airport:<icao>` and `country:<country>`.
+/// `HydraCacheEntity` defines the tag of an airport: `airport:<icao>`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
-#[hydracache(entity = "airport", tags = ["country:{country}"])]
+#[hydracache(entity = "airport")]
 struct Airport {
     #[hydracache(id)]
     icao: String,

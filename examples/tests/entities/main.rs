@@ -48,6 +48,19 @@ async fn a_transaction_reaches_annotated_functions_but_no_other_namespace() {
 }
 
 #[hydracache::test]
+async fn the_tag_of_the_collection_reaches_each_entity() {
+    let writes: [fn(&DbCache) -> hydracache::WriteReceipt; 3] = [
+        |db| db.invalidate_collection("users"),
+        |db| db.invalidate_tag("users"),
+        |db| db.cache().invalidate_tag("users"),
+    ];
+    for write in writes {
+        write(&filled().await[0]).await.unwrap();
+        assert!(user::peek(2).is_none());
+    }
+}
+
+#[hydracache::test]
 async fn an_annotated_write_reaches_the_row_and_its_lists() {
     let [db, _] = filled().await;
     assert!(db.cache().contains_key("one:users").await);

@@ -128,8 +128,11 @@ pub(crate) static ENTRANCES: &[Entrance] = &[
 
 #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "group")]
+struct Group(#[hydracache(id)] u64, Row);
+
+/// No entity, so that an entrance has only the tags that it states.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Row {
-    #[hydracache(id)]
     id: u64,
     version: u64,
 }
@@ -178,7 +181,7 @@ fn seen_in(result: RowsResult, id: u64) -> Seen {
 
 /// For an attribute `None` is a value, so the closure must give it a tag too.
 fn group(row: Option<&Row>, id: u64) -> [String; 1] {
-    [Row::entity_tag(&row.map_or(id, |row| row.id))]
+    [Group::entity_tag(&row.map_or(id, |row| row.id))]
 }
 
 #[cached(name = "row", loader, ttl = TTL, when = !source().bypasses(id), tags = ["row:{id}"])]
@@ -212,7 +215,7 @@ async fn rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
     query_all(ids).await
 }
 
-#[cached(bulk = ids, ttl = TTL, tags = |row: &Row| row.cache_tags())]
+#[cached(bulk = ids, ttl = TTL, tags = |row: &Row| [Group::entity_tag(&row.id)])]
 async fn grouped_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
     query_all(ids).await
 }
@@ -222,7 +225,7 @@ async fn merged_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
     query_all(ids).await
 }
 
-#[cached(bulk = ids, batch, ttl = TTL, tags = |row: &Row| row.cache_tags())]
+#[cached(bulk = ids, batch, ttl = TTL, tags = |row: &Row| [Group::entity_tag(&row.id)])]
 async fn merged_grouped_rows(ids: &[u64]) -> Result<HashMap<u64, Row>, Failure> {
     query_all(ids).await
 }
@@ -302,7 +305,9 @@ async fn database_row(id: u64) -> Seen {
 
 /// A missing row is an error, as with `fetch_one` of sqlx: `tagged_by` gives a cached `None` no tags.
 async fn database_grouped(id: u64) -> Seen {
-    let read = database().cached().key(format!("grouped:{id}")).ttl(TTL).tagged_by::<Row>();
-    let result = read.load(|| async move { query(id).await?.ok_or(Failure(Seen::Nothing)) }).await;
-    seen(result.map(Some).map_err(|error| error.downcast_ref::<Failure>().unwrap().clone()))
+    let read = database().cached().key(format!("grouped:{id}")).ttl(TTL).tagged_by::<Group>();
+    let result = read
+        .load(|| async move { query(id).await?.map(|row| Group(row.id, row)).ok_or(Failure(Seen::Nothing)) })
+        .await;
+    seen(result.map(|group| Some(group.1)).map_err(|error| error.downcast_ref::<Failure>().unwrap().clone()))
 }

@@ -7,9 +7,9 @@ use sqlx::{FromRow, Row};
 
 /// An airport. The serde aliases are the column names of the CSV file.
 ///
-/// `HydraCacheEntity` defines its tags: `airport:<icao>` and `country:<country>`.
+/// `HydraCacheEntity` defines its tag: `airport:<icao>`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
-#[hydracache(entity = "airport", tags = ["country:{country}"])]
+#[hydracache(entity = "airport")]
 pub(crate) struct Airport {
     #[hydracache(id)]
     pub(crate) icao: String,
