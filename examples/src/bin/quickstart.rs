@@ -29,7 +29,8 @@ struct Airport {
 /// The key contains only `icao`, which selects the airport. `file` is the data source and not part of the
 /// key.
 ///
-/// This program counts its searches, so `hedge = false` forbids a second one beside a search that is unusually slow.
+/// This program counts its searches, so `hedge = false` forbids a second one beside a search that is
+/// unusually slow.
 #[cached(name = "airports.find", skip(file), ttl = "10m", hedge = false)]
 async fn find_airport(file: &str, icao: &str) -> Result<Option<Airport>, csv::Error> {
     // Yields once, as real I/O does, so that concurrent callers can run.

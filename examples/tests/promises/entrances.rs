@@ -131,7 +131,7 @@ pub(crate) static ENTRANCES: &[Entrance] = &[
 struct Group(#[hydracache(id)] u64, Row);
 
 /// No entity, so that an entrance has only the tags that it states.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Row {
     id: u64,
     version: u64,

@@ -164,7 +164,8 @@ impl Targets {
         applied
     }
 
-    /// Makes the rows act as one, because they may be of one transaction. Keep the result until all are applied.
+    /// Makes the rows act as one, because they may be of one transaction. Keep the result until all are
+    /// applied.
     pub(super) fn as_one(&self, rows: &[Row], own_rows_too: bool) -> impl Send + use<> {
         let mut all = Vec::new();
         for record in

@@ -127,7 +127,8 @@ fn both_keys(cache: &HydraCache) {
     targets.commit().fire();
 }
 
-/// A page and its row have one prefix. The search removes the row only after it has stopped the running loads.
+/// A page and its row have one prefix. The search removes the row only after it has stopped the running
+/// loads.
 fn read_during_a_prefix() {
     let (cache, source) =
         (HydraCache::local().max_capacity(64).clock(ManualClock::new()).build(), Arc::new(AtomicU64::new(0)));

@@ -1,7 +1,7 @@
 //! `expire` keeps a value for its stale window, as in memory.
 //!
-//! The marker of the key changes, which ends older loads and all that was made of the value. If no other write has overlapped, the
-//! value is stored again under the new marker, as one that has just expired.
+//! The marker of the key changes, which ends older loads and all that was made of the value. If no other
+//! write has overlapped, the value is stored again under the new marker, as one that has just expired.
 
 use super::SecondTier;
 use crate::base::time::clock::nanos;

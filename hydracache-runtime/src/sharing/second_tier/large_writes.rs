@@ -1,7 +1,7 @@
 //! A write with many targets acts as one in the tier.
 //!
-//! Its markers are changed in parts. In between, another process could rebuild a total from rows that have not had their turn. So
-//! all of them first lose their values in one step.
+//! Its markers are changed in parts. In between, another process could rebuild a total from rows that have
+//! not had their turn. So all of them first lose their values in one step.
 
 use std::mem;
 
@@ -26,8 +26,8 @@ impl SecondTier {
         }
     }
 
-    /// Returns the markers that may be unchanged. They get another attempt only if the tier is down, so that a step which is too
-    /// large for it cannot stop all invalidations.
+    /// Returns the markers that may be unchanged. They get another attempt only if the tier is down, so that
+    /// a step which is too large for it cannot stop all invalidations.
     pub(super) async fn change_large_writes(&self) -> Vec<String> {
         let markers = mem::take(&mut *self.large_writes.lock());
         if markers.is_empty() {

@@ -1,7 +1,7 @@
 //! [`refresh_all`](crate::LocalBuilder::refresh_all): the first use of a key loads it, whatever the tier has.
 //!
-//! The stored value stays until the load has succeeded. If the new value differs, the marker of the key changes too. That ends the
-//! values that were made of the old one, and older loads of other processes.
+//! The stored value stays until the load has succeeded. If the new value differs, the marker of the key
+//! changes too. That ends the values that were made of the old one, and older loads of other processes.
 
 use bytes::Bytes;
 use foldhash::HashSet;

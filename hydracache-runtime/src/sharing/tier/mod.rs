@@ -131,10 +131,11 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
     /// Gives each marker a new random value that lives for `ttl`, in this order. Use [`Marker::changed`].
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()>;
 
-    /// Changes or removes all markers of a large write in one atomic step. [`change`](Self::change) follows for each of them.
+    /// Changes or removes all markers of a large write in one atomic step. [`change`](Self::change) follows
+    /// for each of them.
     ///
-    /// The default calls `change`. If that is not atomic, an `independent` value that is made of another `independent` one can be
-    /// rebuilt from an old value during the write.
+    /// The default calls `change`. If that is not atomic, an `independent` value that is made of another
+    /// `independent` one can be rebuilt from an old value during the write.
     async fn change_at_once(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
         self.change(markers, ttl).await
     }
