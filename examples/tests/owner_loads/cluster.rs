@@ -65,6 +65,23 @@ async fn the_owner_runs_a_function_once_and_copies_are_kept_as_long_as_allowed()
     assert_eq!((entries(&a.cache).await, entries(&without_copies).await), (1, 0));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_another_definition_loads_the_value_itself() {
+    let _turn = TURN.lock().await;
+    SOURCE.store(0, Ordering::SeqCst);
+    let [a, b, c] = three().await;
+    let [_of_a, of_b, _of_c] = runtimes([&a.cache, &b.cache, &c.cache]).await;
+    let id = owned_by_b([&a, &b, &c]).await;
+    assert_eq!(of_b.scope(number(id)).await, 0);
+    SOURCE.store(1, Ordering::SeqCst);
+    for (node, setting) in [(&a, "version = 2"), (&c, "memory_only = true")] {
+        let config =
+            hydracache::HydraCacheConfig::from_toml(&format!("functions.'network.number'.{setting}"));
+        let runtime = Runtime::builder().cache(node.cache.clone()).config(config).build().unwrap();
+        assert_eq!(runtime.scope(number(id)).await, 1, "{setting}");
+    }
+}
+
 /// What the node `a` gets from an owner that has missed an invalidation.
 async fn read_after_a_missed_invalidation() -> u64 {
     SOURCE.store(0, Ordering::SeqCst);

@@ -87,7 +87,7 @@ impl<V: CacheValue> CacheRead<V> {
         }
         let message = format!(
             "the `DbCache` named `{namespace}` is used with two databases, `{known}` and `{database}`, whose rows would be mixed \
-             up: create one with another name for each database, or call `with_replicas` if both have the same data"
+             up: create one with another name for each database or schema, or call `with_replicas` if both have the same data"
         );
         Err(DbError::new(DbErrorKind::OtherDatabase, self.context.clone(), message))
     }

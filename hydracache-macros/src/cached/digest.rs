@@ -3,17 +3,33 @@
 //! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users
 //! all their stored values.
 
-use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Literal, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Arm, Block, Expr, ExprClosure, Lit, ReturnType, Stmt};
 
 /// Never 0, which stands for a function with a `version`.
 pub(super) fn of_body(body: &Block) -> u64 {
-    let (mut body, mut digest) = (body.clone(), Fnv(0xcbf2_9ce4_8422_2325));
+    let mut body = body.clone();
     Unformat.visit_block_mut(&mut body);
-    digest.add_tokens(body.into_token_stream());
-    digest.0.max(1)
+    of_tokens(body.into_token_stream()).max(1)
+}
+
+pub(crate) fn of_tokens(tokens: TokenStream) -> u64 {
+    let mut digest = Fnv(0xcbf2_9ce4_8422_2325);
+    digest.add_tokens(tokens);
+    digest.0
+}
+
+/// A byte string with the digests, little-endian. What a function costs the compiler grows with its tokens.
+pub(crate) fn as_one_token(digests: &[u64]) -> Literal {
+    Literal::byte_string(&digests.iter().flat_map(|digest| digest.to_le_bytes()).collect::<Vec<_>>())
+}
+
+/// The same tokens, however rustfmt has laid the expression out.
+pub(super) fn unformatted(mut expr: Expr) -> TokenStream {
+    Unformat.visit_expr_mut(&mut expr);
+    expr.into_token_stream()
 }
 
 /// Removes the braces and semicolons that rustfmt adds or removes, depending on the length of a line.

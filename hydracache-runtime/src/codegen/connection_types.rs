@@ -5,6 +5,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::base::type_names::generic_of_std;
+
 /// The crates that have the types of connections.
 const DRIVERS: [&str; 14] = [
     "sea_orm",
@@ -23,9 +25,13 @@ const DRIVERS: [&str; 14] = [
     "hydracache_db",
 ];
 
-/// What may stand before the type of a connection.
-const POINTERS: [&str; 6] =
-    ["&mut ", "&", "core::option::Option<", "alloc::sync::Arc<", "alloc::rc::Rc<", "alloc::boxed::Box<"];
+/// The rest of a name, after what may stand before the type of a connection.
+fn pointee(name: &str) -> Option<&str> {
+    match generic_of_std(name) {
+        Some(("Option" | "Arc" | "Rc" | "Box", pointee)) => Some(pointee),
+        _ => name.strip_prefix("&mut ").or_else(|| name.strip_prefix('&')),
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ConnectionType {
@@ -70,7 +76,7 @@ impl ConnectionType {
     #[cold]
     fn read(name: &str) -> Self {
         let mut rest = name;
-        while let Some(pointee) = POINTERS.iter().find_map(|pointer| rest.strip_prefix(pointer)) {
+        while let Some(pointee) = pointee(rest) {
             rest = pointee;
         }
         let outermost = Self::of_path(rest);
@@ -113,6 +119,7 @@ mod tests {
             ("&mut sqlx_core::transaction::Transaction<'_, sqlx_sqlite::database::Sqlite>", Transaction),
             ("core::option::Option<&sea_orm::database::transaction::DatabaseTransaction>", Transaction),
             ("tokio_postgres::transaction::Transaction<'_>", Transaction),
+            ("alloc::rcs::arc::Arc<sea_orm::database::DatabaseConnection>", Pool),
             ("tokio_postgres::client::Client", Other),
             ("&mut sqlx_postgres::connection::PgConnection", Single),
             ("app::Store<std::sync::Mutex<sqlx_postgres::connection::PgConnection>>", Other),

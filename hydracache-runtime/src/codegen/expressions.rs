@@ -12,9 +12,12 @@ use crate::key::tag::Tag;
 
 /// The facts that every function has. `Here` is an item in the function, `V` the type of its values.
 #[track_caller]
+#[allow(clippy::too_many_arguments, reason = "named fields would cost each function more tokens")]
 pub const fn facts<Here, V: ?Sized>(
     name: &'static str,
     function: &'static str,
+    body: u64,
+    terms: &'static [u8],
     key: &'static str,
     arguments: &'static [&'static str],
     package: &'static str,
@@ -22,7 +25,18 @@ pub const fn facts<Here, V: ?Sized>(
     module: &'static str,
 ) -> Facts {
     let (path, value_type) = (type_name::<Here>, Some(type_name::<V> as fn() -> _));
-    Facts { name, function, key, arguments, value_type, package_version, path, ..Facts::of(package, module) }
+    Facts {
+        name,
+        function,
+        body,
+        terms,
+        key,
+        arguments,
+        value_type,
+        package_version,
+        path,
+        ..Facts::of(package, module)
+    }
 }
 
 /// A tag, written like a key.

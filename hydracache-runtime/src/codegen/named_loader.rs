@@ -167,8 +167,10 @@ impl Asked {
         } else {
             encode(site.name(), "the value", value)?
         };
-        let sent =
-            self.by_peer_of.zip(self.reads).map(|(engine, reads)| dependencies_for_peer(&engine, &reads));
+        let sent = self
+            .by_peer_of
+            .zip(self.reads)
+            .map(|(engine, reads)| dependencies_for_peer(&engine, site.escaped_namespace(), &reads));
         let value = PeerValue::new(bytes, report.key.unwrap_or_default(), report.origin().age);
         Ok(value.with_dependencies(sent.unwrap_or_default()))
     }

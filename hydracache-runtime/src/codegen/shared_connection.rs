@@ -45,9 +45,11 @@ pub fn state_by_size<Pool, Transaction>(connection: &(impl ?Sized + Sync)) -> Tr
 
 /// `variant` is that of the value, if its type is an enum.
 fn state(name: &'static str, variant: Option<u64>, is_connection: bool) -> TransactionState {
+    let option = type_name::<Option<u8>>();
+    let option = &option[..option.len() - "u8>".len()];
     let variant_in = |path: &str| variant.filter(|_| name.starts_with(path));
     match ConnectionType::of(name) {
-        _ if variant_in("core::option::Option<") == Some(0) => TransactionState::NoConnection,
+        _ if variant_in(option) == Some(0) => TransactionState::NoConnection,
         ConnectionType::Pool => TransactionState::Closed,
         ConnectionType::Transaction => TransactionState::Transaction,
         ConnectionType::PoolOrTransaction => match variant_in("sea_orm") {

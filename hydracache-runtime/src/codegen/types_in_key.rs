@@ -6,13 +6,14 @@ use std::any::{type_name, type_name_of_val};
 
 use super::connection_types::ConnectionType;
 use crate::functions::call_site::CallSite;
-use crate::key::{KeyBuf, Through};
+use crate::key::{KeyBuf, Through, type_arguments};
 
 /// Writes a type parameter, as a segment.
 #[inline(always)]
 pub fn push_type<T: ?Sized>(key: &mut KeyBuf) {
     key.push_segment(type_name::<T>());
     if key.has_text() {
+        type_arguments::remember(type_name::<T>());
         record_connection(type_name::<T>(), key);
     }
 }
@@ -29,10 +30,11 @@ pub fn push_type_of<T: ?Sized>(_: &T, key: &mut KeyBuf) {
 pub fn push_type_of_text<T: ?Sized>(value: &T, key: &mut KeyBuf) {
     let name = type_name::<T>();
     let name = name.strip_prefix("&&").or_else(|| name.strip_prefix('&')).unwrap_or(name);
-    if !matches!(
-        name,
-        "str" | "alloc::string::String" | "alloc::borrow::Cow<'_, str>" | "alloc::sync::Arc<str>"
-    ) {
+    let is_text = name == "str"
+        || name == type_name::<String>()
+        || name == type_name::<std::borrow::Cow<'_, str>>()
+        || name == type_name::<std::sync::Arc<str>>();
+    if !is_text {
         push_type_of(value, key);
     }
 }

@@ -28,6 +28,9 @@ pub(crate) trait Remote: Any + Send + Sync {
     /// `None` if nothing is published.
     fn backlog(&self) -> Option<Backlog>;
 
+    /// Tells the cache its name in a runtime, which is empty for the default cache, and all caches there.
+    fn enter_runtime(&self, name: &str, all: &mut dyn Iterator<Item = &Engine>);
+
     /// The sweeper calls it several times a second.
     fn tick(&self);
 }
@@ -56,6 +59,9 @@ pub(crate) struct Wanted {
     pub(crate) outdated: Option<Arc<Entry>>,
     /// What the caller has prepared for the owner of the key.
     pub(crate) at_owner: Option<Box<dyn Any + Send + Sync>>,
+    /// The `ValueHook` of the call, which belongs to a higher layer.
+    pub(crate) value_hook: Option<Box<dyn Any + Send + Sync>>,
+    pub(crate) has_tags_of_value: bool,
     /// The caller wants a new value.
     pub(crate) reloads: bool,
     /// Its value outdates all others of the key: it is a `refresh`.
@@ -85,6 +91,8 @@ pub(crate) struct RemoteValue {
     pub(crate) limit: Box<Limit>,
     /// Identifies its record in the second tier.
     pub(crate) record: Option<u64>,
+    /// The `EntryOverrides` of the value, if the hook of the call has run already.
+    pub(crate) overrides: Option<Box<dyn Any + Send>>,
 }
 
 /// The `bool` says whether the value is the outcome of the load. Otherwise the loader will still run.

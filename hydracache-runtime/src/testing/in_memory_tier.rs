@@ -189,6 +189,10 @@ fn unexpired<T>(stored: &(T, Instant)) -> Option<&(T, Instant)> {
 
 #[async_trait]
 impl Tier for InMemoryTier {
+    fn place(&self) -> Option<String> {
+        Some(format!("{:p}", self.data))
+    }
+
     fn start(&self, near: NearCopies) -> CacheResult<()> {
         let mut connection = lock(&self.connection);
         if connection.is_silent {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::support::runtime_over;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct OnlyDebug {
@@ -71,13 +71,13 @@ fn handle() -> u8 {
     1
 }
 
-fn processes() -> [Runtime; 2] {
+pub(crate) fn processes() -> [Runtime; 2] {
     let tier = InMemoryTier::new();
     [(); 2].map(|()| runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(TIMEOUT).build()))
 }
 
 /// Calls three times in each process. Returns their loads, and how many values they have not shared.
-fn loads_and_refusals(is_right: fn() -> bool) -> [(u64, u64); 2] {
+pub(crate) fn loads_and_refusals(is_right: fn() -> bool) -> [(u64, u64); 2] {
     processes().map(|runtime| {
         for _ in 0..3 {
             assert!(runtime.sync_scope(is_right));

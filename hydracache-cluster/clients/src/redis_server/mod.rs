@@ -58,7 +58,7 @@ const SENTINEL_PORT: &str = ":26379";
 ///
 /// # fn example() -> std::io::Result<RedisTier> {
 /// let server = RedisServer::new("rediss://cache.example.com").authority(std::fs::read("authority.pem")?);
-/// let tier = RedisTier::connect(server);
+/// let tier = RedisTier::connect(server).prefix("shop-production");
 /// # Ok(tier)
 /// # }
 /// ```
@@ -105,7 +105,7 @@ impl RedisServer {
     ///
     /// let server = RedisServer::new("rediss://cache.example.com")
     ///     .credentials(|| async { token().await.map(|token| RedisCredentials::new(token).user("orders")) });
-    /// let tier = RedisTier::connect(server);
+    /// let tier = RedisTier::connect(server).prefix("shop-production");
     /// ```
     #[must_use]
     pub fn credentials<F, E>(self, provide: impl Fn() -> F + Send + Sync + 'static) -> Self
@@ -130,6 +130,15 @@ impl RedisServer {
     pub fn certificate(mut self, chain: impl Into<Vec<u8>>, key: impl Into<Vec<u8>>) -> Self {
         self.certificates.own = Some((chain.into(), key.into()));
         self
+    }
+
+    /// The first host, the database and the name of the primary.
+    pub(crate) fn place(&self) -> Option<String> {
+        let Url { hosts, watched_as } = self.url.as_ref().ok()?;
+        hosts
+            .iter()
+            .map(|host| format!("{}/{} {watched_as:?}", host.addr(), host.redis_settings().db()))
+            .min()
     }
 
     /// Says what is wrong with the URL or the certificates.

@@ -10,6 +10,7 @@ mod poolers;
 mod restore;
 mod schema_changes;
 use crate::servers;
+mod tenants;
 mod tls;
 mod triggers;
 

@@ -24,6 +24,36 @@ pub(super) fn difference(one: &str, other: &str) -> Option<String> {
     (one != other).then(|| path.join("."))
 }
 
+/// Whether the text shows the struct `name` with more than the `count` fields that serde writes, and these
+/// with empty values. A mask such as `"***"` is not empty. `written` has the names that serde uses.
+pub(super) fn shows_empty_extras(text: &str, name: &str, (written, count): (&[&str], usize)) -> bool {
+    let Some(items) = fields_of(text, name) else { return false };
+    let letters = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
+    let is_written =
+        |item| field(item).is_some_and(|name| written.iter().any(|it| letters(it) == letters(name)));
+    let empty = items.iter().filter(|item| !is_written(item) && is_empty(item)).count();
+    items.len() > count && empty >= items.len() - count && items.iter().all(|item| item.text.trim() != "..")
+}
+
+/// The fields of the first struct with this name.
+fn fields_of(text: &str, name: &str) -> Option<Vec<Item>> {
+    let mut words = text.match_indices(name).filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));
+    words.find_map(|(at, _)| {
+        let mut rest = text[at + name.len()..].trim_start().chars();
+        let close = closing(rest.next()?)?;
+        Some(list(&mut rest.as_str(), Some(close), 0))
+    })
+}
+
+fn is_empty(item: &Item) -> bool {
+    const EMPTY: [&str; 9] = ["", "None", "Null", "false", "0", "0.0", "0ns", "\"\"", "<uninit>"];
+    if item.lists.is_empty() {
+        let value = &item.text[field(item).map_or(0, |name| name.len() + 1)..];
+        return EMPTY.contains(&value.trim());
+    }
+    item.lists.iter().flatten().all(is_empty)
+}
+
 /// Reads items up to the closing bracket. Those in braces are sorted.
 fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
     let (mut items, mut item) = (Vec::new(), Item::default());

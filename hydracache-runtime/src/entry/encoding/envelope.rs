@@ -41,11 +41,7 @@ pub(super) fn seal(
 
 /// Adds the header to a value in postcard, as nodes before 0.1.4 send it.
 pub(crate) fn seal_bare(value: &[u8], fingerprint: u64) -> Bytes {
-    let write = |out: &mut Vec<u8>| {
-        out.extend_from_slice(value);
-        Ok(())
-    };
-    seal(PostcardCodec.id(), fingerprint, write).expect("copying bytes does not fail")
+    Envelope { codec: PostcardCodec.id(), fingerprint, payload: value }.sealed()
 }
 
 /// Encoded bytes whose magic, format, length and checksum are valid.
@@ -79,11 +75,22 @@ impl<'a> Envelope<'a> {
         if checksum(bytes).to_le_bytes() != bytes[HEADER - 8..HEADER] {
             return Err(invalid("the checksum is wrong, so they were damaged".into()));
         }
-        Ok(Self {
-            codec: bytes[3],
-            fingerprint: u64::from_le_bytes(std::array::from_fn(|i| bytes[4 + i])),
-            payload: &bytes[HEADER..],
-        })
+        Ok(Self::unchecked(bytes).expect("the header is there"))
+    }
+
+    /// For bytes that this process has written, or that it opens before it uses their value.
+    pub(super) fn unchecked(bytes: &'a [u8]) -> Option<Self> {
+        let (header, payload) = bytes.split_first_chunk::<HEADER>()?;
+        let fingerprint = u64::from_le_bytes(std::array::from_fn(|i| header[4 + i]));
+        Some(Self { codec: header[3], fingerprint, payload })
+    }
+
+    pub(crate) fn sealed(self) -> Bytes {
+        let write = |out: &mut Vec<u8>| {
+            out.extend_from_slice(self.payload);
+            Ok(())
+        };
+        seal(self.codec, self.fingerprint, write).expect("copying bytes does not fail")
     }
 }
 

@@ -11,6 +11,12 @@ pub(super) const WITH_SHAPE: u8 = 127;
 /// codec that they do not have.
 const OUTLINE: u8 = 126;
 
+/// The same for the note of a second tier.
+pub(super) const NOTE: u8 = 125;
+
+/// The same without bytes: the writer could not read the value back, so the reader looks for skipped fields.
+pub(super) const UNCHECKED: u8 = 124;
+
 /// Format 1 is the bytes of one codec. Format 2 is the shape, and then for each encoding its codec, its
 /// length and its bytes. Shape and length have eight bytes, little-endian.
 pub(super) struct Payload<'a> {
@@ -44,6 +50,10 @@ impl<'a> Payload<'a> {
         let outline =
             encodings.pop_if(|last| last.codec == OUTLINE).and_then(|last| Some(take_number(last.bytes)?.0));
         Some(Self { shape: Some(shape), outline, encodings })
+    }
+
+    pub(super) fn part(&self, codec: u8) -> Option<&'a [u8]> {
+        self.encodings.iter().rfind(|encoding| encoding.codec == codec).map(|encoding| encoding.bytes)
     }
 
     pub(super) fn write(&self, out: &mut Vec<u8>) {

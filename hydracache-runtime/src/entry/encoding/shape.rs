@@ -7,7 +7,7 @@
 //! no time for each number. It looks only at the first element of a list. Writer and reader must therefore
 //! know from elsewhere how many numbers there are in such lists.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use serde::ser::{self, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -36,6 +36,13 @@ pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Op
     outline.filter(|_| lists.numbers.get() == numbers)
 }
 
+/// The names of the fields that `skip_serializing_if` leaves out somewhere in the value.
+pub(super) fn omitted_fields(value: &dyn erased_serde::Serialize) -> Vec<Name> {
+    let lists = Lists { omitted: Some(RefCell::default()), ..Lists::default() };
+    drop(lists.hash(value));
+    lists.omitted.unwrap_or_default().into_inner()
+}
+
 pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
     if of(value)? == written {
         return Ok(());
@@ -53,9 +60,17 @@ struct Lists {
     latest: Cell<Option<(Name, u32)>>,
     /// The hash of a list that is being skipped. Only an error makes `Serialize` leave its loop.
     skipped: Cell<Option<u64>>,
+    /// Set if the caller wants the [`omitted_fields`].
+    omitted: Option<RefCell<Vec<Name>>>,
 }
 
 impl Lists {
+    fn omit(&self, field: Name) {
+        if let Some(all) = self.omitted.as_ref().filter(|all| !all.borrow().contains(&field)) {
+            all.borrow_mut().push(field);
+        }
+    }
+
     fn hash(&self, value: &dyn erased_serde::Serialize) -> Hashed {
         self.hash_part(0, 0, value)
     }
@@ -260,6 +275,7 @@ macro_rules! in_order {
                 // A field that a later release adds must count even while it is empty.
                 fn skip_field(&mut self, $name: Name) -> Added {
                     self.add($name);
+                    self.lists.omit($name);
                     Ok(())
                 }
             )?

@@ -49,8 +49,11 @@ impl Leader {
         }
     }
 
-    fn take_value(&mut self, value: Unfinished, found: RemoteValue, may_continue: bool) -> Taken {
-        let mut described = self.describe(&value);
+    fn take_value(&mut self, value: Unfinished, mut found: RemoteValue, may_continue: bool) -> Taken {
+        let mut described = match found.overrides.take().and_then(|known| known.downcast().ok()) {
+            Some(overrides) => self.describe_with(Some(*overrides)),
+            None => self.describe(&value),
+        };
         described.spec.life = Some(found.life);
         let has_caller = self.claim.refreshes.is_none();
         let due =

@@ -20,23 +20,22 @@ impl SecondTier {
         let all = message.each();
         let keep = all.iter().filter_map(|one| {
             let CacheInvalidation::Expire(key) = one else { return None };
-            let marker = self.names.key(key);
+            let own: Vec<_> = self.names.of_key(key).collect();
             let is_removed = all.iter().any(|other| {
                 matches!(other, CacheInvalidation::Key(_))
-                    && self.names.of_invalidation(other).contains(&marker)
+                    && self.names.of_invalidation(other).iter().any(|marker| own.contains(marker))
             });
-            (!is_removed).then(|| self.expire(key, marker))
+            (!is_removed).then(|| self.expire(key, own))
         });
         let changed = futures_util::future::join_all(keep.collect::<Vec<_>>()).await;
-        markers.retain(|marker| !changed.iter().flatten().any(|done| done == marker));
+        markers.retain(|marker| !changed.iter().flatten().flatten().any(|done| done == marker));
     }
 
-    /// Returns the marker if it has changed it.
-    async fn expire(&self, key: &str, marker: String) -> Option<String> {
+    /// Returns the markers of the key if it has changed them.
+    async fn expire(&self, key: &str, own: Vec<String>) -> Option<Vec<String>> {
         for fingerprint in self.types_of(key).await {
-            let name = self.names.value(fingerprint, self.codec, key);
-            let mut read =
-                self.call(self.config.tier.read(Some(&name), std::slice::from_ref(&marker))).await.ok()?;
+            let name = self.name_of_value(fingerprint, self.codec, key)?;
+            let mut read = self.call(self.config.tier.read(Some(&name), &own[..1])).await.ok()?;
             let Some((stored, left)) = read.value.take() else { continue };
             let Some(Record::Value(Value { history: Some(mut history), mut markers, payload })) =
                 Record::read(&stored)
@@ -44,23 +43,20 @@ impl SecondTier {
                 continue;
             };
             let before = read.markers[0]?;
-            let Some(own) = markers.iter_mut().find(|(name, seen)| *name == marker && *seen == before) else {
+            if !markers.iter().any(|(name, seen)| *name == own[0] && *seen == before) {
                 continue;
-            };
+            }
             // Such a value has no stale window.
             if history.fresh_for == history.kept_for {
                 continue;
             }
-            own.1 = self
-                .call(self.config.tier.change_from(&marker, before, self.config.marker_ttl()))
-                .await
-                .ok()??;
+            self.change_key_from(key, &mut markers).await?.then_some(())?;
             history.fresh_for =
                 history.fresh_for.min(history.kept_for.saturating_sub(nanos(left).saturating_add(ROUNDING)));
             history.replaced_body = EXPIRED;
             let record = history.write(&markers, &payload, self.config.compress_from);
             drop(self.replace(&name, &Token::of(&stored), Some((record, left))).await);
-            return Some(marker);
+            return Some(own);
         }
         None
     }

@@ -11,13 +11,13 @@ use foldhash::HashMap;
 use super::SecondTier;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::time::clock::{Tick, nanos};
-use crate::engine::{EntrySpec, Life};
+use crate::engine::{Engine, EntrySpec, Life};
 use crate::entry::Entry;
 use crate::key::Definition;
 use crate::key::tag::{MAX_TAGS, counted, is_internal};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
 use crate::nested::Name;
-use crate::sharing::tier::{History, TierRead, Token, Value};
+use crate::sharing::tier::{History, Record, TierRead, Token, Value};
 
 /// A valid value.
 #[derive(Debug)]
@@ -31,19 +31,21 @@ pub(crate) struct FoundInTier {
     pub(crate) inner: Vec<Name>,
     /// Identifies the record.
     pub(crate) record: u64,
-    markers: SeenMarkers,
+    pub(super) markers: Vec<(String, Marker)>,
 }
 
 impl FoundInTier {
     /// Limits the entry of the copy in memory.
     pub(crate) fn limit(self, spec: &mut EntrySpec) {
-        (spec.life, spec.copy_use, spec.markers) = (Some(self.life), self.copy_use, Some(self.markers));
+        (spec.life, spec.copy_use, spec.markers) =
+            (Some(self.life), self.copy_use, Some(SeenMarkers::new(&self.markers)));
     }
 }
 
 /// Who asks for a value.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Reader<'a> {
+    pub(crate) key: &'a str,
     /// The escaped namespace of its entries; empty without one.
     pub(crate) namespace: &'a str,
     /// How long after its expiry a value may still be of use, in nanoseconds.
@@ -52,8 +54,8 @@ pub(crate) struct Reader<'a> {
 
 impl Reader<'_> {
     /// The life of a value that the tier still keeps for `remaining`, as of `read_at`. `None` if the value is
-    /// of no use: too old, or made by other code.
-    pub(super) fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
+    /// too old.
+    fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
         let Some(history) = &value.history else {
             // An earlier release keeps a value only while it is fresh.
             return Some(Life {
@@ -65,20 +67,12 @@ impl Reader<'_> {
         };
         let loaded_at = read_at.minus(history.kept_for.saturating_sub(nanos(remaining)));
         let fresh_until = loaded_at.plus(history.fresh_for.min(history.kept_for));
-        (read_at < fresh_until.plus(self.stale_window) && self.has_code_of(history)).then_some(Life {
+        (read_at < fresh_until.plus(self.stale_window)).then_some(Life {
             loaded_at,
             fresh_until,
             read_at,
             is_manually_expired: history.replaced_body == super::expire::EXPIRED,
         })
-    }
-
-    /// A function that no longer calls an inner function has changed. A program that only reads the value
-    /// need not have its functions.
-    fn has_code_of(self, history: &History) -> bool {
-        let is_function = Definition::all_of(self.namespace).next().is_some();
-        let matters = |one: &&Definition| is_function || one.is_of_known_function();
-        history.definitions.iter().filter(matters).all(|one| one.is_current())
     }
 
     /// If another body of the reader's function has made the value: the id of that body, and whether its
@@ -115,9 +109,42 @@ impl Outdated {
 }
 
 impl SecondTier {
+    /// Reads the record with this fingerprint, without waiting for a load.
+    pub(super) async fn read_valid(
+        &self,
+        engine: &Engine,
+        fingerprint: u64,
+        reader: Reader<'_>,
+        markers: &[String],
+    ) -> Option<FoundInTier> {
+        let (name, read_at) =
+            (self.name_of_value(fingerprint, engine.codec().id(), reader.key)?, engine.now());
+        let read = self.call(self.config.tier.read(Some(&name), markers)).await.ok()?;
+        match Record::read(&read.value.as_ref()?.0) {
+            Some(Record::Value(value)) => return self.valid(value, reader, (&read, read_at), markers).await,
+            Some(Record::Claim(_)) => {}
+            None => self.record_unreadable(),
+        }
+        None
+    }
+
+    /// The value that `read` has found, unless it is too old, invalidated, or made by other code.
+    pub(super) async fn valid(
+        &self,
+        value: Value,
+        reader: Reader<'_>,
+        (read, read_at): (&TierRead, Tick),
+        markers: &[String],
+    ) -> Option<FoundInTier> {
+        let (stored, remaining) = read.value.as_ref()?;
+        let life = reader.life_of(&value, *remaining, read_at)?;
+        self.is_own(&value, reader.key, reader.namespace).then_some(())?;
+        self.check(value, (stored, life), markers, read).await
+    }
+
     /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
     /// current state. `None` if the value is not valid.
-    pub(super) async fn check(
+    async fn check(
         &self,
         Value { markers, payload, .. }: Value,
         (stored, life): (&Bytes, Life),
@@ -130,6 +157,8 @@ impl SecondTier {
             markers.iter().map(|(name, marker)| (name, *marker)).collect();
         let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
         let stored = |name: &String| in_record.get(name).copied();
+        let is_portable =
+            |name: &String| declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
         let mut copy_use = CopyUse::under(read.lease.clone());
         // As they were just read. Those of the record are equal, but may not tell their time.
         let mut seen: Vec<_> =
@@ -139,9 +168,9 @@ impl SecondTier {
             // tags.
             let holds = |name: &String| match stored(name) {
                 Some(marker) => current(name) == Some(marker),
-                // The queries of releases before 0.1.14 lack the second form of their tags.
+                // Before 0.1.14, the tags of queries and keys with type arguments had no second form.
                 None => {
-                    self.names.tag_of(name).is_some_and(is_internal)
+                    (self.names.tag_of(name).is_some_and(is_internal) || is_portable(name))
                         && !current(name).is_some_and(|it| it.is_change())
                 }
             };
@@ -169,6 +198,6 @@ impl SecondTier {
             .filter(|(name, _)| !positions.contains_key(name))
             .flat_map(|(name, _)| self.names_of(name))
             .collect();
-        Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: SeenMarkers::new(&seen) })
+        Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
     }
 }

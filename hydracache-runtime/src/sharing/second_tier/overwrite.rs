@@ -38,11 +38,13 @@ pub(super) struct Overwrite {
 }
 
 impl Overwrite {
-    /// Call it before step 1.
-    pub(super) fn begin(tier: &Arc<SecondTier>, key: &str) -> Self {
-        let marker = tier.names.key(key);
-        tier.overwrites.0.lock().entry(marker.clone()).or_default().open += 1;
-        Self { tier: Arc::clone(tier), marker }
+    /// Call it before step 1. Returns one for each marker of the key.
+    pub(super) fn begin(tier: &Arc<SecondTier>, key: &str) -> Vec<Self> {
+        let begin = |marker: String| {
+            tier.overwrites.0.lock().entry(marker.clone()).or_default().open += 1;
+            Self { tier: Arc::clone(tier), marker }
+        };
+        tier.names.of_key(key).map(begin).collect()
     }
 
     /// Call it just before step 2.
@@ -84,6 +86,24 @@ impl SecondTier {
                 all.entry(marker).and_modify(|state| state.invalidations += 1);
             }
         }
+    }
+
+    /// Changes the markers of a key, and updates them in `seen`. Returns whether no other write had changed
+    /// them, or `None` if one may be unchanged.
+    pub(super) async fn change_key_from(&self, key: &str, seen: &mut [(String, Marker)]) -> Option<bool> {
+        let mut is_alone = true;
+        for own in self.names.of_key(key) {
+            let (_, marker) = seen.iter_mut().find(|(name, _)| *name == own)?;
+            match self
+                .call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl()))
+                .await
+                .ok()?
+            {
+                Some(new) => *marker = new,
+                None => is_alone = false,
+            }
+        }
+        Some(is_alone)
     }
 
     /// Changes markers in their order, except that those of overwrites come last.

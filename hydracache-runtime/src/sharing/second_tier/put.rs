@@ -1,7 +1,7 @@
 //! The value of a `put`.
 
 use super::record_of::{Encoder, Kept};
-use super::types::group_of;
+use super::types::Group;
 use super::{SecondTier, second_tier};
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
@@ -9,7 +9,7 @@ use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::entry::encoding::Envelope;
 use crate::invalidation::{Resolver, Ticket, ticket};
-use crate::key::{KeyRef, StoreKey, is_private};
+use crate::key::{KeyRef, StoreKey};
 use crate::lease::SeenMarkers;
 use crate::sharing::bus_worker::Link;
 use crate::sharing::link;
@@ -84,18 +84,20 @@ impl SecondTier {
         );
         done.published();
         let Some(markers) = created.markers.into_iter().collect::<Option<Vec<_>>>() else { return Ok(()) };
-        if is_private(key.as_str()) {
+        if self.stays_here(key.as_str()) {
             return Ok(());
         }
         let Some(payload) = encoder.encode(&entry) else { return Ok(()) };
         let fingerprint = Envelope::open(&payload)?.fingerprint;
-        let name = self.names.value(fingerprint, encoder.codec.id(), key.as_str());
+        let Some(name) = self.name_of_value(fingerprint, encoder.codec.id(), key.as_str()) else {
+            return Ok(());
+        };
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
         let replaces = Token::of_present(present.as_ref());
         let markers: Vec<_> = names.into_iter().zip(markers).collect();
         let Some((record, ttl)) = kept.write(self, &markers, &payload) else { return Ok(()) };
         entry.set_record(Token::of(&record).id());
-        self.list_type(group_of(key.as_str()), fingerprint).await;
+        self.list_type(Group::of(key.as_str()), fingerprint, &entry).await;
         let stored = self.replace(&name, &replaces, Some((record, ttl))).await?;
         Counts::increment(if stored { &self.counts.stores } else { &self.counts.refused_stores });
         Ok(())

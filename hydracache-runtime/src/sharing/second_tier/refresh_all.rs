@@ -8,6 +8,7 @@ use foldhash::HashSet;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::SecondTier;
+use crate::entry::encoding::note;
 use crate::lease::Marker;
 use crate::sharing::tier::{Record, TierRead};
 
@@ -45,16 +46,10 @@ impl SecondTier {
         payload: Option<&Bytes>,
         markers: &mut [(String, Marker)],
     ) -> Option<()> {
-        let own = self.names.key(&key);
-        let (_, marker) = markers.iter_mut().find(|(name, _)| *name == own)?;
-        let new = if payload.is_some() && payload == stored.as_ref() {
-            Some(*marker)
-        } else {
-            self.call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl())).await.ok()?
-        };
+        let is_same = stored.zip(payload).is_some_and(|(stored, new)| note::is_same_value(&stored, new));
+        let is_alone = is_same || self.change_key_from(&key, markers).await?;
         self.count_as_refreshed(&key);
-        *marker = new?;
-        Some(())
+        is_alone.then_some(())
     }
 
     /// The tier has no older value of this key any more.

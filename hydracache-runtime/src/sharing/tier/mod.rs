@@ -72,6 +72,12 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
         "second tier"
     }
 
+    /// A text that is the same for tiers with the same data. With `None`, any other tier may have them.
+    #[doc(hidden)]
+    fn place(&self) -> Option<String> {
+        None
+    }
+
     /// Checks the settings of the tier. [`try_build`](crate::LocalBuilder::try_build) returns the error.
     ///
     /// # Errors

@@ -9,7 +9,7 @@
 //! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
 //! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
 //! | `cache:c:h:<number>` | the claim that stands for all keys of the bulk loads of one process |
-//! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them |
+//! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them. A key with type arguments has a second one without their modules |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
 //! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
@@ -23,7 +23,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::invalidation::CacheInvalidation;
 use crate::key::tag::forms;
-use crate::key::{escape_into, in_all_versions, stored, without_version};
+use crate::key::{escape_into, in_all_versions, stored, type_arguments, without_version};
 use crate::lease::NearCopies;
 
 /// The number of epochs.
@@ -33,7 +33,7 @@ const EPOCHS: u64 = 16;
 const CONCEALED: &str = ":%#";
 
 /// Creates the names of one cache.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Names {
     /// The escaped name of the cache and a `:`.
     prefix: String,
@@ -45,6 +45,11 @@ impl Names {
         escape_into(cache, |piece| prefix.push_str(piece));
         prefix.push(':');
         Self { prefix }
+    }
+
+    /// Whether the cache was given no `name`.
+    pub(crate) fn are_default(&self) -> bool {
+        self.prefix == "default:"
     }
 
     fn name(&self, kind: char, rest: &str) -> String {
@@ -86,6 +91,19 @@ impl Names {
         self.name('k', &without_version(key))
     }
 
+    /// For the marker of a key with type arguments: the one that it shares with other modules of the types.
+    pub(crate) fn portable(&self, marker: &str) -> Option<String> {
+        let (_, key) = self.parts_of(marker).filter(|(kind, _)| *kind == "k")?;
+        Some(self.name('k', &type_arguments::portable(key)?))
+    }
+
+    /// The markers that a write of a key changes.
+    pub(crate) fn of_key(&self, key: &str) -> impl Iterator<Item = String> + use<> {
+        let marker = self.key(key);
+        let portable = self.portable(&marker);
+        std::iter::once(marker).chain(portable)
+    }
+
     /// The marker of all keys that share their first segment with `key`.
     fn namespace(&self, key: &str) -> String {
         let key = without_version(key);
@@ -113,14 +131,14 @@ impl Names {
 
     /// The markers on which an entry depends.
     pub(crate) fn of_entry<'a>(&self, key: &str, tags: impl Iterator<Item = &'a str>) -> Vec<String> {
-        let own = [self.all(), self.namespace(key), self.key(key)];
-        own.into_iter().chain(tags.map(|tag| self.tag(tag))).collect()
+        let own = [self.all(), self.namespace(key)];
+        own.into_iter().chain(self.of_key(key)).chain(tags.map(|tag| self.tag(tag))).collect()
     }
 
     /// The markers that an invalidation changes, in this order.
     pub(crate) fn of_invalidation(&self, what: &CacheInvalidation) -> Vec<String> {
         match what {
-            CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => vec![self.key(key)],
+            CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => self.of_key(key).collect(),
             CacheInvalidation::Tag(tag) => {
                 let of_form =
                     |form: &str| [self.name('e', &Self::epoch_of(form).to_string()), self.tag(form)];

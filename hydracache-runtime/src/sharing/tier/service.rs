@@ -168,6 +168,10 @@ where
         self.tier.as_ref().map_or("service", |tier| tier.name())
     }
 
+    fn place(&self) -> Option<String> {
+        self.tier.as_ref()?.place()
+    }
+
     fn check(&self) -> CacheResult<()> {
         self.tier.as_ref().map_or(Ok(()), |tier| tier.check())
     }

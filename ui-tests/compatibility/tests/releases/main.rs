@@ -9,3 +9,4 @@ mod program_of_f0551b1;
 mod program_of_f41efbd;
 mod stored;
 mod tiers;
+mod without_terms;

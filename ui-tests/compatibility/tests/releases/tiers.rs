@@ -155,7 +155,7 @@ async fn the_pins_of_the_disk_tier_and_the_outline_of_a_value() {
 }
 
 /// Otherwise the test would fail ten years after the sample was written.
-fn copy_without_expiry(from: &Path, to: &Path) {
+pub(crate) fn copy_without_expiry(from: &Path, to: &Path) {
     if from.is_dir() {
         fs::create_dir_all(to).unwrap();
         for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {

@@ -139,3 +139,66 @@ fn short_processes_store_a_value_once_its_markers_are_older_than_the_lag() {
         .await;
     });
 }
+
+#[cached(name = "quote", ttl = "12h")]
+async fn quote() -> Row {
+    load()
+}
+
+#[test]
+fn find_and_get_do_not_let_a_value_outlive_a_lowered_ttl() {
+    on_both(async |shared| {
+        shared.run(async { (quote().await, by_flag(3_600).await) }).await.0.unwrap();
+        let [early, late] = [(); 2].map(|()| shared.configured("functions.quote.ttl = '10m'"));
+        assert_eq!(on(&early, async { (quote::find().await, quote::peek()) }).await, (Some(1), Some(1)));
+        shared.advance(601);
+        shared.set(2);
+        for process in [&early, &late] {
+            assert_eq!(on(process, async { quote::find().await }).await, None);
+        }
+        on(&late, async { (cache().get::<u64>(quote::key()).await.unwrap(), by_flag::find().await) }).await;
+        assert_eq!(on(&late, async { [quote().await, by_flag(600).await] }).await, [Ok(2); 2]);
+    });
+}
+
+#[cached(skip(now), ttl = |_| Duration::from_secs(1_000_u64.saturating_sub(now)), stale_on_error = "1h")]
+async fn until_deadline(now: u64) -> Row {
+    load()
+}
+
+#[test]
+fn a_ttl_until_a_deadline_ends_there_in_each_process() {
+    on_both(async |shared| {
+        shared.run(until_deadline(0)).await.unwrap();
+        shared.advance(700);
+        assert_eq!((shared.run(until_deadline(700)).await, shared.loads()), (Ok(1), 1));
+        shared.advance(400);
+        shared.set(0);
+        assert_eq!((shared.run(until_deadline(1_100)).await, shared.loads()), (Ok(1), 2), "it is stale");
+    });
+}
+
+#[test]
+fn a_closure_that_returns_less_than_the_rest_of_the_life_counts_from_the_load() {
+    on_both(async |shared| {
+        shared.run(until_deadline(0)).await.unwrap();
+        shared.advance(200);
+        shared.set(2);
+        assert_eq!(shared.run(until_deadline(900)).await, Ok(2));
+    });
+}
+
+#[cached(ttl = "1m", stale_on_error = "1h")]
+fn of_type<T: 'static>() -> Result<u64, &'static str> {
+    load()
+}
+
+#[test]
+fn an_expired_key_with_a_type_argument_keeps_its_stale_window() {
+    on_both(async |shared| {
+        shared.run(async { of_type::<String>() }).await.unwrap();
+        shared.run(async { of_type::expire::<String>().await }).await.unwrap();
+        shared.set(0);
+        assert_eq!((shared.run(async { of_type::<String>() }).await, shared.loads()), (Ok(1), 2));
+    });
+}

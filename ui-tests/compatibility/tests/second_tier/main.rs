@@ -6,9 +6,11 @@
 mod ages;
 mod dependencies;
 mod entities;
+mod named_caches;
 mod outages;
 mod reads;
 mod refreshes;
 mod releases;
+mod settings;
 mod support;
 mod writes;

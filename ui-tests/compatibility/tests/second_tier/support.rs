@@ -77,12 +77,21 @@ impl Shared {
     }
 
     pub(crate) fn builder(&self, settings: LocalBuilder) -> RuntimeBuilder {
+        Runtime::builder().cache(self.with_tier(settings)).provide(Arc::clone(&self.source))
+    }
+
+    /// A process with settings in TOML.
+    pub(crate) fn configured(&self, settings: &str) -> Runtime {
+        let builder = self.builder(HydraCache::local().clock(self.clock.clone()));
+        builder.config(hydracache::HydraCacheConfig::from_toml(settings)).build().unwrap()
+    }
+
+    pub(crate) fn with_tier(&self, settings: LocalBuilder) -> LocalBuilder {
         let tier: Box<dyn Tier> = match &self.place[..] {
             [url, prefix] => Box::new(RedisTier::connect(url.as_str()).prefix(prefix)),
             folder => Box::new(DiskTier::open(&folder[0])),
         };
-        let cache = settings.tier(Controlled(tier, Arc::clone(&self.control))).tier_timeout(HUNG);
-        Runtime::builder().cache(cache).provide(Arc::clone(&self.source))
+        settings.tier(Controlled(tier, Arc::clone(&self.control))).tier_timeout(HUNG)
     }
 
     /// Runs a call in a new process, which ends afterwards.

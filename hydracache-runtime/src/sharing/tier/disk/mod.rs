@@ -171,6 +171,10 @@ impl Tier for DiskTier {
         "Disk"
     }
 
+    fn place(&self) -> Option<String> {
+        Some(self.path.components().collect::<PathBuf>().display().to_string())
+    }
+
     fn check(&self) -> CacheResult<()> {
         let problem = if self.path.as_os_str().is_empty() {
             "the folder of the disk tier is empty text; name one, such as `.cache`".to_owned()

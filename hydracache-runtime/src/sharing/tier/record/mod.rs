@@ -239,9 +239,13 @@ impl Claim {
     }
 }
 
-/// The fingerprints of the stored types, each with the group of its keys; the oldest first.
+/// The fingerprints of the stored types; the oldest first.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Types(Vec<(u8, u64)>);
+pub(crate) struct Types {
+    by_group: Vec<(u8, u64)>,
+    /// Earlier releases ignore this list, and drop it when they write the record.
+    by_family: Vec<(u64, u64)>,
+}
 
 impl Types {
     const LETTER: u8 = b'L';
@@ -250,30 +254,57 @@ impl Types {
     /// Empty if the bytes are no such record.
     pub(crate) fn read(stored: &Bytes) -> Self {
         let rest = &mut stored.slice(TOKEN.min(stored.len())..);
-        let all = take_list(rest, |rest| Some((take(rest, 1)?[0], take_word(rest)?)));
-        Self(all.filter(|_| stored.first() == Some(&Self::LETTER)).unwrap_or_default())
+        let by_group = take_list(rest, |rest| Some((take(rest, 1)?[0], take_word(rest)?)));
+        let by_family =
+            take_list(rest, |rest| Some((take_word(rest)?, take_word(rest)?))).unwrap_or_default();
+        let by_group = by_group.filter(|_| stored.first() == Some(&Self::LETTER));
+        by_group.map(|by_group| Self { by_group, by_family }).unwrap_or_default()
     }
 
     /// Returns whether it is new.
     pub(crate) fn add(&mut self, group: u8, fingerprint: u64) -> bool {
-        let is_new = !self.0.contains(&(group, fingerprint));
-        self.0.extend(is_new.then_some((group, fingerprint)));
-        self.0.drain(..self.0.len().saturating_sub(Self::MOST));
+        Self::add_to(&mut self.by_group, (group, fingerprint))
+    }
+
+    /// Returns whether it is new.
+    pub(crate) fn add_to_family(&mut self, family: u64, fingerprint: u64) -> bool {
+        Self::add_to(&mut self.by_family, (family, fingerprint))
+    }
+
+    fn add_to<T: PartialEq>(list: &mut Vec<T>, one: T) -> bool {
+        let is_new = !list.contains(&one);
+        list.extend(is_new.then_some(one));
+        list.drain(..list.len().saturating_sub(Self::MOST));
         is_new
     }
 
     /// The newest first.
     pub(crate) fn of(&self, group: u8) -> impl Iterator<Item = u64> {
-        self.0.iter().rev().filter(move |(known, _)| *known == group).map(|(_, fingerprint)| *fingerprint)
+        self.by_group
+            .iter()
+            .rev()
+            .filter(move |(known, _)| *known == group)
+            .map(|(_, fingerprint)| *fingerprint)
+    }
+
+    /// The newest first.
+    pub(crate) fn of_family(&self, family: u64) -> impl Iterator<Item = u64> {
+        self.by_family
+            .iter()
+            .rev()
+            .filter(move |(known, _)| *known == family)
+            .map(|(_, fingerprint)| *fingerprint)
     }
 
     pub(crate) fn write(&self) -> Bytes {
-        let mut out = begin(Self::LETTER, 2 + 9 * self.0.len());
-        put_number(&mut out, self.0.len());
-        for (group, fingerprint) in &self.0 {
+        let mut out = begin(Self::LETTER, 4 + 9 * self.by_group.len() + 16 * self.by_family.len());
+        put_number(&mut out, self.by_group.len());
+        for (group, fingerprint) in &self.by_group {
             out.push(*group);
             put_words(&mut out, &[*fingerprint]);
         }
+        put_number(&mut out, self.by_family.len());
+        self.by_family.iter().for_each(|(family, fingerprint)| put_words(&mut out, &[*family, *fingerprint]));
         out.into()
     }
 }

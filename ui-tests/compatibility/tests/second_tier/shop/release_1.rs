@@ -1,6 +1,9 @@
 //! Release 1 of a program. Each function returns the `source` of the run that has loaded it.
 
+#[path = "attributes_1.rs"]
+mod attributes;
 mod run;
+mod tasks;
 
 use hydracache::cached;
 

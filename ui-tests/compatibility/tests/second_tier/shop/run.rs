@@ -42,9 +42,10 @@ pub(crate) fn run() {
     };
     Runtime::builder().cache(cache).install().expect("the settings are valid");
     let source = arguments[arguments.len() - 1].parse().expect("it is a number");
-    match std::env::var("SHOP_STOCK").as_deref() {
+    match std::env::var("SHOP_TASKS").as_deref() {
         Ok("read") => return print!("{}", offer(source)),
-        Ok(_) => return stock::invalidate(1).fire(),
+        Ok("write") => return stock::invalidate(1).fire(),
+        Ok(tasks) => return crate::tasks::run(tasks, source),
         Err(_) => {}
     }
     let (of_version, of_body) = (invoice(3, false, source), invoice(3, true, source));

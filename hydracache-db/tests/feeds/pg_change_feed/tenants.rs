@@ -1,0 +1,52 @@
+//! A schema for each tenant, with the same table in each.
+
+use hydracache_db::{DbCache, DbErrorKind, outbox, postgres};
+use hydracache_runtime::HydraCache;
+use sqlx::PgPool;
+use sqlx::postgres::PgConnectOptions;
+
+use crate::pg_change_feed::{Service, User, run, servers};
+
+async fn tenants() -> Option<Vec<PgPool>> {
+    let options: PgConnectOptions = servers::postgres().await?.parse().unwrap();
+    let common = PgPool::connect_with(options.clone()).await.unwrap();
+    outbox::migrate(&common).await.unwrap();
+    let of_outbox: String =
+        sqlx::query_scalar("select current_schema()::text").fetch_one(&common).await.unwrap();
+    let mut pools = Vec::new();
+    for schema in ["north", "south"].map(servers::unique) {
+        let table = format!("{schema}.users as select 1::bigint as id, 'Ada' as name, 7 as tenant");
+        run(&common, &format!("create schema {schema}; create table {table}")).await;
+        let pool = PgPool::connect_lazy_with(
+            options.clone().options([("search_path", format!("{schema}, {of_outbox}"))]),
+        );
+        postgres::install_triggers::<User>(&pool).await.unwrap();
+        pools.push(pool);
+    }
+    Some(pools)
+}
+
+#[tokio::test]
+async fn the_migration_of_each_tenant_is_noticed() {
+    for pool in tenants().await.unwrap_or_default() {
+        let service = Service::following(pool).await;
+        assert_eq!(service.name(1).await.as_deref(), Some("Ada"));
+        service.write("alter table users alter name type text using upper(name)").await;
+        assert_eq!(service.name(1).await.as_deref(), Some("ADA"));
+        assert_eq!(service.feed.status().limitation, None);
+    }
+}
+
+#[tokio::test]
+#[cfg_attr(not(debug_assertions), ignore = "only debug builds check it")]
+async fn one_db_cache_refuses_a_second_schema() {
+    let Some(pools) = tenants().await else { return };
+    let users = DbCache::new(HydraCache::local().build(), "users");
+    let read = async |pool: &PgPool| {
+        users.for_entity::<User>(1).sqlx_one(pool, sqlx::query_as("select * from users")).await
+    };
+    read(&pools[0]).await.unwrap();
+    let other_settings = (*pools[0].connect_options()).clone().options([("statement_timeout", "1h")]);
+    read(&PgPool::connect_lazy_with(other_settings)).await.unwrap();
+    assert_eq!(read(&pools[1]).await.unwrap_err().kind(), DbErrorKind::OtherDatabase);
+}

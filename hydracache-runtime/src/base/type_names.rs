@@ -1,0 +1,47 @@
+//! Reads the results of `type_name` without relying on modules. Programs move their types, and so does `std`.
+
+/// `Vec<User>` for `alloc::vec::Vec<app::User>`. `separator` is `::`, or its escaped form.
+pub(crate) fn without_modules(name: &str, separator: &str) -> String {
+    let parts = name.split_inclusive(separator);
+    parts
+        .map(|part| part.strip_suffix(separator).map_or(part, |path| path.trim_end_matches(is_of_word)))
+        .collect()
+}
+
+/// For a generic type of the standard library: its bare name, and the text after its `<`.
+pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
+    let (path, arguments) = name.split_once('<').filter(|_| is_of_std(name))?;
+    Some((path.rsplit(':').next()?, arguments))
+}
+
+/// Whether the type is made only of primitives and types of the standard library.
+pub(crate) fn is_only_of_std(name: &str) -> bool {
+    name.split(|c| !is_of_word(c) && c != ':').all(|path| !path.contains(':') || is_of_std(path))
+}
+
+/// The path of a type without its arguments.
+pub(crate) fn path_of(name: &str) -> &str {
+    name.split(['<', '>']).next().unwrap_or_default()
+}
+
+fn is_of_std(path: &str) -> bool {
+    ["core::", "alloc::", "std::"].iter().any(|library| path.starts_with(library))
+}
+
+fn is_of_word(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_' || !c.is_ascii()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn modules_do_not_count() {
+        for name in ["alloc::sync::Arc<(a::B, [u8; 2])>", "alloc::rcs::arc::Arc<(a::é::B, [u8; 2])>"] {
+            assert_eq!(without_modules(name, "::"), "Arc<(B, [u8; 2])>");
+            assert_eq!((generic_of_std(name).unwrap().0, is_only_of_std(name)), ("Arc", false));
+        }
+        assert_eq!((generic_of_std("app::Arc<u8>"), is_only_of_std("alloc::vec::Vec<u8>")), (None, true));
+    }
+}

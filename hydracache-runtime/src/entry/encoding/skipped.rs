@@ -1,0 +1,107 @@
+//! Finds fields that serde leaves out, in a value that cannot be compared with what its bytes give.
+//!
+//! A struct that is larger than the fields which it reads has another one. That misses a field which fits
+//! into the padding. The derive of an entity sees the attribute itself.
+
+use std::any::type_name;
+use std::fmt;
+
+use super::codec::{CacheCodec, CodecError};
+use super::narrow::{Measured, measure};
+use super::{Read, debug_text, read_with, serializable, shape};
+use crate::base::sync::PlainMutex;
+use crate::base::type_names::{is_only_of_std, path_of};
+use crate::entry::Unfinished;
+use crate::key::definitions::StoredEntity;
+
+static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new());
+
+/// Lets values with a `T` leave their process, although serde skips a field of `T`. Other processes get the
+/// default of that field.
+///
+/// Call it at start-up in each process. `T` is the struct that the warning names, or the whole cached type. A
+/// value that differs by `PartialEq` or `Debug` still stays in its process.
+///
+/// ```
+/// #[derive(Clone, serde::Serialize, serde::Deserialize)]
+/// struct Article {
+///     markdown: String,
+///     #[serde(skip)]
+///     html: std::sync::OnceLock<String>,
+/// }
+///
+/// hydracache_runtime::share_anyway::<Article>();
+/// ```
+pub fn share_anyway<T: ?Sized>() {
+    let mut all = SHARED_ANYWAY.lock();
+    if !all.contains(&type_name::<T>()) {
+        all.push(type_name::<T>());
+    }
+}
+
+/// A struct with a field that is not in its bytes.
+pub(super) struct Skipped {
+    within: Measured,
+    field: Option<&'static str>,
+}
+
+/// Decodes a value of the type `name`, and finds the structs in it that have a skipped field.
+pub(super) fn read(
+    (read_value, name): (Read, &str),
+    bytes: &[u8],
+    codec: &dyn CacheCodec,
+) -> Result<(Unfinished, Vec<Skipped>), CodecError> {
+    if is_only_of_std(name) {
+        return Ok((super::read(read_value, bytes, codec)?, Vec::new()));
+    }
+    let is_allowed = |path| SHARED_ANYWAY.lock().iter().any(|it| *it == name || path_of(it) == path);
+    let measured = |omitted: &[&'static str]| {
+        let mut structs = Vec::new();
+        let value = read_with(bytes, codec, &mut |bytes| measure(bytes, read_value, omitted, &mut structs));
+        let all = structs.into_iter().filter_map(Skipped::of);
+        (value, all.filter(|skipped| !is_allowed(skipped.within.path)).collect::<Vec<_>>())
+    };
+    let (value, found) = measured(&[]);
+    let value = value?;
+    // The room may be that of a field with `skip_serializing_if`. If a type refuses the stand-in for one,
+    // what was measured until then still counts.
+    let omitted = if found.is_empty() { Vec::new() } else { shape::omitted_fields(serializable(&value)) };
+    Ok((value, if omitted.is_empty() { found } else { measured(&omitted).1 }))
+}
+
+/// The same for a reader whose writer could not look for them.
+pub(super) fn refuse(
+    of_type: (Read, &str),
+    bytes: &[u8],
+    codec: &dyn CacheCodec,
+) -> Result<Unfinished, CodecError> {
+    let (value, found) = read(of_type, bytes, codec)?;
+    found.first().map_or(Ok(value), |skipped| Err(CodecError::new(format!("it {skipped}"))))
+}
+
+impl Skipped {
+    fn of(within: Measured) -> Option<Self> {
+        let mut entities = inventory::iter::<StoredEntity>.into_iter();
+        let field = entities.find_map(|entity| entity.skipped_field.filter(|_| entity.has_path(within.path)));
+        (within.has_room || field.is_some()).then_some(Self { within, field })
+    }
+
+    /// Whether the `Debug` text of the decoded value shows the field, so that it was compared.
+    pub(super) fn is_shown_in(&self, text: &str) -> bool {
+        let Measured { path, fields, count, .. } = self.within;
+        debug_text::shows_empty_extras(text, path.rsplit(':').next().unwrap_or_default(), (fields, count))
+    }
+}
+
+/// The text continues a sentence that begins with the cached type.
+impl fmt::Display for Skipped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let field = self.field.map_or_else(|| "a field".to_owned(), |name| format!("the field `{name}`"));
+        write!(
+            f,
+            "may lose {field} of `{0}`, which serde skips; if its default will do, call \
+             `hydracache::value::share_anyway::<{0}>()` at start-up",
+            self.within.path
+        )
+    }
+}

@@ -1,0 +1,66 @@
+//! The settings of functions that decide which values leave the process, and which come in.
+//!
+//! A tier knows only keys, and no runtime. So each runtime lists them here while it lives.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+
+use super::function::function_of;
+use crate::base::sync::PlainMutex;
+
+static ALL: PlainMutex<Vec<Weak<Listed>>> = PlainMutex::new(Vec::new());
+
+/// Spares most programs the lock.
+static ARE_USED: AtomicBool = AtomicBool::new(false);
+
+/// The settings of one function.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Overrides {
+    pub(crate) memory_only: bool,
+    pub(crate) version: Option<u64>,
+    pub(crate) independent: Option<bool>,
+}
+
+/// Keeps settings in force.
+#[derive(Debug)]
+pub(crate) struct Listed {
+    cache: Option<u64>,
+    function: &'static str,
+    overrides: Overrides,
+}
+
+impl Overrides {
+    /// `cache` is the id of an engine, or `None` for a function that may use any.
+    pub(crate) fn list(self, cache: Option<u64>, namespace: &'static str) -> Option<Arc<Listed>> {
+        (self != Self::default()).then_some(())?;
+        let listed = Arc::new(Listed { cache, function: function_of(namespace)?, overrides: self });
+        let mut all = ALL.lock();
+        all.retain(|earlier| earlier.strong_count() > 0);
+        all.push(Arc::downgrade(&listed));
+        ARE_USED.store(true, Ordering::Release);
+        Some(listed)
+    }
+
+    /// Those for a key or a namespace in one cache.
+    pub(crate) fn of_key(cache: u64, key: &str) -> Self {
+        function_of(key).map(|function| Self::of(Some(cache), function)).unwrap_or_default()
+    }
+
+    /// By the escaped name of a function. Of several runtimes with one cache, the latest wins.
+    pub(super) fn of(cache: Option<u64>, function: &str) -> Self {
+        let mut found = Self::default();
+        if !ARE_USED.load(Ordering::Acquire) {
+            return found;
+        }
+        for listed in ALL.lock().iter().filter_map(Weak::upgrade) {
+            if listed.function == function && cache.zip(listed.cache).is_none_or(|(one, other)| one == other)
+            {
+                found = Self {
+                    memory_only: found.memory_only || listed.overrides.memory_only,
+                    ..listed.overrides
+                };
+            }
+        }
+        found
+    }
+}

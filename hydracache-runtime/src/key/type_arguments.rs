@@ -1,0 +1,100 @@
+//! The type arguments in the key of a generic function, which another release may have in other modules.
+//!
+//! The key has their whole paths, because `user::Entity` and `post::Entity` must not share values. An
+//! invalidation must reach a moved type all the same:
+//!
+//! - In a second tier, a key also has the marker of its [`portable`] form.
+//! - A process that gets a key with an unknown type also invalidates it [`with_own_types`].
+
+use std::sync::OnceLock;
+
+use once_cell::race::OnceBox;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::definitions::Declared;
+use super::function::function_of;
+use super::segment::escape_into;
+use crate::base::type_names::without_modules;
+
+/// `::` in a segment.
+const SEPARATOR: &str = "%3A%3A";
+
+/// The types that keys of this process have had. The lists only grow, so that a call takes no lock.
+static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
+
+/// A pointer, so that the linker drops the code from a program without generic functions.
+static TRANSLATE: OnceLock<fn(&str) -> Vec<String>> = OnceLock::new();
+
+struct Seen {
+    name: &'static str,
+    segment: String,
+    portable: String,
+    next: OnceBox<Seen>,
+}
+
+impl Seen {
+    #[cold]
+    fn new(name: &'static str) -> Self {
+        TRANSLATE.get_or_init(|| translate);
+        let mut segment = String::new();
+        escape_into(name, |piece| segment.push_str(piece));
+        Self { name, portable: without_modules(&segment, SEPARATOR), segment, next: OnceBox::new() }
+    }
+
+    fn all() -> impl Iterator<Item = &'static Self> {
+        SEEN.iter().flat_map(|list| std::iter::successors(list.get(), |seen| seen.next.get()))
+    }
+
+    fn has(segment: &str) -> bool {
+        Self::all().any(|seen| seen.segment == segment)
+    }
+}
+
+/// Call it before a key with this type is used.
+pub(crate) fn remember(name: &'static str) {
+    let new = || Box::new(Seen::new(name));
+    let mut seen = SEEN[name.len() % SEEN.len()].get_or_init(new);
+    while !std::ptr::eq(seen.name, name) && seen.name != name {
+        seen = seen.next.get_or_init(new);
+    }
+}
+
+/// The first segment of a key, its types, each after a `:`, and the rest. The key may lack its version.
+pub(crate) fn split(key: &str) -> (&str, &str, &str) {
+    let (first, rest) = key.split_at(key.find(':').unwrap_or(key.len()));
+    let versions = Declared::all(xxh3_64(function_of(first).unwrap_or(first).as_bytes()));
+    let count = versions.map(|function| function.type_parameters).max().unwrap_or(0);
+    let (types, rest) = rest.split_at(rest.match_indices(':').nth(count).map_or(rest.len(), |(at, _)| at));
+    (first, types, rest)
+}
+
+/// The key without the modules of its types. `None` if it has none.
+pub(crate) fn portable(key: &str) -> Option<String> {
+    let (first, types, rest) = split(key);
+    types.contains(SEPARATOR).then(|| [first, &without_modules(types, SEPARATOR), rest].concat())
+}
+
+/// Whether this process may write the same key with other modules.
+pub(crate) fn may_have_moved(key: &str) -> bool {
+    split(key).1.split(':').any(|segment| segment.contains(SEPARATOR) && !Seen::has(segment))
+}
+
+/// The other keys of this process that a key of another one may mean.
+#[inline]
+pub(crate) fn with_own_types(key: &str) -> Vec<String> {
+    TRANSLATE.get().map_or_else(Vec::new, |translate| translate(key))
+}
+
+fn translate(key: &str) -> Vec<String> {
+    let (first, types, rest) = split(key);
+    if types.split(':').skip(1).all(Seen::has) {
+        return Vec::new();
+    }
+    let mut heads = vec![first.to_owned()];
+    for segment in types.split(':').skip(1) {
+        let portable = without_modules(segment, SEPARATOR);
+        let own = Seen::all().filter(|seen| seen.portable == portable);
+        heads = own.flat_map(|seen| heads.iter().map(|head| format!("{head}:{}", seen.segment))).collect();
+    }
+    heads.into_iter().map(|head| head + rest).collect()
+}

@@ -1,0 +1,73 @@
+//! Release 2 of functions whose bodies and versions stay the same.
+
+use hydracache::{HydraCacheEntity, cached};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::domain::Answer;
+
+mod domain {
+    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    pub(crate) struct Answer(pub(crate) u64);
+}
+
+#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "member", tags = ["club:{source}"])]
+pub(crate) struct Member {
+    #[hydracache(id)]
+    id: u8,
+    pub(crate) source: u64,
+}
+
+#[cached(name = "tag", version = 1, skip(source), tags = ["user:{id}"])]
+pub(crate) fn tag(id: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "tag_of_value", version = 1, skip(source), tags = |value| [format!("row:{value}")])]
+pub(crate) fn tag_of_value(id: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "entity", version = 1, skip(source))]
+pub(crate) fn entity(id: u8, source: u64) -> Member {
+    Member { id, source }
+}
+
+#[cached(name = "dependent", version = 1, skip(source))]
+pub(crate) fn dependent(id: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "key", version = 1, skip(source), key = id / 2)]
+pub(crate) fn key(id: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "swapped", version = 1, skip(source))]
+pub(crate) fn swapped(from: u8, to: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "unless", version = 1, skip(source), unless = |source| source % 10 == 1)]
+pub(crate) fn unless(id: u8, source: u64) -> u64 {
+    source
+}
+
+#[cached(name = "none", version = 1, skip(source), none = "skip")]
+pub(crate) fn none(id: u8, source: u64) -> Option<u64> {
+    (source % 10 != 1).then_some(source)
+}
+
+#[cached(name = "harmless", version = 1, skip(source), ttl = "1h", idle = "1h", wait_timeout = "1m")]
+pub(crate) fn harmless(id: u8, source: u64) -> u64 {
+    source
+}
+
+pub(crate) mod module {
+    hydracache::cached_defaults!(tags = ["module"]);
+
+    #[hydracache::cached(name = "default_tag", version = 1, skip(source))]
+    pub(crate) fn default_tag(id: u8, source: u64) -> u64 {
+        source
+    }
+}

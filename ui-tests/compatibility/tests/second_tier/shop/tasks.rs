@@ -1,0 +1,48 @@
+//! Calls the functions whose attributes or types differ between the releases.
+
+use hydracache::cached;
+
+use crate::attributes::module::default_tag;
+use crate::attributes::{Answer, dependent, entity, harmless, key, none, swapped, tag, tag_of_value, unless};
+
+fn call(function: &str, source: u64) -> u64 {
+    match function {
+        "tag" => tag(0, source),
+        "tag_of_value" => tag_of_value(0, source),
+        "default_tag" => default_tag(0, source),
+        "entity" => entity(0, source).source,
+        "dependent" => dependent(0, source),
+        "key" => key(0, source),
+        "swapped" => swapped(1, 2, source),
+        "unless" => unless(0, source),
+        "find_unless" => unless::find(0).unwrap_or(0),
+        "none" => none(0, source).unwrap_or(1),
+        "find_none" => none::find(0).map_or(0, |found| found.unwrap_or(1)),
+        "harmless" => harmless(0, source),
+        "moved" => moved(source)[0].0,
+        "find_moved" => moved::find().map_or(0, |found| found[0].0),
+        "generic" => generic::<Answer>(0, source),
+        "refresh_generic" => generic::refresh::<Answer>(0, source),
+        "invalidate_generic" => generic::invalidate::<Answer>(0).wait_blocking().map_or(1, |_| 0),
+        _ => caller(function.strip_prefix("caller_of_").expect("the task exists"), source),
+    }
+}
+
+#[cached(name = "caller", skip(source))]
+fn caller(function: &str, source: u64) -> u64 {
+    call(function, source)
+}
+
+#[cached(name = "moved", skip(source))]
+fn moved(source: u64) -> Vec<Answer> {
+    vec![Answer(source)]
+}
+
+#[cached(name = "generic", skip(source))]
+fn generic<T: 'static>(id: u8, source: u64) -> u64 {
+    source
+}
+
+pub(crate) fn run(tasks: &str, source: u64) {
+    print!("{:?}", tasks.split(' ').map(|task| call(task, source)).collect::<Vec<_>>());
+}
