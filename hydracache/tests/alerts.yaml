@@ -35,3 +35,16 @@ tests:
         eval_time: 3m
         exp_samples: [{ labels: '{alertname="HydraCacheUnconfirmedWrites",instance="b"}', value: 1 }]
       - { expr: ALERTS, eval_time: 9m, exp_samples: [] }
+  # `c` is cut off, so `a` and `c` miss each other.
+  - interval: 1m
+    input_series:
+      - { series: 'hydracache_cluster_node_missing{instance="a",missing_node="c"}', values: 1x3 }
+      - { series: 'hydracache_cluster_node_missing{instance="c",missing_node="a"}', values: 1x3 }
+      - { series: 'hydracache_cluster_spare_voters{instance="a"}', values: 0x3 }
+      - { series: 'hydracache_cluster_spare_voters{instance="c"}', values: 0x3 }
+      - { series: 'hydracache_cluster_has_lease{instance="a"}', values: 1x3 }
+      - { series: 'hydracache_cluster_has_lease{instance="c"}', values: 0x3 }
+    promql_expr_test:
+      - expr: sum by (alertname, missing_node) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="HydraCacheNodeMissing",missing_node="c"}', value: 1 }]

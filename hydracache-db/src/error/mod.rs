@@ -3,6 +3,8 @@
 mod context;
 mod driver;
 mod kind;
+#[cfg(any(feature = "sqlx", feature = "sea-orm", feature = "diesel"))]
+mod outbox_cure;
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -86,14 +88,11 @@ impl DbError {
         Self::caused_by(error.commit_kind(), Context::of("commit"), error)
     }
 
-    /// The error of a statement on the outbox tables. The message says how to create or upgrade them.
+    /// The error of a statement on the outbox tables. The message names the likely cure.
     #[cfg(any(feature = "sqlx", feature = "sea-orm", feature = "diesel"))]
     pub(crate) fn from_outbox(operation: &'static str, cause: impl Into<BoxError>) -> Self {
         let cause: Arc<dyn StdError + Send + Sync> = cause.into().into();
-        let message = format!(
-            "{cause} (if the outbox tables are missing or of an earlier release, run `hydracache_db::outbox::migrate(&pool)`, or \
-             the statements of `Dialect::migrations()` or `Dialect::upgrade_from(..)`)"
-        );
+        let message = format!("{cause} ({})", outbox_cure::of(&cause.to_string()));
         let (kind, context) = (DbErrorKind::Outbox, Context::of(operation));
         Self(Arc::new(Inner { kind, context, message, cause: Some(Cause::Other(cause)) }))
     }

@@ -35,7 +35,7 @@ pub(super) enum Reach {
 }
 
 impl Reach {
-    fn apply(self, cache: &HydraCache, what: &CacheInvalidation, publisher: &str) {
+    pub(super) fn apply(self, cache: &HydraCache, what: &CacheInvalidation, publisher: &str) {
         let applied = match (self, what) {
             // A changed table names the functions of this program, and the other one may have fewer.
             (Self::Tier, _) | (Self::TierHasIt, CacheInvalidation::Namespace(_)) => {

@@ -1,11 +1,10 @@
-//! Loaders that are called by name: reads the arguments from bytes, and writes the value as bytes.
+//! Loaders that are called by name: runs them, and writes the value as bytes.
 
 use std::any::type_name;
 use std::error::Error as StdError;
 use std::future::Future;
 use std::panic::resume_unwind;
 
-use bytes::Bytes;
 use serde::Serialize;
 use tokio::runtime::Handle;
 
@@ -13,7 +12,6 @@ use super::Returned;
 use super::request::{Report, with_origin, with_origin_blocking};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
-use crate::codegen::bounds::GivenSent;
 use crate::engine::TaskScope;
 use crate::engine::frame::with_reads;
 use crate::engine::{Engine, Frame, tracked_in};
@@ -21,67 +19,13 @@ use crate::entry::encoding::{self, PostcardCodec};
 use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::functions::for_peers::report_obstacle;
-use crate::functions::loader::{Loading, decode_first, encode, no_rest, not_provided};
+use crate::functions::loader::{Loading, encode, not_provided};
 use crate::functions::runtime::Runtime;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorProbe;
 use crate::nested::Reads;
 use crate::sharing::cluster::PeerValue;
 use crate::sharing::dependencies::dependencies_for_peer;
-
-/// The arguments of a call, read one after the other.
-#[derive(Debug)]
-pub struct SentArguments<'a> {
-    site: &'a CallSite,
-    rest: &'a [u8],
-}
-
-impl<'a> SentArguments<'a> {
-    /// Reads from `bytes`.
-    pub fn new(site: &'a CallSite, bytes: &'a [u8]) -> Self {
-        Self { site, rest: bytes }
-    }
-
-    /// The next argument.
-    pub fn next<T: GivenSent>(&mut self, name: &str) -> CacheResult<T> {
-        let (argument, rest) =
-            decode_first(self.site.name(), format_args!("the argument `{name}`"), self.rest)?;
-        self.rest = rest;
-        Ok(argument)
-    }
-
-    /// Checks that all bytes were read.
-    pub fn end(self) -> CacheResult<()> {
-        no_rest(self.site.name(), "the arguments", self.rest)
-    }
-}
-
-/// The arguments of a call for another node, written one after the other.
-#[derive(Debug)]
-pub struct ArgumentsToSend {
-    site: &'static CallSite,
-    written: CacheResult<Vec<u8>>,
-}
-
-impl ArgumentsToSend {
-    pub(super) fn new(site: &'static CallSite) -> Self {
-        Self { site, written: Ok(Vec::new()) }
-    }
-
-    /// Adds the next argument.
-    pub fn add(&mut self, name: &str, argument: &impl Serialize) {
-        let Ok(written) = &mut self.written else { return };
-        self.written = postcard::to_extend(argument, std::mem::take(written)).map_err(|error| {
-            let message =
-                format!("loader `{}`: the argument `{name}` cannot be serialized: {error}", self.site.name());
-            Error::new(ErrorKind::Encode, message)
-        });
-    }
-
-    pub(super) fn finish(self) -> CacheResult<Bytes> {
-        self.written.map(Bytes::from)
-    }
-}
 
 /// An instance from `RuntimeBuilder::provide`.
 pub fn provided_instance<T: ?Sized + Send + Sync + 'static>(

@@ -136,6 +136,31 @@ impl Claim {
         self.cancellation().is_some_and(|cancellation| cancellation.caller_left)
     }
 
+    /// Whether no caller drives this load. A load beside it takes its place, and so is no extra load.
+    pub(super) fn is_unattended(&self) -> bool {
+        self.cancellation().is_some() || self.is_parked()
+    }
+
+    /// Records that the load begins only now, because the owner of the key has not returned the value.
+    pub(crate) fn begin_after_owner(&self) {
+        let waited = self.engine.now().nanos_since(self.read_stamp.at);
+        self.rare_or_new().waited_for_owner.store(waited, Ordering::Relaxed);
+        self.restart_timeout();
+    }
+
+    /// Adds a load that has ended `took` nanoseconds after its read stamp to the usual time. A wait for a
+    /// silent owner does not count: it would make the next such wait longer.
+    #[inline]
+    pub(crate) fn add_to_usual_time(&self, took: u64) {
+        let waited = self.rare().map_or(0, |rare| rare.waited_for_owner.load(Ordering::Relaxed));
+        self.engine.load_times(self.counters.as_ref()).add(took.saturating_sub(waited));
+    }
+
+    /// How long a load of this function usually takes, in nanoseconds.
+    pub(crate) fn usual_time(&self) -> Option<u64> {
+        self.engine.load_times(self.counters.as_ref()).usual()
+    }
+
     fn is_parked(&self) -> bool {
         self.progress().is_some_and(Progress::is_parked)
     }
@@ -159,7 +184,7 @@ impl Claim {
 impl Slot {
     /// Whether a load may be started beside `claim`, which is overdue.
     pub(super) fn has_room_beside(&self, claim: &Claim) -> bool {
-        self.loads() < MAX_LOADS || claim.cancellation().is_some() || claim.is_parked()
+        self.loads() < MAX_LOADS || claim.is_unattended()
     }
 
     /// The current claim, if callers no longer wait for it.
@@ -173,15 +198,32 @@ impl Slot {
     }
 }
 
+/// Whether a caller should stop waiting for a load that is overdue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Leaving {
+    /// It may start another load, or join one that another caller has started.
+    Now,
+    /// Not while the budget of extra loads is used up.
+    WithPermit,
+    /// The key has enough loads.
+    Never,
+}
+
 impl Engine {
-    /// Whether a caller should stop waiting for `claim`, which is overdue: it may start another load, or
-    /// another caller has already started one, which it can join.
-    pub(crate) fn can_leave(&self, claim: &Claim) -> bool {
+    /// For the call `own`, which waits for `claim`. For `is_paid_for`, see `FlightRequest`.
+    pub(crate) fn can_leave(&self, claim: &Claim, own: &Claim, is_paid_for: bool) -> Leaving {
         let key = claim.key.as_ref();
-        self.locked(key, |shard, _| {
-            let Some(slot) = shard.slot(key) else { return true };
-            let is_current = slot.current.as_ref().is_some_and(|current| current.id() == claim.id());
-            !is_current || slot.has_room_beside(claim)
+        self.locked(key, |shard, _| match shard.slot(key) {
+            Some(slot) if slot.current.as_ref().is_some_and(|current| current.id() == claim.id()) => {
+                if !slot.has_room_beside(claim) {
+                    Leaving::Never
+                } else if is_paid_for || claim.is_unattended() || own.has_budget() {
+                    Leaving::Now
+                } else {
+                    Leaving::WithPermit
+                }
+            }
+            _ => Leaving::Now,
         })
     }
 

@@ -27,6 +27,7 @@ pub(crate) enum Obstacle {
     UnknownCondition,
     UnaskedKey,
     WaitTimeout,
+    ExtraLoads,
     TwoBodies,
     Unverified,
     OversizedBatch,
@@ -100,7 +101,7 @@ impl Obstacle {
             Self::Arguments => (
                 "arguments_not_sent",
                 "the owner of a key does not load it for other nodes",
-                "Use arguments that postcard can read back whole, and the same types on all nodes. Or remove `loader`",
+                "Use arguments that serde can read back whole, and the same types on all nodes. Or remove `loader`",
             ),
             Self::InvalidatesItself => (
                 "invalidates_itself",
@@ -150,6 +151,11 @@ impl Obstacle {
                 "a stale value is not served, because another process may have invalidated it",
                 "Bring the second tier back. If an invalidated value is better than an error, set \
                  `serve_unverified_stale` on the cache",
+            ),
+            Self::ExtraLoads => (
+                "extra_loads",
+                "a refresh or a hedged load was put off",
+                "That protects a slow source. If it has room, raise `max_extra_loads` of the cache",
             ),
             Self::WaitTimeout => (
                 "wait_timeout",

@@ -106,7 +106,7 @@ impl Loader {
         self.needs.iter().map(|need| (need.name)())
     }
 
-    pub(super) fn begin(&self, runtime: &Runtime, arguments: &[u8]) -> CacheResult<Loading> {
+    pub(crate) fn begin(&self, runtime: &Runtime, arguments: &[u8]) -> CacheResult<Loading> {
         (self.begin)(runtime, arguments)
     }
 

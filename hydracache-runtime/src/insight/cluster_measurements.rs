@@ -14,7 +14,16 @@ impl Insight {
             samples: vec![number(vec![("cluster_name", membership.cluster().to_owned())], value)],
             ..family(name, Kind::Gauge, help)
         };
-        vec![
+        let of_node =
+            |node| number(vec![("cluster_name", membership.cluster().to_owned()), ("missing_node", node)], 1);
+        let spare = session.spare_voters().map(|spare| {
+            gauge("hydracache_cluster_spare_voters", "How many more voters may fail.", spare as u64)
+        });
+        let mut all = vec![
+            Family {
+                samples: session.missing_nodes().into_iter().map(of_node).collect(),
+                ..gauge("hydracache_cluster_node_missing", "1 for each node that does not answer.", 0)
+            },
             gauge(
                 "hydracache_cluster_has_lease",
                 "1 while this node may answer from its caches, else 0.",
@@ -40,6 +49,8 @@ impl Insight {
                 "The nodes of the cluster, as this one knows them.",
                 membership.nodes().all().count() as u64,
             ),
-        ]
+        ];
+        all.extend(spare);
+        all
     }
 }

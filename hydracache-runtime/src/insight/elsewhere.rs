@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::Insight;
 use super::numbers::{float, millis, ratio, unix_millis, whole_millis};
 use crate::base::time::clock::nanos;
+use crate::observe::without_secrets;
 use crate::sharing::cluster::{ClusterLogStatus, ClusterRole, Session};
 use crate::sharing::session;
 use crate::sharing::tier::TierStatus;
@@ -23,6 +24,11 @@ pub struct ClusterReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<String>,
     members: Vec<NodeReport>,
+    /// The nodes that do not answer. The cluster drops them from `members` after a while.
+    missing: Vec<String>,
+    /// How many more voters may fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spare_voters: Option<usize>,
 }
 
 #[derive(Debug, Serialize)]
@@ -88,7 +94,7 @@ impl Insight {
     pub fn cluster(&self) -> Option<ClusterReport> {
         let session = self.session()?;
         let (own, nodes) = (session.diagnostics()?, session.membership().nodes());
-        let log = session.log_status();
+        let (log, missing) = (session.log_status(), session.missing_nodes());
         let weights: u64 = nodes.owners().map(|owner| u64::from(owner.weight())).sum();
         let members = nodes.all().map(|node| {
             let is_member = node.role() == ClusterRole::Member;
@@ -99,6 +105,7 @@ impl Insight {
                 role: if is_member { "member" } else { "client" },
                 state: match lease {
                     Some(Duration::ZERO) => "no_lease",
+                    _ if missing.iter().any(|id| id == node.node_id()) => "suspected",
                     _ if node.is_ready() => "serving",
                     _ => "joining",
                 },
@@ -119,6 +126,8 @@ impl Insight {
             position,
             leader,
             members,
+            missing,
+            spare_voters: session.spare_voters(),
         })
     }
 
@@ -157,7 +166,7 @@ impl Insight {
             unsent_invalidations: status.waiting_invalidations,
             opened_breaker: status.breaker_openings,
             breaker_opened_at: status.breaker_opened_at.map(unix_millis),
-            last_error,
+            last_error: last_error.as_deref().map(without_secrets),
             limitations: status.limitations,
             bytes: status.size.map(|size| size.bytes),
             max_bytes: status.size.map(|size| size.max_bytes),

@@ -10,12 +10,12 @@ use crate::base::time::clock::nanos;
 use crate::engine::Engine;
 use crate::functions::coverage::AuditCoverage;
 use crate::observe::Missed;
-use crate::observe::observe;
+use crate::observe::{observe, without_secrets};
 use crate::sharing::bus_worker::Link;
 use crate::sharing::cluster::Session;
-use crate::sharing::link;
 use crate::sharing::second_tier::tier_status;
 use crate::sharing::tier::TierStatus;
+use crate::sharing::{link, session};
 
 /// The state of all caches.
 #[derive(Debug, Serialize)]
@@ -49,11 +49,19 @@ struct Check {
     cure: Option<&'static str>,
 }
 
+impl Check {
+    fn without_secrets(self) -> Self {
+        Self { text: without_secrets(&self.text), ..self }
+    }
+}
+
 impl Insight {
     /// Whether the caches work, and the warnings about functions.
     pub fn health(&self) -> HealthReport {
+        let of_cluster =
+            [check_of_cluster, check_of_nodes].into_iter().filter_map(|check| check(self.session()?));
         let checks: Vec<_> =
-            self.caches.iter().flat_map(checks_of).chain(self.session().and_then(check_of_cluster)).collect();
+            self.caches.iter().flat_map(checks_of).chain(of_cluster).map(Check::without_secrets).collect();
         let all_well = checks.iter().all(|check| check.ok);
         let audit = self.audit();
         HealthReport {
@@ -107,10 +115,21 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
     let mut checks = vec![Check { what: "cache", name: name.clone(), ok: true, text, cure: None }];
     if let Some(tier) = tier_status(engine) {
         checks.push(check_of_tier(&tier));
+    } else if session(engine).and_then(Session::log_status).is_some() {
+        checks.extend(check_of_backlog(name, engine));
     } else if engine.has_bus() {
         checks.push(check_of_bus(name, engine));
     }
     checks
+}
+
+/// The log of a cluster is the bus of its caches, but operators know no bus there.
+fn check_of_backlog(name: &str, engine: &Engine) -> Option<Check> {
+    let link = link(engine)?;
+    let text =
+        format!("{} invalidations of {name} wait for the cluster: {}", link.waiting(), link.failure()?);
+    let cure = "Other nodes may return old values until this one reaches the leader. The invalidations are sent again by themselves";
+    Some(Check { what: "cluster", name: name.to_owned(), ok: false, text, cure: Some(cure) })
 }
 
 fn check_of_bus(name: &str, engine: &Engine) -> Check {
@@ -167,4 +186,21 @@ fn check_of_cluster(session: &Session) -> Option<Check> {
         (None, false, _) => (format!("lease of {name} valid"), None),
     };
     Some(Check { what: "cluster", name, ok: cure.is_none(), text, cure })
+}
+
+fn check_of_nodes(session: &Session) -> Option<Check> {
+    let (missing, name) = (session.missing_nodes(), session.membership().cluster().to_owned());
+    let who = match &missing[..] {
+        [] => return None,
+        [node] => format!("the node `{node}` of {name} does not answer"),
+        nodes => format!("the nodes `{}` of {name} do not answer", nodes.join("`, `")),
+    };
+    let text = match session.spare_voters() {
+        None => who,
+        Some(0) => format!("{who}, and no more voters may fail"),
+        Some(1) => format!("{who}, and 1 more voter may fail"),
+        Some(spare) => format!("{who}, and {spare} more voters may fail"),
+    };
+    let cure = "Check the process and the network in both directions, or start a replacement. Restart no other node until then";
+    Some(Check { what: "cluster", name: missing.join(", "), ok: false, text, cure: Some(cure) })
 }

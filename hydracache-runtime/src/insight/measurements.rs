@@ -150,6 +150,11 @@ impl Insight {
             Kind::Counter,
             "Stale values that were returned to callers.",
         );
+        let mut deferred = family(
+            "hydracache_deferred_loads_total",
+            Kind::Counter,
+            "Refreshes and hedged loads that were put off because of max_extra_loads.",
+        );
         for subject in &self.subjects {
             let counters = subject.counters();
             if subject.site().is_none() && counters.is_none_or(|counters| Totals::of(counters).calls == 0) {
@@ -181,6 +186,7 @@ impl Insight {
             let successes = counters.map_or(0, |counters| counters.sum(Count::LoadSuccess));
             loads.samples.push(number(with("outcome", "other"), successes));
             stale.samples.push(number(labels(), stats.stale_served + stats.stale_on_error_served));
+            deferred.samples.push(number(labels(), stats.deferred_loads));
             let profile = counters.and_then(|counters| counters.profile());
             let missed = counters.map(Totals::of).unwrap_or_default();
             for reason in MissReason::ALL {
@@ -190,7 +196,7 @@ impl Insight {
                 times.samples.push(distribution(labels(), &profile.loads.histogram(), profile.loads.total()));
             }
         }
-        vec![gets, misses, loads, times, stale]
+        vec![gets, misses, loads, times, stale, deferred]
     }
 }
 

@@ -18,6 +18,7 @@ use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::variable_of_function;
 use crate::functions::submitted::functions;
+use crate::observe::without_secrets;
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;
@@ -248,7 +249,7 @@ fn obstacles(facts: &Facts<'_>) -> Vec<Warning> {
         .map(|met| {
             let (kind, effect, fix) = met.obstacle.facts();
             let (first, rest) = effect.split_at(1);
-            let text = format!("{}{rest}: {}", first.to_uppercase(), met.why);
+            let text = format!("{}{rest}: {}", first.to_uppercase(), without_secrets(&met.why));
             facts.warning(Severity::Warning, kind, text, fix.to_owned())
         })
         .collect()

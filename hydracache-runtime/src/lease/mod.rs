@@ -4,6 +4,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `cluster.rs` | the permission of a node to answer from its cache |
+//! | `readers.rs` | the same for a cache with a bus or a follower |
 //! | `near_copies.rs` | how a second tier tells the memory of changes, and until when copies there may be used |
 //! | `near.rs` | what an entry knows of that |
 //! | `marker.rs` | one state of a tag or a key in a second tier |
@@ -12,6 +13,7 @@ mod cluster;
 mod marker;
 mod near;
 mod near_copies;
+mod readers;
 
 pub use cluster::ClusterLease;
 pub use marker::Marker;
@@ -19,3 +21,5 @@ pub(crate) use marker::random_number;
 pub(crate) use near::{Near, SeenMarkers};
 pub(crate) use near_copies::{CopyUse, LeaseEnd};
 pub use near_copies::{NearCopies, NearLease, Renewal};
+pub use readers::ReaderLease;
+pub(crate) use readers::ReaderLeases;

@@ -221,9 +221,11 @@ impl Dependencies {
     /// Whether the entry needs leases of other caches.
     pub(crate) fn has_other_leases(&self) -> bool {
         !planted(PlantedBug::OutlastsInnerLease)
-            && self.caches[1..]
-                .iter()
-                .any(|other| other.version_table.lease.is_some() || other.copies().next().is_some())
+            && self.caches[1..].iter().any(|other| {
+                other.version_table.lease.is_some()
+                    || !other.version_table.reader_leases.is_empty()
+                    || other.copies().next().is_some()
+            })
     }
 
     /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves
@@ -234,6 +236,7 @@ impl Dependencies {
                 .lease
                 .as_ref()
                 .is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
+                && version_table.reader_leases.are_valid()
                 && other.copies().map(|near| near.end()).min().is_none_or(|end| version_table.now() < end)
         };
         self.caches[1..].iter().all(may_answer) && self.hold()

@@ -9,7 +9,7 @@ use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick};
 use crate::key::tag::{TagTable, TagVersion};
 use crate::key::{covers, stored, without_version};
-use crate::lease::ClusterLease;
+use crate::lease::{ClusterLease, ReaderLeases};
 
 /// A cache whose entries depend on another one.
 pub(crate) trait Dependent: Send + Sync {
@@ -28,6 +28,7 @@ const SELF_INVALIDATIONS: u64 = 3;
 pub(crate) struct KeyVersionTable {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) lease: Option<Weak<dyn ClusterLease>>,
+    pub(super) reader_leases: Arc<ReaderLeases>,
     /// Each nested call needs it, so it is not looked up.
     pub(super) flush: Arc<TagVersion>,
     keys: TagTable,
@@ -48,11 +49,16 @@ pub(crate) struct KeyVersionTable {
 }
 
 impl KeyVersionTable {
-    pub(crate) fn new(clock: Arc<dyn Clock>, lease: Option<&Arc<dyn ClusterLease>>) -> Self {
+    pub(crate) fn new(
+        clock: Arc<dyn Clock>,
+        lease: Option<&Arc<dyn ClusterLease>>,
+        reader_leases: Arc<ReaderLeases>,
+    ) -> Self {
         let key_prefixes = TagTable::new();
         Self {
             clock,
             lease: lease.map(Arc::downgrade),
+            reader_leases,
             flush: key_prefixes.take(FLUSH),
             keys: TagTable::new(),
             rewritten_keys: TagTable::new(),

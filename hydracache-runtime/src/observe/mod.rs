@@ -12,6 +12,7 @@
 //! | `accesses.rs` | a sample of accesses, to simulate other cache sizes |
 //! | `reloads.rs` | stored values, to compare them with the value before |
 //! | `seen_tags.rs` | the tags that entries have had |
+//! | `secrets.rs` | nothing: it masks the URLs in errors |
 //! | `journal.rs` | invalidations and failed loads of all caches, with their author |
 
 mod absences;
@@ -21,6 +22,7 @@ pub(crate) mod journal;
 mod recent;
 mod recording;
 mod reloads;
+mod secrets;
 mod seen_tags;
 
 use std::sync::OnceLock;
@@ -36,6 +38,7 @@ pub(crate) use accesses::{Access, AccessLog};
 pub(crate) use recent::Recent;
 pub(crate) use recording::{broken_dependency, has_lagged, observe, usual_entries, why_unusable};
 pub(crate) use reloads::Reloads;
+pub(crate) use secrets::without_secrets;
 
 /// How many removed entries a cache can explain in detail.
 const REMOVED: usize = 512;

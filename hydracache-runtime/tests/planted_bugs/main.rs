@@ -10,6 +10,7 @@
 mod support;
 
 mod drops;
+mod extra_loads;
 mod hot_caches;
 mod lag;
 mod leases;
@@ -57,6 +58,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::ExpireDoesNotBump
             | PlantedBug::ZonedFillMissesWrite
             | PlantedBug::OutdatedAbsence => schedules::COVERED.contains(&bug),
+            PlantedBug::EndlessBudget => extra_loads::COVERED.contains(&bug),
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
             PlantedBug::HotCacheKeepsRemoved
             | PlantedBug::RemovedEntryIsNotMarked

@@ -14,6 +14,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has no lease. Its reads go to the source."
+      # Only nodes with a lease count: one that is cut off misses all others. The value is the number of spare voters.
+      - alert: HydraCacheNodeMissing
+        expr: >
+          min by (job, namespace, cluster_name, missing_node) (
+            hydracache_cluster_node_missing * ignoring (missing_node) group_left ()
+            (hydracache_cluster_spare_voters and hydracache_cluster_has_lease == 1))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.missing_node }} of the cluster {{ $labels.cluster_name }} does not answer. {{ $value }} more voters may fail."
       - alert: HydraCacheNodeFailed
         expr: hydracache_cluster_failed == 1
         labels: { severity: critical }

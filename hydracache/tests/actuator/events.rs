@@ -91,3 +91,25 @@ async fn a_reader_with_the_id_of_another_process_gets_the_events_of_this_one() {
         })
         .await;
 }
+
+#[hydracache::cached(name = "events.rate", key = "rate")]
+async fn rate() -> Result<u8, String> {
+    Err("https://app:hunter2@shop.test/?api_key=hunter2".to_owned())
+}
+
+#[tokio::test]
+async fn the_secrets_in_the_url_of_an_error_are_masked() {
+    let shelf = Shelf::new(100);
+    shelf
+        .with(async |client| {
+            let mut reader = Reader::new(&client, None).await;
+            rate().await.unwrap_err();
+            for shown in [reader.next().await.2, client.get("/health").await].map(|json| json.to_string()) {
+                assert!(
+                    shown.contains("https://app:***@shop.test/?api_key=***") && !shown.contains("hunter2"),
+                    "{shown}"
+                );
+            }
+        })
+        .await;
+}

@@ -100,3 +100,37 @@ async fn the_dashboard_uses_metrics_that_exist() {
         })
         .await;
 }
+
+#[hydracache::cached(
+    name = "metrics.stock",
+    key = "in_stock:{id}",
+    ttl = "1m",
+    stale_while_revalidate = "1h"
+)]
+async fn stock(id: u8) -> u8 {
+    id
+}
+
+#[tokio::test]
+async fn a_used_up_budget_is_counted_and_shown() {
+    let (shelf, minute) = (Shelf::new(100), std::time::Duration::from_mins(1));
+    let read_all = async || {
+        for id in 0..10 {
+            stock(id).await;
+        }
+    };
+    shelf
+        .with(async |client| {
+            read_all().await;
+            shelf.wait(2 * minute);
+            read_all().await;
+            let (_, metrics) = client.get_text("/metrics").await;
+            assert!(
+                metrics
+                    .contains(r#"hydracache_deferred_loads_total{cache="main",function="metrics.stock"} 6"#),
+                "{metrics}"
+            );
+            assert!(client.get_text("/health").await.1.contains("raise `max_extra_loads`"));
+        })
+        .await;
+}

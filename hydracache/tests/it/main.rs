@@ -22,6 +22,7 @@ mod entangled;
 mod entities;
 mod entity_values;
 mod events_of_functions;
+mod extra_loads;
 mod front_page;
 mod hedge;
 mod isolated;

@@ -91,10 +91,15 @@ impl OwnServer {
             installed(in_path.find(|path| path.is_file()).unwrap_or_else(|| "/usr/sbin/pgbouncer".into()))?;
         let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
         let user = if folder.path().metadata().unwrap().uid() == 0 { "user = nobody" } else { "" };
+        // From version 1.21 on, it can keep the prepared statements of its clients apart.
+        let version =
+            String::from_utf8(Command::new(&program).arg("--version").output().unwrap().stdout).unwrap();
+        let minor: u32 = version.split('.').nth(1).unwrap().parse().unwrap();
+        let prepared = if minor >= 21 { "max_prepared_statements = 0" } else { "" };
         let settings = format!(
             "[databases]\npostgres = host=127.0.0.1 port={} user=postgres\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
              unix_socket_dir =\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n\
-             ignore_startup_parameters = extra_float_digits\n{user}\n",
+             ignore_startup_parameters = extra_float_digits\n{user}\n{prepared}\n",
             self.pool().await.connect_options().get_port()
         );
         std::fs::write(folder.path().join("pgbouncer.ini"), settings).unwrap();

@@ -31,6 +31,12 @@ async fn a_feed_behind_pgbouncer_says_that_it_polls() {
     let pooled = Service { pool: direct.pool.clone(), ..Service::following(pooler.pool().await).await };
     assert_polls(&pooled, "session mode").await;
     assert_eq!(pooled.feed.status().failures, 0);
+
+    // Its statements have the same names as those of the first one, on the only connection to the server.
+    let second =
+        hydracache_db::postgres::change_feed(pooler.pool().await).apply_to(&pooled.users).start().await;
+    let error = second.unwrap_err().to_string();
+    assert!(error.contains("PgBouncer") && !error.contains("migrat"), "{error}");
 }
 
 #[tokio::test]

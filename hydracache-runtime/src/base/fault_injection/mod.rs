@@ -100,6 +100,8 @@ crate::__planted_bugs! {
     CopyWithoutDependencies,
     /// The targets of one write are invalidated one after the other, and a load in between is stored.
     TargetsOneByOne,
+    /// An extra load starts although the budget of its function is used up.
+    EndlessBudget,
     /// A key joins a batch whose query has started.
     KeyJoinsStartedBatch,
     /// The loader around a call learns nothing of an outcome without a value.

@@ -25,7 +25,11 @@ impl Engine {
     fn open_version_table(&self) -> &Arc<KeyVersionTable> {
         // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
         // `std`.
-        let version_table = KeyVersionTable::new(Arc::clone(&self.config.clock), self.config.lease.as_ref());
+        let version_table = KeyVersionTable::new(
+            Arc::clone(&self.config.clock),
+            self.config.lease.as_ref(),
+            Arc::clone(&self.reader_leases),
+        );
         self.version_table.get_or_init(|| Arc::new(version_table))
     }
 }

@@ -22,7 +22,7 @@ use crate::load::{Loaded, commit};
 pub(in crate::load) enum Taken {
     /// The load has ended with this value.
     Value(Loaded),
-    /// The same for a value that the caller is going to refresh.
+    /// The same for a value that the caller or a later hit is going to refresh.
     Due(Loaded),
     /// Look again. If there is a `meanwhile`, do so without the caller.
     Outdated,
@@ -80,11 +80,22 @@ impl Leader {
                 self.claim.abandon(FlightResult::Abandoned);
                 return Taken::Due(served);
             }
+            (Some(served), None) if !self.take_permit() => {
+                self.claim.abandon(FlightResult::Abandoned);
+                return Taken::Due(served);
+            }
             (served, _) => served.inspect(|_| self.claim.count(Count::Refresh)),
         };
         let looking = &mut self.extras.get_or_insert_default().looking;
         (looking.outdated, looking.count, looking.meanwhile) = (Some(entry), looking.count + 1, meanwhile);
         Taken::Outdated
+    }
+
+    /// Whether the load may go on as a refresh.
+    fn take_permit(&mut self) -> bool {
+        let held = &mut self.extras.get_or_insert_default().permit;
+        *held = held.take().or_else(|| self.claim.permit());
+        held.is_some()
     }
 
     fn commit_found(&mut self, value: Unfinished, described: &mut Described, found: RemoteValue) -> Loaded {

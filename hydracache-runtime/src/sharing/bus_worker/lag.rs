@@ -1,12 +1,14 @@
 //! Limits how long a cache keeps old values while its bus cannot be read.
 
 use std::sync::Weak;
+use std::time::Instant;
 
 use super::guard::with_engine;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::system_sleep;
 use crate::engine::{Engine, Initiator};
 use crate::event::Count;
+use crate::lease::ReaderLease;
 use crate::sharing::bus::ReadProgress;
 
 /// The progress of the current subscription, if its transport reports one.
@@ -14,24 +16,35 @@ pub(super) type Progress = Arc<PlainMutex<Option<ReadProgress>>>;
 
 /// Flushes the cache once for each `max_lag` in which nothing was read. So no value is older than that, and
 /// the source still has a cache in front of it.
-pub(super) async fn limit(engine: Weak<Engine>, progress: Progress) {
+pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: ReaderLease) {
+    let mut has_warned = false;
     loop {
         let Some(current) = progress.lock().clone() else { return };
-        let (lag, max_lag) = (current.lag(), current.max_lag());
-        if let Some(left) = max_lag.checked_sub(lag) {
-            system_sleep(left).await;
-            continue;
+        // A late confirmation does not revive the lease: its messages may not be applied yet.
+        let (confirmed, now) = (current.confirmed(), Instant::now());
+        if lease.left().is_zero() {
+            flush(&engine, &current, std::mem::replace(&mut has_warned, true));
+            lease.renew(now, current.max_lag());
+        } else {
+            has_warned &= current.problem().is_some();
+            lease.renew(confirmed, current.max_lag());
         }
-        with_engine(&engine, |engine| {
+        system_sleep(lease.left().min(current.interval() / 2)).await;
+    }
+}
+
+fn flush(engine: &Weak<Engine>, progress: &ReadProgress, has_warned: bool) {
+    with_engine(engine, |engine| {
+        if !has_warned {
             tracing::warn!(
                 cache = engine.config().name,
-                problem = current.problem(),
-                "the invalidation bus could not be read for {lag:.1?}, so the cache is flushed; check the \
-                 connection and the login"
+                problem = progress.problem(),
+                "the invalidation bus could not be read for {:.1?}, so the cache is flushed that often; unless \
+                 the process was paused, check the connection and the login",
+                progress.max_lag()
             );
-            engine.count(None, Count::BusFlush);
-            engine.flush(Initiator::Bus);
-        });
-        system_sleep(max_lag).await;
-    }
+        }
+        engine.count(None, Count::BusFlush);
+        engine.flush(Initiator::Bus);
+    });
 }

@@ -85,6 +85,18 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
         None
     }
 
+    /// The ids of the nodes that do not answer, and have neither left nor been replaced. The default
+    /// implementation returns none.
+    fn missing_nodes(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// How many more voters may fail before the cluster stops. The default implementation returns `None`, for
+    /// clusters without votes.
+    fn spare_voters(&self) -> Option<usize> {
+        None
+    }
+
     /// The generation that this process has now, if it joins again by itself after it was evicted.
     ///
     /// The default implementation returns `None`: the generation from [`join`](Self::join) stays.

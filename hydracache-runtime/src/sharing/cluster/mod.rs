@@ -30,6 +30,7 @@ mod nodes;
 pub mod ownership;
 mod peer_fetch;
 mod session;
+mod slow_owners;
 
 pub use candidate::{ClusterCandidate, ClusterGeneration, ClusterRole};
 pub use control_plane::ClusterControlPlane;

@@ -12,6 +12,7 @@ use super::discovery::ClusterDiscovery;
 use super::loads::{ClusterLoads, PeerFunctions};
 use super::membership::ClusterMembership;
 use super::nodes::ClusterNode;
+use super::slow_owners::SlowOwners;
 use crate::base::error::{CacheResult, ErrorKind};
 use crate::base::sync::Arc;
 use crate::base::time::sleep::system_sleep;
@@ -26,6 +27,7 @@ pub(crate) struct Session {
     discovery: Option<Arc<dyn ClusterDiscovery>>,
     bootstrap: Vec<String>,
     loads: Option<Arc<dyn ClusterLoads>>,
+    pub(crate) slow_owners: SlowOwners,
     /// Set when the cache has joined.
     node: OnceLock<ClusterNode>,
 }
@@ -37,7 +39,14 @@ impl Session {
         bootstrap: Vec<String>,
     ) -> Self {
         let loads = control_plane.loads();
-        Self { control_plane, discovery, bootstrap, loads, node: OnceLock::new() }
+        Self {
+            control_plane,
+            discovery,
+            bootstrap,
+            loads,
+            slow_owners: SlowOwners::default(),
+            node: OnceLock::new(),
+        }
     }
 
     /// How functions run at the owners of their keys, if the cluster can do that.
@@ -51,6 +60,14 @@ impl Session {
 
     pub(crate) fn failure(&self) -> Option<String> {
         self.control_plane.failure()
+    }
+
+    pub(crate) fn missing_nodes(&self) -> Vec<String> {
+        self.control_plane.missing_nodes()
+    }
+
+    pub(crate) fn spare_voters(&self) -> Option<usize> {
+        self.control_plane.spare_voters()
     }
 
     pub(crate) fn serve(&self, functions: Arc<dyn PeerFunctions>) {

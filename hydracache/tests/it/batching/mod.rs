@@ -5,6 +5,7 @@ mod deadlines;
 mod groups;
 mod histories;
 mod sizes;
+mod slow;
 mod timeouts;
 mod with_features;
 

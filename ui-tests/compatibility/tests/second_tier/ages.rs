@@ -123,6 +123,45 @@ fn a_new_process_returns_a_due_value_and_refreshes_it_for_all() {
     });
 }
 
+#[cached(bulk = ids, ttl = "1m", stale_while_revalidate = "1h")]
+async fn revalidated_rows(ids: &[u8]) -> Result<HashMap<u8, u64>, &'static str> {
+    load().map(|version| ids.iter().map(|id| (*id, version)).collect())
+}
+
+#[test]
+fn a_bulk_call_returns_stale_values_too_and_refreshes_them_with_one_load() {
+    on_both(async |shared| {
+        shared.run(revalidated_rows(&[1, 2])).await.unwrap();
+        shared.advance(120);
+        shared.set(2);
+        let process = shared.process();
+        assert_eq!(on(&process, revalidated_rows(&[1, 2, 3])).await, Ok([(1, 1), (2, 1), (3, 2)].into()));
+        until(async || process.sync_scope(|| [1, 2].map(|id| revalidated_rows::peek(&id))) == [Some(2); 2])
+            .await;
+        assert_eq!(shared.loads(), 3);
+    });
+}
+
+#[cached(skip(hangs), ttl = "1m", stale_while_revalidate = "1h")]
+async fn exported(id: u8, hangs: bool) -> u8 {
+    if hangs { std::future::pending().await } else { id }
+}
+
+#[test]
+fn stale_values_of_the_tier_are_refreshed_within_the_budget() {
+    let export = async |hangs| {
+        for id in 0..10 {
+            assert_eq!(exported(id, hangs).await, id);
+        }
+        exported::stats().refreshes
+    };
+    on_both(async |shared| {
+        shared.run(export(false)).await;
+        shared.advance(120);
+        assert_eq!(shared.process().scope(export(true)).await, 4);
+    });
+}
+
 #[cached(lag = "50ms")]
 fn lags() -> Row {
     load()
