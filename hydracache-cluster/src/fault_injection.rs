@@ -77,4 +77,6 @@ hydracache_runtime::__planted_bugs! {
     RepeatedJoinCounts,
     /// Rule 10: after an outage, nodes get leases before the unconfirmed invalidations have arrived.
     OutageKeepsValues,
+    /// Rule 11: the invalidations that a lost node has not delivered are never made up for.
+    LostNodeKeepsValues,
 }

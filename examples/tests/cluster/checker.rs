@@ -65,6 +65,8 @@ pub(crate) struct Report {
     pub(crate) slowest: Vec<Duration>,
     /// The longest write of each node.
     pub(crate) slowest_writes: Vec<Duration>,
+    /// The most loads that one node has run at once.
+    pub(crate) most_loads: u64,
 }
 
 impl Report {
@@ -85,6 +87,13 @@ impl Report {
             older_than_any_write: stale_reads(&logs, "cu"),
             slowest: slowest("r"),
             slowest_writes: slowest("cu"),
+            most_loads: logs
+                .iter()
+                .flatten()
+                .filter(|it| it.kind == 's')
+                .map(|it| it.version)
+                .max()
+                .unwrap_or(0),
         })
     }
 

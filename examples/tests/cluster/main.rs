@@ -7,6 +7,7 @@
 //! | `process.rs` | starts, kills and pauses a process |
 //! | `proxy.rs` | the connections to a node, which can be cut |
 //! | `outages.rs` | the loss of a majority, and a writer that is cut off |
+//! | `incidents.rs` | a source that hangs, and a one-way partition |
 //! | `checker.rs` | finds stale reads in the logs |
 //!
 //! `HYDRACACHE_CLUSTER_FAULTS` is the number of faults of each kind. The default is 3.
@@ -14,6 +15,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod checker;
+mod incidents;
 mod node;
 mod outages;
 mod process;
@@ -50,6 +52,10 @@ fn main() {
         Trial::test(
             "leases_before_the_backlog_return_old_values",
             outages::leases_before_the_backlog_return_old_values,
+        ),
+        Trial::test(
+            "no_read_is_stale_or_slow_beside_a_silent_node",
+            incidents::no_read_is_stale_or_slow_beside_a_silent_node,
         ),
     ];
     libtest_mimic::run(&Arguments::from_args(), tests).exit();

@@ -3,7 +3,7 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _, stdin};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use hydracache::writes::NotConfirmed;
@@ -18,7 +18,7 @@ pub(crate) const KEYS: usize = 2 * WRITERS;
 const WRITERS: usize = 4;
 
 /// Readers in each process.
-const READERS: usize = 4;
+pub(crate) const READERS: usize = 4;
 
 /// The nodes of the cluster.
 pub(crate) const NODES: [&str; 3] = ["a", "b", "c"];
@@ -61,7 +61,35 @@ impl Settings {
 /// The source: a file for each key, with the latest version.
 #[cached(name = "race.version", key = "{key}", skip(folder), loader)]
 async fn version(folder: &Path, key: &str) -> io::Result<u64> {
+    if let Some(source) = SOURCE.get() {
+        source.wait_while_it_hangs(key).await;
+    }
     read_version(folder, key)
+}
+
+/// Set when the node has its log.
+static SOURCE: OnceLock<Source> = OnceLock::new();
+
+struct Source {
+    log: Log,
+    sign_of_hanging: PathBuf,
+    /// Each running load has a clone.
+    running: Arc<()>,
+}
+
+impl Source {
+    async fn wait_while_it_hangs(&self, key: &str) {
+        let running = Arc::clone(&self.running);
+        self.log.write('s', key, now(), Arc::strong_count(&running) as u64 - 1);
+        while self.sign_of_hanging.exists() {
+            sleep(Duration::from_millis(50)).await;
+        }
+    }
+}
+
+/// The source of a node hangs while this file exists.
+pub(crate) fn sign_of_hanging(settings: &Settings) -> PathBuf {
+    settings.folder.join(format!("{}.hangs", settings.node_id))
 }
 
 #[invalidates(version(key), unconfirmed = "fail")]
@@ -88,8 +116,9 @@ pub(crate) fn now() -> u128 {
 }
 
 /// Lines of the form `kind key start version duration`, with times in nanoseconds. The kinds are `r` for a
-/// read, `c` and `u` for a confirmed and an unconfirmed write, and `l` for a new lease. Each line is in the
-/// file before the next operation begins, also if the process is killed.
+/// read, `c` and `u` for a confirmed and an unconfirmed write, `l` for a new lease, and `s` for a load, with
+/// the number of running loads as its version. Each line is in the file before the next operation begins,
+/// also if the process is killed.
 #[derive(Clone)]
 struct Log(Arc<Mutex<File>>);
 
@@ -142,6 +171,11 @@ async fn work(settings: &Settings) {
     }
     let log = OpenOptions::new().create(true).append(true).open(folder.join(format!("{node_id}.log")));
     let log = Log(Arc::new(Mutex::new(log.expect("there is room for the log"))));
+    SOURCE.get_or_init(|| Source {
+        log: log.clone(),
+        sign_of_hanging: sign_of_hanging(settings),
+        running: Arc::default(),
+    });
     for reader in 0..READERS {
         tokio::spawn(read(Arc::clone(&cluster), folder.clone(), log.clone(), reader));
     }

@@ -9,7 +9,7 @@ use libtest_mimic::Failed;
 use tempfile::TempDir;
 
 use crate::checker::{Operation, Report};
-use crate::node::{KEYS, NODES, Settings, now, write_version};
+use crate::node::{KEYS, NODES, Settings, now, sign_of_hanging, write_version};
 use crate::proxy::Proxy;
 
 /// The nodes work undisturbed for this long between two faults.
@@ -129,6 +129,24 @@ impl Cluster {
         sleep(time);
         node.proxy.set_target(Some(node.address));
         sleep(PAUSE);
+    }
+
+    /// As [`cut`](Self::cut), but those who call the node get no error.
+    pub(crate) fn swallow(&mut self, number: usize, time: Duration) {
+        self.node(number).proxy.swallow();
+        sleep(time);
+        self.cut(number, Duration::ZERO);
+    }
+
+    /// No load of the node returns for this long.
+    pub(crate) fn hang_source(&mut self, number: usize, time: Duration) -> Result<(), Failed> {
+        let sign = sign_of_hanging(&self.node(number).settings);
+        std::fs::write(&sign, "")?;
+        sleep(time);
+        std::fs::remove_file(sign)?;
+        // The reads that have waited are logged when they return.
+        sleep(PAUSE);
+        Ok(())
     }
 
     /// Loses both other nodes until the survivor has a backlog of unconfirmed writes, and brings them back.

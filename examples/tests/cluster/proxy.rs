@@ -48,6 +48,14 @@ impl Proxy {
         self.address
     }
 
+    /// Accepts connections and never answers, so callers wait as they do behind a firewall that drops
+    /// packets.
+    pub(crate) fn swallow(&self) {
+        let hole = TcpListener::bind("127.0.0.1:0").unwrap();
+        self.set_target(Some(hole.local_addr().unwrap()));
+        thread::spawn(move || hole.incoming().map_while(Result::ok).collect::<Vec<_>>());
+    }
+
     /// Refuses new connections of a process from now on.
     pub(crate) fn block(&self, process: Option<u32>) {
         self.state.lock().unwrap().blocked = process;

@@ -117,3 +117,12 @@ fn a_statefulset_restarts_at_once_and_scales() {
     pods.delete(1..5, "TERM");
     assert_unharmed(&mut pods);
 }
+
+#[test]
+fn a_pod_with_caching_switched_off_is_ready_without_its_cluster() {
+    let mut pods = Pods::of("statefulset");
+    pods.variables = vec![("HYDRACACHE_ENABLED", "false"), ("CLUSTER_FOUNDERS", "3")];
+    pods.create([0]);
+    pods.until_ready();
+    assert!(pods.actuators("health")[0].contains("has no leader"));
+}

@@ -49,6 +49,8 @@ pub(crate) struct Pods {
     pub(crate) load: Arc<Load>,
     /// How often a container was restarted.
     pub(crate) restarts: u32,
+    /// Variables beside those of the manifest.
+    pub(crate) variables: Vec<(&'static str, &'static str)>,
 }
 
 fn manifest(name: &str) -> Vec<Yaml> {
@@ -72,6 +74,7 @@ impl Pods {
             folder,
             load: Load::start(),
             restarts: 0,
+            variables: Vec::new(),
         }
     }
 
@@ -115,6 +118,7 @@ impl Pods {
             command.env(variable["name"].as_str().unwrap(), value);
         }
         command
+            .envs(self.variables.iter().copied())
             .env("LD_PRELOAD", self.folder.path().join("dns.so"))
             .env("DNS_FOLDER", self.folder.path())
             .spawn()

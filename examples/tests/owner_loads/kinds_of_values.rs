@@ -152,7 +152,7 @@ fn through_redis() {
 }
 
 /// Waits until each node knows that all nodes run functions for others.
-async fn serving(nodes: &[Node; 3]) -> [Runtime; 3] {
+pub(crate) async fn serving(nodes: &[Node; 3]) -> [Runtime; 3] {
     let runtimes = runtimes(nodes.each_ref().map(|node| &node.cache)).await;
     let knows_all = |node: &Node| {
         let members = node.cluster.membership().nodes();
@@ -168,7 +168,34 @@ async fn serving(nodes: &[Node; 3]) -> [Runtime; 3] {
 async fn in_a_cluster() {
     let nodes = three().await;
     let runtimes = serving(&nodes).await;
+    let mut loads = 0;
+    for runtime in &runtimes {
+        for id in 0..10 {
+            assert_eq!(
+                runtime.scope(greeting("hello", Host([10, 0, 0, id].into()))).await,
+                format!("hello 10.0.0.{id}")
+            );
+        }
+        loads += runtime.sync_scope(greeting::stats).loads;
+    }
+    assert_eq!(loads, 10, "arguments travel as values do");
     tokio::task::spawn_blocking(move || each_is_loaded_once(3, &runtimes, |_| {})).await.unwrap();
+}
+
+/// postcard writes it as a text, and reads it as an enum.
+#[derive(Clone, Serialize, Deserialize, KeySegment)]
+#[serde(into = "String")]
+struct Host(IpAddr);
+
+impl From<Host> for String {
+    fn from(host: Host) -> Self {
+        host.0.to_string()
+    }
+}
+
+#[cached(name = "kinds.greeting", loader, hedge = false)]
+async fn greeting(word: &str, host: Host) -> String {
+    format!("{word} {}", host.0)
 }
 
 #[cached(name = "kinds.account", loader)]

@@ -5,20 +5,31 @@
 // The file below names the crate with the types, which `hydracache` re-exports.
 extern crate hydracache as hydracache_runtime;
 
+#[path = "../cluster/behind_proxy.rs"]
+mod behind_proxy;
 mod blocking;
 mod cluster;
 mod fleet;
+mod frozen;
+mod incidents;
 mod kinds_of_values;
+#[path = "../../../hydracache-cluster/tests/network/log.rs"]
+mod log;
 mod nested;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../cluster/proxy.rs"]
+mod proxy;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/simulation/random.rs"]
 mod random;
 mod replicas;
 #[path = "../../../hydracache-cluster/tests/redis/shared.rs"]
 mod shared;
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
 
 use std::sync::Arc;
 

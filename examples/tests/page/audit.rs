@@ -11,7 +11,7 @@ fn forgetful(audit: &str) -> Command {
 }
 
 /// Waits for each pattern in the text of the view, which must then be legible on a small and a large screen.
-async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) {
+pub(crate) async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) {
     for pattern in patterns {
         browser.until(&format!("/{pattern}/.test(document.querySelector('main').innerText)")).await;
     }

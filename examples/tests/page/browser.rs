@@ -22,7 +22,6 @@ pub(crate) struct Browser {
     driver: WebDriver,
     /// The address of the page.
     pub(crate) page: String,
-    _service: Service,
 }
 
 /// The running example. Dropping it kills the process.
@@ -70,12 +69,20 @@ impl Browser {
 
     /// The same with any service that prints the address of its page.
     pub(crate) async fn test_of(service: Command, test: impl AsyncFnOnce(&Self)) {
+        Self::test_at(async || start(service), async |browser, _| test(browser).await).await;
+    }
+
+    /// The same with whatever `start` returns beside the address of a page.
+    pub(crate) async fn test_at<S>(
+        start: impl AsyncFnOnce() -> (S, String),
+        test: impl AsyncFnOnce(&Self, &S),
+    ) {
         let Ok(driver) = std::env::var("HYDRACACHE_TEST_WEBDRIVER") else {
             let required = std::env::var("HYDRACACHE_TEST_SERVERS").is_ok_and(|value| value == "required");
             assert!(!required, "HYDRACACHE_TEST_WEBDRIVER is not set: run the tests with `cargo xtask test`");
             return eprintln!("skipped: HYDRACACHE_TEST_WEBDRIVER is not set");
         };
-        let (service, page) = start(service);
+        let (service, page) = start().await;
         let mut wanted = DesiredCapabilities::chrome();
         wanted.set_headless().unwrap();
         // The sandbox needs privileges that containers lack. This browser only loads our own page.
@@ -84,11 +91,11 @@ impl Browser {
         wanted.add_arg("--hide-scrollbars").unwrap();
         wanted.set_browser_log_level(LoggingPrefsLogLevel::All).unwrap();
         let driver = WebDriver::new(driver, wanted).await.unwrap();
-        let browser = Self { driver, page, _service: service };
+        let browser = Self { driver, page };
         browser.resize(1440, 1000).await;
         browser.driver.goto(&browser.page).await.unwrap();
         browser.until(LOADED).await;
-        test(&browser).await;
+        test(&browser, &service).await;
         assert_eq!(browser.console().await, Vec::<String>::new(), "the page wrote to the console");
         browser.driver.quit().await.unwrap();
     }

@@ -5,8 +5,20 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+// `nodes.rs` names the crate with the types, which `hydracache` re-exports.
+extern crate hydracache as hydracache_runtime;
+
 mod audit;
+#[path = "../cluster/behind_proxy.rs"]
+mod behind_proxy;
 mod browser;
+mod cluster;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
+mod nodes;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../cluster/proxy.rs"]
+mod proxy;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 #[path = "../../../hydracache-runtime/tests/support/speed.rs"]

@@ -145,6 +145,13 @@
 //! |---|---|
 //! | `OutageKeepsValues` | `writes_without_a_majority` |
 //!
+//! **11. All caches are flushed after a node was evicted or replaced without having left,** at most once a
+//! minute. *Why:* it may have been cut off, and its unconfirmed invalidations end with its process.
+//!
+//! | without | scenario |
+//! |---|---|
+//! | `LostNodeKeepsValues` | `restart_of_a_writer_that_is_cut_off` |
+//!
 //! Raft leaves some duties to its user. Without them the cluster stops for good:
 //!
 //! | without | scenario |
@@ -165,7 +172,7 @@
 //! - A process that dies after it has written to the source and before it has sent the invalidation. Use an
 //!   outbox.
 //! - An unconfirmed write of a process that is cut off while the others have a majority. They return the old
-//!   value until that process is back.
+//!   value until that process is back, or until the flush of rule 11.
 //! - Sources that return old data, such as a replica that lags.
 //! - Clocks that drift more, and virtual machines that continue from an old snapshot.
 //! - A majority of voters that lose their disks. The cluster then needs a new id, and all its processes a
@@ -180,6 +187,7 @@ mod followers;
 mod invalidations;
 mod lease;
 mod lease_table;
+mod lost_nodes;
 mod member;
 mod message;
 mod publisher;

@@ -29,6 +29,7 @@ use super::protocol::Protocol;
 use super::routes::{Node, routes};
 use super::server;
 use super::shared::{Shared, StaleAnswers};
+use super::state_log::Refusals;
 use super::status::NodeStatus;
 use super::tls::{ClusterTls, Configs};
 use crate::core::{Peer, ProcessId, ReadGate};
@@ -357,6 +358,7 @@ impl HydraClusterBuilder {
             identity,
             inputs: inputs.clone(),
             gossip: letters,
+            wrong_tokens: Refusals::default(),
             answering: Arc::clone(&answering),
         };
         let running = watch::Sender::new(());
@@ -399,6 +401,7 @@ impl HydraClusterBuilder {
             loads,
             address,
             running,
+            buses_behind: Arc::default(),
             _network: network,
             forgets_log,
             seeds: self.seeds,

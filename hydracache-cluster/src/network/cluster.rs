@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -34,6 +34,9 @@ const REPORT_EVERY: Duration = Duration::from_secs(5);
 /// How long a node that stops waits until another has its vote. Kubernetes allows 30 seconds for the whole
 /// shutdown.
 const HAND_OVER: Duration = Duration::from_secs(20);
+
+/// How much of that it waits for its last invalidations. A new leader confirms none for three seconds.
+const SIGN_OFF: Duration = Duration::from_secs(5);
 
 /// One node of a cluster, in this process. Its caches share their invalidations and loads with those of all
 /// other nodes.
@@ -78,6 +81,8 @@ pub struct HydraCluster {
     pub(super) answering: Arc<Answering>,
     pub(super) loads: Arc<PeerLoads>,
     pub(super) address: SocketAddr,
+    /// See [`LogBus::buses_behind`].
+    pub(super) buses_behind: Arc<AtomicUsize>,
     /// The server stops when it is dropped.
     #[allow(dead_code, reason = "it acts when it is dropped")]
     pub(super) running: watch::Sender<()>,
@@ -152,6 +157,9 @@ impl HydraCluster {
     /// three seconds. The node then gives its vote to a node that stays, which takes a few seconds and at
     /// most 20. Nodes that all stop together keep their votes.
     ///
+    /// If a process ends without this call, or with unconfirmed invalidations, the other nodes flush their
+    /// caches.
+    ///
     /// # Errors
     ///
     /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the node is overloaded or has stopped before.
@@ -161,7 +169,13 @@ impl HydraCluster {
     /// The node still leaves the cluster. It stops when it is dropped.
     pub async fn stop(&self) -> CacheResult<()> {
         self.inputs.send(Input::Release)?;
-        if !self.hand_over(HAND_OVER).await {
+        let begin = Instant::now();
+        if !self.sign_off().await {
+            tracing::warn!(
+                "this node stops, but cannot tell the cluster that all its invalidations have arrived; the other nodes will flush their caches"
+            );
+        }
+        if !self.hand_over(HAND_OVER.saturating_sub(begin.elapsed())).await {
             tracing::info!("this node stops without a successor, and keeps its place in the cluster");
         }
         let mut status = self.shared.status.subscribe();
@@ -186,6 +200,26 @@ impl HydraCluster {
             ));
         }
         self.stop().await
+    }
+
+    /// Leaves the registry when all invalidations are confirmed, which spares the others a flush (rule 11).
+    /// Returns whether it has.
+    async fn sign_off(&self) -> bool {
+        let (shared, inputs, behind) =
+            (Arc::clone(&self.shared), self.inputs.clone(), Arc::clone(&self.buses_behind));
+        let signed_off = async move {
+            let mut was_idle = false;
+            while shared.registry.borrow().node_of(shared.process).is_some() {
+                // Twice, because a bus is also idle for a moment between two messages.
+                let is_idle = behind.load(Ordering::SeqCst) == 0;
+                if std::mem::replace(&mut was_idle, is_idle) && is_idle {
+                    // After an error, the next round repeats it.
+                    let _ = inputs.send(Input::Leave);
+                }
+                sleep(TICK / 4).await;
+            }
+        };
+        self.loads.runtime.spawn(async { timeout(SIGN_OFF, signed_off).await.is_ok() }).await.unwrap_or(false)
     }
 
     /// Asks to be removed, and waits while that can happen. Returns whether it has.
@@ -283,6 +317,8 @@ impl ClusterControlPlane for HydraCluster {
             inputs: self.inputs.clone(),
             leader_contact: Arc::clone(&self.shared.leader_contact),
             subscriptions: Arc::clone(&self.shared.subscriptions),
+            is_behind: false.into(),
+            buses_behind: Arc::clone(&self.buses_behind),
         })
     }
 
@@ -302,6 +338,14 @@ impl ClusterControlPlane for HydraCluster {
 
     fn failure(&self) -> Option<String> {
         diagnosis::failure(&self.status(), &self.loads.directory.borrow())
+    }
+
+    fn missing_nodes(&self) -> Vec<String> {
+        self.status().missing.into_iter().collect()
+    }
+
+    fn spare_voters(&self) -> Option<usize> {
+        Some(self.shared.status.borrow().spare_voters)
     }
 
     fn serve(&self, functions: Arc<dyn PeerFunctions>) {

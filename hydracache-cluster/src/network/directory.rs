@@ -56,6 +56,8 @@ pub(super) struct Announcement {
     pub(super) lost_votes: bool,
     /// The members of the cluster, if it leads and a majority knows them.
     pub(super) settled: Option<Vec<MemberId>>,
+    /// The members that do not answer it, if it leads.
+    pub(super) silent: Vec<MemberId>,
 }
 
 impl Directory {

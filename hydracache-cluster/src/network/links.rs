@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -42,7 +43,8 @@ pub(super) struct Links {
     client: HttpClient,
     runtime: Handle,
     directory: watch::Receiver<Arc<Directory>>,
-    queues: HashMap<Peer, mpsc::Sender<Bytes>>,
+    /// Each with whether its last request has failed.
+    queues: HashMap<Peer, (mpsc::Sender<Bytes>, Arc<AtomicBool>)>,
 }
 
 impl Links {
@@ -56,20 +58,27 @@ impl Links {
     }
 
     pub(super) fn send(&mut self, to: Peer, message: Bytes) {
-        let queue = self.queues.entry(to).or_insert_with(|| {
+        let (queue, _) = self.queues.entry(to).or_insert_with(|| {
             let (queue, waiting) = mpsc::channel(WAITING);
+            let fails = Arc::default();
             let link = Link {
                 to,
                 from: self.from,
                 client: self.client.clone(),
                 directory: self.directory.clone(),
                 last_address: None,
+                fails: Arc::clone(&fails),
             };
             self.runtime.spawn(link.run(waiting));
-            queue
+            (queue, fails)
         });
         // Without room, the message is lost.
         let _ = queue.try_send(message);
+    }
+
+    /// Whether the last request to a node has failed.
+    pub(super) fn fails(&self, to: Peer) -> bool {
+        self.queues.get(&to).is_some_and(|(_, fails)| fails.load(Ordering::Relaxed))
     }
 
     /// Closes the links to all other nodes.
@@ -85,6 +94,7 @@ struct Link {
     directory: watch::Receiver<Arc<Directory>>,
     /// A node that seems dead leaves the directory, but may still be there.
     last_address: Option<SocketAddr>,
+    fails: Arc<AtomicBool>,
 }
 
 impl Link {
@@ -103,7 +113,9 @@ impl Link {
             let Some(address) = self.last_address else { continue };
             let batch = postcard::to_stdvec(&Batch { from: self.from, messages });
             let body = Bytes::from(batch.expect("a vector accepts any number of bytes"));
-            if let Err(failure) = self.client.post(address, MESSAGES, body, LIMIT).await {
+            let sent = self.client.post(address, MESSAGES, body, LIMIT).await;
+            self.fails.store(sent.is_err(), Ordering::Relaxed);
+            if let Err(failure) = sent {
                 tracing::debug!(%failure, to = ?self.to, "messages to a node of the cluster were lost");
                 sleep(PAUSE).await;
             }

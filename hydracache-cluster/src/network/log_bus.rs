@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 use std::fmt;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
@@ -129,6 +129,10 @@ pub(super) struct LogBus {
     pub(super) inputs: Inputs,
     pub(super) leader_contact: Arc<LeaderContact>,
     pub(super) subscriptions: Arc<Subscriptions>,
+    /// Its last invalidation is not confirmed, so more may be queued in its cache.
+    pub(super) is_behind: AtomicBool,
+    /// The number of such buses in this node.
+    pub(super) buses_behind: Arc<AtomicUsize>,
 }
 
 #[async_trait]
@@ -139,9 +143,16 @@ impl CacheInvalidationBus for LogBus {
             return Ok(());
         }
         let invalidation = CacheInvalidationFrame::new(&self.cluster, message).encode()?;
+        if !self.is_behind.swap(true, Ordering::SeqCst) {
+            self.buses_behind.fetch_add(1, Ordering::SeqCst);
+        }
         let (done, confirmed) = oneshot::channel();
         self.inputs.send(Input::Invalidate { invalidation, done })?;
-        confirmed.await.unwrap_or_else(|_| Err(stopped()))
+        confirmed.await.unwrap_or_else(|_| Err(stopped()))?;
+        if self.is_behind.swap(false, Ordering::SeqCst) {
+            self.buses_behind.fetch_sub(1, Ordering::SeqCst);
+        }
+        Ok(())
     }
 
     fn max_batch_bytes(&self) -> Option<usize> {

@@ -14,12 +14,14 @@
 //! | `leader_contact.rs` | whether writes wait for their confirmation |
 //! | `gossip.rs`, `seeds.rs`, `directory.rs` | discovery with chitchat, and what it has found |
 //! | `admission.rs` | who votes, who follows, who is removed |
+//! | `attendance.rs`, `state_log.rs` | which nodes do not answer; log lines for changes of state |
 //! | `peer_loads.rs` | loads at the owner of a key |
 //! | `routes.rs`, `server.rs`, `client.rs`, `links.rs` | the requests between nodes |
 //! | `tls.rs` | certificates |
 //! | `clock.rs`, `status.rs`, `diagnosis.rs` | the clock of leases, the state of a node, and why a node does not work |
 
 mod admission;
+mod attendance;
 mod backlog;
 mod builder;
 mod client;
@@ -41,6 +43,7 @@ mod routes;
 mod seeds;
 mod server;
 mod shared;
+mod state_log;
 mod status;
 mod tls;
 

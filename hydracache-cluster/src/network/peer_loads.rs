@@ -77,6 +77,7 @@ impl ClusterLoads for PeerLoads {
         let is_other = owner.node_id() != self.shared.node_id && owner.loaders().contains(function);
         // A node that does not answer keeps its keys for a while. Nobody waits for it.
         let is_there = is_other && self.directory.borrow().has_node(owner.node_id());
+        let is_there = is_there && !self.shared.status.borrow().missing.contains(owner.node_id());
         is_there.then(|| owner.node_id().to_owned())
     }
 
@@ -99,6 +100,7 @@ impl ClusterLoads for PeerLoads {
         let (client, places) = (self.client.clone(), Arc::clone(&self.places));
         let limit = call.timeout.saturating_add(ON_THE_WAY);
         let (mut directory, node_id) = (self.directory.clone(), call.node_id.clone());
+        let mut status = self.shared.status.subscribe();
         // In a task of its own, because the caller may run on another executor.
         let asked = self.runtime.spawn(async move {
             let busy =
@@ -106,6 +108,9 @@ impl ClusterLoads for PeerLoads {
             let _place = timeout(TURN, places.acquire()).await.map_err(busy)?;
             tokio::select! {
                 answer = client.post(address, LOAD, body, limit) => answer,
+                _ = status.wait_for(|status| status.missing.contains(&node_id)) => {
+                    Err(Failure::Unreachable("it does not answer the leader".to_owned()))
+                }
                 _ = directory.wait_for(|directory| !directory.has_node(&node_id)) => {
                     Err(Failure::Unreachable("it seems to be dead".to_owned()))
                 }

@@ -17,10 +17,12 @@ use axum::routing::post;
 use tokio::sync::mpsc;
 
 use super::client::{CLUSTER, GOSSIP, Identity, LOAD, MESSAGES};
+use super::clock;
 use super::gossip::Letter;
 use super::inputs::{Input, Inputs};
 use super::peer_loads::Answering;
 use super::shared::Shared;
+use super::state_log::Refusals;
 use crate::transport::http::{MAX_BODY, Refusal, check_token, read_body};
 
 /// What the routes need.
@@ -31,6 +33,7 @@ pub(super) struct Node {
     pub(super) inputs: Inputs,
     pub(super) gossip: mpsc::Sender<Letter>,
     pub(super) answering: Arc<Answering>,
+    pub(super) wrong_tokens: Refusals,
 }
 
 type Answer = Result<Bytes, Refusal>;
@@ -53,7 +56,12 @@ async fn admit(State(node): State<Arc<Node>>, request: Request, next: Next) -> R
     if let Some(expected) = &node.identity.authorization
         && let Err(refusal) = check_token(headers.get(AUTHORIZATION), expected.as_bytes())
     {
-        tracing::warn!("a request without the token of the cluster was refused");
+        if node.wrong_tokens.is_first(clock::now()) {
+            tracing::warn!(
+                node = node.shared.node_id,
+                "a request without the token of the cluster was refused; give all nodes the same token. Repetitions are not logged"
+            );
+        }
         return refusal.into_response();
     }
     if headers.get(&CLUSTER) != Some(&node.identity.cluster) {

@@ -14,6 +14,9 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use super::clock;
+use super::state_log::Refusals;
+
 /// A connection must send the headers of its next request within this time. Longer than the time between two
 /// rounds of gossip, so that connections of nodes stay open.
 const HEADERS: Duration = Duration::from_secs(60);
@@ -39,6 +42,7 @@ pub(super) async fn run(
     mut running: watch::Receiver<()>,
 ) {
     let places = Arc::new(Semaphore::new(CONNECTIONS));
+    let bad_certificates = Arc::new(Refusals::default());
     let mut listener = listener.tap_io(|connection| {
         if let Err(error) = connection.set_nodelay(true) {
             tracing::debug!(%error, "small answers to another node may be late");
@@ -56,15 +60,17 @@ pub(super) async fn run(
         };
         let is_kept = CONNECTIONS - places.available_permits() <= KEPT;
         let (routes, tls, mut running) = (routes.clone(), tls.clone(), running.clone());
+        let bad_certificates = Arc::clone(&bad_certificates);
         tokio::spawn(async move {
             let served = async {
                 match tls {
                     None => answer(connection, routes, is_kept).await,
                     Some(tls) => match timeout(HANDSHAKE, tls.accept(connection)).await {
                         Ok(Ok(connection)) => answer(connection, routes, is_kept).await,
-                        Ok(Err(error)) => {
-                            tracing::warn!(%error, "a connection without a valid certificate was refused");
+                        Ok(Err(error)) if bad_certificates.is_first(clock::now()) => {
+                            tracing::warn!(%error, "a connection without a valid certificate was refused; check the authority and the expiry on all nodes. Repetitions are not logged");
                         }
+                        Ok(Err(error)) => tracing::debug!(%error, "another connection was refused"),
                         Err(_) => tracing::debug!("a client was too slow"),
                     },
                 }

@@ -22,6 +22,11 @@ pub struct NodeStatus {
     pub voters: BTreeSet<MemberId>,
     /// The members that only follow the log.
     pub learners: BTreeSet<MemberId>,
+    /// The ids of the nodes that do not answer. A voter stays here until it is back, or another node votes in
+    /// its place.
+    pub missing: BTreeSet<String>,
+    /// How many more voters may fail before the cluster stops.
+    pub spare_voters: usize,
     /// Whether the node follows the log. Not before it has found its cluster, and not after it was stopped.
     pub is_running: bool,
     /// See [`HydraCluster::is_ready`](crate::HydraCluster::is_ready).

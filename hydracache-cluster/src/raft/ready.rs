@@ -112,7 +112,7 @@ impl Replica {
             if entry.get_entry_type() != EntryType::EntryNormal {
                 self.apply_change(entry);
             } else if let Some(change) = NodeChange::from_entry(&entry.data) {
-                self.change_node(entry, change);
+                self.change_node(entry, change, data.len());
             } else if !entry.data.is_empty() {
                 self.bytes_since += entry.data.len() as u64;
                 data.push(entry.data.clone());
@@ -126,11 +126,13 @@ impl Replica {
         }
     }
 
-    fn change_node(&mut self, entry: &Entry, change: NodeChange) {
+    fn change_node(&mut self, entry: &Entry, change: NodeChange, after: usize) {
         self.bytes_since += entry.data.len() as u64;
         let registry = &mut self.raft.mut_store().applied_mut().registry;
+        let turnover = registry.turnover(&change);
         if Arc::make_mut(registry).apply(entry.index, change) {
             let registry = Arc::clone(registry);
+            self.outputs.extend(turnover.map(|turnover| Output::Turnover { turnover, after }));
             self.outputs.push(Output::Registry(registry));
         }
     }

@@ -13,7 +13,7 @@ use super::saved_log::{Checkpoint, LogWrite, MemberId, Members, SavedLog};
 use super::storage::Log;
 use crate::error::{Error, ErrorKind};
 use crate::fault_injection::{PlantedBug, planted};
-use crate::registry::Registry;
+use crate::registry::{Registry, Turnover};
 
 /// A follower that has not heard from a leader for this many ticks may ask for votes.
 const ELECTION_TICKS: usize = 10;
@@ -67,6 +67,11 @@ pub(crate) enum Output {
     },
     Members(Members),
     Registry(Arc<Registry>),
+    /// Its entry comes `after` this many of those in the next `Apply`.
+    Turnover {
+        turnover: Turnover,
+        after: usize,
+    },
     /// A majority has confirmed, after `read_index` was called with this context, that this member leads.
     /// Everything that was committed before that call has at most this index.
     ReadIndex {

@@ -30,6 +30,23 @@ pub enum NodeChange {
     Evict(NodeStart),
 }
 
+/// A process has entered or left the registry.
+#[derive(Debug)]
+pub(crate) struct Turnover {
+    pub(crate) node_id: String,
+    pub(crate) process: ProcessId,
+    pub(crate) how: Moved,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Moved {
+    Joined,
+    /// It has joined in place of a process that has not left.
+    TookOver,
+    Left,
+    Evicted,
+}
+
 /// One attempt of a process to join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinId {

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fault_injection::{PlantedBug, planted};
 pub use change::{JoinId, NodeChange, NodeStart};
+pub(crate) use change::{Moved, Turnover};
 
 /// How many joins are remembered after their nodes have left.
 const REMEMBERED: usize = 256;
@@ -84,6 +85,20 @@ impl Registry {
     pub(crate) fn last_attempt(&self, process: ProcessId) -> u32 {
         let attempts = self.ended.iter().filter(|join| join.process == process).map(|join| join.attempt);
         attempts.max().unwrap_or(0)
+    }
+
+    /// Who comes or goes if the change takes effect. Ask it before [`apply`](Self::apply).
+    pub(crate) fn turnover(&self, change: &NodeChange) -> Option<Turnover> {
+        let (node_id, process, how) = match change {
+            NodeChange::Join { id, candidate } => {
+                let is_taken = self.joins.contains_key(candidate.node_id());
+                (candidate.node_id(), id.process, if is_taken { Moved::TookOver } else { Moved::Joined })
+            }
+            NodeChange::Leave(start) => (&*start.node_id, self.process_of(&start.node_id)?, Moved::Left),
+            NodeChange::Evict(start) => (&*start.node_id, self.process_of(&start.node_id)?, Moved::Evicted),
+            NodeChange::Ready(_) | NodeChange::SetLoaders(..) => return None,
+        };
+        Some(Turnover { node_id: node_id.to_owned(), process, how })
     }
 
     /// Applies the change in the log entry with this index. Returns whether it has changed something.

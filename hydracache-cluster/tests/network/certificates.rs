@@ -8,6 +8,7 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::log;
 use crate::nodes::{Node, settings};
 
 /// Writes an authority and a certificate that it has signed.
@@ -29,6 +30,7 @@ fn certificates(folder: &Path) -> ClusterTls {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_nodes_of_the_same_authority_meet() {
+    log::record();
     let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (tls, foreign) = (certificates(folder.path()), certificates(other.path()));
     let a = Node::start(settings("a", &[]).tls(tls.clone())).await;
@@ -49,4 +51,5 @@ async fn only_nodes_of_the_same_authority_meet() {
     assert!(!answer.starts_with(b"HTTP"), "{answer:?}");
     assert!(!stranger.status().is_running && !plain.status().is_running);
     assert_eq!(a.cache.cluster_diagnostics().unwrap().participant_count(), 2);
+    assert_eq!(log::count(&["without a valid certificate"]), 1);
 }

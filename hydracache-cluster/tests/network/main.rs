@@ -6,6 +6,7 @@ mod bad_input;
 mod certificates;
 mod clients;
 mod invalidations;
+mod log;
 mod membership;
 mod nodes;
 mod outages;

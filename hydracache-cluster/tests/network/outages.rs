@@ -5,6 +5,7 @@ use std::sync::Arc;
 use hydracache_cluster::HydraCluster;
 use hydracache_runtime::{CacheOptions, ClusterControlPlane, ErrorKind, HydraCacheConfig, Runtime};
 
+use crate::log;
 use crate::nodes::{Node, settings, three};
 
 /// Two addresses at which nobody listens.
@@ -37,9 +38,12 @@ async fn a_cache_that_is_switched_off_starts_alone_and_invalidates_later() {
     b.until("`a` joins", |_| cache.cluster_diagnostics().is_some()).await;
 }
 
-/// Both cases in one test, because each waits for the timeout of the start.
+/// All cases in one test, because each waits for the timeout of the start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_start_that_fails_names_its_cure() {
+    log::record();
+    let guard = Node::start(settings("guard", &[]).token("the token of this cluster")).await;
+    let _stranger = settings("stranger", &[&guard]).token("the token of another one").start().await.unwrap();
     let [a, b, c] = three().await;
     let _client = Node::start(settings("web", &[&a]).client()).await;
     drop((b, c));
@@ -52,6 +56,8 @@ async fn a_start_that_fails_names_its_cure() {
     assert!(lost_votes.contains("restart `a`") && lost_votes.contains("`web`"), "{lost_votes}");
     assert!(a.cluster.failure().unwrap().contains("restart `a`"), "`/health` of the survivor says the same");
     assert!(alone.contains(&seed) && alone.contains("without seeds"), "{alone}");
+    assert!(log::count(&["WARN", "waiting for the cluster `orders` to admit the node `laptop`", &seed]) > 0);
+    assert_eq!(log::count(&["without the token", "guard"]), 1, "however often it has tried");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

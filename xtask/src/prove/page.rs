@@ -27,6 +27,16 @@ Measured in a {profile} build on {OS} ({ARCH}) with {cores} cores.
 | race | reads | stale | runs | failed runs | time |
 |---|--:|--:|--:|--:|--:|
 {counts}
+## Beside a silent node
+
+The race of the cluster also lets the source of one node hang for 7 s, and cuts it off in one direction for 7 s.
+Each of the three nodes has four readers.
+
+| | |
+|---|--:|
+| the longest read on the healthy nodes | {longest} ms |
+| the most loads at once on one node | {most_loads} |
+
 ## What is promised, and how it was tried
 
 A writer raises the version of a row, invalidates it, and then publishes the version as confirmed. A read is
@@ -54,6 +64,8 @@ For a single race, start them with `cargo xtask servers`.
         reads = grouped(total.reads),
         failures = total.failures,
         runs = total.runs,
+        longest = grouped(total.longest_healthy_read_ms),
+        most_loads = total.most_loads,
         profile = if plan.is_debug { "debug" } else { "release" },
         cores = std::thread::available_parallelism().map_or(1, NonZero::get),
         counts = lines(counts),

@@ -168,6 +168,7 @@ const SPEED: &[Job] = &[
         &["a_sample_keeps_the_timeout", "dropping_a_cache_drops_its_values"],
     ),
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
+    timed("the report of a lost voter", "owner_loads", &["the_others_name_a_voter"]),
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
     timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),
     Job::tests("writes to a full outbox", "feeds", FULL_OUTBOX),

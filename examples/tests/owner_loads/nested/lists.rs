@@ -65,13 +65,15 @@ async fn read((from, to): Rows, is_bulk: bool, has_value_tags: bool) -> usize {
     sum
 }
 
-#[cached(name = "lists.list", loader)]
+// On a busy machine an owner may be slow enough for a hedge, which would look like a value that is not
+// shared.
+#[cached(name = "lists.list", loader, hedge = false)]
 async fn list(rows: Rows, is_bulk: bool, has_value_tags: bool) -> usize {
     LOADS.lock().unwrap().push(rows.0);
     read(rows, is_bulk, has_value_tags).await
 }
 
-#[cached(name = "lists.page", loader)]
+#[cached(name = "lists.page", loader, hedge = false)]
 async fn page(rows: Rows, is_bulk: bool, has_value_tags: bool) -> usize {
     LOADS.lock().unwrap().push(rows.0);
     list(rows, is_bulk, has_value_tags).await

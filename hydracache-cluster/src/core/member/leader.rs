@@ -2,6 +2,7 @@
 
 use super::super::command::Command;
 use super::super::failure_detector::FailureDetector;
+use super::super::invalidations::Invalidations;
 use super::super::lease_table::{LeaseTable, Waiting};
 use super::super::message::{Message, Peer};
 use super::Member;
@@ -71,6 +72,11 @@ impl Member {
         let silent = self.detector.as_mut().map(|detector| detector.silent(registry, self.now));
         for change in silent.into_iter().flatten() {
             let _ = self.replica.propose(change.to_entry());
+        }
+        // Before that, the log may hold a flush that this leader has not applied.
+        if leads && self.replica.can_read_index() {
+            let propose = || self.replica.propose(Invalidations::Everything.to_entry()).is_some();
+            self.lost_nodes.flush_if_due(table.term(), self.now, propose);
         }
         let mut answers = Vec::new();
         for request in table.take_granted(self.now) {

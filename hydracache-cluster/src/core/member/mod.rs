@@ -16,6 +16,7 @@ use super::followers::Followers;
 use super::invalidations::Invalidations;
 use super::lease::Lease;
 use super::lease_table::LeaseTable;
+use super::lost_nodes::LostNodes;
 use super::message::{Message, Peer};
 use super::publisher::Publisher;
 use super::recovery::Recovery;
@@ -66,6 +67,7 @@ pub struct Member {
     /// Exists while this member leads.
     detector: Option<FailureDetector>,
     recovery: Recovery,
+    lost_nodes: LostNodes,
     lease: Lease,
     publisher: Publisher,
     registration: Registration,
@@ -128,6 +130,7 @@ impl Member {
             table: None,
             detector: None,
             recovery: Recovery::default(),
+            lost_nodes: LostNodes::default(),
             lease: Lease::default(),
             publisher: Publisher::new(config.process),
             registration: Registration::new(config.process),
@@ -299,8 +302,10 @@ impl Member {
             Output::Send(message) => self.send(Peer::Member(message.to()), Message::Raft(message)),
             Output::Apply { index, data } => {
                 let mut invalidations = Invalidations::NONE;
-                for entry in data {
-                    invalidations.extend(Invalidations::from_entry(&entry));
+                let entries: Vec<_> = data.iter().map(|entry| Invalidations::from_entry(entry)).collect();
+                self.lost_nodes.applied(&entries, self.now);
+                for entry in entries {
+                    invalidations.extend(entry);
                 }
                 self.apply(index, invalidations);
             }
@@ -318,6 +323,7 @@ impl Member {
                 self.registration.compare(&registry);
                 self.commands.push(Command::SetRegistry(registry));
             }
+            Output::Turnover { turnover, after } => self.lost_nodes.record(turnover, after),
             Output::ReadIndex { context, index } => {
                 if let Some(table) = &mut self.table {
                     table.end_round(self.process, &context, index);

@@ -4,6 +4,7 @@ mod raft;
 mod registry;
 mod rule_1;
 mod rule_10;
+mod rule_11;
 mod rule_2;
 mod rule_3;
 mod rule_4;
@@ -35,6 +36,12 @@ fn fails_only_with(bug: PlantedBug, rule: &str, scenario: fn() -> World) {
     };
     let found = world.violation.as_ref();
     assert!(found.is_some_and(expected), "{bug:?} led to {found:?}\n{}", world.story());
+}
+
+#[test]
+fn a_client_takes_part_in_the_flush_after_an_outage() {
+    fails_only_with(PlantedBug::OutageKeepsValues, "rule_10", rule_10::client_reads_after_an_outage);
+    fails_only_with(PlantedBug::OutageKeepsValues, "rule_10", rule_10::client_writes_in_an_outage);
 }
 
 macro_rules! scenarios {
@@ -92,6 +99,7 @@ scenarios! {
     WritesAreNotSynced => rule_9::power_failure_after_the_commit,
     OldWritesAreNotSynced => rule_9::power_failure_after_a_crash,
     OutageKeepsValues => rule_10::writes_without_a_majority,
+    LostNodeKeepsValues => rule_11::restart_of_a_writer_that_is_cut_off,
     ChangeIsNotSaved => raft::power_failure_after_a_removal,
     RemovedLeaderStays => raft::removed_member_is_elected,
     ChangeSettlesTooEarly => raft::removed_member_is_switched_off,

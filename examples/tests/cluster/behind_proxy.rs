@@ -1,0 +1,24 @@
+//! Three nodes in this process, of which the last can be cut off. Other test programs include it.
+
+use std::net::TcpListener;
+
+use crate::nodes::{Node, settings};
+use crate::proxy::Proxy;
+
+/// The first node leads, and the last one is reached through the proxy. All are ready.
+pub(crate) async fn three([first, second, last]: [&str; 3]) -> ([Node; 3], Proxy) {
+    let first = Node::start(settings(first, &[])).await;
+    let second = Node::start(settings(second, &[&first])).await;
+    let (proxy, free) =
+        (Proxy::start().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap());
+    proxy.set_target(Some(free));
+    let last = Node::start(
+        settings(last, &[&first]).listen(free.to_string()).advertise(proxy.address().to_string()),
+    )
+    .await;
+    let nodes = [first, second, last];
+    for node in &nodes {
+        node.until("three voters", |status| status.voters.len() == 3 && status.is_ready).await;
+    }
+    (nodes, proxy)
+}
