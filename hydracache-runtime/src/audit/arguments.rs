@@ -97,18 +97,18 @@ pub(crate) struct Arguments {
 }
 
 /// What a call tells the audit. The core passes it on without looking at it.
-pub(crate) struct Told {
+pub(crate) struct AuditArguments {
     /// `None`: values are compared by their encoded bytes.
     pub(super) compare: Option<Compare>,
     arguments: PlainMutex<Arguments>,
 }
 
-impl Told {
-    pub(crate) fn for_call(compare: Option<Compare>, arguments: Arguments) -> engine::Told {
+impl AuditArguments {
+    pub(crate) fn for_call(compare: Option<Compare>, arguments: Arguments) -> engine::AuditArguments {
         Arc::new(Self { compare, arguments: PlainMutex::new(arguments) })
     }
 
-    pub(super) fn of(told: Option<&engine::Told>) -> Option<&Self> {
+    pub(super) fn of(told: Option<&engine::AuditArguments>) -> Option<&Self> {
         told?.downcast_ref()
     }
 

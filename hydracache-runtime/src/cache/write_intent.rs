@@ -6,7 +6,7 @@ use crate::audit::open_intent;
 use crate::base::error::CacheResult;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
-use crate::engine::{Intent, UnconfirmedWrite};
+use crate::engine::{InDoubtWrite, Intent};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
 use crate::invalidation::receipt::WriteReceipt;
@@ -80,7 +80,7 @@ impl WriteIntent {
 impl Drop for WriteIntent {
     fn drop(&mut self) {
         if let Some(intent) = self.intent.take() {
-            self.cache.engine.give_up_unconfirmed(&intent, UnconfirmedWrite::Failed).fire();
+            self.cache.engine.give_up_in_doubt(&intent, InDoubtWrite::Failed).fire();
         }
     }
 }

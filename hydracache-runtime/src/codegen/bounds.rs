@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 
 use crate::base::error::LoadError;
 use crate::cache::HydraCache;
-use crate::codegen::Writing;
+use crate::codegen::CachePutGuard;
 use crate::entry::value::CacheValue;
 use crate::key::tag::{Tag, TagList};
 
@@ -218,7 +218,7 @@ impl<V> GivenValue<V> for V {
 }
 
 /// The value that a write stores.
-pub fn value_for<V>(_: &Writing<V>, given: impl GivenValue<V>) -> V {
+pub fn value_for<V>(_: &CachePutGuard<V>, given: impl GivenValue<V>) -> V {
     given.value()
 }
 

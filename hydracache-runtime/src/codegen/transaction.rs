@@ -12,7 +12,7 @@ use super::connection_types::ConnectionType;
 use crate::base::sync::PlainMutex;
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{UnconfirmedWrite, frame};
+use crate::engine::{InDoubtWrite, frame};
 use crate::functions::test_failure;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -164,11 +164,11 @@ impl Connections {
         let is_repeated =
             || pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true));
         if (self.is_any_open || self.has_transaction) && !is_repeated() {
-            pending.mark_unconfirmed(UnconfirmedWrite::Abandoned);
+            pending.mark_in_doubt(InDoubtWrite::Abandoned);
             report_open_transaction(place);
         } else if let Some(name) = self.undecided.filter(|_| !is_repeated()) {
             // Most such connections are in no transaction, so caching goes on.
-            pending.mark_unconfirmed(UnconfirmedWrite::Failed);
+            pending.mark_in_doubt(InDoubtWrite::Failed);
             report_undecided(name, place);
         }
     }

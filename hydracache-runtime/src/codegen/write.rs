@@ -11,7 +11,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::UnconfirmedWrite;
+use crate::engine::InDoubtWrite;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
 use crate::key::tag::Tag;
@@ -88,7 +88,7 @@ impl Guard {
 
     /// Invalidates after an error, and again later: it may be a timeout of a write that continues.
     pub fn fail(self) -> Published {
-        self.pending.iter().for_each(|pending| pending.mark_unconfirmed(UnconfirmedWrite::Failed));
+        self.pending.iter().for_each(|pending| pending.mark_in_doubt(InDoubtWrite::Failed));
         self.apply([])
     }
 
@@ -105,7 +105,7 @@ impl Drop for Guard {
         if self.pending.is_empty() {
             return;
         }
-        self.pending.iter().for_each(|pending| pending.mark_unconfirmed(UnconfirmedWrite::of_drop()));
+        self.pending.iter().for_each(|pending| pending.mark_in_doubt(InDoubtWrite::of_drop()));
         let invalidate = || self.connections.invalidate(&self.pending, self.place).fire();
         if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
             tracing::error!("the invalidation after a write panicked");

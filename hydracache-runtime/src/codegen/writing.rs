@@ -14,7 +14,7 @@ use crate::audit::process;
 use crate::base::error::CacheResult;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Engine, Intent, RemoteWrite, UnconfirmedWrite};
+use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
 use crate::invalidation::CacheInvalidation;
@@ -37,7 +37,7 @@ struct InTier {
 impl InTier {
     /// `None` without a second tier.
     fn new(engine: &Arc<Engine>, intent: &Intent, values: Values, options: &CacheOptions) -> Option<Self> {
-        let mut options = engine.holds_copies().then(|| options.clone())?;
+        let mut options = engine.uses_second_tier().then(|| options.clone())?;
         values.configure(&mut options);
         let tags = ops_of_site(engine, values.site).spec(intent.key.as_str(), &options).ok()?.tags;
         Some(Self {
@@ -75,7 +75,7 @@ impl std::fmt::Debug for InTier {
 /// A write whose result will be cached. If it is dropped without a result, the key is removed.
 #[derive(Debug)]
 #[must_use = "an entry whose write has no outcome is taken out"]
-pub struct Writing<V> {
+pub struct CachePutGuard<V> {
     of: CacheResult<(Arc<Engine>, Option<Intent>)>,
     values: Values,
     format: ValueFormat<V>,
@@ -89,7 +89,7 @@ pub struct Writing<V> {
     in_tier: Option<InTier>,
 }
 
-impl<V: Clone + Send + Sync + 'static> Writing<V> {
+impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
     pub(super) fn new(
         of: CacheResult<(Arc<Engine>, Option<Intent>)>,
         (values, format): (Values, ValueFormat<V>),
@@ -129,7 +129,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
 
     /// Removes the key after an error.
     pub fn fail(mut self) -> Published {
-        let removed = self.give_up(UnconfirmedWrite::Failed).into_iter();
+        let removed = self.give_up(InDoubtWrite::Failed).into_iter();
         let all = removed.chain(self.instead.take().map(|all| all.fail().0));
         Published(all.fold(WriteReceipt::new(Ok(())), WriteReceipt::and))
     }
@@ -164,7 +164,7 @@ impl<V: Clone + Send + Sync + 'static> Writing<V> {
     }
 }
 
-impl<V> Writing<V> {
+impl<V> CachePutGuard<V> {
     /// Its key.
     #[track_caller]
     pub fn targets(&self) -> WriteTargets {
@@ -177,14 +177,14 @@ impl<V> Writing<V> {
         WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
     }
 
-    fn give_up(&mut self, unconfirmed: UnconfirmedWrite) -> Option<WriteReceipt> {
+    fn give_up(&mut self, doubt: InDoubtWrite) -> Option<WriteReceipt> {
         let (engine, intent) = self.of.as_mut().ok()?;
-        Some(engine.give_up_unconfirmed(&intent.take()?, unconfirmed))
+        Some(engine.give_up_in_doubt(&intent.take()?, doubt))
     }
 }
 
-impl<V> Drop for Writing<V> {
+impl<V> Drop for CachePutGuard<V> {
     fn drop(&mut self) {
-        self.give_up(UnconfirmedWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
+        self.give_up(InDoubtWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
     }
 }

@@ -41,7 +41,7 @@ pub(crate) trait Checker: Any + Send + Sync {
 }
 
 /// What a caller tells the audit, such as its arguments.
-pub(crate) type Told = Arc<dyn Any + Send + Sync>;
+pub(crate) type AuditArguments = Arc<dyn Any + Send + Sync>;
 
 /// An answer, and the call that gets it.
 pub(crate) struct Checked {
@@ -49,7 +49,7 @@ pub(crate) struct Checked {
     pub(crate) entry: Arc<Entry>,
     pub(crate) source: Source,
     pub(crate) function: Option<&'static dyn Function>,
-    pub(crate) told: Option<Told>,
+    pub(crate) told: Option<AuditArguments>,
 }
 
 /// A check on its way. It returns the cached value, or in a dry run the result of the loader.

@@ -37,7 +37,7 @@ impl Engine {
 
     /// Whether the cache has a second tier and is not switched off.
     #[inline]
-    pub(crate) fn holds_copies(&self) -> bool {
+    pub(crate) fn uses_second_tier(&self) -> bool {
         self.copies.get().is_some() && !self.validity.is_off()
     }
 

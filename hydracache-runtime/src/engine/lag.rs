@@ -154,7 +154,7 @@ impl Claim {
         let (choice, window) = self.choice().zip(self.lag_window())?;
         let of_own = match seen {
             Some(seen) => window.end_by_markers(seen.markers()),
-            None => self.engine.holds_copies().then(|| window.began.plus(window.lag)),
+            None => self.engine.uses_second_tier().then(|| window.began.plus(window.lag)),
         };
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());

@@ -102,21 +102,21 @@ type Limit = dyn FnOnce(&Claim, &mut EntrySpec, bool) + Send;
 #[derive(Default)]
 pub(crate) struct RemoteWrite {
     /// `None` if the value must not be stored there.
-    pub(crate) target: Option<Box<dyn WriteTarget>>,
+    pub(crate) target: Option<Box<dyn TierWritePermit>>,
     /// How the copy in memory may be used if the value adds no tags.
     pub(crate) copy_use: CopyUse,
     /// The markers before the load, if the tier has answered.
     pub(crate) seen: Option<SeenMarkers>,
     /// Something was invalidated after the read stamp, but before the loader can have read its source.
     pub(crate) began_late: bool,
-    /// The write changes the marker of its key, see [`WriteTarget::overwrite`].
+    /// The write changes the marker of its key, see [`TierWritePermit::overwrite`].
     pub(crate) overwrites: bool,
     /// Keeps the stale copy of the key verified during the load.
     pub(crate) confirms: Option<Box<dyn Send + Sync>>,
 }
 
 /// The right to store the value of one load for other processes. Dropping it lets them load.
-pub(crate) trait WriteTarget: Send + Sync {
+pub(crate) trait TierWritePermit: Send + Sync {
     /// Whether [`store`](Self::store) stores the entry. Encodes its value, and keeps the bytes.
     fn takes(&self, engine: &Engine, entry: &Entry) -> bool;
 
@@ -141,7 +141,7 @@ pub(crate) trait WriteTarget: Send + Sync {
 
 impl RemoteWrite {
     /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
-    /// known before the load. The tier does not report their changes until [`WriteTarget::store`] has read
+    /// known before the load. The tier does not report their changes until [`TierWritePermit::store`] has read
     /// their markers, unless it reports all changes.
     pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
         let adds_tags = adds_tags && !self.seen.as_ref().is_some_and(SeenMarkers::is_unread);

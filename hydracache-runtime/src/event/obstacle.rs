@@ -169,7 +169,7 @@ impl Obstacle {
 
 /// The first case of an obstacle in a namespace.
 #[derive(Debug, Clone)]
-pub(crate) struct Met {
+pub(crate) struct FirstWarning {
     pub(crate) obstacle: Obstacle,
     namespace: String,
     pub(crate) why: String,
@@ -177,7 +177,7 @@ pub(crate) struct Met {
 
 /// The obstacles that a function has met.
 #[derive(Debug, Default)]
-pub(crate) struct Obstacles(PlainMutex<Vec<Met>>);
+pub(crate) struct Obstacles(PlainMutex<Vec<FirstWarning>>);
 
 impl Obstacles {
     /// Remembers the first case, and returns whether this is it.
@@ -186,12 +186,12 @@ impl Obstacles {
         let is_new = all.len() < REMEMBERED
             && !all.iter().any(|met| met.obstacle == obstacle && met.namespace == namespace);
         if is_new {
-            all.push(Met { obstacle, namespace: namespace.to_owned(), why: why.to_string() });
+            all.push(FirstWarning { obstacle, namespace: namespace.to_owned(), why: why.to_string() });
         }
         is_new
     }
 
-    pub(crate) fn all(&self) -> Vec<Met> {
+    pub(crate) fn all(&self) -> Vec<FirstWarning> {
         self.0.lock().clone()
     }
 }

@@ -131,7 +131,7 @@ fn a_failure_of_the_bus_is_reported_and_does_not_change_the_result() {
 #[test]
 fn a_thread_that_the_bus_needs_does_not_wait_for_it() {
     let (bus, cache) = Gated::new(Some(thread::current().id()));
-    let error = cache.invalidate_tag("plans").wait_blocking().unwrap_err();
+    let error = cache.remove("plans").wait_blocking().unwrap_err();
     assert!(error.to_string().contains("`spawn_blocking`"), "{error}");
     bus.permits.add_permits(1);
     cache.drain_blocking(TIMEOUT).unwrap();

@@ -107,5 +107,5 @@ async fn the_targets_of_a_write_are_one_message() {
             _ => sizes.push(1),
         }
     }
-    assert_eq!(sizes, [3, 3, 3]);
+    assert_eq!(sizes, [5, 5, 6], "three targets, and a second form of each tag");
 }

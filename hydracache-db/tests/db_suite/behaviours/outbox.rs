@@ -28,8 +28,8 @@ pub(crate) async fn outbox_rows_exist_exactly_if_the_data_was_committed<A: Adapt
     }
     suite.name(1).await;
     suite.transact_with_outbox(rename(), End::Commit).await.unwrap();
-    // The entity, the lists of its collection and the tag, each for queries and for annotated functions.
-    assert_eq!(suite.outbox_rows_and_renamed_users().await, (6, 1));
+    // The entity, the lists of its collection and the tag, each for queries and for annotated functions. The tag may also be that of a collection.
+    assert_eq!(suite.outbox_rows_and_renamed_users().await, (7, 1));
     assert_eq!(suite.name(1).await, "Augusta", "the commit invalidates in this process too");
     let here = "cache = 'default' and kind = 'tag' and origin is not null";
     for name in ["%:user:1", "%list:users", "db:%it''s \"quoted\"%ünd ?"] {

@@ -130,7 +130,7 @@ pub(crate) async fn the_outbox_contains_committed_invalidations(place: Place) {
     assert_eq!(place.outbox().await, [], "nothing was committed");
     let mut tx = cache.begin(&place.db).await.unwrap();
     Users::update(renamed("Grace")).exec(&*tx).await.unwrap();
-    tx.invalidates_tag("reports").invalidates_key("user:42");
+    tx.invalidates_tag("year:reports").invalidates_key("user:42");
     tx.commit().await.unwrap();
     let rows = place.outbox().await;
     assert_eq!(rows.len(), 3, "a tag has a row for queries, and one for annotated functions");
@@ -138,12 +138,12 @@ pub(crate) async fn the_outbox_contains_committed_invalidations(place: Place) {
     assert_eq!(rows[2], ("key".to_owned(), "db:user:42".to_owned()));
     // More rows than one statement inserts, in the right order.
     let mut tx = cache.begin(&place.db).await.unwrap();
-    tx.invalidates_tags((0..250).map(|number| format!("tag-{number}")));
+    tx.invalidates_tags((0..250).map(|number| format!("tag:{number}")));
     tx.commit().await.unwrap();
     let rows = place.outbox().await;
     assert_eq!(rows.len(), 503);
     assert!(
-        rows[3..].iter().enumerate().all(|(at, row)| row.1.ends_with(&format!("tag-{}", at / 2))),
+        rows[3..].iter().enumerate().all(|(at, row)| row.1.ends_with(&format!("tag:{}", at / 2))),
         "{rows:?}"
     );
     // Without the table, the commit fails.

@@ -126,5 +126,5 @@ async fn concurrent_commits_succeed_with_snapshot_isolation() {
         writer.await.unwrap();
     }
     follower.caught_up().await.unwrap();
-    assert_eq!((follower.status().applied, follower.status().failures), (640, 0), "two rows for each tag");
+    assert_eq!((follower.status().applied, follower.status().failures), (960, 0), "three rows for each tag");
 }

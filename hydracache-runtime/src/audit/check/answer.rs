@@ -62,7 +62,11 @@ impl Answer {
         if claim.settings.lag != 0 {
             // The tier has not reported the changes before the entry, so the last may have been just before
             // it.
-            claim.prepare_choice(&entry.tags, claim.engine.holds_copies().then_some(entry.created), false);
+            claim.prepare_choice(
+                &entry.tags,
+                claim.engine.uses_second_tier().then_some(entry.created),
+                false,
+            );
         }
         let is_test = auditor(&claim.engine).is_some_and(Auditor::is_test);
         let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));

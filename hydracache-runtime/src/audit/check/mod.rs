@@ -21,7 +21,7 @@ use self::many_keys::CheckingMany;
 use self::one_key::Checking;
 use self::run::Check;
 use super::caches::judge_suspects;
-use super::{Arguments, Auditor, KeptArguments, LoadFacts, Origin, Replay, Rerun, Told};
+use super::{Arguments, AuditArguments, Auditor, KeptArguments, LoadFacts, Origin, Replay, Rerun};
 use crate::base::sync::Arc;
 use crate::engine::frame::audit_scope;
 use crate::engine::{
@@ -74,7 +74,7 @@ impl Checker for Auditor {
     /// Records what the checks of the entry need to know about its load.
     fn loaded(&self, Checked { claim, entry, function, told, .. }: &Checked) {
         let Arguments { outside_key, kept } =
-            Told::of(told.as_ref()).map(Told::take_arguments).unwrap_or_default();
+            AuditArguments::of(told.as_ref()).map(AuditArguments::take_arguments).unwrap_or_default();
         let replay = replay_of(claim, *function, kept);
         let has_parts = self.is_test() && entry.dependencies().is_some();
         if has_parts || replay.is_some() || !outside_key.is_empty() {

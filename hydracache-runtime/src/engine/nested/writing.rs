@@ -10,14 +10,14 @@ use crate::nested::{Dependent as _, Written};
 
 /// A change in progress. It is recorded when this is dropped, so also after a panic.
 #[must_use = "keep it until the cache is changed"]
-pub(crate) struct Writing<'a> {
+pub(crate) struct DependencyUpdate<'a> {
     engine: &'a Engine,
     written: Written<'a>,
 }
 
 impl Engine {
     /// Call it before the cache is changed, and drop the result after that, without a lock.
-    pub(crate) fn writing<'a>(&'a self, mut written: Written<'a>) -> Writing<'a> {
+    pub(crate) fn writing<'a>(&'a self, mut written: Written<'a>) -> DependencyUpdate<'a> {
         if let Some(recursions) = parent().as_ref().and_then(|load| load.recursions.get()) {
             recursions.forget();
         }
@@ -32,7 +32,7 @@ impl Engine {
         if let Some(version_table) = self.version_table.get() {
             version_table.record_time(written);
         }
-        let writing = Writing { engine: self, written };
+        let writing = DependencyUpdate { engine: self, written };
         if planted(PlantedBug::RecordedBeforeChange) {
             writing.record();
         }
@@ -40,7 +40,7 @@ impl Engine {
     }
 }
 
-impl Writing<'_> {
+impl DependencyUpdate<'_> {
     fn record(&self) {
         // Pairs with the fence in `begin_read`.
         fence(Ordering::SeqCst);
@@ -56,7 +56,7 @@ impl Writing<'_> {
     }
 }
 
-impl Drop for Writing<'_> {
+impl Drop for DependencyUpdate<'_> {
     fn drop(&mut self) {
         if !planted(PlantedBug::RecordedBeforeChange) {
             self.record();

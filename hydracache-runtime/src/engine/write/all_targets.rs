@@ -6,7 +6,7 @@ use std::ptr;
 use smallvec::SmallVec;
 
 use super::WriteKind;
-use crate::engine::{AsOne, Engine, Initiator};
+use crate::engine::{AtomicInvalidation, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -16,7 +16,8 @@ use crate::invalidation::receipt::WriteReceipt;
 /// If a store of the user panics, the panic continues after all targets are applied and published.
 pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
     let targets = targets.iter().filter(|(engine, what, _)| !engine.is_needless(what));
-    let _as_one = AsOne::new(targets.clone().map(|(engine, what, _)| (&engine.invalidating, *what)));
+    let _atomic =
+        AtomicInvalidation::new(targets.clone().map(|(engine, what, _)| (&engine.invalidating, *what)));
     let mut messages = SmallVec::<[(&Engine, _, Vec<CacheInvalidation>); 1]>::new();
     let (mut local, mut panicked) = (Ok(()), None);
     for &(engine, what, by) in targets {
@@ -24,10 +25,11 @@ pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<
             messages.push((engine, engine.pause_tier_reads(), Vec::new()));
             messages.len() - 1
         });
-        let applied = catch_unwind(AssertUnwindSafe(|| engine.carry_out(what, by))).unwrap_or_else(|panic| {
-            panicked = Some(panic);
-            Ok(())
-        });
+        let applied =
+            catch_unwind(AssertUnwindSafe(|| engine.invalidate_locally(what, by))).unwrap_or_else(|panic| {
+                panicked = Some(panic);
+                Ok(())
+            });
         if applied.is_ok() && engine.must_publish(WriteKind::SourceChanged) {
             messages[at].2.extend_from_slice(what.each());
         }

@@ -8,7 +8,7 @@ use std::iter;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
-use crate::engine::{AsOne, Change, Engine, Fact, Initiator, ReadStamp, Scope, Shard};
+use crate::engine::{AtomicInvalidation, Change, Engine, Fact, Initiator, ReadStamp, Scope, Shard};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
 use crate::invalidation::CacheInvalidation;
@@ -63,7 +63,7 @@ impl Engine {
                 there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
         {
             let change = Change { kind: CacheEventKind::Removed, by };
-            self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
+            self.emit_event(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
         }
         there
     }
@@ -119,7 +119,9 @@ impl Engine {
                 entry.end_freshness(now);
                 if usable && !entry.stored.is_failure() && entry.tell_expiry_once() {
                     let change = Change { kind: CacheEventKind::Expired, by };
-                    self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
+                    self.emit_event(change, displaced.wakes(), || {
+                        Parts::entry(key.to_cache_key(), &entry.tags)
+                    });
                 }
             }
             // Returned out of the lock: this may be the last reference, if the entry is evicted right now.
@@ -143,7 +145,7 @@ impl Engine {
         }
         self.tally.direct.increment(Count::TagInvalidation);
         self.record_invalidation(Scope::Tag, tag.into(), None, by);
-        self.publish_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
+        self.emit_now(CacheEventKind::TagInvalidated, by, || Parts::tag(tag));
         Ok(())
     }
 
@@ -166,7 +168,7 @@ impl Engine {
         self.tally.direct.increment(Count::NamespaceInvalidation);
         self.record_invalidation(Scope::Namespace, namespace.into(), None, by);
         for namespace in &all {
-            self.publish_now(CacheEventKind::NamespaceInvalidated, by, || Parts::namespace(namespace));
+            self.emit_now(CacheEventKind::NamespaceInvalidated, by, || Parts::namespace(namespace));
         }
     }
 
@@ -181,7 +183,8 @@ impl Engine {
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
         // The search removes one entry after the other.
-        let _as_one = AsOne::of(&self.invalidating, &[CacheInvalidation::Prefix(prefix.to_owned())]);
+        let _atomic =
+            AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Prefix(prefix.to_owned())]);
         let _writing = self.writing(Written::Prefix(prefix));
         self.tally.direct.increment(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
@@ -209,7 +212,7 @@ impl Engine {
                 }
             }
         });
-        self.publish_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
+        self.emit_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.
         let mut displaced = Displaced::default();
         self.memory.common().collect(&mut displaced);
@@ -224,7 +227,7 @@ impl Engine {
         self.sweep.record_dead();
         self.tally.direct.increment(Count::Flush);
         self.record_invalidation(Scope::Everything, "".into(), None, by);
-        self.publish_now(CacheEventKind::Flushed, by, Parts::everything);
+        self.emit_now(CacheEventKind::Flushed, by, Parts::everything);
     }
 
     /// Switches the cache off for good.
@@ -263,7 +266,9 @@ impl Engine {
                 let change =
                     if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
                 if let Some(change) = change {
-                    self.publish(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
+                    self.emit_event(change, displaced.wakes(), || {
+                        Parts::entry(key.to_cache_key(), &entry.tags)
+                    });
                 }
             }
             displaced.take(stored);
@@ -276,7 +281,7 @@ impl Engine {
     }
 
     /// Publishes an event. Do not call it under a lock.
-    fn publish_now(&self, kind: CacheEventKind, by: Initiator<'_>, parts: impl FnOnce() -> Parts) {
-        self.publish(Change { kind, by }, &mut Wakes::default(), parts);
+    fn emit_now(&self, kind: CacheEventKind, by: Initiator<'_>, parts: impl FnOnce() -> Parts) {
+        self.emit_event(Change { kind, by }, &mut Wakes::default(), parts);
     }
 }
