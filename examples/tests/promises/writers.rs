@@ -221,9 +221,10 @@ fn check(writer: &Writer, process: Process, place: Place) {
     nodes.deliver();
     // A `put` does not say that the source has changed, so only a tier hears of it.
     if writer.name.contains("put(") && matches!(place, Place::Bus | Place::Owner) {
-        return expect(&nodes.far, 1);
+        expect(&nodes.far, 1);
+    } else {
+        expect(&nodes.far, 2);
     }
-    expect(&nodes.far, 2);
     expect(&nodes.near, 2);
     assert_eq!(nodes.far.default_cache().stats().flushes, 0);
 }

@@ -7,12 +7,16 @@ use smallvec::SmallVec;
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage, Resolver, Ticket, ticket};
 use crate::sharing::bus::frame::encoded_len;
 
-/// Estimated memory of a waiting invalidation besides its text.
+/// Estimated memory of a waiting invalidation besides its text, with the second form of a tag.
 const OVERHEAD: usize = 100;
 
 /// Estimated memory of the invalidations while they wait.
 pub(super) fn memory_of(what: &CacheInvalidation) -> usize {
-    encoded_len(what) + OVERHEAD * what.each().len()
+    encoded_len(what) + overhead_of(what)
+}
+
+fn overhead_of(what: &CacheInvalidation) -> usize {
+    OVERHEAD * what.each().iter().filter(|one| !one.is_internal()).count()
 }
 
 #[derive(Debug)]
@@ -37,7 +41,7 @@ impl Queued {
     }
 
     pub(super) fn memory(&self) -> usize {
-        self.texts + OVERHEAD * self.message.invalidation().each().len()
+        self.texts + overhead_of(self.message.invalidation())
     }
 
     /// Whether the message can take `more` bytes of strings. A flush is never part of a batch.
