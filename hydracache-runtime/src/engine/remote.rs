@@ -141,8 +141,8 @@ pub(crate) trait TierWritePermit: Send + Sync {
 
 impl RemoteWrite {
     /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
-    /// known before the load. The tier does not report their changes until [`TierWritePermit::store`] has read
-    /// their markers, unless it reports all changes.
+    /// known before the load. The tier does not report their changes until [`TierWritePermit::store`] has
+    /// read their markers, unless it reports all changes.
     pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
         let adds_tags = adds_tags && !self.seen.as_ref().is_some_and(SeenMarkers::is_unread);
         match &self.copy_use {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hydracache_runtime::CacheEventKind::{Flushed, Removed, TagInvalidated};
+use hydracache_runtime::CacheEventKind::{Flushed, NamespaceInvalidated, Removed};
 use hydracache_runtime::CacheInvalidationBus;
 use hydracache_runtime::testing::FaultyBus;
 
@@ -52,10 +52,10 @@ async fn several_dropped_messages_are_replayed_in_order<B: CacheInvalidationBus>
     b.remote().await;
     bus.drop_next(20);
     for n in 0..21 {
-        a.cache.invalidate_tag(n.to_string()).await.unwrap();
+        a.cache.invalidate_namespace(n.to_string()).await.unwrap();
     }
     for n in 0..21 {
-        assert_eq!(b.remote_of(TagInvalidated).await.tag(), Some(&*n.to_string()));
+        assert_eq!(b.remote_of(NamespaceInvalidated).await.namespace(), Some(&*n.to_string()));
     }
     assert_eq!(b.held(&KEYS), KEYS);
     let stats = b.stats();

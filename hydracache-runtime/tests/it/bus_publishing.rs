@@ -49,14 +49,14 @@ async fn fire_does_not_wait_for_the_bus() {
     a.cache.invalidate_tag("t").fire();
     let put = a.cache.put("k", 1_u8, plain());
     soon(put).await.unwrap();
-    bus.let_pass(2);
+    bus.let_pass(3);
     assert_eq!(b.remote_of(TagInvalidated).await.tag(), Some("t"));
 }
 
 async fn a_failed_publication_returns_its_position<B: CacheInvalidationBus>(bus: Arc<FaultyBus<B>>) {
     let (mut a, b) = two(&bus);
     a.hold(&["k", "l"]);
-    a.cache.invalidate_tag("before").await.unwrap();
+    a.cache.remove("before").await.unwrap();
     bus.fail_next(1);
     let error = a.cache.remove("k").await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::NotConfirmed);
@@ -156,7 +156,7 @@ async fn all_waiting_callers_get_an_error_during_an_outage() {
         let error = driven(&a.clock, applied).await.unwrap_err();
         sequences.push(error.position().unwrap().sequence());
     }
-    assert_eq!(sequences, [1, 2, 3, 4, 5]);
+    assert_eq!(sequences, [2, 4, 6, 8, 10], "each tag has two forms");
     assert_eq!(a.cache.diagnostics().await.unpublished_invalidations, 5);
     outage.end();
     for n in 0..5 {

@@ -28,7 +28,8 @@ pub(crate) async fn outbox_rows_exist_exactly_if_the_data_was_committed<A: Adapt
     }
     suite.name(1).await;
     suite.transact_with_outbox(rename(), End::Commit).await.unwrap();
-    // The entity, the lists of its collection and the tag, each for queries and for annotated functions. The tag may also be that of a collection.
+    // The entity, the lists of its collection and the tag, each for queries and for annotated functions. The
+    // tag may also be that of a collection.
     assert_eq!(suite.outbox_rows_and_renamed_users().await, (7, 1));
     assert_eq!(suite.name(1).await, "Augusta", "the commit invalidates in this process too");
     let here = "cache = 'default' and kind = 'tag' and origin is not null";

@@ -18,7 +18,7 @@ use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheI
 /// A [`CacheInvalidationBus`] for tests. It wraps another bus and produces the requested faults.
 ///
 /// Faults apply to the next published invalidations, in order. [`Position`](CacheInvalidation::Position)
-/// messages are not affected, except by [`hold`](Self::hold).
+/// messages and the tags that the cache adds to a write are not affected, except by [`hold`](Self::hold).
 ///
 /// ```
 /// use hydracache_runtime::testing::FaultyBus;
@@ -156,7 +156,7 @@ impl Faults {
         receiving: &Receiving,
     ) -> Vec<CacheInvalidationMessage> {
         let mut passed = vec![message];
-        if *passed[0].invalidation() != CacheInvalidation::Position {
+        if is_affected(&passed[0]) {
             if take(&mut self.lose) {
                 return Vec::new();
             }
@@ -203,7 +203,7 @@ impl<B: CacheInvalidationBus> CacheInvalidationBus for FaultyBus<B> {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
         let (passed, fails) = {
             let mut faults = self.faults.lock();
-            let affected = *message.invalidation() != CacheInvalidation::Position;
+            let affected = is_affected(&message);
             if affected && take(&mut faults.fail) {
                 return Err(requested_fault());
             }
@@ -277,6 +277,10 @@ impl CacheInvalidationReceiver for Receiver {
     fn positions(&self) -> Vec<CachePosition> {
         self.inner.positions()
     }
+}
+
+fn is_affected(message: &CacheInvalidationMessage) -> bool {
+    *message.invalidation() != CacheInvalidation::Position && !message.invalidation().is_internal()
 }
 
 #[cfg(test)]
