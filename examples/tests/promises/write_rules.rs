@@ -86,6 +86,31 @@ fn a_refresh_that_fails_returns_its_error_and_keeps_the_value() {
     }
 }
 
+#[cached(skip(meanwhile))]
+fn slow(meanwhile: &(dyn Fn() + Sync)) -> u64 {
+    let read = version();
+    std::thread::scope(|scope| scope.spawn(meanwhile).join().unwrap());
+    read
+}
+
+#[test]
+fn a_refresh_ends_an_older_value_that_arrives_during_its_load() {
+    for place in tiers() {
+        let (nodes, source) = nodes(place, true);
+        source.0.store(3, SeqCst);
+        let older_write_ends = || {
+            block_on(nodes.far.sync_scope(|| slow::put(2))).unwrap();
+            nodes.deliver();
+            assert_eq!(nodes.near.sync_scope(|| slow(&|| ())), 2);
+        };
+        assert_eq!(
+            nodes.near.sync_scope(|| [slow::refresh(&older_write_ends), slow(&|| ())]),
+            [3, 3],
+            "{place:?}"
+        );
+    }
+}
+
 #[cache_put(rate())]
 fn save() -> u64 {
     1

@@ -102,6 +102,7 @@ impl fmt::Display for Skipped {
             "may lose {field} of `{0}`, which serde skips; if its default will do, call \
              `hydracache::value::share_anyway::<{0}>()` at start-up",
             self.within.path
-        )
+        )?;
+        f.write_str(if self.field.is_none() { "; the padding of `repr(C)` looks the same" } else { "" })
     }
 }
