@@ -33,7 +33,7 @@ pub(crate) async fn outbox_rows_exist_exactly_if_the_data_was_committed<A: Adapt
     assert_eq!(suite.outbox_rows_and_renamed_users().await, (7, 1));
     assert_eq!(suite.name(1).await, "Augusta", "the commit invalidates in this process too");
     let here = "cache = 'default' and kind = 'tag' and origin is not null";
-    for name in ["%:user:1", "%list:users", "db:%it''s \"quoted\"%ünd ?"] {
+    for name in ["%:user:1", "%list:users", "db:db:it''s \"quoted\"%ünd ?"] {
         assert_eq!(
             suite.other_program().outbox(&format!("{here} and name like '{name}'")).await,
             1,
@@ -41,14 +41,14 @@ pub(crate) async fn outbox_rows_exist_exactly_if_the_data_was_committed<A: Adapt
         );
     }
     // Many rows in one transaction, and none.
-    let many = (0..250).fold(Write::default(), |write, at| write.tag(&format!("tag {at}")));
+    let many = (0..250).fold(Write::default(), |write, at| write.tag(&format!("tag:{at}")));
     suite.transact_with_outbox(many, End::Commit).await.unwrap();
     suite.transact_with_outbox(Write::default(), End::Commit).await.unwrap();
-    assert_eq!(suite.other_program().outbox("1 = 1").await, 506);
-    assert_eq!(suite.other_program().number("select count(distinct id) from hydracache_outbox").await, 506);
+    assert_eq!(suite.other_program().outbox("1 = 1").await, 507);
+    assert_eq!(suite.other_program().number("select count(distinct id) from hydracache_outbox").await, 507);
     // Without an outbox, no rows are written.
     suite.transact(Write::rename(2, "Joan"), End::Commit).await.unwrap();
-    assert_eq!(suite.other_program().outbox("1 = 1").await, 506);
+    assert_eq!(suite.other_program().outbox("1 = 1").await, 507);
 }
 
 pub(crate) async fn a_rejected_commit_writes_no_outbox_rows<A: Adapter>(suite: Suite<A>) {
