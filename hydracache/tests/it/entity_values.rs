@@ -149,7 +149,7 @@ fn an_insert_ends_an_outcome_without_entities() {
     assert_tags(with_gap, &["member:7"], &[]);
     assert_tags(by_email, &["members"], &["other"]);
     assert_tags(|| any_container(0), &["members"], &["other"]);
-    assert_tags(|| page(0), &["members"], &["other"]);
+    assert_tags(|| page(0), &["club:3", "members"], &[]);
 }
 
 #[test]

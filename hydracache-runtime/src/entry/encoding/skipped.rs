@@ -19,8 +19,9 @@ static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new()
 /// Lets values with a `T` leave their process, although serde skips a field of `T`. Other processes get the
 /// default of that field.
 ///
-/// Call it at start-up in each process. `T` is the struct that the warning names, or the whole cached type. A
-/// value that differs by `PartialEq` or `Debug` still stays in its process.
+/// Call it at start-up in each process. `T` is the struct that the warning names, or the whole cached type.
+/// A generic struct needs type arguments here, and is then shared with any arguments. A value that differs by
+/// `PartialEq` or `Debug` still stays in its process.
 ///
 /// ```
 /// #[derive(Clone, serde::Serialize, serde::Deserialize)]

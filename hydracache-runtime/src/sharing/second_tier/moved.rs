@@ -9,7 +9,7 @@ use super::found::{FoundInTier, Reader};
 use super::types::Group;
 use crate::engine::Engine;
 use crate::entry::encoding::Envelope;
-use crate::sharing::tier::Types;
+use crate::sharing::tier::{Token, Types};
 
 /// Each earlier path costs a miss one more read.
 const MOST_PATHS: usize = 3;
@@ -33,6 +33,19 @@ impl SecondTier {
             }
         }
         None
+    }
+
+    /// Removes the values of the key that a miss would try after the one with the name `own`.
+    pub(super) async fn remove_moved(&self, family: u64, key: &str, own: &str) -> Option<()> {
+        let all = self.first_types().await?.of_family(family);
+        let names = all.filter_map(|other| self.name_of_value(other, self.codec, key));
+        let others: Vec<_> = names.filter(|name| name != own).take(MOST_PATHS).collect();
+        for name in others {
+            if let Some((stored, _)) = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value {
+                self.replace(&name, &Token::of(&stored), None).await.ok()?;
+            }
+        }
+        Some(())
     }
 
     async fn first_types(&self) -> Option<&Types> {

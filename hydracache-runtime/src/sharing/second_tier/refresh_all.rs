@@ -3,6 +3,8 @@
 //! The stored value stays until the load has succeeded. If the new value differs, the marker of the key
 //! changes too. That ends the values that were made of the old one, and older loads of other processes.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use foldhash::HashSet;
 use xxhash_rust::xxh3::xxh3_128;
@@ -18,8 +20,8 @@ pub(super) type Refreshed = HashSet<u128>;
 #[derive(Debug)]
 pub(super) struct FirstUse {
     key: String,
-    /// The bytes of the stored value, unless the key was invalidated since.
-    stored: Option<Bytes>,
+    /// The names of the markers and the bytes of the stored value, unless the key was invalidated since.
+    stored: Option<(BTreeSet<String>, Bytes)>,
 }
 
 impl SecondTier {
@@ -33,7 +35,9 @@ impl SecondTier {
         let is_current =
             |(name, seen): &(String, Marker)| *name == marker && read.markers.contains(&Some(*seen));
         let stored = match read.value.as_ref().and_then(|(stored, _)| Record::read(stored)) {
-            Some(Record::Value(value)) if value.markers.iter().any(is_current) => Some(value.payload),
+            Some(Record::Value(value)) if value.markers.iter().any(is_current) => {
+                Some((value.markers.into_iter().map(|(name, _)| name).collect(), value.payload))
+            }
             _ => None,
         };
         FirstUse { key: key.to_owned(), stored }
@@ -43,10 +47,13 @@ impl SecondTier {
     pub(super) async fn end_first_use(
         &self,
         FirstUse { key, stored }: FirstUse,
-        payload: Option<&Bytes>,
+        loaded: Option<&(BTreeSet<String>, Bytes)>,
         markers: &mut [(String, Marker)],
     ) -> Option<()> {
-        let is_same = stored.zip(payload).is_some_and(|(stored, new)| note::is_same_value(&stored, new));
+        // What was made of the stored value knows only the inner values of that one.
+        let is_same = stored.zip(loaded).is_some_and(|((known, stored), (inner, new))| {
+            inner.is_subset(&known) && note::is_same_value(&stored, new)
+        });
         let is_alone = is_same || self.change_key_from(&key, markers).await?;
         self.count_as_refreshed(&key);
         is_alone.then_some(())

@@ -18,9 +18,8 @@ pub(super) struct Role {
 impl Role {
     /// `writer` is the label in a record; `None` in one of an earlier release.
     pub(super) fn may_read(self, key: &str, writer: Option<u64>) -> bool {
-        // A sibling may also be in another process.
-        let may_be_own = !self.has_siblings && (self.label == 0 || writer.unwrap_or(0) == 0);
-        writer == Some(self.label) || may_be_own || has_one_cache(key)
+        // A sibling may also be in another process, so a label must always match.
+        writer.map_or(!self.has_siblings, |label| label == self.label) || has_one_cache(key)
     }
 }
 

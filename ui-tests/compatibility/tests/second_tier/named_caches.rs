@@ -45,3 +45,16 @@ fn they_do_not_mix_in_separate_processes_either() {
         }
     });
 }
+
+#[test]
+fn a_lone_named_cache_and_a_default_cache_do_not_mix() {
+    on_both(async |shared| {
+        let south = || {
+            let runtime = Runtime::builder().named("south", shared.with_tier(HydraCache::local()));
+            runtime.build().unwrap().cache("south").unwrap().clone()
+        };
+        assert_eq!(read(&tenants(&shared)[2], 1).await, 1);
+        assert_eq!(read(&south(), 2).await, 2);
+        assert_eq!(read(shared.process().default_cache(), 3).await, 3);
+    });
+}

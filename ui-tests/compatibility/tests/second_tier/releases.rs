@@ -7,7 +7,7 @@ use crate::support::{Shared, on_both};
 const SEED: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// Release 2 asks more of their values.
-const STRICTER: [&str; 5] = ["tag", "tag_of_value", "default_tag", "dependent", "entity"];
+const STRICTER: [&str; 6] = ["tag", "tag_of_value", "default_tag", "dependent", "when", "entity"];
 
 /// The same key stands for other arguments.
 const OTHER_KEYS: [&str; 2] = ["key", "swapped"];
@@ -93,10 +93,19 @@ fn a_new_tag_or_another_key_ends_stored_values_and_those_of_callers() {
     let (stricter, other_keys) = (with_callers(&STRICTER), with_callers(&OTHER_KEYS));
     on_both(async |shared| {
         for (release, source, expected) in [(1, 11, 11), (1, 21, 11), (2, 32, 32), (2, 42, 32)] {
-            assert_eq!(tasks(&shared, release, source, &format!("{stricter} {other_keys}")), [expected; 14]);
+            assert_eq!(tasks(&shared, release, source, &format!("{stricter} {other_keys}")), [expected; 16]);
         }
         assert!(!tasks(&shared, 1, 51, &stricter).contains(&51), "further tags do no harm");
         assert_eq!(tasks(&shared, 1, 51, &other_keys), [51; 4]);
+    });
+}
+
+#[test]
+fn a_new_collection_ends_the_caller_of_an_empty_list() {
+    on_both(async |shared| {
+        for (release, source, expected) in [(1, 11, 11), (1, 21, 11), (2, 32, 32), (2, 42, 32)] {
+            assert_eq!(tasks(&shared, release, source, "caller_of_empty_list"), [expected]);
+        }
     });
 }
 
@@ -122,6 +131,15 @@ fn a_moved_type_keeps_its_values_until_they_are_invalidated() {
 }
 
 #[test]
+fn an_error_that_stale_if_rejects_removes_the_value_of_a_moved_type() {
+    on_both(async |shared| {
+        for (release, source, expected) in [(1, 11, 11), (2, 0, 11), (2, 1, 1), (2, 0, 0)] {
+            assert_eq!(tasks(&shared, release, source, "revocable"), [expected]);
+        }
+    });
+}
+
+#[test]
 fn an_invalidation_reaches_the_release_that_has_a_type_argument_in_another_module() {
     on_both(async |shared| {
         for (source, reader, writer) in [(10, 1, 2), (20, 2, 1), (30, 1, 2)] {
@@ -141,7 +159,7 @@ fn an_invalidation_reaches_the_release_that_has_a_type_argument_in_another_modul
 #[test]
 fn in_a_random_history_of_changed_attributes_a_run_loads_exactly_what_it_would_not_have_stored() {
     // The entity has another path in each release, and so two records.
-    let functions = [&STRICTER[..4], &OTHER_KEYS, &["unless", "harmless", "moved"]].concat();
+    let functions = [&STRICTER[..5], &OTHER_KEYS, &["unless", "harmless", "moved"]].concat();
     on_both(async |shared| {
         let mut stored = std::collections::HashMap::new();
         for number in 1..=24 {

@@ -55,3 +55,13 @@ fn another_version_and_the_end_of_independence_end_stored_values() {
         }
     });
 }
+
+#[test]
+fn find_returns_nothing_of_a_function_that_is_switched_off() {
+    on_both(async |shared| {
+        shared.run(welcome()).await;
+        assert_eq!(shared.run(async { welcome::find().await }).await, Some(1));
+        let process = shared.configured("functions.welcome.enabled = false");
+        assert_eq!(on(&process, async { welcome::find().await }).await, None);
+    });
+}

@@ -18,6 +18,20 @@ pub(crate) struct Member {
     pub(crate) source: u64,
 }
 
+#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "team")]
+pub(crate) struct Team(#[hydracache(id)] u8);
+
+#[cached(name = "teams", version = 1, tags = ["league"])]
+pub(crate) fn teams() -> Vec<Team> {
+    Vec::new()
+}
+
+#[cached(name = "when", version = 1, skip(source))]
+pub(crate) fn when(id: u8, source: u64) -> u64 {
+    source
+}
+
 #[cached(name = "tag", version = 1, skip(source))]
 pub(crate) fn tag(id: u8, source: u64) -> u64 {
     source

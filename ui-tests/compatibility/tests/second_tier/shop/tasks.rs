@@ -3,7 +3,9 @@
 use hydracache::cached;
 
 use crate::attributes::module::default_tag;
-use crate::attributes::{Answer, dependent, entity, harmless, key, none, swapped, tag, tag_of_value, unless};
+use crate::attributes::{
+    Answer, dependent, entity, harmless, key, none, swapped, tag, tag_of_value, teams, unless, when,
+};
 
 fn call(function: &str, source: u64) -> u64 {
     match function {
@@ -12,6 +14,8 @@ fn call(function: &str, source: u64) -> u64 {
         "default_tag" => default_tag(0, source),
         "entity" => entity(0, source).source,
         "dependent" => dependent(0, source),
+        "when" => when(0, source),
+        "empty_list" => source + teams().len() as u64,
         "key" => key(0, source),
         "swapped" => swapped(1, 2, source),
         "unless" => unless(0, source),
@@ -21,6 +25,7 @@ fn call(function: &str, source: u64) -> u64 {
         "harmless" => harmless(0, source),
         "moved" => moved(source)[0].0,
         "find_moved" => moved::find().map_or(0, |found| found[0].0),
+        "revocable" => revocable(source).map_or(source, |answer| answer.0),
         "generic" => generic::<Answer>(0, source),
         "refresh_generic" => generic::refresh::<Answer>(0, source),
         "invalidate_generic" => generic::invalidate::<Answer>(0).wait_blocking().map_or(1, |_| 0),
@@ -36,6 +41,12 @@ fn caller(function: &str, source: u64) -> u64 {
 #[cached(name = "moved", skip(source))]
 fn moved(source: u64) -> Vec<Answer> {
     vec![Answer(source)]
+}
+
+/// The source 0 is an outage, and the source 1 revokes the value.
+#[cached(name = "revocable", skip(source), ttl = "1ms", stale_on_error = "1h", stale_if = |error| *error == 0)]
+fn revocable(source: u64) -> Result<Answer, u64> {
+    if source > 1 { Ok(Answer(source)) } else { Err(source) }
 }
 
 #[cached(name = "generic", skip(source))]
