@@ -31,7 +31,7 @@ impl Service {
         self.name(id).await
     }
 
-    fn lacks_triggers(&self) -> bool {
+    pub(super) fn lacks_triggers(&self) -> bool {
         self.feed.status().limitation.is_some_and(|text| text.contains("lacks its triggers"))
     }
 }

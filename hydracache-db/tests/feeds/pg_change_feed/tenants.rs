@@ -38,6 +38,20 @@ async fn the_migration_of_each_tenant_is_noticed() {
 }
 
 #[tokio::test]
+async fn a_replaced_table_of_each_tenant_is_reported_until_it_has_triggers() {
+    for pool in tenants().await.unwrap_or_default() {
+        let service = Service::following(pool).await;
+        service
+            .write("create table new (like users); drop table users; alter table new rename to users")
+            .await;
+        assert!(service.lacks_triggers());
+        postgres::install_triggers::<User>(&service.pool).await.unwrap();
+        service.feed.caught_up().await.unwrap();
+        assert!(!service.lacks_triggers());
+    }
+}
+
+#[tokio::test]
 #[cfg_attr(not(debug_assertions), ignore = "only debug builds check it")]
 async fn one_db_cache_refuses_a_second_schema() {
     let Some(pools) = tenants().await else { return };
