@@ -20,14 +20,37 @@ pub struct ValueProbe<V>(PhantomData<V>);
 
 impl<V: CacheValue> ValueProbe<V> {
     /// Whether the value can be encoded.
-    pub const HAS_SERDE: bool = true;
+    pub const SERDE: Serde<true> = Serde;
 }
 
 impl<T> ValueProbe<Cached<T>> {
     /// A compiler error. As a value, it would report the source and age of its load in each hit.
-    pub const HAS_SERDE: bool = panic!(
-        "`#[cached]` cannot see `Cached` behind an alias: write the return type as `Result<Cached<T>, E>` or `Cached<T>`"
-    );
+    pub const SERDE: () = ();
+}
+
+/// Whether a value can be encoded.
+#[derive(Debug, Clone, Copy)]
+pub struct Serde<const IS_THERE: bool>;
+
+/// The answer of the probe for a value that may be cached.
+#[diagnostic::on_unimplemented(
+    message = "`#[cached]` cannot see `Cached` behind an alias",
+    label = "this type contains a `Cached`",
+    note = "write the return type as `Result<Cached<T>, E>` or `Cached<T>`"
+)]
+pub trait SerdeAnswer: Copy {
+    /// Whether the value can be encoded.
+    const IS_THERE: bool;
+}
+
+#[diagnostic::do_not_recommend]
+impl<const IS_THERE: bool> SerdeAnswer for Serde<IS_THERE> {
+    const IS_THERE: bool = IS_THERE;
+}
+
+/// The answer as a `bool`.
+pub const fn is_there<A: SerdeAnswer>(_: A) -> bool {
+    A::IS_THERE
 }
 
 impl<V: Entities + 'static> ValueProbe<V> {
@@ -58,7 +81,7 @@ impl<T, E> ValueProbe<Result<T, E>> {
 /// The answers for all other values.
 pub trait PlainValue {
     /// The value cannot be encoded.
-    const HAS_SERDE: bool = false;
+    const SERDE: Serde<false> = Serde;
     /// The value shows no entity.
     const ENTITY: Option<&'static EntityType> = None;
 

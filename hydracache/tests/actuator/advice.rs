@@ -130,6 +130,14 @@ cured_by_options! {
     kept_from_tier in with_tier(), "`independent` and a `ttl`": () => (independent, ttl = "1h")
         fn call() -> u8 { never_stored(); 1 }
         async |_, _| call().await;
+    not_stored in local().max_bytes(1 << 20), "smaller parts": (weight = |_| 2 << 20) => (weight = |_| 2 << 10)
+        fn call() -> u8 { 1 }
+        async |_, _| call().await;
+    oversized_batch in local(), "lower `batch`": (bulk = ids, batch) => (bulk = ids, batch = 2)
+        fn call(ids: &[u64]) -> Result<HashMap<u64, u64>, u8> {
+            if ids.len() > 2 { Err(1) } else { Ok(ids.iter().map(|id| (*id, 1)).collect()) }
+        }
+        async |round, _| join_all((0..4).map(|id| call::one(4 * round + id))).await;
     wait_timeout in local(), "raise `wait_timeout`": (skip(clock), wait_timeout = "1s") => (skip(clock), wait_timeout = "1m")
         fn call(clock: &ManualClock) -> u8 {
             for _ in 0..9 {
@@ -170,6 +178,111 @@ async fn a_row_under_another_key_is_cured() {
     let warned = advice(local(), async |_, _| by_name(false, &["Ada".to_owned()])).await;
     assert!(warned["unasked_key"].contains("under the key that was requested"));
     assert_eq!(advice(local(), async |_, _| by_name(true, &["Ada".to_owned()])).await, HashMap::new());
+}
+
+/// Fails unless the first workload has the warning with this advice, and the second has none of its kind.
+#[track_caller]
+fn assert_cured(kind: &str, advised: &str, [before, after]: [HashMap<String, String>; 2]) {
+    assert!(before.get(kind).is_some_and(|cure| cure.contains(advised)), "{before:?}");
+    assert!(!after.contains_key(kind), "{after:?}");
+}
+
+#[tokio::test]
+async fn a_large_recursion_is_cured() {
+    #[cached(max_capacity = 2)]
+    fn before(n: u8) -> u8 {
+        n.checked_sub(1).map_or(0, before)
+    }
+    #[cached(max_capacity = "unlimited")]
+    fn after(n: u8) -> u8 {
+        n.checked_sub(1).map_or(0, after)
+    }
+    let warned =
+        [advice(local(), async |_, _| before(9)).await, advice(local(), async |_, _| after(9)).await];
+    assert_cured("large_recursion", "`max_capacity = \"unlimited\"`", warned);
+}
+
+#[tokio::test]
+async fn deferred_refreshes_are_cured() {
+    #[cached(ttl = "1s", stale_while_revalidate = "1h")]
+    async fn price(id: u8) -> u8 {
+        id
+    }
+    let page = async |_, _: &ManualClock| (join_all((0..9).map(price)).await, tokio::task::yield_now().await);
+    let warned = [advice(local(), &page).await, advice(local().max_extra_loads(99), &page).await];
+    assert_cured("extra_loads", "raise `max_extra_loads`", warned);
+}
+
+#[tokio::test]
+async fn a_lost_task_local_is_cured() {
+    tokio::task_local!(static TENANT: u8);
+    fn tenant() -> Option<u8> {
+        TENANT.try_with(|tenant| *tenant).ok()
+    }
+    #[cached(key = tenant(), ttl = "1s", stale_while_revalidate = "1h")]
+    async fn plan() {}
+
+    let page = async |_, _: &ManualClock| (TENANT.scope(7, plan()).await, tokio::task::yield_now().await);
+    let carrying = local().carry_context(tenant, |tenant, load| TENANT.sync_scope(*tenant, load));
+    assert_cured(
+        "lost_context",
+        "`carry_context`",
+        [advice(local(), &page).await, advice(carrying, &page).await],
+    );
+}
+
+#[tokio::test]
+async fn a_condition_that_a_bulk_function_cannot_evaluate_is_cured() {
+    #[cached(when = std::future::ready(id > 0).await)]
+    async fn awaits(id: u8) -> u8 {
+        id
+    }
+    #[cached(when = id > 0)]
+    async fn compares(id: u8) -> u8 {
+        id
+    }
+    #[cached(bulk = ids, entries = awaits(*ids))]
+    async fn before(ids: &[u8]) -> HashMap<u8, u8> {
+        ids.iter().map(|id| (*id, *id)).collect()
+    }
+    #[cached(bulk = ids, entries = compares(*ids))]
+    async fn after(ids: &[u8]) -> HashMap<u8, u8> {
+        ids.iter().map(|id| (*id, *id)).collect()
+    }
+    let before = advice(local(), async |_, _| (awaits(2).await, before(&[1]).await)).await;
+    let after = advice(local(), async |_, _| (compares(2).await, after(&[1]).await)).await;
+    assert_cured("unknown_condition", "without `await`", [before, after]);
+}
+
+#[tokio::test]
+async fn misses_that_arrive_apart_are_cured() {
+    async fn query(ids: &[u64]) -> HashMap<u64, u64> {
+        for _ in 0..20 {
+            tokio::task::yield_now().await;
+        }
+        ids.iter().map(|id| (*id, 1)).collect()
+    }
+    #[cached(bulk = ids, batch)]
+    async fn before(ids: &[u64]) -> HashMap<u64, u64> {
+        query(ids).await
+    }
+    #[cached(bulk = ids, batch, batch_window = "10ms")]
+    async fn after(ids: &[u64]) -> HashMap<u64, u64> {
+        query(ids).await
+    }
+    /// Three calls, a few turns of the executor apart, and then the end of the window.
+    async fn apart<F: Future>(round: u64, clock: &ManualClock, call: impl Fn(u64) -> F) {
+        let turn = async |nth: u64| {
+            for _ in 0..5 * nth {
+                tokio::task::yield_now().await;
+            }
+            if nth == 3 { clock.advance(SECOND) } else { drop(call(3 * round + nth).await) }
+        };
+        join_all((0..4).map(turn)).await;
+    }
+    let before = advice(local(), async |round, clock| apart(round, clock, before::one).await).await;
+    let after = advice(local(), async |round, clock| apart(round, clock, after::one).await).await;
+    assert_cured("misses_arrive_apart", "`batch_window = \"10ms\"`", [before, after]);
 }
 
 #[cached(ttl = "1s")]

@@ -70,3 +70,19 @@ fn the_cure_works_and_gets_no_warning() {
         assert!(cured::peek().is_none());
     });
 }
+
+#[test]
+fn a_late_id_is_compared_too_and_the_cure_fits_its_template() {
+    #[cached(tags = ["shop:1:item:{id}"])]
+    fn item(id: Id) {}
+
+    #[cached(tags = ["shop:{shop}:item:{id}"])]
+    fn of_shop(shop: u32, id: Id) {}
+
+    isolated_sync(|| {
+        (2..1_000).for_each(|shop| of_shop(shop, Id(7)));
+        item(Id(7));
+        let logged = warnings(|| Runtime::current().default_cache().invalidate_tag("shop:1:item:007").fire());
+        assert!(matches!(&logged[..], [one] if !one.contains("Tag::entity")), "{logged:?}");
+    });
+}

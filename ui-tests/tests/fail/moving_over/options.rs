@@ -7,6 +7,7 @@ use hydracache::cached;
     expires = true,
     convert = { id },
     max_size = 100,
+    size = 100,
     result = true,
     cache_err = true,
     option = true,

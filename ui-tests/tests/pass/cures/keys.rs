@@ -34,11 +34,18 @@ fn serialized(id: u64, filter: &Filter) -> u64 {
     id + filter.page
 }
 
+/// It has neither `KeySegment` nor serde.
+#[cached(key = (id, pattern.to_string()))]
+fn as_text(id: u64, pattern: &std::backtrace::Backtrace) -> u64 {
+    id
+}
+
 #[test]
 fn runs() {
     crate::isolated(|| {
         assert_eq!(derived(&Tenant(1), 2), 3);
         assert_eq!([1, 2, 1].map(|page| serialized(1, &Filter { page })), [2, 3, 2]);
         assert_eq!(serialized::stats().loads, 2);
+        assert_eq!(as_text(1, &std::backtrace::Backtrace::disabled()), 1);
     });
 }
