@@ -9,10 +9,12 @@ use hydracache::bus::{
     CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver,
     ReadProgress,
 };
-use hydracache::{CacheResult, HydraCache, cached};
+use hydracache::testing::InMemoryTier;
+use hydracache::{CacheOptions, CacheResult, HydraCache, cached};
 use hydracache_db::outbox::{self, OutboxFollower};
 
 const MAX_LAG: Duration = Duration::from_millis(300);
+const HUNG: Duration = Duration::from_mins(1);
 
 #[cached(name = "frozen.inner", cache = cache, skip(cache, source))]
 fn inner(cache: &HydraCache, source: u64) -> u64 {
@@ -35,7 +37,7 @@ fn has_no_old_answer(cache: &HydraCache, mut thaw: impl FnMut()) {
     assert_eq!(both(2), [2, 2]);
     let began = Instant::now();
     while inner(cache, 3) != inner(cache, 4) {
-        assert!(began.elapsed() < Duration::from_mins(1), "the cache never answers again");
+        assert!(began.elapsed() < HUNG, "the cache never answers again");
         thaw();
     }
 }
@@ -79,13 +81,35 @@ fn a_hit_checks_the_lag_of_the_bus() {
 
 #[test]
 fn a_hit_checks_the_lag_of_a_follower() {
+    let cache = HydraCache::local().build();
+    following(&cache, |thaw| has_no_old_answer(&cache, thaw));
+}
+
+/// The follower is the one that would have invalidated the tier.
+#[test]
+fn get_does_not_read_the_tier_while_the_follower_lags() {
+    let tier = InMemoryTier::new();
+    let [cache, writer] = [(); 2].map(|()| HydraCache::local().tier(tier.clone()).tier_timeout(HUNG).build());
+    following(&cache, |thaw| {
+        let tokio = tokio::runtime::Runtime::new().unwrap();
+        let get = || tokio.block_on(cache.get::<u64>("price")).unwrap();
+        tokio.block_on(writer.put("price", 1_u64, CacheOptions::new())).unwrap();
+        tokio.block_on(writer.drain(HUNG)).unwrap();
+        thaw();
+        std::thread::sleep(MAX_LAG);
+        assert_eq!(get(), None);
+    });
+}
+
+/// The follower runs only while `test` calls its argument.
+fn following(cache: &HydraCache, test: impl FnOnce(&dyn Fn())) {
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let (folder, cache) = (tempfile::tempdir().unwrap(), HydraCache::local().build());
+    let folder = tempfile::tempdir().unwrap();
     let follower = tokio.block_on(async {
         let url = format!("sqlite://{}?mode=rwc", folder.path().join("db").display());
         let pool = sqlx::SqlitePool::connect(&url).await.unwrap();
         outbox::migrate(&pool).await.unwrap();
-        OutboxFollower::new(pool).apply_to_cache(&cache).max_lag(MAX_LAG).start().await.unwrap()
+        OutboxFollower::new(pool).apply_to_cache(cache).max_lag(MAX_LAG).start().await.unwrap()
     });
-    has_no_old_answer(&cache, || drop(tokio.block_on(follower.caught_up())));
+    test(&|| drop(tokio.block_on(follower.caught_up())));
 }

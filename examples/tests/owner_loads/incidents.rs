@@ -48,6 +48,10 @@ async fn an_owner_that_hangs_is_avoided_but_one_that_is_always_slow_is_not() {
     a.scope(join_all((200..230).map(row))).await;
     assert!(c.sync_scope(row::stats).loads <= asked + 1, "at most one call tries it again");
     assert!(a.sync_scope(row::stats).hedges > 0);
+
+    join_all(all.iter().map(|node| node.scope(join_all((40..60).map(report))))).await;
+    let loads: u64 = all.iter().map(|node| node.sync_scope(report::stats).loads).sum();
+    assert_eq!(loads, 60, "the owner is avoided only for the function that hangs");
 }
 
 /// Waits until a route of the actuator contains a text, and returns its answer.

@@ -1,11 +1,13 @@
 //! What single kinds of write promise, in each place.
 
 use std::collections::HashMap;
-use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
 
-use hydracache::{CacheOptions, HydraCache, cache_put, cached, invalidates};
+use futures_util::FutureExt as _;
+use hydracache::{CacheOptions, CommitList, HydraCache, IgnoreCase, cache_put, cached, invalidates};
 use hydracache_db::DbCache;
+use hydracache_db::outbox::{self, OutboxFollower, OutboxRelay};
 
 use crate::places::{Place, TOKIO};
 use crate::support::{HUNG, block_on, cache};
@@ -26,10 +28,14 @@ fn total(level: u64) -> u64 {
 }
 
 /// The upper total comes first, and the row last, each in another message.
-fn raise_prices() {
+fn all_prices() -> Vec<String> {
     let mut tags: Vec<_> = (0..1_000).map(|id| format!("product:{id}")).collect();
     (tags[0], tags[500]) = ("total:1".to_owned(), "total:0".to_owned());
-    block_on(cache().invalidate_tags(tags)).unwrap();
+    tags
+}
+
+fn raise_prices() {
+    block_on(cache().invalidate_tags(all_prices())).unwrap();
 }
 
 #[test]
@@ -45,6 +51,77 @@ fn a_write_of_any_size_acts_as_one() {
         nodes.deliver();
         let hits = nodes.far.sync_scope(|| (total(1), total::peek(1)));
         assert_eq!(hits, (2, Some(2)), "it is cached again in {place:?}");
+    }
+}
+
+#[test]
+fn a_refresh_during_a_large_write_stores_nothing_old() {
+    static HAS_REFRESHED: AtomicBool = AtomicBool::new(false);
+
+    #[cached(independent, tags = ["total:0"])]
+    async fn sum() -> u64 {
+        price(999)
+    }
+    let (nodes, source) = nodes(Place::Bus, true);
+    assert_eq!(block_on(nodes.far.scope(sum())), 1);
+    source.0.store(2, SeqCst);
+    let warm = || {
+        if sum::peek().is_none() && price::peek(999).is_some() && !HAS_REFRESHED.swap(true, SeqCst) {
+            // After its load it waits for the thread of the bus, which waits for this call.
+            sum::refresh().now_or_never();
+        }
+    };
+    nodes.between_messages(warm, || nodes.near.sync_scope(raise_prices));
+    assert_eq!((HAS_REFRESHED.load(SeqCst), block_on(nodes.far.scope(sum()))), (true, 2));
+}
+
+/// The transaction has more rows than a page of the outbox.
+#[test]
+fn a_transaction_acts_as_one_behind_a_relay_and_behind_a_follower() {
+    for place in [Place::Bus, Place::Tier] {
+        let ((nodes, source), folder) = (nodes(place, true), tempfile::tempdir().unwrap());
+        let file = sqlx::sqlite::SqliteConnectOptions::new().filename(folder.path().join("db"));
+        let pool = TOKIO.block_on(sqlx::SqlitePool::connect_with(file.create_if_missing(true))).unwrap();
+        TOKIO.block_on(outbox::migrate(&pool)).unwrap();
+        let near = nodes.near.default_cache();
+        let follower = OutboxFollower::new(pool.clone()).apply_to_cache(near).max_lag(HUNG);
+        let follower = (place == Place::Tier).then(|| TOKIO.block_on(follower.start()).unwrap());
+        nodes.deliver();
+        assert_eq!(nodes.far.sync_scope(|| total(1)), 1);
+        nodes.deliver();
+        source.0.store(2, SeqCst);
+        let write = async {
+            let db = DbCache::new(HydraCache::local().build(), "shop").with_outbox();
+            let mut transaction = db.begin(&pool).await.unwrap();
+            for tag in all_prices() {
+                transaction.invalidates_tag(tag);
+            }
+            transaction.commit().await.unwrap();
+            match &follower {
+                Some(follower) => follower.caught_up().await.unwrap(),
+                None => _ = OutboxRelay::new(pool.clone()).publish_for_cache(near).run_once().await.unwrap(),
+            }
+        };
+        nodes.between_messages(|| _ = total(1), || TOKIO.block_on(write));
+        assert_eq!(nodes.far.sync_scope(|| total(1)), 2, "{place:?}");
+    }
+}
+
+#[cached(key = IgnoreCase(name))]
+fn account(name: &str) -> u64 {
+    version()
+}
+
+#[test]
+fn a_refresh_reaches_the_case_variants_of_its_key() {
+    for (place, caches) in places().flat_map(|place| [(place, true), (place, false)]) {
+        let (nodes, source) = nodes(place, caches);
+        assert_eq!(nodes.far.sync_scope(|| account("Émile")), 1);
+        nodes.deliver();
+        source.0.store(2, SeqCst);
+        nodes.near.sync_scope(|| account::refresh("émile"));
+        nodes.deliver();
+        assert_eq!(nodes.far.sync_scope(|| account("Émile")), 2, "{place:?}");
     }
 }
 
@@ -177,6 +254,32 @@ fn refresh_all_replaces_only_what_it_has_loaded_and_what_has_changed() {
     }
 }
 
+/// From the second version on, it reads a price. The value is the same at first.
+#[cached]
+fn plan() -> u64 {
+    if version() == 1 { 2 } else { price(1) }
+}
+
+#[cached]
+fn offer() -> u64 {
+    plan()
+}
+
+#[test]
+fn refresh_all_ends_the_callers_of_an_equal_value_that_has_a_new_dependency() {
+    for place in tiers() {
+        let (mut nodes, source) = nodes(place, true);
+        assert_eq!(nodes.far.sync_scope(offer), 2);
+        source.0.store(2, SeqCst);
+        nodes.restart_near(HydraCache::local().refresh_all(true).tier_timeout(HUNG));
+        assert_eq!(nodes.near.sync_scope(plan), 2);
+        source.0.store(3, SeqCst);
+        nodes.restart_near(HydraCache::local().tier_timeout(HUNG));
+        block_on(nodes.near.sync_scope(|| price::invalidate(1))).unwrap();
+        assert_eq!(nodes.near.sync_scope(offer), 3, "{place:?}");
+    }
+}
+
 #[test]
 fn clearing_a_function_searches_other_processes_only_if_they_use_its_keys_by_hand() {
     for place in tiers() {
@@ -241,4 +344,37 @@ fn a_tag_reaches_the_cache_of_an_expression_even_at_its_first_use() {
         });
         assert_eq!(read(), old + 1);
     }
+}
+
+#[invalidates(tags = ["stock"], at = commit(list))]
+fn restock_at_commit(list: &CommitList) {}
+
+#[test]
+fn a_commit_reaches_the_cache_of_an_expression_that_was_first_used_in_its_transaction() {
+    let ((nodes, source), own) = (nodes(Place::Memory, true), HydraCache::local().build());
+    nodes.far.sync_scope(|| {
+        let list = CommitList::new();
+        restock_at_commit(&list);
+        assert_eq!(stock(&own), 1);
+        source.0.store(2, SeqCst);
+        list.commit().fire();
+        assert_eq!(stock(&own), 2);
+    });
+}
+
+#[cached(ttl = "1m", stale_on_error = "1h", soft_timeout = "1s")]
+async fn slow_rate() -> Result<u64, &'static str> {
+    crate::support::pause(3).await;
+    fallible()
+}
+
+#[test]
+fn a_refresh_waits_beyond_the_soft_timeout() {
+    let (nodes, source) = nodes(Place::Memory, true);
+    TOKIO.block_on(nodes.far.scope(async {
+        assert_eq!(slow_rate().await, Ok(1));
+        source.0.store(2, SeqCst);
+        let time_passes = async { nodes.advance(Duration::from_mins(2)) };
+        assert_eq!(futures_util::future::join(slow_rate::refresh(), time_passes).await.0, Ok(2));
+    }));
 }

@@ -158,7 +158,7 @@ impl HydraCluster {
     /// most 20. Nodes that all stop together keep their votes.
     ///
     /// If a process ends without this call, or with unconfirmed invalidations, the other nodes flush their
-    /// caches.
+    /// caches. Call it after the last write: a later invalidation is not confirmed, and causes no flush.
     ///
     /// # Errors
     ///

@@ -30,10 +30,14 @@ impl StateLog {
             _ => {}
         }
         for lost in status.missing.difference(&self.missing) {
-            let spare = status.spare_voters;
+            let spare = match status.spare_voters {
+                0 => "no more voters".to_owned(),
+                1 => "1 more voter".to_owned(),
+                spare => format!("{spare} more voters"),
+            };
             tracing::warn!(
                 node,
-                "the node `{lost}` does not answer, and {spare} more voters may fail; check its process and its network"
+                "the node `{lost}` does not answer, and {spare} may fail; check its process and its network"
             );
         }
         for back in self.missing.difference(&status.missing) {

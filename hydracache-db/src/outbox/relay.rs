@@ -17,6 +17,9 @@ use crate::error::{Context, DbError, Result};
 /// How long published rows are kept by default. Followers may still have to read them.
 const KEEP: Duration = Duration::from_secs(3600);
 
+/// The most rows in one write. The publish queue replaces so many by a flush.
+const MAX_ROWS: usize = 200_000;
+
 /// The maximum duration of a run. After that, everything is invalidated instead of the rows that are left.
 const LIMIT: Duration = Duration::from_secs(3600);
 
@@ -101,9 +104,16 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
             relayed.skipped += 1;
             confirmed(self.targets.publish_flush()).await?;
         }
+        // A transaction may span pages, and must act as one.
+        let mut rows = Vec::new();
         loop {
             match reader.next(&self.pool, LIMIT).await? {
-                Found::Rows(rows) => self.publish(&rows, &mut relayed).await?,
+                Found::Rows(page) => {
+                    rows.extend(page);
+                    if rows.len() >= MAX_ROWS {
+                        self.publish(&std::mem::take(&mut rows), &mut relayed).await?;
+                    }
+                }
                 Found::End => break,
                 Found::Skipped(_) => {
                     relayed.skipped += 1;
@@ -112,6 +122,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
                 }
             }
         }
+        self.publish(&rows, &mut relayed).await?;
         self.store(&reader).await?;
         relayed.trimmed = trim_published(&self.pool, self.keep).await?;
         #[allow(deprecated, reason = "the former name has the same value")]
@@ -135,7 +146,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
             relayed.unknown += u64::from(sent.is_empty());
             all.extend(sent);
         }
-        receipts.push(hydracache_runtime::db_support::request_all(&all));
+        receipts.push(hydracache_runtime::db_support::invalidate_all(&all));
         confirmed(receipts).await
     }
 

@@ -3,9 +3,10 @@
 use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
-    apply_from_elsewhere, apply_to_memory, as_one, cache_id, in_any_namespace, is_same_cache, request,
+    apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, in_any_namespace,
+    is_same_cache, request,
 };
-use hydracache_runtime::{CacheInvalidation, HydraCache, Tag, WriteReceipt};
+use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteReceipt};
 
 use super::origin::is_already_applied;
 use super::reader::Row;
@@ -43,17 +44,54 @@ impl Reach {
             }
             (Self::Memory | Self::TierHasIt, _) => apply_to_memory(cache, what, publisher),
         };
-        if let Err(error) = applied {
-            // No entry can have such a key or tag.
-            tracing::debug!(%error, "an outbox row has a key or tag that is too long");
+        log_refusal(applied);
+    }
+}
+
+fn log_refusal(applied: CacheResult<()>) {
+    if let Err(error) = applied {
+        // No entry can have such a key or tag.
+        tracing::debug!(%error, "an outbox row has a key or tag that is too long");
+    }
+}
+
+/// The invalidations of one pass over the outbox that go to second tiers, each with its publisher. They may
+/// be of one transaction, so they must act as one there.
+#[derive(Debug, Default)]
+pub(super) struct TierWrites {
+    all: Vec<(HydraCache, CacheInvalidation, String)>,
+    /// The rows of a page were all committed before the first is applied, so the tag of their collection is
+    /// needed only once.
+    in_page: HashSet<(u64, CacheInvalidation)>,
+    pages: usize,
+}
+
+impl TierWrites {
+    fn add(&mut self, cache: HydraCache, what: CacheInvalidation, publisher: &str) {
+        if self.in_page.insert((cache_id(&cache), what.clone())) {
+            self.all.push((cache, what, publisher.to_owned()));
+        }
+    }
+
+    /// Applies the invalidations of a page. Call it before the checkpoint moves.
+    pub(super) fn end_page(&mut self) {
+        if !self.in_page.is_empty() {
+            log_refusal(apply_all_from_elsewhere(&self.all[self.all.len() - self.in_page.len()..]));
+            self.in_page.clear();
+            self.pages += 1;
         }
     }
 }
 
-/// What the rows of one page have sent to second tiers. They were all committed before the first was applied,
-/// so the tag of their collection needs to be sent only once.
-#[derive(Debug, Default)]
-pub(super) struct Sent(HashSet<(u64, String)>);
+/// Between two pages, another process may have rebuilt a total of the first from old rows of the second. So
+/// all are applied again, also if the pass has failed.
+impl Drop for TierWrites {
+    fn drop(&mut self) {
+        if self.pages > 1 {
+            log_refusal(apply_all_from_elsewhere(&self.all));
+        }
+    }
+}
 
 /// Namespaces and the caches that contain them.
 #[derive(Debug, Clone, Default)]
@@ -144,21 +182,19 @@ impl Targets {
         record: &OutboxRecord,
         own_rows_too: bool,
         reach: impl Fn(&HydraCache) -> Option<Reach>,
-        sent: &mut Sent,
+        for_tiers: &mut TierWrites,
     ) -> Applied {
         let origin = record.origin.as_deref();
-        let mut applied = Applied::ToNothing;
+        let (publisher, mut applied) = (origin.unwrap_or("trigger"), Applied::ToNothing);
         for (cache, invalidation) in self.invalidations(record) {
             let Some(reach) = reach(&cache) else { continue };
             let is_own = !own_rows_too && is_already_applied(origin, cache_id(&cache));
             applied = applied.max(if is_own { Applied::Before } else { Applied::Now });
             // The row can be read before its commit has invalidated, and the process can die in between.
-            let is_due = match reach {
-                Reach::Tier => sent.0.insert((cache_id(&cache), format!("{invalidation:?}"))),
-                Reach::Memory | Reach::TierHasIt => !is_own,
-            };
-            if is_due {
-                reach.apply(&cache, &invalidation, origin.unwrap_or("trigger"));
+            if reach == Reach::Tier {
+                for_tiers.add(cache, invalidation, publisher);
+            } else if !is_own {
+                reach.apply(&cache, &invalidation, publisher);
             }
         }
         applied
@@ -187,7 +223,9 @@ impl Targets {
     /// Invalidates everything, because nobody knows what unread rows concern.
     pub(super) fn invalidate_all(&self, reach: impl Fn(&HydraCache) -> Option<Reach>) {
         for cache in &self.caches {
-            reach(cache).inspect(|reach| reach.apply(cache, &CacheInvalidation::Flush, "outbox"));
+            if let Some(reach) = reach(cache) {
+                reach.apply(cache, &CacheInvalidation::Flush, "outbox");
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 //!
 //! | extra load | without a permit |
 //! |---|---|
-//! | a background refresh | It is skipped. A later hit tries again. |
+//! | a background refresh | It is skipped. A later hit tries again, and values take turns. |
 //! | a hedged load | Its caller goes on waiting, at most until its wait timeout. |
 //! | the own query of a member of a slow batch | The same. |
 
@@ -12,6 +12,7 @@ use std::time::Duration;
 use super::{Claim, Engine};
 use crate::base::sync::Arc;
 use crate::base::time::sleep::{first_of, system_sleep};
+use crate::entry::Entry;
 use crate::event::{Budget, Obstacle, Permit};
 
 /// How often a call that waits for a permit asks again without being woken.
@@ -28,6 +29,26 @@ impl Claim {
         let permit = self.try_permit();
         if permit.is_none() {
             self.report_deferred();
+        }
+        permit
+    }
+
+    /// The permit for one refresh of these entries, whose refreshes the caller has claimed. Without a permit,
+    /// they are left to later hits.
+    pub(crate) fn permit_to_refresh(&self, entries: &[Arc<Entry>]) -> Option<Permit> {
+        let oldest = entries.iter().min_by_key(|entry| entry.created)?;
+        let turns = &self.engine.budget(Some(self)).turns;
+        if turns.must_give_way(oldest.created, oldest.refusals_seen()) {
+            // The claims stay, so that a second hit right after this one gives way too.
+            self.report_deferred();
+            return None;
+        }
+        let permit = self.permit();
+        if permit.is_none() {
+            turns.record_refusal(oldest.created, self.engine.now());
+            for entry in entries {
+                entry.skip_refresh();
+            }
         }
         permit
     }

@@ -81,6 +81,14 @@ impl Engine {
             self.remove_other_zones(key.into(), Initiator::Caller);
         }
     }
+
+    /// The same for a key with `IgnoreCase`, whose case variants share this tag.
+    #[cold]
+    pub(crate) fn end_case_variants(&self, tag: Option<&str>) {
+        if let Some(tag) = tag {
+            self.invalidate_and_publish(&CacheInvalidation::Tag(tag.to_owned()), Initiator::Caller).fire();
+        }
+    }
 }
 
 /// The tag that the stored form of a key shares with its other zones, in all versions.

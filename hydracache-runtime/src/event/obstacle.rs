@@ -68,7 +68,8 @@ impl Obstacle {
             Self::NoWeight => (
                 "no_weight",
                 "a loaded value is not stored",
-                "State its bytes, as in `weight = |value| value.len() as u32`, or derive serde's traits for its type",
+                "State its bytes, as in `weight = |value| value.len() as u32`, or derive serde's traits for its type. \
+                 In a generic function, add them to the bounds",
             ),
             Self::NotDecoded => (
                 "not_decoded",

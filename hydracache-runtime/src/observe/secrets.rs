@@ -49,7 +49,11 @@ fn without_query(word: &str) -> String {
         Some((path, query)) if path.contains('/') && !query.is_empty() => {
             format!("{}{}", &word[..=path.len()], without_values(query))
         }
-        _ => word.to_owned(),
+        // The rest of a query that has a space or a quote.
+        _ => match word.split_once('&') {
+            Some((start, rest)) if rest.contains('=') => format!("{start}&{}", without_values(rest)),
+            _ => word.to_owned(),
+        },
     }
 }
 
@@ -71,6 +75,7 @@ mod tests {
             "error for url (https://shop.test/v1?api_key=%&page=%): timed out",
             "`postgres://app:%@db:5432/shop` and redis://:%@[::1]:6379.",
             "nats://%@a,nats://ü:%@b",
+            "https://shop.test/?q=% york&api_key=%",
             "GET /prices?% or https://shop.test/#token=%",
             r#"Url { password: Some("%"), path: "/", query: Some("key=%") }"#,
             "why? ada@shop.test has no https://shop.test:8080/@ada, a=b ://",

@@ -1,5 +1,6 @@
 //! Refreshes and hedged loads have one budget for each function.
 
+use std::cell::Cell;
 use std::collections::HashMap;
 use std::pin::pin;
 use std::time::Duration;
@@ -73,6 +74,48 @@ fn each_function_refreshes_within_its_budget_and_later_hits_do_the_rest() {
             desks.each_ref().map(|desk| (desk.asked().concat().len(), desk.most_at_once())),
             [(20, BUDGET); 3]
         );
+    });
+}
+
+#[test]
+fn keys_that_are_always_read_first_do_not_starve_the_others() {
+    with("{}", async |clock| {
+        let visit = async |[one, many]: &[Desk; 2]| {
+            for id in 0..20 {
+                row(one.clone(), id).await;
+                rows(many.clone(), vec![id]).await;
+            }
+            settle().await;
+            clock.advance(STALE);
+        };
+        visit(&Default::default()).await;
+        let desks = Default::default();
+        for _ in 0..20 / BUDGET {
+            visit(&desks).await;
+        }
+        for desk in &desks {
+            assert_eq!(desk.asked().concat(), (0..20).collect::<Vec<_>>());
+        }
+    });
+}
+
+/// The function returns no `Result`, so a caller would get a panic instead of the timeout.
+#[test]
+fn a_bulk_refresh_that_hangs_ends_without_a_panic() {
+    thread_local!(static PANICS: Cell<u8> = const { Cell::new(0) });
+    let usual = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        PANICS.set(PANICS.get().saturating_add(1));
+        usual(panic);
+    }));
+    with("{}", async |clock| {
+        rows(Desk::default(), vec![1]).await;
+        clock.advance(STALE);
+        rows(Desk::closed(), vec![1]).await;
+        settle().await;
+        clock.advance(Duration::from_mins(10));
+        settle().await;
+        assert_eq!((rows::stats().adopted_ended, PANICS.get()), (1, 0));
     });
 }
 

@@ -142,3 +142,29 @@ fn states_that_share_their_parts_are_not_measured_in_full() {
     }
     small().sync_scope(|| assert_eq!((tree(200).0.len(), tree::stats().loads), (2, 201)));
 }
+
+#[test]
+fn states_that_cannot_be_weighed_are_kept_too() {
+    #[derive(Clone)]
+    struct Plain(u64);
+    #[cached]
+    fn fibonacci(n: u64) -> Plain {
+        assert!(fibonacci::stats().loads < 200, "states are loaded again and again");
+        Plain(if n < 2 { n } else { fibonacci(n - 1).0 + fibonacci(n - 2).0 })
+    }
+    runtime(HydraCache::local().max_bytes(1 << 20)).sync_scope(|| {
+        assert_eq!((fibonacci(80).0, entries()), (23_416_728_348_467_685, 0));
+    });
+}
+
+#[test]
+fn exact_dependencies_do_not_use_up_a_limit_in_bytes() {
+    #[cached(max_bytes = "12MiB", skip(grid))]
+    fn best(grid: &Grid, items: u32, room: u32) -> u32 {
+        assert!(grid.lock().unwrap().insert((items, room)), "{items}, {room} is loaded twice");
+        let Some(rest) = items.checked_sub(1) else { return 0 };
+        let with = room.checked_sub(1 + items * 7_919 % 61).map_or(0, |room| best(grid, rest, room) + 1);
+        best(grid, rest, room).max(with)
+    }
+    small().sync_scope(|| assert!(best(&Grid::default(), 40, 300) > 0 && best::stats().loads > 9_000));
+}

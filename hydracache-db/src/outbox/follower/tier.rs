@@ -14,7 +14,7 @@ use hydracache_runtime::{CacheResult, HydraCache};
 
 use crate::error::{Context, DbError, Result};
 use crate::outbox::reader::{Bookmark, Found, Reader, Row};
-use crate::outbox::targets::{Reach, Sent, Targets};
+use crate::outbox::targets::{Reach, Targets, TierWrites};
 use crate::outbox::{OutboxDatabase, OutboxKind};
 
 /// How often the checkpoint moves without new rows, so that it does not fall behind deleted ones.
@@ -121,17 +121,18 @@ impl SharedTier {
             return Ok(end.bookmark::<DB>());
         };
         let mut reader = Reader::resume(pool, &from, *limit).await?;
+        let mut for_tiers = TierWrites::default();
         loop {
             match reader.next(pool, *limit).await? {
                 Found::Rows(rows) => {
-                    let mut sent = Sent::default();
                     for row in rows {
                         match row.record {
                             Ok(record) if record.kind == OutboxKind::Message => {}
-                            Ok(record) => _ = targets.apply(&record, true, reach, &mut sent),
+                            Ok(record) => _ = targets.apply(&record, true, reach, &mut for_tiers),
                             Err(_unknown_kind) => targets.invalidate_all(reach),
                         }
                     }
+                    for_tiers.end_page();
                 }
                 Found::End => return Ok(reader.bookmark::<DB>()),
                 Found::Skipped(_) => {

@@ -54,6 +54,7 @@ impl Room {
     fn weigh(self, entry: &Entry, states: &States) -> u64 {
         match self {
             Self::Default => STATE_BYTES + states.value_bytes.load(Relaxed),
+            _ if entry.weight() == 0 => STATE_BYTES,
             _ => entry.weight().into(),
         }
     }
@@ -79,7 +80,9 @@ impl Claim {
     /// Call it right after the entry was stored, under the same lock of its key.
     #[inline]
     pub(in crate::engine) fn pin_state(&self, entry: &Arc<Entry>, displaced: &mut Displaced) {
-        self.as_state().inspect(|recursions| self.pin(recursions, entry, displaced));
+        if let Some(recursions) = self.as_state() {
+            self.pin(recursions, entry, displaced);
+        }
     }
 
     fn pin(&self, recursions: &Recursions, entry: &Arc<Entry>, displaced: &mut Displaced) {
@@ -94,8 +97,9 @@ impl Claim {
 
     /// For an entry that was not stored.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
-        // An entry without a weight was too large.
-        if let Some(recursions) = self.recursion().filter(|_| entry.weight() > 0) {
+        let is_too_large =
+            entry.weight() == 0 && (self.settings.weight.is_some() || entry.stored.has_weight());
+        if !is_too_large && let Some(recursions) = self.recursion() {
             let room = self.room();
             recursions.keep(
                 &self.key,
@@ -109,13 +113,19 @@ impl Claim {
     /// Unpins the states, if this is the outermost load. Call it without a lock.
     #[inline]
     pub(in crate::engine) fn end_recursion(&self) {
-        self.recursions.get().filter(|all| all.is_outermost()).inspect(|all| all.states().end());
+        if let Some(all) = self.recursions.get()
+            && all.is_outermost()
+        {
+            all.states().end();
+        }
     }
 
     /// Call it for an outcome that may be cached, after the waiters were woken.
     #[inline]
     pub(crate) fn count_state(&self, entry: &Entry) {
-        self.as_state().inspect(|recursions| self.count_in(recursions.states(), entry));
+        if let Some(recursions) = self.as_state() {
+            self.count_in(recursions.states(), entry);
+        }
     }
 
     fn count_in(&self, states: &States, entry: &Entry) {
@@ -130,7 +140,12 @@ impl Claim {
         }
         let weight = room.weigh(entry, states);
         let before = states.weight.fetch_add(weight, Relaxed);
-        if (before..before + weight).contains(&room.size().weight()) {
+        let passes = |limit| (before..before + weight).contains(&limit);
+        // With exact dependencies, a state weighs several kilobytes.
+        if room.size().is_in_bytes() && passes(room.size().weight() / 8) {
+            self.depend_on_all_keys(states);
+        }
+        if passes(room.size().weight()) {
             let (limit, unit) =
                 (room.size().weight(), if room.size().is_in_bytes() { "bytes" } else { "entries" });
             let why = format_args!("{count} states exceed the limit of {limit} {unit}");

@@ -15,6 +15,15 @@ use crate::invalidation::receipt::WriteReceipt;
 ///
 /// If a store of the user panics, the panic continues after all targets are applied and published.
 pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
+    write_all(WriteKind::SourceChanged, targets)
+}
+
+/// The same for invalidations from an outbox, of which only a second tier is told.
+pub(crate) fn apply_all_received(targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
+    write_all(WriteKind::Received, targets)
+}
+
+fn write_all(kind: WriteKind, targets: &[(&Engine, &CacheInvalidation, Initiator<'_>)]) -> WriteReceipt {
     let targets = targets.iter().filter(|(engine, what, _)| !engine.is_needless(what));
     let _atomic =
         AtomicInvalidation::new(targets.clone().map(|(engine, what, _)| (&engine.invalidating, *what)));
@@ -30,7 +39,7 @@ pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<
                 panicked = Some(panic);
                 Ok(())
             });
-        if applied.is_ok() && engine.must_publish(WriteKind::SourceChanged) {
+        if applied.is_ok() && engine.must_publish(kind) {
             messages[at].2.extend_from_slice(what.each());
         }
         local = local.and(applied);
@@ -45,7 +54,7 @@ pub(crate) fn invalidate_all(targets: &[(&Engine, &CacheInvalidation, Initiator<
 
 impl Engine {
     /// [`invalidate_all`] in one cache.
-    pub(crate) fn request_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
+    pub(crate) fn invalidate_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
         invalidate_all(&all.iter().map(|what| (self, what, by)).collect::<SmallVec<[_; 4]>>())
     }
 }

@@ -127,7 +127,7 @@ impl Engine {
             // Returned out of the lock: this may be the last reference, if the entry is evicted right now.
             (there, usable)
         });
-        there.filter(|_| usable)
+        if usable { there } else { None }
     }
 
     /// Invalidates every entry with this tag, in constant time.

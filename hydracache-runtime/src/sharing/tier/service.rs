@@ -216,6 +216,14 @@ where
         }
     }
 
+    /// No request stands for it, so it passes by the layers, as `sync` does.
+    async fn change_at_once(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        match &self.tier {
+            Some(tier) => tier.change_at_once(markers, ttl).await,
+            None => self.change(markers, ttl).await,
+        }
+    }
+
     async fn change_from(
         &self,
         marker: &str,
