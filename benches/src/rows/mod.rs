@@ -17,6 +17,7 @@ mod miss;
 mod overtaken;
 mod service;
 pub(crate) mod shapes;
+mod states;
 mod tags;
 mod tier;
 pub(crate) mod writes;
@@ -31,7 +32,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 19] = [
+pub(crate) const ROWS: [Row; 20] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
@@ -53,6 +54,7 @@ pub(crate) const ROWS: [Row; 19] = [
     Row { name: "actuator", about: "a hit while the actuator is in use", measure: actuator::measure },
     Row { name: "tags", about: "invalidating a tag with many entries", measure: tags::measure },
     Row { name: "memory", about: "memory per entry", measure: memory::measure },
+    Row { name: "states", about: "a recursion beyond the capacity", measure: states::measure },
     Row { name: "hit-ratio", about: "hit ratio on real traces", measure: hit_ratio::measure },
     Row { name: "instructions", about: "instructions per operation", measure: instructions::measure },
 ];
