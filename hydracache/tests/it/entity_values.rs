@@ -1,6 +1,6 @@
 //! The entry of a function has the tags of the entities in its value.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BinaryHeap, HashMap};
 use std::sync::Arc;
 
 use hydracache::prelude::*;
@@ -128,6 +128,18 @@ fn each_container_shows_its_entities() {
     assert_tags(|| many(&[1]), own, &["member:0"]);
     assert_tags(|| generic(2_u8), own, others);
     assert_tags(|| outer(true), own, others);
+}
+
+#[test]
+fn rarer_containers_show_their_entities_too() {
+    #[derive(PartialEq, Eq, PartialOrd, Ord, HydraCacheEntity)]
+    #[hydracache(entity = "rank")]
+    struct Rank(#[hydracache(id)] u8);
+
+    let tags = hydracache::entity_tags(&Rank(1));
+    assert_eq!(hydracache::entity_tags(&Box::new(vec![Rank(1)])), tags);
+    assert_eq!(hydracache::entity_tags(&[Rank(1)].as_slice()), tags);
+    assert_eq!(hydracache::entity_tags(&BinaryHeap::from([Rank(1)])), tags);
 }
 
 #[test]
