@@ -119,6 +119,11 @@ async fn calls_that_wait_for_a_slow_source_cost_no_lease() {
     for id in (0..100_000).filter(is_of_b).take(1_100) {
         let runtime = runtimes[0].clone();
         calls.spawn(async move { assert_eq!(runtime.scope(slow(id)).await, id) });
+        // On a busy machine, opening all connections at once would delay the heartbeats for a second. The
+        // round trip of a write lets the network catch up.
+        if calls.len() % 20 == 0 {
+            a.cache.invalidate_tag("other").await.unwrap();
+        }
     }
     let (calls, mut pace) =
         (tokio::spawn(calls.join_all()), tokio::time::interval(Duration::from_millis(50)));
