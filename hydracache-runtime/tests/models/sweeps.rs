@@ -37,7 +37,9 @@ fn forget_tags() {
         }),
         world.spawn(move |world| {
             world.change(Upset::Tag);
-            ["one", "two", "three"].into_iter().for_each(|tag| world.cache.invalidate_tag(tag).fire());
+            for tag in ["one", "two", "three"] {
+                world.cache.invalidate_tag(tag).fire();
+            }
             world.cache.sweep();
         }),
     ];
@@ -50,7 +52,9 @@ fn keep_others() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
     let row = world.load();
     let invalidate = |world: &std::sync::Arc<World>| {
-        ["one", "two", "three"].into_iter().for_each(|tag| world.cache.invalidate_tag(tag).fire());
+        for tag in ["one", "two", "three"] {
+            world.cache.invalidate_tag(tag).fire();
+        }
         world.cache.sweep();
     };
     let read = move |world: &std::sync::Arc<World>| assert_eq!([world.get(), world.get()], [Some(row); 2]);
