@@ -1,6 +1,9 @@
 //! One entity, read by annotated functions and through `hydracache-db` on the same cache.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod advice;
+#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
+mod cures;
 mod nested;
 
 use hydracache::prelude::*;

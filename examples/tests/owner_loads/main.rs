@@ -5,10 +5,13 @@
 // The file below names the crate with the types, which `hydracache` re-exports.
 extern crate hydracache as hydracache_runtime;
 
+mod advice;
 #[path = "../cluster/behind_proxy.rs"]
 mod behind_proxy;
 mod blocking;
 mod cluster;
+#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
+mod cures;
 mod fleet;
 mod frozen;
 mod incidents;

@@ -13,6 +13,7 @@ use hydracache_db::outbox::{self, FollowerHandle, OutboxBus, OutboxFollower, Out
 use hydracache_db::postgres;
 use sqlx::{AssertSqlSafe, PgPool};
 
+use crate::cures::{assert_cured, cures};
 use crate::nodes::{Node, three};
 use crate::shared;
 
@@ -159,6 +160,14 @@ impl Fleet {
         Replica { runtime: Runtime::builder().cache(cache).build().unwrap(), follower }
     }
 
+    async fn until_the_owners_are_known(&self) {
+        for node in &self.nodes {
+            let runs_it =
+                || node.cluster.membership().nodes().owners().all(|owner| !owner.loaders().is_empty());
+            until("all nodes know the owners", async || runs_it()).await;
+        }
+    }
+
     async fn read(&self, replica: &Replica, id: i32) -> i32 {
         replica.runtime.scope(stock(self.database.name.clone(), id)).await
     }
@@ -262,10 +271,7 @@ async fn a_rolling_restart_in_a_cluster_loses_no_write() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_takes_no_value_from_an_owner_whose_follower_is_behind() {
     let Some(mut fleet) = Fleet::new(Reading::Feed, Sharing::Cluster).await else { return };
-    for node in &fleet.nodes {
-        let runs_it = || node.cluster.membership().nodes().owners().all(|owner| !owner.loaders().is_empty());
-        until("all nodes know the owners", async || runs_it()).await;
-    }
+    fleet.until_the_owners_are_known().await;
     for at in 0..fleet.owners.len() {
         fleet.owners[at].follower.take().unwrap().stop().await;
         fleet.warm(&fleet.owners[at]).await;
@@ -275,4 +281,20 @@ async fn a_node_takes_no_value_from_an_owner_whose_follower_is_behind() {
         fleet.write(id, 1).await;
         fleet.assert_seen(&replica, id, 1).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_relay_cures_that_no_owner_is_asked() {
+    let advice = async |reading| {
+        let fleet = Fleet::new(reading, Sharing::Cluster).await?;
+        fleet.until_the_owners_are_known().await;
+        let node = &fleet.owners[0];
+        fleet.warm(node).await;
+        Some((node.runtime.sync_scope(stock::stats).loaded_by_owner > 0, cures(&node.runtime).await))
+    };
+    let Some((before, after)) = advice(Reading::Follower).await.zip(advice(Reading::Relay).await) else {
+        return;
+    };
+    assert_cured("owner_not_asked", "`OutboxRelay`", [&before.1, &after.1]);
+    assert_eq!((before.0, after.0), (false, true), "whether an owner has answered");
 }

@@ -3,7 +3,10 @@
 //! A new cache with the same tier stands for a new process. `shop/` has two real releases of one program.
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 
+mod advice;
 mod ages;
+#[path = "../../../../hydracache/tests/actuator/advice/cures.rs"]
+mod cures;
 mod dependencies;
 mod entities;
 mod named_caches;

@@ -17,7 +17,7 @@ fn numbers(printed: &str) -> Vec<u64> {
 }
 
 /// Runs tasks of `shop/tasks.rs`.
-fn tasks(shared: &Shared, release: u8, source: u64, tasks: &str) -> Vec<u64> {
+pub(crate) fn tasks(shared: &Shared, release: u8, source: u64, tasks: &str) -> Vec<u64> {
     numbers(&run_with(shared, release, source, Some(tasks)))
 }
 
@@ -27,7 +27,7 @@ fn with_callers(functions: &[&str]) -> String {
 
 /// The sources of: a caller of a new version, a caller of a new body, a new body, one with a stated version, one with
 /// another format, a function with a lower `ttl`, and its caller.
-fn run(shared: &Shared, release: u8, source: u64) -> String {
+pub(crate) fn run(shared: &Shared, release: u8, source: u64) -> String {
     run_with(shared, release, source, None)
 }
 

@@ -1,5 +1,8 @@
 //! Follows the advice of the page: a workload gets a warning, and the same with its cure gets none.
 
+mod cures;
+mod second_tier;
+
 use std::collections::HashMap;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -10,35 +13,26 @@ use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{HydraCache, LocalBuilder, Runtime, cached, invalidates};
 use serde::{Deserialize, Serialize};
 
-use super::client::Client;
+use self::cures::{Cures, assert_cured, cures_after};
 
 const SECOND: Duration = Duration::from_secs(1);
 
 static IN_BYTES: LazyLock<HydraCache> = LazyLock::new(|| local().max_bytes(1 << 20).standalone().build());
 
 /// The kind and the cure of each warning after 40 rounds, which are three seconds apart.
-async fn advice<T>(
-    cache: LocalBuilder,
-    round: impl AsyncFn(u64, &ManualClock) -> T,
-) -> HashMap<String, String> {
+async fn advice<T>(cache: LocalBuilder, round: impl AsyncFn(u64, &ManualClock) -> T) -> Cures {
     let clock = ManualClock::new();
     let config = HydraCacheConfig::from_environment_with_prefix("ADVISED");
     let runtime = Runtime::builder().cache(cache.clock(clock.clone())).config(config).build().unwrap();
     let _cache = runtime.enter();
-    let client = Client::new();
-    for number in 0..40 {
-        round(number, &clock).await;
-        runtime.default_cache().drain(60 * SECOND).await.unwrap();
-        clock.advance(3 * SECOND);
-    }
-    let (health, text) =
-        (client.get("/health").await, |value: &serde_json::Value| value.as_str().unwrap().to_owned());
-    health["warnings"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|one| (text(&one["kind"]), text(&one["cure"])))
-        .collect()
+    let rounds = async {
+        for number in 0..40 {
+            round(number, &clock).await;
+            runtime.default_cache().drain(60 * SECOND).await.unwrap();
+            clock.advance(3 * SECOND);
+        }
+    };
+    cures_after(&runtime, rounds).await
 }
 
 fn local() -> LocalBuilder {
@@ -180,11 +174,19 @@ async fn a_row_under_another_key_is_cured() {
     assert_eq!(advice(local(), async |_, _| by_name(true, &["Ada".to_owned()])).await, HashMap::new());
 }
 
-/// Fails unless the first workload has the warning with this advice, and the second has none of its kind.
-#[track_caller]
-fn assert_cured(kind: &str, advised: &str, [before, after]: [HashMap<String, String>; 2]) {
-    assert!(before.get(kind).is_some_and(|cure| cure.contains(advised)), "{before:?}");
-    assert!(!after.contains_key(kind), "{after:?}");
+#[tokio::test]
+async fn a_load_that_is_cheaper_than_a_look_up_is_cured() {
+    fn without_attribute(clock: &ManualClock, id: u64) -> u64 {
+        clock.advance(Duration::from_nanos(100));
+        id
+    }
+    #[cached(skip(clock))]
+    fn with_attribute(clock: &ManualClock, id: u64) -> u64 {
+        without_attribute(clock, id)
+    }
+    let before = advice(local(), async |id, clock| [id; 2].map(|id| with_attribute(clock, id))).await;
+    let after = advice(local(), async |id, clock| [id; 2].map(|id| without_attribute(clock, id))).await;
+    assert_cured("load_cheaper_than_lookup", "Remove `#[cached]`", [&before, &after]);
 }
 
 #[tokio::test]
@@ -199,7 +201,7 @@ async fn a_large_recursion_is_cured() {
     }
     let warned =
         [advice(local(), async |_, _| before(9)).await, advice(local(), async |_, _| after(9)).await];
-    assert_cured("large_recursion", "`max_capacity = \"unlimited\"`", warned);
+    assert_cured("large_recursion", "`max_capacity = \"unlimited\"`", warned.each_ref());
 }
 
 #[tokio::test]
@@ -210,7 +212,7 @@ async fn deferred_refreshes_are_cured() {
     }
     let page = async |_, _: &ManualClock| (join_all((0..9).map(price)).await, tokio::task::yield_now().await);
     let warned = [advice(local(), &page).await, advice(local().max_extra_loads(99), &page).await];
-    assert_cured("extra_loads", "raise `max_extra_loads`", warned);
+    assert_cured("extra_loads", "raise `max_extra_loads`", warned.each_ref());
 }
 
 #[tokio::test]
@@ -227,7 +229,7 @@ async fn a_lost_task_local_is_cured() {
     assert_cured(
         "lost_context",
         "`carry_context`",
-        [advice(local(), &page).await, advice(carrying, &page).await],
+        [&advice(local(), &page).await, &advice(carrying, &page).await],
     );
 }
 
@@ -251,7 +253,7 @@ async fn a_condition_that_a_bulk_function_cannot_evaluate_is_cured() {
     }
     let before = advice(local(), async |_, _| (awaits(2).await, before(&[1]).await)).await;
     let after = advice(local(), async |_, _| (compares(2).await, after(&[1]).await)).await;
-    assert_cured("unknown_condition", "without `await`", [before, after]);
+    assert_cured("unknown_condition", "without `await`", [&before, &after]);
 }
 
 #[tokio::test]
@@ -282,7 +284,7 @@ async fn misses_that_arrive_apart_are_cured() {
     }
     let before = advice(local(), async |round, clock| apart(round, clock, before::one).await).await;
     let after = advice(local(), async |round, clock| apart(round, clock, after::one).await).await;
-    assert_cured("misses_arrive_apart", "`batch_window = \"10ms\"`", [before, after]);
+    assert_cured("misses_arrive_apart", "`batch_window = \"10ms\"`", [&before, &after]);
 }
 
 #[cached(ttl = "1s")]

@@ -1,0 +1,41 @@
+//! Reads the advice of the page. Tests of other packages include this file.
+
+use std::collections::HashMap;
+
+use axum::body::{Body, to_bytes};
+use axum::http::Request;
+use hydracache::Runtime;
+use hydracache::actuator::HydraCacheActuator;
+use serde_json::Value;
+use tower::ServiceExt as _;
+
+/// The cure for each kind of warning.
+pub(crate) type Cures = HashMap<String, String>;
+
+/// What the page of this runtime advises.
+pub(crate) async fn cures(runtime: &Runtime) -> Cures {
+    cures_after(runtime, async {}).await
+}
+
+/// The same for rules about rates: those count only the calls since the start of the actuator.
+pub(crate) async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Cures {
+    let routes = runtime.sync_scope(|| HydraCacheActuator::discover().routes());
+    work.await;
+    let answer = routes.oneshot(Request::get("/health").body(Body::empty()).unwrap()).await.unwrap();
+    let body = to_bytes(answer.into_body(), 1 << 24).await.unwrap();
+    let health: Value = serde_json::from_slice(&body).unwrap();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    health["warnings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|one| (text(&one["kind"]), text(&one["cure"])))
+        .collect()
+}
+
+/// Fails unless the first workload has the warning with this advice, and the second has none of its kind.
+#[track_caller]
+pub(crate) fn assert_cured(kind: &str, advised: &str, [before, after]: [&Cures; 2]) {
+    assert!(before.get(kind).is_some_and(|cure| cure.contains(advised)), "{before:?}");
+    assert!(!after.contains_key(kind), "{after:?}");
+}
