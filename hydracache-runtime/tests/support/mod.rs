@@ -33,6 +33,15 @@ pub(crate) async fn within<F: Future>(what: &str, future: F) -> F::Output {
     ended.unwrap_or_else(|_| panic!("hangs: {what}"))
 }
 
+/// Runs a call that ends in a load cycle. The cache finds a cycle at a depth that grows with the stack of the
+/// thread, which takes a debug build many seconds with the default size.
+pub(crate) fn on_a_small_stack<T: Send>(call: impl AsyncFnOnce() -> T + Send) -> T {
+    let run =
+        || tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(call());
+    let small = std::thread::Builder::new().stack_size(256 << 10);
+    std::thread::scope(|scope| small.spawn_scoped(scope, run).unwrap().join().unwrap())
+}
+
 /// Polls a future until it makes no more progress without new events. Returns whether it has completed.
 ///
 /// One poll is not enough for many calls at once: tokio and `join_all` interrupt a task that does much work.

@@ -24,6 +24,7 @@ pub(super) const ONLY_IN_SOAK: &[&[&str]] = &[
     FULL_OUTBOX,
     SIMULATED_SIZES,
     STRIPPED_BUILD,
+    ALL_COLLATIONS,
 ];
 
 const OTHER_STORES: &[&str] = &["::other_stores::"];
@@ -67,6 +68,9 @@ const SIMULATED_SIZES: &[&str] = &["the_simulation_is_close_to_caches_of_that_si
 
 const STRIPPED_BUILD: &[&str] = &["in_a_build_that_removes_unused_code"];
 
+/// Its result changes only with the folding of ids, or with a server.
+const ALL_COLLATIONS: &[&str] = &["keys_equate_what_every_database_does"];
+
 pub(super) const PARTS: &[Part] = &[
     part("features", FEATURES),
     part("quick", &[Job::xtask("the quick tests, with their own features", &["test", "--quick"])]),
@@ -104,6 +108,7 @@ const ENGINE: &[Job] = &[
     Job::tests("behaviour over the other stores", "it", OTHER_STORES),
     Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", 2_000),
     Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", 1_000),
+    Job::tests("a long burst on a bus", "it", &["bus_bursts::"]).count("HYDRACACHE_BURST", 100_000),
     Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", 1_000_000),
     Job::tests("audited hits", "it", &["audit::race::", "audit::habits::sums"])
         .count("HYDRACACHE_AUDITED_HITS", 100_000),
@@ -148,6 +153,7 @@ const DATABASES: &[Job] = &[
     Job::tests("commits in the race of each driver and database", "db_suite", &["::races::", "the_race_on"])
         .count("HYDRACACHE_COMMITS", 1_000),
     Job::tests("the planted bug of that race on servers", "planted_bugs", REPEATED_PLANTED_BUGS),
+    Job::tests("the ids that each database equates", "drivers", ALL_COLLATIONS),
     Job::tests("writers that are killed after a commit", "feeds", &["killed::"])
         .count("HYDRACACHE_OUTBOX_KILLS", 50),
     Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", 20),

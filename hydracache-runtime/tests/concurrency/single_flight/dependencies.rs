@@ -10,7 +10,7 @@ use futures_util::{FutureExt, poll};
 use hydracache_runtime::{CacheOptions, CacheResult, Error, ErrorKind, Eviction, HydraCache};
 use tokio::task::yield_now;
 
-use crate::support::{Dice, EVICTIONS, roomy, within};
+use crate::support::{Dice, EVICTIONS, on_a_small_stack, roomy, within};
 
 const KEYS: u64 = 12;
 const TASKS: u64 = 8;
@@ -126,13 +126,13 @@ async fn loads_with_cycles_always_end() {
     }
 }
 
-#[tokio::test]
-async fn a_cycle_through_another_cache_is_an_error() {
+#[test]
+fn a_cycle_through_another_cache_is_an_error() {
     fn from_other(one: HydraCache, other: HydraCache) -> BoxFuture<'static, CacheResult<u64>> {
         async move { one.get_or_load("k", CacheOptions::new(), || from_other(other, one.clone())).await }
             .boxed()
     }
     let call = from_other(roomy(Eviction::Clock), roomy(Eviction::TinyLfu));
-    let error = within("two caches", call).await.unwrap_err();
+    let error = on_a_small_stack(async || within("two caches", call).await).unwrap_err();
     assert!(!is_other(&error), "{error:?}");
 }

@@ -14,7 +14,7 @@ use tokio::task::yield_now;
 
 use crate::support::function::Function;
 use crate::support::source::{Row, Source};
-use crate::support::{EVICTIONS, advance, roomy, within};
+use crate::support::{EVICTIONS, advance, on_a_small_stack, roomy, within};
 
 const CALLERS: usize = 100;
 
@@ -136,12 +136,12 @@ async fn all_callers_of_a_failed_load_get_the_same_variant() {
     }
 }
 
-#[tokio::test]
-async fn an_error_of_the_cache_itself_is_converted() {
+#[test]
+fn an_error_of_the_cache_itself_is_converted() {
     fn endless(function: &Function) -> LocalBoxFuture<'_, Result<Row, Status>> {
         Box::pin(async { function.try_call(1, error_cloner!(Status), || endless(function)).await })
     }
-    let result = endless(&Function::new(roomy(EVICTIONS[0]))).await;
+    let result = on_a_small_stack(async || endless(&Function::new(roomy(EVICTIONS[0]))).await);
     let Err(Status::Unavailable(error)) = result else { panic!("{result:?}") };
     assert_eq!(error.kind(), ErrorKind::LoadCycle);
 }
