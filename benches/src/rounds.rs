@@ -34,10 +34,6 @@ impl Figures {
         median(self.samples.clone())
     }
 
-    pub(crate) fn min(&self) -> f64 {
-        self.samples.iter().copied().fold(f64::INFINITY, f64::min)
-    }
-
     /// The median of the ratios `self / other` in each round. A slow round affects both values and cancels
     /// out.
     pub(crate) fn ratio(&self, other: &Self) -> f64 {
@@ -102,7 +98,7 @@ mod tests {
         let one = Figures { name: "one", samples: vec![2.0, 200.0, 2.0, 2.0] };
         let other = Figures { name: "other", samples: vec![1.0, 100.0, 1.0, 4.0] };
         assert!((one.ratio(&other) - 2.0).abs() < 1e-9);
-        assert!((one.median() - 2.0).abs() < 1e-9 && one.min() < 3.0);
+        assert!((one.median() - 2.0).abs() < 1e-9);
         assert_eq!(named(&[one, other], "other").name, "other");
     }
 

@@ -63,10 +63,10 @@ impl Section {
     /// Adds a table of times, each with its ratio to a reference.
     pub(crate) fn times(&mut self, figures: &[Figures], reference: &Figures) {
         let versus = format!("× {}", reference.name);
-        self.table(&["", "median ns", "min ns", &versus]);
+        self.table(&["", "nanoseconds", &versus]);
         for one in figures {
             let ratio = short(one.ratio(reference));
-            self.line(vec![one.name.to_owned(), short(one.median()), short(one.min()), ratio]);
+            self.line(vec![one.name.to_owned(), short(one.median()), ratio]);
         }
     }
 
@@ -157,10 +157,10 @@ mod tests {
 
 A note.
 
-|  | median ns | min ns | × base |
-|---|---:|---:|---:|
-| base | 10.0 | 10.0 | 1.00 |
-| own | 25.0 | 20.0 | 2.50 |
+|  | nanoseconds | × base |
+|---|---:|---:|
+| base | 10.0 | 1.00 |
+| own | 25.0 | 2.50 |
 
 | aim | measured | outcome |
 |---|---|---|

@@ -6,7 +6,6 @@
 use std::env;
 use std::process::{Command, Stdio};
 
-use crate::contestant::ContestantSpec;
 use crate::contestants::{self, checked, ours};
 use crate::number::{as_f64, short};
 use crate::rounds::Effort;
@@ -17,38 +16,15 @@ use crate::workload::SMALL_SET;
 pub(crate) const CHILD: &str = "count-instructions";
 
 pub(crate) fn measure(effort: Effort) -> Section {
-    let mut section = Section::new("Instructions per operation");
-    if !has_valgrind() {
+    let mut section = Section::new("Nested calls and the audit");
+    if has_valgrind() {
+        add_checked(&mut section, if effort.quick { 2_000 } else { 5_000 });
+    } else {
         section.note("`valgrind` is not installed, so instructions were not counted.");
-        return section;
     }
-    let operations: u64 = if effort.quick { 2_000 } else { 5_000 };
-    add_table(&mut section, contestants::hits(), contestants::QUICK_CACHE_HIT, operations, effort);
-    add_table(&mut section, contestants::misses(), contestants::QUICK_CACHE_MISS, operations, effort);
-    add_checked(&mut section, operations);
     section
 }
 
-fn add_table(
-    section: &mut Section,
-    mut specs: Vec<ContestantSpec>,
-    quick: &str,
-    operations: u64,
-    effort: Effort,
-) {
-    section.table(&["", "instructions", "× quick_cache"]);
-    specs.retain(|spec| !effort.quick || is_ours(spec) || spec.name == quick);
-    // Measure the reference first, because the other lines show their ratio to it.
-    specs.sort_by_key(|spec| spec.name != quick);
-    let mut reference = None;
-    for spec in specs {
-        let counted = per_operation(spec.name, operations);
-        reference = reference.or(counted.as_ref().ok().copied());
-        section.line(line(spec.name, &counted, reference));
-    }
-}
-
-/// What nested calls and the audit cost.
 fn add_checked(section: &mut Section, operations: u64) {
     let plain = per_operation(ours::ASYNC, operations).ok();
     section.table(&["", "instructions", "× a plain hit"]);
@@ -64,10 +40,6 @@ fn add_checked(section: &mut Section, operations: u64) {
             section.line(line(spec.name, &counted, plain));
         }
     }
-}
-
-fn is_ours(spec: &ContestantSpec) -> bool {
-    ours::HITS.iter().chain(ours::MISSES).any(|own| own.name == spec.name)
 }
 
 fn line(name: &str, counted: &Result<f64, String>, reference: Option<f64>) -> Vec<String> {

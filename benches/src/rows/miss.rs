@@ -22,7 +22,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
     }
     let figures = nanos_per_operation(&contestants, effort);
     let reference = named(&figures, contestants::QUICK_CACHE_MISS);
-    section.table(&["", "median ns", "min ns", "× quick_cache", "allocations"]);
+    section.table(&["", "nanoseconds", "× quick_cache", "allocations"]);
     let mut own_allocations = f64::NAN;
     for (contestant, figures) in contestants.iter().zip(&figures) {
         let allocations = allocations(contestant);
@@ -32,7 +32,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
         section.line(vec![
             figures.name.to_owned(),
             short(figures.median()),
-            short(figures.min()),
             short(figures.ratio(reference)),
             short(allocations),
         ]);

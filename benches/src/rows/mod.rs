@@ -56,5 +56,9 @@ pub(crate) const ROWS: [Row; 20] = [
     Row { name: "memory", about: "memory per entry", measure: memory::measure },
     Row { name: "states", about: "a recursion beyond the capacity", measure: states::measure },
     Row { name: "hit-ratio", about: "hit ratio on real traces", measure: hit_ratio::measure },
-    Row { name: "instructions", about: "instructions per operation", measure: instructions::measure },
+    Row {
+        name: "instructions",
+        about: "instructions of nested calls and the audit",
+        measure: instructions::measure,
+    },
 ];
