@@ -18,6 +18,8 @@ fn compare(path: &str, sample: &Value, real: &Value) {
                 match real.get(name) {
                     // It has one field for each reason that occurred.
                     Some(Value::Object(_)) if name == "missed" => {}
+                    // The page also reads the text of a closure here.
+                    Some(Value::String(text)) if name == "tags" && text.starts_with('|') => {}
                     Some(found) => compare(&format!("{path}.{name}"), value, found),
                     None => assert!(ELSEWHERE.contains(&name.as_str()), "{path}.{name} is missing"),
                 }
