@@ -2,7 +2,7 @@
 //! flush.
 //!
 //! `cargo test --release -p hydracache-runtime --all-features --test it bursts -- --nocapture` prints the
-//! rates. `HYDRACACHE_BURST` sets the number of invalidations.
+//! rates. `BURST` sets the number of invalidations.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -58,8 +58,8 @@ async fn assert_no_flush(name: &str, bus: Arc<impl CacheInvalidationBus>, tags: 
 }
 
 #[tokio::test]
-async fn a_long_burst_of_invalidations_causes_no_flush() {
-    let tags = count("HYDRACACHE_BURST", 20_000);
+async fn a_burst_of_100_000_invalidations_causes_no_flush() {
+    let tags = count("BURST", 100_000);
     assert_no_flush("in memory", Arc::new(InMemoryInvalidationBus::default()), tags).await;
     assert_no_flush("framed", framed(4_096), tags).await;
 }

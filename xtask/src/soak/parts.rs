@@ -108,7 +108,6 @@ const ENGINE: &[Job] = &[
     Job::tests("behaviour over the other stores", "it", OTHER_STORES),
     Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", 2_000),
     Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", 1_000),
-    Job::tests("a long burst on a bus", "it", &["bus_bursts::"]).count("HYDRACACHE_BURST", 100_000),
     Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", 1_000_000),
     Job::tests("audited hits", "it", &["audit::race::", "audit::habits::sums"])
         .count("HYDRACACHE_AUDITED_HITS", 100_000),

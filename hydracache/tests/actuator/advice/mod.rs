@@ -59,9 +59,8 @@ macro_rules! cured_by_options {
             #[tokio::test]
             async fn is_cured() {
                 let warned = { use before as $name; advice($cache, $round).await };
-                assert!(warned.get(stringify!($kind)).is_some_and(|cure| cure.contains($advised)), "{warned:?}");
-                let warned = { use after as $name; advice($cache, $round).await };
-                assert!(!warned.contains_key(stringify!($kind)), "{warned:?}");
+                let cured = { use after as $name; advice($cache, $round).await };
+                assert_cured(stringify!($kind), $advised, [&warned, &cured]);
             }
         }
     )*};
