@@ -7,6 +7,7 @@ pub(crate) mod quick;
 mod tee;
 
 use std::process::Command;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
@@ -17,6 +18,8 @@ use count::Results;
 pub(crate) use progress::TestProgram;
 pub(crate) use tee::run_tests;
 
+const WRAPPER: &str = "xtask/optimise-runtime";
+
 /// Runs the checks and the tests. The last line of a success is `N passed, 0 failed`.
 pub(crate) fn run() -> anyhow::Result<()> {
     let mut run = Run::default();
@@ -26,10 +29,19 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let programs = run.step("build", || progress::build(cargo_test()))?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
     run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
-    run.tests("models", models::run)?;
-    run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
+    run.tests("models and documentation tests", || models_beside(with(&servers, documentation_tests())))?;
     run.finish();
     Ok(())
+}
+
+/// rustdoc compiles on one core, so the models use the other.
+fn models_beside(documentation_tests: Command) -> anyhow::Result<Results> {
+    thread::scope(|scope| {
+        let of_models = scope.spawn(models::run);
+        let of_documentation = run_tests(documentation_tests)?;
+        ensure!(of_documentation.passed > 0, "no documentation test ran");
+        Ok(of_documentation.and(of_models.join().expect("starting cargo does not panic")?))
+    })
 }
 
 /// Runs the checks and the fast tests, and says what is left out.
@@ -110,10 +122,10 @@ fn slowest(what: &str, mut times: Vec<(Duration, String)>) -> String {
 /// All tests except documentation tests and those of the soak. A failure does not stop the others.
 fn all_tests() -> anyhow::Result<Command> {
     // Many tests wait for timeouts or for servers, so more threads than cores save time.
-    let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get() + 2);
+    let threads = format!("--test-threads={}", thread::available_parallelism()?.get() + 2);
     let mut command;
     if workspace::has_cargo_subcommand("nextest") {
-        command = workspace::cargo(&["nextest", "run", "--workspace", "--all-features", "--no-fail-fast"]);
+        command = on_workspace(&["nextest", "run", "--tests"]);
         command.args([&threads, "--"]);
     } else {
         command = cargo_test();
@@ -124,11 +136,21 @@ fn all_tests() -> anyhow::Result<Command> {
 }
 
 fn cargo_test() -> Command {
-    workspace::cargo(&["test", "--workspace", "--all-features", "--no-fail-fast", "--tests"])
+    on_workspace(&["test", "--tests"])
 }
 
 fn documentation_tests() -> Command {
-    workspace::cargo(&["test", "--doc", "--workspace", "--all-features", "--no-fail-fast"])
+    on_workspace(&["test", "--doc"])
+}
+
+/// These commands share one build. The quick tests and the soak use the runtime without optimisation.
+fn on_workspace(arguments: &[&str]) -> Command {
+    let mut command = workspace::cargo(arguments);
+    command.args(["--workspace", "--all-features", "--no-fail-fast"]);
+    if cfg!(unix) {
+        command.env("RUSTC_WORKSPACE_WRAPPER", workspace::root().join(WRAPPER));
+    }
+    command
 }
 
 fn with(servers: &Servers, mut command: Command) -> Command {
@@ -139,6 +161,21 @@ fn with(servers: &Servers, mut command: Command) -> Command {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    #[cfg(unix)]
+    fn only_the_library_of_the_runtime_is_optimised() {
+        let added = |arguments: &str| {
+            let mut command = Command::new(workspace::root().join(WRAPPER));
+            workspace::output(command.arg("echo").args(arguments.split(' '))).unwrap().replace(arguments, "")
+        };
+        assert_eq!(
+            added("--crate-name hydracache_runtime src/lib.rs --crate-type lib"),
+            " -Copt-level=1 -Cdebug-assertions=on"
+        );
+        assert_eq!(added("--crate-name hydracache_runtime src/lib.rs --test"), "");
+        assert_eq!(added("--crate-name hydracache src/lib.rs --crate-type lib"), "");
+    }
 
     #[test]
     fn the_ten_slowest_are_listed_from_the_top() {
