@@ -18,6 +18,15 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Whether the list of functions is there, or a view of the sandbox.
 const LOADED: &str = "document.querySelector('tbody tr, .lab-heading')";
 
+/// Collects the timers that end a message, instead of starting them. Their ids are negative.
+const HOLD_MESSAGES: &str = "
+    const [start, cancel] = [window.setTimeout, window.clearTimeout];
+    window.timers = [];
+    window.setTimeout = (end, delay) => (delay === 4000 ? -timers.push(end) : start(end, delay));
+    window.clearTimeout = (id) => (id < 0 ? (timers[-id - 1] = () => {}) : cancel(id));";
+
+const MESSAGE: &str = "document.getElementById('said').textContent";
+
 pub(crate) struct Browser {
     driver: WebDriver,
     /// The address of the page.
@@ -133,6 +142,22 @@ impl Browser {
             }
             tokio::time::sleep(PAUSE).await;
         }
+    }
+
+    /// Keeps each message on the page until the next one. A busy machine could otherwise miss it.
+    pub(crate) async fn hold_messages(&self) {
+        self.run(HOLD_MESSAGES).await;
+    }
+
+    /// Waits for a message with this prefix, and returns it.
+    pub(crate) async fn until_message(&self, prefix: &str) -> String {
+        self.until(&format!("{MESSAGE} && {MESSAGE}.startsWith('{prefix}')")).await;
+        self.value(MESSAGE).await.as_str().unwrap().to_owned()
+    }
+
+    /// Ends the timer of a held message, counted from 0. Returns the message that the page then shows.
+    pub(crate) async fn message_after_timer(&self, index: usize) -> Value {
+        self.run(&format!("timers[{index}](); return {MESSAGE}")).await
     }
 
     /// Shows a view, for example `memory`, and waits until it has its data.

@@ -23,6 +23,7 @@ mod proxy;
 mod sandbox;
 #[path = "../../../hydracache-runtime/tests/support/speed.rs"]
 mod speed;
+mod writes;
 
 use std::time::Duration;
 
@@ -230,55 +231,6 @@ async fn pause_and_theme() {
 }
 
 #[tokio::test]
-async fn a_key_is_explained_and_removed() {
-    Browser::test(async |browser| {
-        browser.show("explain/").await;
-        // A country in which the traffic renames no airport. That would invalidate the key at any moment.
-        browser.run("return fetch('/countries/NU/airports').then((answer) => answer.status)").await;
-        browser.write("#key", "country:NU\n").await;
-        let verdict = "document.querySelector('.verdict')?.textContent";
-        browser.until(&format!("{verdict}?.startsWith('In memory')")).await;
-        browser.click("Live").await;
-        browser.click("Invalidate this key…").await;
-        browser
-            .until("document.querySelector('dialog[open] h2').textContent === 'Invalidate country:NU?'")
-            .await;
-        browser.click("Cancel").await;
-        browser.until("!document.querySelector('dialog[open]')").await;
-        browser.click("Invalidate this key…").await;
-        browser.click("Invalidate this key").await;
-        browser.until("document.getElementById('said').textContent === 'Done: invalidate this key'").await;
-        browser.show("activity").await;
-        browser.until("document.querySelector('main').textContent.includes('a visitor')").await;
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_function_is_bypassed_refreshed_and_invalidated() {
-    Browser::test(async |browser| {
-        browser.show("functions/airports.nearby").await;
-        browser.click("Refresh entries…").await;
-        browser
-            .until("/^Refresh \\d+ entr/.test(document.querySelector('dialog button.solid')?.textContent)")
-            .await;
-        browser.run("document.querySelector('dialog button.solid').click()").await;
-        browser.until("document.getElementById('said').textContent.startsWith('Done: refresh')").await;
-        browser.click("Bypass the cache…").await;
-        browser.click("Bypass for 10 minutes").await;
-        browser.until("document.querySelector('.title .badge')?.textContent === 'bypassed'").await;
-        browser.click("Use the cache again…").await;
-        browser.click("Use the cache").await;
-        browser.until("!document.querySelector('.title .badge')").await;
-        browser.click("Invalidate entries…").await;
-        browser.until("document.querySelector('dialog button.danger')").await;
-        browser.run("document.querySelector('dialog button.danger').click()").await;
-        browser.until("document.getElementById('said').textContent.startsWith('Done: invalidate')").await;
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn long_lists_are_shown_in_part_and_then_as_a_whole() {
     Browser::test(async |browser| {
         browser.until("document.querySelector('.problems li')").await;
@@ -311,30 +263,6 @@ async fn keys_and_choices() {
         browser.show("activity").await;
         browser.click("Failures").await;
         browser.until("document.querySelector('[aria-pressed=true]').textContent === 'Failures'").await;
-    })
-    .await;
-}
-
-/// The example lets everybody write. This answers like a service that wants a token.
-const WANTS_A_TOKEN: &str = "
-    const real = window.fetch;
-    window.fetch = (address, options) =>
-      options?.method === 'POST' && options.headers.authorization !== 'Bearer secret'
-        ? Promise.resolve(new Response('{}', { status: 401 }))
-        : real(address, options);";
-
-#[tokio::test]
-async fn a_write_asks_for_a_token() {
-    Browser::test(async |browser| {
-        browser.show("functions/airports.nearby").await;
-        browser.run(WANTS_A_TOKEN).await;
-        browser.click("Refresh entries…").await;
-        browser.until("document.querySelector('dialog[open] input[name=token]')").await;
-        browser.write("input[name=token]", "secret\n").await;
-        browser
-            .until("/^Refresh \\d+ entr/.test(document.querySelector('dialog button.solid')?.textContent)")
-            .await;
-        browser.click("Cancel").await;
     })
     .await;
 }

@@ -96,6 +96,7 @@ async fn a_visitor_signs_in_writes_a_scenario_and_shares_it() {
             "name: <u>Grüße</u>\nsteps: [{ action: read, key: <u>, value: <u>, expected_value: b }]";
         run(browser, scenario).await;
         until_shown(browser, ".answer", "No.").await;
+        browser.hold_messages().await;
         browser.click("Copy link").await;
         until_shown(browser, "#said", "holds the whole scenario").await;
         browser.run("text.value = ''").await;

@@ -1,7 +1,7 @@
 //! What can be changed from the page. A dry run says what would happen before anything does.
 
 import { hasToken, post, Refused, useToken } from './api.js';
-import { button } from './components.js';
+import { button, say } from './components.js';
 import { h, render } from './dom.js';
 import { plural } from './format.js';
 
@@ -115,19 +115,12 @@ function open(title, ...content) {
 export const cancel = () => dialog.close();
 
 export async function confirm() {
+  const { path, parameters, done } = confirmed; // The next dialog may open before the answer arrives.
   dialog.close();
   try {
-    await post(confirmed.path, confirmed.parameters);
-    say(confirmed.done);
+    const answer = await post(path, parameters);
+    say(answer.error ? `That failed: ${answer.detail}` : done);
   } catch {
     say('That failed. Look at the log of the application.');
   }
-}
-
-function say(text) {
-  const said = document.getElementById('said');
-  said.textContent = text;
-  setTimeout(() => {
-    said.textContent = '';
-  }, 4000);
 }

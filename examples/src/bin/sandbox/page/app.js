@@ -1,5 +1,6 @@
 //! The state of the page, and what clicks and keys do. The address says which scenario is shown.
 
+import { say } from '/actuator/hydracache/ui/components.js';
 import { render } from '/actuator/hydracache/ui/dom.js';
 import * as client from './client.js';
 import { linkTo, textOf } from './link.js';
@@ -93,8 +94,7 @@ const actions = {
   async share() {
     keepInAddress();
     const isCopied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
-    render(element('said'), `${isCopied ? 'Copied. The link' : 'The address bar'} holds the whole scenario.`);
-    setTimeout(() => render(element('said')), 4000);
+    say(`${isCopied ? 'Copied. The link' : 'The address bar'} holds the whole scenario.`);
   },
   async save() {
     const code = await client.rustTest(editor.value).catch(showMistake);
