@@ -37,7 +37,7 @@ pub(super) struct Tests {
     pub(super) program: &'static str,
     /// A test runs if its name contains one of these. Without any, all run.
     pub(super) filters: &'static [&'static str],
-    /// Whether it uses the build [`OPTIMISED`] instead of that of the test command.
+    /// Whether it uses the build [`OPTIMISED`] instead of a debug build of the workspace.
     pub(super) is_optimised: bool,
 }
 
