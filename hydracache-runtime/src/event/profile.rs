@@ -16,10 +16,14 @@ use crate::base::sync::{Arc, PlainMutex};
 #[derive(Debug, Default)]
 pub(crate) struct Profile {
     misses: Misses,
-    /// How long finished loads took, successful or not.
+    /// How long finished loaders took, successful or not.
     pub(crate) loads: Durations,
     /// The total time that callers waited for loads, in nanoseconds.
     waited: AtomicU64,
+    /// The part of it in which they waited for a second tier, or for the owner of a key.
+    sharing: AtomicU64,
+    /// The misses that these have answered with a fresh value.
+    pub(crate) shared_values: AtomicU64,
     /// For misses of expired values: the time from the last load to this call, in nanoseconds.
     unused: AtomicU64,
     last_failure: PlainMutex<Option<Arc<LoadFailure>>>,
@@ -69,6 +73,16 @@ impl Profile {
     /// The total time that callers waited for loads, in nanoseconds.
     pub(crate) fn waited(&self) -> u64 {
         self.waited.load(Ordering::Relaxed)
+    }
+
+    /// Adds the time that a caller waited for other processes.
+    pub(crate) fn add_sharing(&self, nanos: u64) {
+        self.sharing.fetch_add(nanos, Ordering::Relaxed);
+        self.add_waiting(nanos);
+    }
+
+    pub(crate) fn sharing(&self) -> u64 {
+        self.sharing.load(Ordering::Relaxed)
     }
 
     /// Takes no lock for a segment that is known.

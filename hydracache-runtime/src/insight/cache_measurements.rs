@@ -1,9 +1,9 @@
 //! The measurements of caches, independent of their functions.
 
-use super::measurements::{Family, Kind, Sample, family, number};
+use super::measurements::{Family, Kind, LoadTimes, Sample, distribution, family, number};
 use super::{Insight, Watched};
 use crate::engine::Engine;
-use crate::event::CacheStats;
+use crate::event::{CacheStats, Durations};
 use crate::sharing::bus_worker::Link;
 use crate::sharing::link;
 
@@ -89,8 +89,32 @@ impl Insight {
             }
         }
         all.push(invalidations);
+        all.push(self.of_write_waits());
         all.extend(self.of_subscriptions());
         all
+    }
+
+    /// How long the writes of each shared cache have waited for their confirmation. They have no function.
+    pub fn write_waits_of_all(&self) -> Vec<LoadTimes> {
+        self.write_waits().map(|(cache, times)| LoadTimes::new((cache, String::new()), times)).collect()
+    }
+
+    fn of_write_waits(&self) -> Family {
+        Family {
+            name: "hydracache_write_wait_seconds",
+            help: "How long writes waited until their invalidation was confirmed.",
+            kind: Kind::Histogram,
+            samples: self
+                .write_waits()
+                .map(|(cache, times)| distribution(vec![("cache", cache)], times))
+                .collect(),
+        }
+    }
+
+    fn write_waits(&self) -> impl Iterator<Item = (String, &Durations)> {
+        self.caches
+            .iter()
+            .filter_map(|known| Some((known.name.clone(), &link(&known.cache.engine)?.waits.times)))
     }
 
     /// Only for buses that say how far they have been read.

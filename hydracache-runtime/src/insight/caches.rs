@@ -7,9 +7,9 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use super::contents::{Largest, Share};
-use super::functions::mean_load;
 use super::numbers::{float, millis, rounded, unix_millis};
 use super::own_size::OwnSizeReport;
+use super::savings::Savings;
 use super::what_if::{Capacity, WhatIfReport};
 use super::{Insight, Watched};
 use crate::base::time::clock::Tick;
@@ -145,15 +145,15 @@ impl Insight {
                     None => namespace.to_string(),
                 };
                 let subject = self.position(&name);
-                let saved = subject.map_or(0.0, |subject| {
+                let saved_ms = subject.map_or(0.0, |subject| {
                     let (window, totals) = self.window(subject);
-                    float(window.totals.hits) * mean_load(&totals)
+                    Savings::of(&self.subjects[subject], &window.totals, &totals).saved_ms
                 });
                 MemoryReport {
                     name,
                     entries: share.entries,
                     weight_bytes: share.bytes,
-                    saved_ms: millis(saved),
+                    saved_ms,
                     own_size: OwnSizeReport::of(&known.cache.engine, namespace),
                 }
             })

@@ -11,6 +11,7 @@ use super::nested::Neighbours;
 use super::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
 use super::own_size::OwnSizeReport;
 use super::reloads::ReloadReport;
+use super::savings::{Savings, WritesReport, mean_load, recent_mean_load};
 use super::subject::Subject;
 use super::totals::Totals;
 use super::{Insight, Mark};
@@ -36,6 +37,10 @@ pub struct FunctionsReport {
 struct TotalsReport {
     #[serde(flatten)]
     counts: Counts,
+    #[serde(flatten)]
+    savings: Savings,
+    #[serde(flatten)]
+    writes: WritesReport,
     hit_ratio_since_start: f64,
     history: Series,
     marks: Vec<MarkReport>,
@@ -49,6 +54,8 @@ pub(super) struct FunctionReport {
     pub(super) declared: Declared,
     #[serde(flatten)]
     pub(super) counts: Counts,
+    #[serde(flatten)]
+    pub(super) savings: Savings,
     load_failures: u64,
     /// Only for a function with a `lag`, or one that has had such loads.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -128,8 +135,6 @@ pub(super) struct Counts {
     /// Misses that a second tier answered.
     tier_hits: u64,
     pub(super) loads: u64,
-    pub(super) saved_ms: f64,
-    pub(super) lost_ms: f64,
 }
 
 #[derive(Debug, Serialize)]
@@ -169,14 +174,15 @@ impl Insight {
         let window = Window::sum(reports.iter().map(|(report, _)| &report.window));
         let window = window.unwrap_or_else(|| self.window(0).0);
         let since_start = reports.iter().fold(Totals::default(), |sum, (_, totals)| sum.plus(totals));
-        let saved =
-            |of: fn(&Counts) -> f64| rounded(reports.iter().map(|(report, _)| of(&report.counts)).sum());
-        let (saved_ms, lost_ms) = (saved(|counts| counts.saved_ms), saved(|counts| counts.lost_ms));
+        let savings: Vec<_> = reports.iter().map(|(report, _)| report.savings).collect();
+        let writes = self.recent_writes();
         FunctionsReport {
             now: unix_millis(SystemTime::now()),
             window_s: rounded(window.length.as_secs_f64()),
             totals: TotalsReport {
-                counts: Counts { saved_ms, lost_ms, ..Counts::new(&window.totals, 0.0) },
+                counts: Counts::new(&window.totals),
+                savings: Savings::sum(&savings, writes),
+                writes,
                 hit_ratio_since_start: ratio(since_start.hits, since_start.calls),
                 history: Series::new(&window),
                 marks: self.mark_reports(),
@@ -230,11 +236,7 @@ impl Insight {
         let (window, since_start) = self.window(at);
         let times = self.load_times(at);
         let percentile = |share| millis(times.percentile(share).unwrap_or(0.0));
-        let mean = if window.totals.finished_loads > 0 {
-            mean_load(&window.totals)
-        } else {
-            mean_load(&since_start)
-        };
+        let mean = recent_mean_load(&window.totals, &since_start);
         let seconds = window.length.as_secs_f64().max(0.2);
         let missed =
             MissReason::ALL.into_iter().map(|reason| (reason.name(), window.totals.missed_because(reason)));
@@ -245,7 +247,8 @@ impl Insight {
             primary_loads: (declared.lag_ms.is_some() || primary_loads > 0).then_some(primary_loads),
             name: subject.name().to_owned(),
             declared,
-            counts: Counts::new(&window.totals, mean),
+            counts: Counts::new(&window.totals),
+            savings: Savings::of(subject, &window.totals, &since_start),
             load_failures: window.totals.failures,
             calls_per_s: rounded(float(window.totals.calls) / seconds),
             loads_per_s: rounded(float(window.totals.loads) / seconds),
@@ -306,11 +309,6 @@ impl Insight {
     }
 }
 
-/// The mean time of a finished load, in nanoseconds; 0 without one.
-pub(super) fn mean_load(totals: &Totals) -> f64 {
-    float(totals.load_time) / float(totals.finished_loads.max(1))
-}
-
 /// Whether calls get the old value while a new one is loaded.
 pub(super) fn refreshes_in_background(site: &CallSite) -> bool {
     site.load_policy().stale_while_revalidate != 0
@@ -329,18 +327,13 @@ fn ratios(window: &Window) -> Vec<Option<f64>> {
 }
 
 impl Counts {
-    /// `mean_load` is in nanoseconds. A call that did not wait for the source has saved that time.
-    fn new(totals: &Totals, mean_load: f64) -> Self {
-        // The time of calls that bypassed the cache is not measured. It counts as the mean.
-        let bypassed = float(totals.missed_because(MissReason::Bypassed)) * mean_load;
+    fn new(totals: &Totals) -> Self {
         Self {
             calls: totals.calls,
             hits: totals.hits,
             misses: totals.misses,
             tier_hits: totals.tier_hits,
             loads: totals.loads,
-            saved_ms: millis(float(totals.hits) * mean_load),
-            lost_ms: millis(float(totals.waited) + bypassed),
         }
     }
 }

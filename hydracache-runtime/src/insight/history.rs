@@ -123,23 +123,8 @@ impl Window {
 mod tests {
     use super::*;
 
-    const fn calls(calls: u64) -> Totals {
-        Totals {
-            calls,
-            hits: 0,
-            misses: 0,
-            tier_hits: 0,
-            loads: 0,
-            primary_loads: 0,
-            bulk_queries: 0,
-            bulk_keys: 0,
-            failures: 0,
-            waited: 0,
-            load_time: 0,
-            finished_loads: 0,
-            missed: [0; 8],
-            unused: 0,
-        }
+    fn calls(calls: u64) -> Totals {
+        Totals { calls, ..Totals::default() }
     }
 
     /// A history of two rows after this many seconds. The first has a call per second, the second begins

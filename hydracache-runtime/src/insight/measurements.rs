@@ -7,7 +7,7 @@ use super::numbers::float;
 use super::subject::Subject;
 use super::totals::Totals;
 use super::{Insight, Watched};
-use crate::event::{CacheStats, Count, Histogram, MissReason};
+use crate::event::{CacheStats, Count, Durations, MissReason};
 
 /// Measurements of one kind.
 #[derive(Debug)]
@@ -54,6 +54,13 @@ pub struct LoadTimes {
     pub times: Vec<(f64, u64)>,
 }
 
+impl LoadTimes {
+    pub(super) fn new((cache, function): (String, String), durations: &Durations) -> Self {
+        let times = durations.histogram().middles().map(|(nanos, count)| (nanos / 1e9, count)).collect();
+        Self { cache, function, times }
+    }
+}
+
 /// How often something happened, in the terms of OpenTelemetry.
 #[derive(Debug)]
 pub struct Activity {
@@ -83,15 +90,8 @@ impl Insight {
 
     /// The load times of all functions that have loaded.
     pub fn load_times_of_all(&self) -> Vec<LoadTimes> {
-        let times = |subject: &Subject| {
-            let histogram = subject.counters()?.profile()?.loads.histogram();
-            let (cache, function) = names(subject);
-            Some(LoadTimes {
-                cache,
-                function,
-                times: histogram.middles().map(|(nanos, count)| (nanos / 1e9, count)).collect(),
-            })
-        };
+        let times =
+            |subject: &Subject| Some(LoadTimes::new(names(subject), &subject.counters()?.profile()?.loads));
         self.subjects.iter().filter_map(times).collect()
     }
 
@@ -193,7 +193,7 @@ impl Insight {
                 misses.samples.push(number(with("reason", reason.name()), missed.missed_because(reason)));
             }
             if let Some(profile) = profile {
-                times.samples.push(distribution(labels(), &profile.loads.histogram(), profile.loads.total()));
+                times.samples.push(distribution(labels(), &profile.loads));
             }
         }
         vec![gets, misses, loads, times, stale, deferred]
@@ -215,7 +215,8 @@ pub(super) fn number(labels: Labels, value: u64) -> Sample {
     Sample { labels, value: float(value), buckets: Vec::new() }
 }
 
-fn distribution(labels: Labels, times: &Histogram, total: u64) -> Sample {
+pub(super) fn distribution(labels: Labels, durations: &Durations) -> Sample {
+    let (times, total) = (durations.histogram(), durations.total());
     let limit = |exponent: u32| (float(1 << exponent) / 1e9, times.below(exponent));
     let buckets = LIMITS.into_iter().map(limit).chain([(f64::INFINITY, times.count())]).collect();
     Sample { labels, value: float(total) / 1e9, buckets }

@@ -1,11 +1,13 @@
 //! [`Subject`]: a row in the list of functions.
 
+use super::totals::Totals;
 use crate::cache::HydraCache;
 use crate::event::Counters;
 use crate::event::queries::{QUERIES, Query};
 use crate::functions::call_site::CallSite;
 use crate::functions::function_state::FunctionState;
 use crate::functions::runtime::Runtime;
+use crate::sharing::link;
 
 /// An annotated function, a database query, or the other calls of a cache.
 #[derive(Debug)]
@@ -80,6 +82,22 @@ impl Subject {
             Source::Function { runtime, at, .. } => runtime.functions().nth(*at).map(|(_, state)| state),
             Source::Query { .. } | Source::Direct(_) => None,
         }
+    }
+
+    /// The numbers since the start. `None` if there was no call.
+    pub(crate) fn totals(&self) -> Option<Totals> {
+        let mut totals = Totals::of(self.counters()?);
+        if let Source::Direct(cache) = &self.source
+            && let Some(link) = link(&cache.engine)
+        {
+            totals.writes = link.waits.times.histogram().count();
+            totals.write_wait = link.waits.times.total();
+        }
+        Some(totals)
+    }
+
+    pub(crate) fn is_direct(&self) -> bool {
+        matches!(self.source, Source::Direct(_))
     }
 
     /// The counters. `None` if there was no call.

@@ -1,5 +1,7 @@
 //! [`Totals`]: the numbers behind every report, summed since the start.
 
+use std::sync::atomic::Ordering;
+
 use crate::event::{CacheStats, Counters, MissReason};
 
 /// What the calls of a function did. The difference of two totals describes the time between them.
@@ -23,7 +25,15 @@ pub(crate) struct Totals {
     pub(crate) failures: u64,
     /// The time that callers waited for loads, in nanoseconds.
     pub(crate) waited: u64,
-    /// The time that finished loads took, in nanoseconds.
+    /// The part of it in which they waited for other processes.
+    pub(crate) sharing: u64,
+    /// Misses that other processes have answered with a fresh value.
+    pub(crate) shared_values: u64,
+    /// The writes that waited for their confirmation, and their time in nanoseconds. The row of the direct
+    /// calls has those of the whole cache.
+    pub(crate) writes: u64,
+    pub(crate) write_wait: u64,
+    /// The time that finished loaders took, in nanoseconds.
     pub(crate) load_time: u64,
     pub(crate) finished_loads: u64,
     /// The misses by reason, in the order of [`MissReason::ALL`].
@@ -54,6 +64,8 @@ impl Totals {
         };
         if let Some(profile) = counters.profile() {
             totals.waited = profile.waited();
+            totals.sharing = profile.sharing();
+            totals.shared_values = profile.shared_values.load(Ordering::Relaxed);
             totals.load_time = profile.loads.total();
             totals.finished_loads = profile.loads.histogram().count();
             totals.missed = profile.misses();
@@ -84,6 +96,10 @@ impl Totals {
             bulk_keys: each(self.bulk_keys, other.bulk_keys),
             failures: each(self.failures, other.failures),
             waited: each(self.waited, other.waited),
+            sharing: each(self.sharing, other.sharing),
+            shared_values: each(self.shared_values, other.shared_values),
+            writes: each(self.writes, other.writes),
+            write_wait: each(self.write_wait, other.write_wait),
             load_time: each(self.load_time, other.load_time),
             finished_loads: each(self.finished_loads, other.finished_loads),
             missed: std::array::from_fn(|at| each(self.missed[at], other.missed[at])),

@@ -90,7 +90,7 @@ impl Facts<'_> {
     }
 
     fn warning(&self, severity: Severity, kind: &'static str, text: String, cure: String) -> Warning {
-        let lost_ms = if severity == Severity::Hint { 0.0 } else { self.report.counts.lost_ms };
+        let lost_ms = if severity == Severity::Hint { 0.0 } else { self.report.savings.lost_ms };
         Warning { severity, kind, function: self.report.name.clone(), text, cure, since: None, lost_ms }
     }
 

@@ -8,8 +8,10 @@ mod not_confirmed;
 mod outgoing;
 pub(crate) mod receipt;
 mod ticket;
+mod waits;
 
 pub use crate::base::time::position::CachePosition;
 pub use message::{CacheInvalidation, CacheInvalidationMessage};
 pub use not_confirmed::NotConfirmed;
 pub(crate) use ticket::{Resolver, Ticket, ticket};
+pub(crate) use waits::WriteWaits;

@@ -182,6 +182,7 @@ impl<T: Unpin> Future for WriteReceipt<T> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         while let Some(ticket) = self.published.last_mut() {
+            ticket.begin_wait();
             let published =
                 ready!(Pin::new(&mut *ticket).poll(context)).inspect_err(|_| ticket.count_unconfirmed());
             self.published.pop();

@@ -3,12 +3,13 @@
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 use std::thread::{self, ThreadId};
 
 use event_listener::{Event, EventListener};
 
+use super::waits::{Wait, WriteWaits};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::position::CachePosition;
@@ -21,8 +22,9 @@ pub(crate) struct Ticket {
     listener: Option<EventListener>,
     /// A thread without which the message cannot be published.
     needs: Option<ThreadId>,
-    /// The counter of the unconfirmed writes of its cache.
-    unconfirmed: Option<Arc<AtomicU64>>,
+    /// Those of its cache.
+    waits: Option<Arc<WriteWaits>>,
+    wait: Option<Box<Wait>>,
 }
 
 /// The sender of a ticket's result. Dropping it reports that the message will not be published.
@@ -39,7 +41,10 @@ struct Shared {
 /// A ticket for the message at `position`, and its sender.
 pub(crate) fn ticket(position: CachePosition) -> (Ticket, Resolver) {
     let shared = Arc::new(Shared { position, outcome: PlainMutex::new(None), resolved: Event::new() });
-    (Ticket { shared: Arc::clone(&shared), listener: None, needs: None, unconfirmed: None }, Resolver(shared))
+    (
+        Ticket { shared: Arc::clone(&shared), listener: None, needs: None, waits: None, wait: None },
+        Resolver(shared),
+    )
 }
 
 impl Ticket {
@@ -53,14 +58,21 @@ impl Ticket {
         Self { needs: thread, ..self }
     }
 
-    pub(crate) fn counted_in(self, unconfirmed: &Arc<AtomicU64>) -> Self {
-        Self { unconfirmed: Some(Arc::clone(unconfirmed)), ..self }
+    pub(crate) fn counted_in(self, waits: &Arc<WriteWaits>) -> Self {
+        Self { waits: Some(Arc::clone(waits)), ..self }
+    }
+
+    /// Records that the caller of a write waits, from the first call until the ticket is dropped.
+    pub(super) fn begin_wait(&mut self) {
+        if self.wait.is_none() {
+            self.wait = self.waits.as_ref().map(Wait::begin);
+        }
     }
 
     /// Records that a caller has stopped waiting without a confirmation.
     pub(super) fn count_unconfirmed(&self) {
-        if let Some(unconfirmed) = &self.unconfirmed {
-            unconfirmed.fetch_add(1, Ordering::Relaxed);
+        if let Some(waits) = &self.waits {
+            waits.unconfirmed.fetch_add(1, Ordering::Relaxed);
         }
     }
 
@@ -90,7 +102,8 @@ impl Clone for Ticket {
             shared: Arc::clone(&self.shared),
             listener: None,
             needs: self.needs,
-            unconfirmed: self.unconfirmed.clone(),
+            waits: self.waits.clone(),
+            wait: None,
         }
     }
 }

@@ -23,6 +23,20 @@
 //! Reads of `hydracache-db` are listed like functions, as `query <name> of <namespace>`: by the name of the
 //! query, or else by its entity or collection. A cache lists 256 of them. Others count as its direct calls.
 //!
+//! # Saved time
+//!
+//! | field of `/functions` | is |
+//! |---|---|
+//! | `load_ms` | the time of the body, without waits for a second tier or for the owner of a key |
+//! | `sharing_ms` | the time of those waits, whether they brought a value or not |
+//! | `lost_ms` | the time that callers waited for both |
+//! | `writes`, `write_wait_ms` | the writes that waited for a second tier, a bus or a cluster, and their time; also the histogram `hydracache_write_wait_seconds` |
+//! | `saved_ms` | the avoided bodies × their mean time, less `sharing_ms`; the total also subtracts `write_wait_ms` |
+//! | `untimed_calls` | calls that `saved_ms` leaves out, because only other processes have run their body |
+//!
+//! `saved_ms` is an estimate, and is negative if sharing costs more than it saves. A call that joins the load
+//! of another caller saves nothing. The keys of a bulk call or a batch divide its times among them.
+//!
 //! # Routes
 //!
 //! | route | returns |

@@ -23,11 +23,11 @@ use super::load_times::Exported;
 /// ```
 pub fn export_metrics(registry: impl Into<HydraCacheRegistry>) -> Export {
     let insight = Insight::start(&registry.into());
-    let mut exported = Exported::default();
-    Export::start(move || step(&insight, &mut exported))
+    let (mut loads, mut writes) = (Exported::default(), Exported::default());
+    Export::start(move || step(&insight, &mut loads, &mut writes))
 }
 
-fn step(insight: &Arc<Insight>, exported: &mut Exported) {
+fn step(insight: &Arc<Insight>, loads: &mut Exported, writes: &mut Exported) {
     for family in insight.measurements() {
         for Sample { labels, value, .. } in family.samples {
             let labels: Vec<_> = labels.into_iter().map(|(name, value)| Label::new(name, value)).collect();
@@ -43,9 +43,14 @@ fn step(insight: &Arc<Insight>, exported: &mut Exported) {
             }
         }
     }
-    exported.new_loads(insight, |cache, function, seconds, count| {
+    loads.new_times(insight.load_times_of_all(), |cache, function, seconds, count| {
         let labels = vec![Label::new("cache", cache.to_owned()), Label::new("function", function.to_owned())];
         let count = usize::try_from(count).unwrap_or(usize::MAX);
         metrics::histogram!("hydracache_load_duration_seconds", labels).record_many(seconds, count);
+    });
+    writes.new_times(insight.write_waits_of_all(), |cache, _, seconds, count| {
+        let labels = vec![Label::new("cache", cache.to_owned())];
+        let count = usize::try_from(count).unwrap_or(usize::MAX);
+        metrics::histogram!("hydracache_write_wait_seconds", labels).record_many(seconds, count);
     });
 }

@@ -15,7 +15,7 @@ use super::load_times::Exported;
 /// | instrument | kind | unit | attributes |
 /// |---|---|---|---|
 /// | `cache.event.count` | counter | `{event}` | `cache.name`, `cache.function`, `cache.operation`, `cache.activity` |
-/// | `cache.operation.duration` | histogram | `s` | `cache.name`, `cache.function`, `cache.operation` = `cache.load` |
+/// | `cache.operation.duration` | histogram | `s` | `cache.name`, `cache.function`, `cache.operation` = `cache.load`, or `cache.invalidate` for the wait of a write |
 /// | `cache.size` | gauge | `{entry}` | `cache.name` |
 ///
 /// Activities of the operation `cache.get`: `cache.hit`, `cache.miss`, `cache.stale`. Of `cache.load`:
@@ -70,17 +70,24 @@ pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> E
             0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0,
             30.0,
         ])
-        .with_description("How long loads took")
+        .with_description("How long loads took, and how long writes waited for their confirmation")
         .build();
-    let mut exported = Exported::default();
+    let (mut loads, mut writes) = (Exported::default(), Exported::default());
     Export::start(move || {
-        exported.new_loads(&insight, |cache, function, seconds, count| {
+        loads.new_times(insight.load_times_of_all(), |cache, function, seconds, count| {
             let attributes = [
                 KeyValue::new("cache.name", cache.to_owned()),
                 KeyValue::new("cache.function", function.to_owned()),
                 KeyValue::new("cache.operation", "cache.load"),
             ];
             // OpenTelemetry takes the values one by one.
+            (0..count).for_each(|_| durations.record(seconds, &attributes));
+        });
+        writes.new_times(insight.write_waits_of_all(), |cache, _, seconds, count| {
+            let attributes = [
+                KeyValue::new("cache.name", cache.to_owned()),
+                KeyValue::new("cache.operation", "cache.invalidate"),
+            ];
             (0..count).for_each(|_| durations.record(seconds, &attributes));
         });
     })

@@ -35,6 +35,7 @@ impl Leader {
     pub(in crate::load) fn take_found(&mut self, found: Elsewhere, may_continue: bool) -> Taken {
         match found {
             Elsewhere::InMemory(entry) => {
+                self.claim.record_shared_value();
                 // The waiters look again, and find the entry too.
                 self.claim.abandon(FlightResult::Abandoned);
                 self.claim.engine.track_entry(self.claim.key.as_key(), &entry);
@@ -104,6 +105,9 @@ impl Leader {
         if source == Source::Tier && self.claim.refreshes.is_none() {
             self.claim.count(Count::TierHit);
         }
+        if self.claim.refreshes.is_none() {
+            self.claim.record_shared_value();
+        }
         let entry = commit(self, record);
         id.inspect(|id| entry.set_record(*id));
         self.with_age(entry, source)
@@ -138,6 +142,7 @@ impl Leader {
         self.claim.count(Count::TierHit);
         self.claim.engine.track_entry(self.claim.key.as_key(), entry);
         if decision == Decision::HitAndRefresh {
+            self.claim.record_shared_value();
             return self.with_age(Arc::clone(entry), Source::Tier);
         }
         track_stale(entry);

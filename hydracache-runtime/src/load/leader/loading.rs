@@ -109,6 +109,7 @@ impl Loading {
                 Some(Remote::Checking(check)) => return check.poll(loader, context).map(Some),
                 Some(Remote::Looking(looking)) => ready!(looking.as_mut().poll(context)),
             };
+            self.leader.claim.record_look(1);
             let may_continue = self.has_adoptable_caller && Handle::try_current().is_ok();
             self.remote = match self.leader.take_found(found, may_continue) {
                 Taken::Value(found) => match self.leader.check_of(&found) {

@@ -71,6 +71,11 @@ impl OpenClaim {
         self.engine.emit(kind, origin, self.key.as_key(), entry);
     }
 
+    /// Call it after a look into other processes for this many `keys` at once.
+    pub(in crate::load) fn record_look(&self, keys: usize) {
+        self.record_sharing(keys, self.refreshes.is_none());
+    }
+
     /// Records how long a failed load took.
     pub(in crate::load) fn record_end(&self) {
         let took = self.engine.now().nanos_since(self.read_stamp.at);

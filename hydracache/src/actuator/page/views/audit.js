@@ -8,7 +8,8 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
   const were = isDry ? 'would have been' : 'were';
   const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} outdated.`;
   const open = inconclusive > 0 && ` ${count(inconclusive)} could not be decided.`;
-  const saving = ` The cache would have saved ${spell(totals.saved_ms)} of waiting ${period(window)}.`;
+  const effect = totals.saved_ms < 0 ? 'added' : 'saved';
+  const saving = ` The cache would have ${effect} ${spell(Math.abs(totals.saved_ms))} of waiting ${period(window)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
   return area(
     { question, answer: [verdict, open, isDry && saving], level: isDry ? 1 : 2 },

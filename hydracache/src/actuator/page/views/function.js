@@ -1,7 +1,7 @@
 //! One function: why it misses, whether its TTL is right, how long its loads take, who invalidates it, what can be done.
 
 import { bar, flow, split } from '../charts.js';
-import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, table } from '../components.js';
+import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, sharingCost, table } from '../components.js';
 import { h } from '../dom.js';
 import { bytes, count, duration, fill, percent, period, plural, rate, spell } from '../format.js';
 
@@ -57,12 +57,12 @@ function heading(fn, health, ui) {
             ' of calls hit',
             usual(ratio, fn.since_start.hit_ratio),
             '. ',
-            h('b', { class: 'saved' }, spell(fn.saved_ms)),
-            ' saved and ',
+            !fn.untimed_calls && [h('b', { class: fn.saved_ms < 0 ? 'lost' : 'saved' }, spell(fn.saved_ms)), ' saved and '],
             h('b', { class: 'lost' }, spell(fn.lost_ms)),
             ` lost ${period(fn.window_s)}.`,
           )
         : h('p', { class: 'because' }, 'Not called since the start.'),
+      sharingCost(fn),
       warning &&
         h(
           'p',

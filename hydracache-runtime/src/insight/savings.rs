@@ -1,0 +1,80 @@
+//! The time that the cache has saved its callers: that of the avoided loaders, less that of sharing.
+
+use serde::Serialize;
+
+use super::Insight;
+use super::numbers::{float, millis, rounded};
+use super::subject::Subject;
+use super::totals::Totals;
+use crate::event::MissReason;
+
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+pub(super) struct Savings {
+    /// Negative if sharing has taken longer than the avoided loaders would have.
+    pub(super) saved_ms: f64,
+    /// The time that callers waited for loaders and for other processes.
+    pub(super) lost_ms: f64,
+    /// The part of it for other processes.
+    sharing_ms: f64,
+    /// Calls whose saving is unknown, because only other processes have run their loader.
+    untimed_calls: u64,
+}
+
+/// The writes of all caches that have waited for their confirmation.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct WritesReport {
+    writes: u64,
+    write_wait_ms: f64,
+}
+
+impl Savings {
+    pub(super) fn of(subject: &Subject, recent: &Totals, since_start: &Totals) -> Self {
+        let (mean, avoided) = (recent_mean_load(recent, since_start), recent.hits + recent.shared_values);
+        let sharing = float(recent.sharing) / merged_keys(subject, since_start);
+        let is_untimed = since_start.finished_loads == 0 && since_start.shared_values > 0;
+        // The time of calls that bypassed the cache is not measured. It counts as the mean.
+        let bypassed = float(recent.missed_because(MissReason::Bypassed)) * mean;
+        Self {
+            saved_ms: if is_untimed { 0.0 } else { millis(float(avoided) * mean - sharing) },
+            lost_ms: millis(float(recent.waited.saturating_sub(recent.sharing)) + sharing + bypassed),
+            sharing_ms: millis(sharing),
+            untimed_calls: if is_untimed { avoided } else { 0 },
+        }
+    }
+
+    /// A write belongs to no cached function, so only the sum has its time.
+    pub(super) fn sum(all: &[Self], writes: WritesReport) -> Self {
+        let sum = |of: fn(&Self) -> f64| all.iter().map(of).sum::<f64>();
+        Self {
+            saved_ms: rounded(sum(|one| one.saved_ms) - writes.write_wait_ms),
+            lost_ms: rounded(sum(|one| one.lost_ms)),
+            sharing_ms: rounded(sum(|one| one.sharing_ms)),
+            untimed_calls: all.iter().map(|one| one.untimed_calls).sum(),
+        }
+    }
+}
+
+impl Insight {
+    pub(super) fn recent_writes(&self) -> WritesReport {
+        let direct = (0..self.subjects.len()).filter(|at| self.subjects[*at].is_direct());
+        let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&self.window(at).0.totals));
+        WritesReport { writes: sum.writes, write_wait_ms: millis(float(sum.write_wait)) }
+    }
+}
+
+/// The mean time of a finished loader, in nanoseconds; 0 without one.
+pub(super) fn mean_load(totals: &Totals) -> f64 {
+    float(totals.load_time) / float(totals.finished_loads.max(1))
+}
+
+/// The same for the recent loaders, if there are any.
+pub(super) fn recent_mean_load(recent: &Totals, since_start: &Totals) -> f64 {
+    mean_load(if recent.finished_loads > 0 { recent } else { since_start })
+}
+
+/// The calls that `batch` merges divide the time of their query. They wait for the second tier together too,
+/// so they must also divide that time.
+fn merged_keys(subject: &Subject, totals: &Totals) -> f64 {
+    let merges = subject.site().is_some_and(|site| site.setting("batch").is_some());
+    if merges { float(totals.bulk_keys.max(1)) / float(totals.bulk_queries.max(1)) } else { 1.0 }
+}
