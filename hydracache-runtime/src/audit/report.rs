@@ -60,7 +60,7 @@ pub struct AuditFinding {
     pub key: String,
     /// The parts that differ, such as `value.name`.
     pub parts: Vec<String>,
-    /// The probable cause: the write that has changed the source, or an argument that the key lacks.
+    /// The probable cause: an argument that the key lacks, or else a change of the source. It names no write.
     pub likely_write: String,
     /// The fix.
     pub cure: String,

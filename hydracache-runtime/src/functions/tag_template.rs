@@ -65,6 +65,11 @@ impl TagTemplate {
         self.0 == [Piece::Any]
     }
 
+    /// The number of characters outside its placeholders.
+    pub(crate) fn known_characters(&self) -> usize {
+        self.0.iter().filter(|piece| **piece != Piece::Any).count()
+    }
+
     /// Whether some tag fits both templates.
     pub(crate) fn meets(&self, other: &Self) -> bool {
         // `reached[at]`: the part of `self` that was read so far can be equal to the first `at` pieces of

@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 
-use super::authors::InvalidatedBy;
 use super::history::Window;
+use super::invalidated_by::InvalidatedBy;
 use super::nested::Neighbours;
 use super::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
 use super::own_size::OwnSizeReport;

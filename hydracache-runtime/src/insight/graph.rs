@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use super::Insight;
-use super::authors::{InvalidatedBy, name_of};
+use super::authors::name_of;
 use crate::functions::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::invalidator::Invalidator;
@@ -51,9 +51,10 @@ pub struct LoaderReport {
 }
 
 /// How an attribute names the entries of a function.
-struct Link {
-    through: &'static str,
-    scope: &'static str,
+#[derive(Clone, Copy)]
+pub(super) struct Link {
+    pub(super) through: &'static str,
+    pub(super) scope: &'static str,
 }
 
 impl Insight {
@@ -73,23 +74,6 @@ impl Insight {
             })
         };
         submitted::invalidators().into_iter().flat_map(edges).collect()
-    }
-
-    /// The attributes that invalidate entries of a function.
-    pub(super) fn writes_to(site: &'static CallSite) -> impl Iterator<Item = InvalidatedBy> {
-        let of_writer = move |writer: &'static Invalidator| {
-            links(writer, site).map(move |Link { through, scope }| InvalidatedBy {
-                function: name_of(writer),
-                target: through.to_owned(),
-                scope,
-                file: writer.file(),
-                line: writer.line(),
-                per_minute: 0.0,
-                entries_ended: 0,
-            })
-        };
-        // One attribute can name several tags of the function. The first one stands for all.
-        submitted::invalidators().into_iter().filter_map(move |writer| of_writer(writer).next())
     }
 
     /// All `#[invalidates]` and `#[cache_put]` attributes.
@@ -128,7 +112,7 @@ impl Insight {
 }
 
 /// How the attribute of a write names entries of a function.
-fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator<Item = Link> {
+pub(super) fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator<Item = Link> {
     let targets =
         writer.targets().iter().filter(move |target| submitted::means(writer, target, site)).map(|target| {
             Link { through: target, scope: if target.starts_with("all(") { "function" } else { "key" } }

@@ -8,9 +8,9 @@ use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 
-use super::authors::InvalidatedBy;
 use super::contents::Share;
 use super::functions::FunctionReport;
+use super::invalidated_by::InvalidatedBy;
 use super::numbers::{float, spell, unix_millis};
 use super::subject::Subject;
 use super::totals::Totals;
@@ -111,17 +111,31 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
     }
     let error = failure.error.as_deref().unwrap_or("the error cannot be printed");
     let text = format!("{failures} of the last {loads} loads failed: {error}");
-    let stale = site.and_then(|site| option(site, "stale_on_error"));
-    let cure = match stale {
-        Some(window) => format!("Callers got a value up to {window} old instead (`stale_on_error`)"),
-        None => {
-            "Callers got the error. With `stale_on_error = \"1h\"` they would get the last value. A row that \
-             does not exist is no failure: return `Ok(None)` for it, or mark its error with `expected_error`"
-                .to_owned()
-        }
-    };
     let since = Some(unix_millis(failure.at));
-    Some(Warning { since, ..facts.warning(Severity::Error, "loads_fail", text, cure) })
+    Some(Warning { since, ..facts.warning(Severity::Error, "loads_fail", text, cure_of_failures(site)) })
+}
+
+/// An error may be a refusal. A stale value in its place would let a disabled user in.
+fn cure_of_failures(site: Option<&'static CallSite>) -> String {
+    const ANSWERS: &str = "An answer such as \"not found\" or \"not allowed\" is no failure: mark its error with `expected_error`";
+    let Some(site) = site else {
+        return format!(
+            "{ANSWERS}. To return the last value in an outage, set both `stale_on_error` and `stale_if` in the `RefreshOptions`"
+        );
+    };
+    match (option(site, "stale_on_error"), option(site, "stale_if")) {
+        (None, _) => format!(
+            "Callers got the error. {ANSWERS}. To return the last value in an outage, add `stale_on_error = \"1h\"` with a \
+             `stale_if` that accepts only the errors of an outage"
+        ),
+        (Some(window), None) => format!(
+            "For {window} after a value expires, callers get it instead of any error (`stale_on_error`). If an error can be \
+             an answer such as \"not allowed\", add a `stale_if` that accepts only the errors of an outage"
+        ),
+        (Some(window), Some(_)) => format!(
+            "For {window} after a value expires, callers get it instead of an error that `stale_if` accepts. {ANSWERS}"
+        ),
+    }
 }
 
 fn never_called(facts: &Facts<'_>) -> Option<Warning> {
@@ -217,12 +231,12 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     }
     let lives = spell(60e9 / by.per_minute);
     let text = format!("Invalidated {:.0} times a minute; entries live {lives}", by.per_minute);
+    let InvalidatedBy { function, target, file, line, .. } = by;
     let cure = match by.scope {
         "tag" => format!(
-            "{} clears the tag `{}` each time. A narrower tag would keep other entries",
-            by.function, by.target
+            "{function} clears the tag `{target}` each time ({file}:{line}). A narrower tag would keep other entries"
         ),
-        _ => format!("{} invalidates `{}` each time", by.function, by.target),
+        _ => format!("{function} invalidates `{target}` each time ({file}:{line})"),
     };
     Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
 }

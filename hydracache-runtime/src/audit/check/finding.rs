@@ -59,19 +59,11 @@ impl Finding<'_> {
 
     pub(super) fn for_report(&self) -> AuditFinding {
         let key = self.answer.claim.key.as_str();
-        let has_same_id = |target: &str| target.rsplit(':').next() == key.rsplit(':').next();
-        let likely = match self.answer.key_gap() {
-            Some(KeyGap::Differs(argument)) => Some(format!("a key without `{argument}`")),
-            _ => self
-                .writes()
-                .find(|write| target_of(write).is_some_and(has_same_id))
-                .map(|write| self.sentence(&write)),
+        // It names no write. The culprit is seldom in the journal, and unrelated rows have equal ids.
+        let likely_write = match self.answer.key_gap() {
+            Some(KeyGap::Differs(argument)) => format!("a key without `{argument}`"),
+            _ => "a change of the source that has not invalidated this entry".to_owned(),
         };
-        let likely_write = likely.unwrap_or_else(|| {
-            let latest =
-                self.writes().next().map(|write| format!(", or the latest one: {}", self.sentence(&write)));
-            format!("a write that the cache knows nothing of{}", latest.unwrap_or_default())
-        });
         let parts = self.parts.iter().map(|part| without_keys(&part.path)).collect();
         AuditFinding { key: key.to_owned(), parts, likely_write, cure: self.cures().join(". Otherwise, ") }
     }

@@ -1,4 +1,4 @@
-//! The top of the overview while an audit runs: were the answers right, and if not, which write is to blame.
+//! The top of the overview while an audit runs: were the answers right, and if not, what is the cure.
 
 import { area, code, keyLink, prose, shortName } from '../components.js';
 import { h } from '../dom.js';
@@ -58,7 +58,7 @@ const unseen = (names, text) =>
   names.length > 0 &&
   note('hint', [
     text,
-    names.slice(0, SHOWN).map((name, at) => [at > 0 && ', ', code(shortName(name))]),
+    names.slice(0, SHOWN).map((name, at) => [at > 0 && ', ', code(name)]),
     names.length > SHOWN && `, and ${names.length - SHOWN} more`,
   ]);
 

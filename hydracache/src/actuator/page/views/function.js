@@ -161,7 +161,7 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
   const [most] = list;
   return area(
     { question, answer: `${most.function}, ${plural(Math.round(most.per_minute), 'time')} a minute.` },
-    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => each.function + each.target, kind: 'plain wraps' }),
+    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => `${each.file}:${each.line}`, kind: 'plain wraps' }),
   );
 }
 

@@ -1,0 +1,199 @@
+//! Which writes end the entries of a function, through which of their targets, and how often.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::time::SystemTime;
+
+use serde::Serialize;
+
+use super::Insight;
+use super::authors::{function_at, scope_name};
+use super::graph::{Link, links};
+use super::numbers::{float, rounded};
+use crate::base::sync::Arc;
+use crate::engine::Scope;
+use crate::functions::call_site::CallSite;
+use crate::functions::submitted;
+use crate::functions::tag_template::TagTemplate;
+use crate::observe::journal::{self, Author, Happened, JournalEvent};
+use crate::observe::observe;
+
+/// A file and a line.
+type Place = (&'static str, u32);
+
+/// What invalidates the entries of a function.
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct InvalidatedBy {
+    pub(super) function: String,
+    /// The tag, key or namespace as it is written in the source code, if it is known. Of several, the one
+    /// that has ended the most entries.
+    pub(super) target: String,
+    pub(super) scope: &'static str,
+    pub(super) file: &'static str,
+    pub(super) line: u32,
+    pub(super) per_minute: f64,
+    /// How many of the latest invalidated entries of the function it has ended.
+    pub(super) entries_ended: u64,
+}
+
+/// A target of a write, whatever its ids are.
+struct Target {
+    shown: String,
+    scope: &'static str,
+    /// What its invalidations name.
+    template: TagTemplate,
+    /// Whether an attribute spells it out. If not, the invalidation that has ended the most entries is shown.
+    is_written: bool,
+    times: u64,
+    entries_ended: u64,
+    /// The most entries that one invalidation has ended.
+    most_ended: u64,
+}
+
+impl Target {
+    fn of_attribute(Link { through, scope }: Link) -> Self {
+        let template =
+            if scope == "tag" { TagTemplate::new(through) } else { TagTemplate::starting_with("") };
+        Self {
+            shown: through.to_owned(),
+            scope,
+            template,
+            is_written: true,
+            times: 0,
+            entries_ended: 0,
+            most_ended: 0,
+        }
+    }
+
+    /// For an invalidation that no attribute spells out. Its last segment is taken for an id.
+    fn of_call(scope: &'static str, text: &str, shown: &str) -> Self {
+        let template = match text.rfind(':') {
+            _ if scope != "tag" => TagTemplate::starting_with(""),
+            Some(at) => TagTemplate::starting_with(&text[..=at]),
+            None => TagTemplate::exact(text),
+        };
+        Self {
+            shown: shown.to_owned(),
+            scope,
+            template,
+            is_written: false,
+            times: 0,
+            entries_ended: 0,
+            most_ended: 0,
+        }
+    }
+}
+
+/// The targets of one place.
+#[derive(Default)]
+struct Targets(Vec<Target>);
+
+impl Targets {
+    /// Counts an invalidation of `text`.
+    fn count(&mut self, scope: &'static str, text: &str, shown: &str, entries_ended: u64) {
+        let exact = TagTemplate::exact(text);
+        let fitting =
+            self.0.iter().enumerate().filter(|(_, one)| one.scope == scope && one.template.meets(&exact));
+        // `dept:{id}` also fits `dept:all` and `dept:7:members`.
+        let closest = fitting.max_by_key(|(_, one)| one.template.known_characters()).map(|(at, _)| at);
+        let at = closest.unwrap_or_else(|| {
+            self.0.push(Target::of_call(scope, text, shown));
+            self.0.len() - 1
+        });
+        let target = &mut self.0[at];
+        target.times += 1;
+        target.entries_ended += entries_ended;
+        if !target.is_written && entries_ended > target.most_ended {
+            (target.shown, target.most_ended) = (shown.to_owned(), entries_ended);
+        }
+    }
+
+    fn report(self, (file, line): Place, minutes: f64) -> Option<InvalidatedBy> {
+        let entries_ended = self.0.iter().map(|one| one.entries_ended).sum();
+        let main = self.0.into_iter().rev().max_by_key(|one| (one.entries_ended, one.times))?;
+        Some(InvalidatedBy {
+            function: function_at(file, line),
+            target: main.shown,
+            scope: main.scope,
+            file,
+            line,
+            per_minute: rounded(float(main.times) / minutes),
+            entries_ended,
+        })
+    }
+}
+
+impl Insight {
+    /// The attributes that invalidate entries of a function, and the calls that did so recently. The one
+    /// that has ended the most entries comes first.
+    pub(super) fn invalidated_by(&self, site: &'static CallSite) -> Vec<InvalidatedBy> {
+        let recent = journal::after(0);
+        // The journal may reach back less far than the window.
+        let covered = recent.first().map_or(self.started_at, |first| first.at.max(self.started_at));
+        let minutes =
+            SystemTime::now().duration_since(covered).unwrap_or_default().as_secs_f64().max(1.0) / 60.0;
+        let places = self.targets_by_place(site, &recent).into_iter();
+        let mut all: Vec<_> = places.filter_map(|(place, targets)| targets.report(place, minutes)).collect();
+        all.sort_by(|one, other| {
+            other.entries_ended.cmp(&one.entries_ended).then(other.per_minute.total_cmp(&one.per_minute))
+        });
+        all
+    }
+
+    fn targets_by_place(
+        &self,
+        site: &'static CallSite,
+        events: &[Arc<JournalEvent>],
+    ) -> BTreeMap<Place, Targets> {
+        let mut places = BTreeMap::<Place, Targets>::new();
+        for writer in submitted::invalidators() {
+            for link in links(writer, site) {
+                places.entry((writer.file(), writer.line())).or_default().0.push(Target::of_attribute(link));
+            }
+        }
+        let (tags, ended) = (site.carried_tags(), self.entries_ended(site, events));
+        let is_watched = |cache| self.caches.iter().any(|known| known.cache.engine.id() == cache);
+        for event in events.iter().filter(|event| is_watched(event.cache)) {
+            let Happened::Invalidated { scope, target, by: Author::Code(place), .. } = &event.what else {
+                continue;
+            };
+            let ended = ended.get(&event.id).copied().unwrap_or(0);
+            if ended > 0 || concerns(site, &tags, *scope, target) {
+                let shown = if *scope == Scope::Namespace { site.name() } else { self.keys.shown(target) };
+                let targets = places.entry((place.file(), place.line())).or_default();
+                targets.count(scope_name(*scope), target, shown, ended);
+            }
+        }
+        places
+    }
+
+    /// How many entries of a function each event has ended, by its id. Tags have no list of their entries, so
+    /// each entry that was found invalid is traced to the first event that has reached it.
+    fn entries_ended(&self, site: &CallSite, events: &[Arc<JournalEvent>]) -> HashMap<u64, u64> {
+        let (mut ended, mut seen) = (HashMap::new(), HashSet::new());
+        for engine in self.caches.iter().map(|known| &known.cache.engine) {
+            let own = observe(engine).invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
+            for one in own.iter().filter(|one| seen.insert((one.key.clone(), one.entry.created.raw()))) {
+                let mut since_load = events
+                    .iter()
+                    .filter(|event| event.cache == engine.id() && event.tick >= one.entry.created);
+                if let Some(event) = since_load.find(|event| event.reaches(&one.key, &one.entry)) {
+                    *ended.entry(event.id).or_default() += 1;
+                }
+            }
+        }
+        ended
+    }
+}
+
+/// Whether an invalidation may reach entries of a function with these `tags`.
+fn concerns(site: &'static CallSite, tags: &[TagTemplate], scope: Scope, target: &str) -> bool {
+    match scope {
+        Scope::Tag => {
+            let target = TagTemplate::exact(target);
+            tags.iter().any(|tag| !tag.is_unknown() && tag.meets(&target))
+        }
+        Scope::Key | Scope::Prefix => target.starts_with(site.prefix()),
+        Scope::Namespace => target == site.escaped_namespace(),
+        Scope::Everything => true,
+    }
+}
