@@ -10,6 +10,7 @@ use std::thread::{self, ThreadId};
 use xxhash_rust::xxh3::Xxh3;
 
 use super::difference::Compare;
+use super::view::Views;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine;
 use crate::entry::load_policy::LoadPolicy;
@@ -124,6 +125,7 @@ pub(crate) struct LoadFacts {
     pub(crate) finished: u64,
     pub(crate) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
     pub(crate) replay: Option<Arc<Replay>>,
+    pub(crate) views: Views,
 }
 
 /// Why the key may be at fault, and not a write.

@@ -6,6 +6,7 @@ use erased_serde::Serialize;
 
 use super::noise::{are_alike, looks_like};
 use super::tree::Tree;
+use super::view::View;
 use crate::entry::content::AnyValue;
 use crate::entry::type_info::value_as;
 
@@ -16,7 +17,19 @@ const MAX_PARTS: usize = 5;
 const SHOWN: usize = 100;
 
 /// Compares the cached value with that of the source.
-pub type Compare = fn(&AnyValue, &AnyValue) -> Comparison;
+pub type Compare = &'static Comparer;
+
+/// A way to compare the values of one type.
+#[derive(Debug)]
+pub enum Comparer {
+    /// The program says when they are equal: with `PartialEq` or `audit_by`.
+    Exact(fn(&AnyValue, &AnyValue) -> Comparison),
+    /// They only have `Serialize` or `Debug`.
+    ByView(Show),
+}
+
+/// `None` if the value shows nothing to compare.
+pub(crate) type Show = fn(&AnyValue) -> Option<View>;
 
 /// The result of a comparison.
 #[derive(Debug, PartialEq, Eq)]
@@ -84,14 +97,22 @@ impl Comparison {
         if bytes(cached).is_some_and(|cached| Some(cached) == bytes(now)) {
             return Some(Self::Same);
         }
-        let (mut cached, mut now, mut parts) = (Tree::of(cached).ok()?, Tree::of(now).ok()?, Vec::new());
+        Some(Self::of_trees(Tree::of(cached).ok()?, Tree::of(now).ok()?))
+    }
+
+    pub(crate) fn of_views(cached: View, now: View) -> Self {
+        Self::of_trees(cached.tree, now.tree)
+    }
+
+    fn of_trees(mut cached: Tree, mut now: Tree) -> Self {
+        let mut parts = Vec::new();
         differ("value", Some(&cached), Some(&now), &mut parts);
         if parts.is_empty() {
-            return Some(Self::Same);
+            return Self::Same;
         }
         cached.sort();
         now.sort();
-        Some(if are_alike(&cached, &now) { Self::Reordered } else { Self::Differs(parts) })
+        if are_alike(&cached, &now) { Self::Reordered } else { Self::Differs(parts) }
     }
 
     /// For a value that the source no longer has. It returns something else `instead`.
@@ -115,9 +136,13 @@ fn differ(path: &str, cached: Option<&Tree>, now: Option<&Tree>, found: &mut Vec
             }
         }
         _ => {
+            // Two whole rows may both contain a time, and differ in more than that.
+            let are_leaves =
+                [cached, now].iter().all(|tree| matches!(tree, Some(Tree::Leaf(_) | Tree::Float(..))));
             let [cached, now] =
                 [cached, now].map(|tree| tree.map_or_else(|| "nothing".to_owned(), Tree::to_string));
-            found.push(Part::new(path, &cached, &now));
+            let part = Part::new(path, &cached, &now);
+            found.push(Part { looks_like: part.looks_like.filter(|_| are_leaves), ..part });
         }
     }
 }

@@ -13,6 +13,9 @@ static IS_USED: AtomicBool = AtomicBool::new(false);
 /// The number of checks, by the name of the annotated function.
 static CHECKS: PlainMutex<BTreeMap<String, u64>> = PlainMutex::new(BTreeMap::new());
 
+/// The functions with a value that could not be compared as a whole.
+static NOT_COMPARABLE: PlainMutex<Vec<String>> = PlainMutex::new(Vec::new());
+
 /// The file and the line of each annotated write that has run.
 static WRITES: PlainMutex<BTreeSet<(&str, u32)>> = PlainMutex::new(BTreeSet::new());
 
@@ -38,6 +41,16 @@ pub(crate) fn record_check(function: &str) {
 
 pub(crate) fn checks_of(function: &str) -> u64 {
     CHECKS.lock().get(function).copied().unwrap_or(0)
+}
+
+pub(super) fn record_not_comparable(function: &str) {
+    if !is_not_comparable(function) {
+        NOT_COMPARABLE.lock().push(function.to_owned());
+    }
+}
+
+pub(crate) fn is_not_comparable(function: &str) -> bool {
+    NOT_COMPARABLE.lock().iter().any(|known| known == function)
 }
 
 #[inline]

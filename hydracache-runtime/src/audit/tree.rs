@@ -16,7 +16,7 @@ pub(super) enum Tree {
     List(Vec<Tree>),
     /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are
     /// sorted, so the order of a map means nothing.
-    Parts(&'static str, Vec<(String, Tree)>),
+    Parts(String, Vec<(String, Tree)>),
 }
 
 impl Tree {
@@ -73,7 +73,7 @@ impl Builder {
 
     fn sorted(mut self) -> Tree {
         sort_by(&mut self.parts, Ord::cmp);
-        Tree::Parts(self.variant, self.parts)
+        Tree::Parts(self.variant.to_owned(), self.parts)
     }
 }
 
@@ -134,7 +134,7 @@ impl ser::Serializer for Builder {
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(self, _: Name, _: u32, name: Name, of: &T) -> Built {
-        Ok(Tree::Parts(name, vec![(String::new(), Tree::of(of)?)]))
+        Ok(Tree::Parts(name.to_owned(), vec![(String::new(), Tree::of(of)?)]))
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Self, Error> {

@@ -6,7 +6,9 @@
 use std::fmt::Debug;
 use std::marker::PhantomData;
 
-use super::audit::CanCompare as _;
+use serde::Serialize;
+
+use super::audit::{ByDebug, ByPartialEq, BySerialize};
 use super::{Description, Returned};
 use crate::entry::cached::Cached;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
@@ -98,7 +100,7 @@ macro_rules! probe {
         pub trait $name<V> {
             /// The description of a function with such values.
             fn __describe<R: Returned<Value = V>>(
-                &self,
+                self,
                 site: &'static CallSite,
                 errors: ErrorCloner<R::Error>,
             ) -> Description<R>
@@ -109,7 +111,7 @@ macro_rules! probe {
         impl<V: $($bounds)*> $name<V> for $probed {
             #[inline]
             fn __describe<R: Returned<Value = V>>(
-                &self,
+                self,
                 site: &'static CallSite,
                 errors: ErrorCloner<R::Error>,
             ) -> Description<R>
@@ -124,24 +126,34 @@ macro_rules! probe {
 
 probe!(
     /// Selected for values with serde, `PartialEq` and `Debug`.
-    HasBoth for &&&&&PhantomData<V> where [CacheValue + PartialEq + Debug] => ValueFormat::WITH_BOTH
+    HasBoth for &&&&&&&PhantomData<V> where [CacheValue + PartialEq + Debug] => ValueFormat::WITH_BOTH
 );
 probe!(
     /// Selected for values with serde and `PartialEq`.
-    HasPartialEq for &&&&PhantomData<V> where [CacheValue + PartialEq] => ValueFormat::WITH_PARTIAL_EQ
+    HasPartialEq for &&&&&&PhantomData<V> where [CacheValue + PartialEq] => ValueFormat::WITH_PARTIAL_EQ
 );
 probe!(
     /// Selected for values with serde and `Debug`.
-    HasDebug for &&&PhantomData<V> where [CacheValue + Debug] => ValueFormat::WITH_DEBUG
+    HasDebug for &&&&&PhantomData<V> where [CacheValue + Debug] => ValueFormat::WITH_DEBUG
 );
 probe!(
     /// Selected for other values with serde.
-    HasSerde for &&PhantomData<V> where [CacheValue] => ValueFormat::encodable()
+    HasSerde for &&&&PhantomData<V> where [CacheValue] => ValueFormat::encodable()
 );
 probe!(
-    /// Selected for values without serde that the audit can compare.
-    HasOnlyPartialEq for &PhantomData<V> where [PartialEq] =>
-        ValueFormat::memory_only(), PhantomData::<V>.comparison()
+    /// Selected for values without serde that have `PartialEq`. The audit uses this and the next two.
+    HasOnlyPartialEq for &&&PhantomData<V> where [PartialEq] =>
+        ValueFormat::memory_only(), ByPartialEq::__comparison(&&&&PhantomData::<V>)
+);
+probe!(
+    /// Selected for other values with `Serialize`.
+    HasOnlySerialize for &&PhantomData<V> where [Serialize] =>
+        ValueFormat::memory_only(), BySerialize::__comparison(&&&PhantomData::<V>)
+);
+probe!(
+    /// Selected for other values with `Debug`.
+    HasOnlyDebug for &PhantomData<V> where [Debug] =>
+        ValueFormat::memory_only(), ByDebug::__comparison(&&PhantomData::<V>)
 );
 probe!(
     /// Selected for all other values.

@@ -29,6 +29,9 @@ pub struct AuditCoverage {
     pub functions: usize,
     /// The names of those that had no check.
     pub never_checked: Vec<String>,
+    /// The names of those with a value that could not be compared, or only in part. Derive `PartialEq` for
+    /// it, or use `audit_by`.
+    pub not_comparable: Vec<String>,
     /// The number of `#[invalidates]` and `#[cache_put]` attributes.
     pub writes: usize,
     /// The functions of those that have not run since the first audit began, each with its module.
@@ -51,6 +54,11 @@ impl AuditCoverage {
                 .filter(|(_, count)| *count == 0)
                 .map(|(name, _)| (*name).to_owned())
                 .collect(),
+            not_comparable: checks
+                .iter()
+                .filter(|(name, _)| process::is_not_comparable(name))
+                .map(|(name, _)| (*name).to_owned())
+                .collect(),
             writes: writes.len(),
             never_run: never_run.map(|write| format!("{}::{}", write.module(), write.function())).collect(),
         }
@@ -59,14 +67,18 @@ impl AuditCoverage {
 
 impl fmt::Display for AuditCoverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { checks, functions, never_checked, writes, never_run } = self;
+        let Self { checks, functions, never_checked, not_comparable, writes, never_run } = self;
         let plural = if *checks == 1 { "" } else { "s" };
         let (checked, run) = (functions - never_checked.len(), writes - never_run.len());
         write!(
             f,
             "the audit made {checks} check{plural} in {checked} of {functions} functions; {run} of {writes} writes ran"
         )?;
-        for (what, names) in [("never checked", never_checked), ("never ran", never_run)] {
+        for (what, names) in [
+            ("never checked", never_checked),
+            ("never ran", never_run),
+            ("not fully compared (derive `PartialEq`, or use `audit_by`)", not_comparable),
+        ] {
             let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));
             if !shown.is_empty() {
                 write!(f, "\n  {what}: {}", shown.join(", "))?;

@@ -7,6 +7,7 @@
 //! `many_keys.rs`. `verdict.rs` judges its result, and `finding.rs` explains it.
 
 mod answer;
+mod by_view;
 mod effects;
 mod finding;
 mod likely_tag;
@@ -21,7 +22,9 @@ use self::many_keys::CheckingMany;
 use self::one_key::Checking;
 use self::run::Check;
 use super::caches::judge_suspects;
-use super::{Arguments, AuditArguments, Auditor, KeptArguments, LoadFacts, Origin, Replay, Rerun};
+use super::{
+    Arguments, AuditArguments, Auditor, Comparer, KeptArguments, LoadFacts, Origin, Replay, Rerun, Views,
+};
 use crate::base::sync::Arc;
 use crate::engine::frame::audit_scope;
 use crate::engine::{
@@ -73,12 +76,18 @@ impl Checker for Auditor {
 
     /// Records what the checks of the entry need to know about its load.
     fn loaded(&self, Checked { claim, entry, function, told, .. }: &Checked) {
-        let Arguments { outside_key, kept } =
-            AuditArguments::of(told.as_ref()).map(AuditArguments::take_arguments).unwrap_or_default();
+        let told = AuditArguments::of(told.as_ref());
+        let Arguments { outside_key, kept } = told.map(AuditArguments::take_arguments).unwrap_or_default();
         let replay = replay_of(claim, *function, kept);
         let has_parts = self.is_test() && entry.dependencies().is_some();
-        if has_parts || replay.is_some() || !outside_key.is_empty() {
-            let facts = LoadFacts { finished: next_id(), outside_key, replay };
+        let loaded = function.and_then(|function| digest_of_view(self, function, told?, entry));
+        if has_parts || replay.is_some() || loaded.is_some() || !outside_key.is_empty() {
+            let facts = LoadFacts {
+                finished: next_id(),
+                outside_key,
+                replay,
+                views: Views { loaded, ..Views::default() },
+            };
             self.record_load(entry.reading, |known| std::mem::replace(known, facts));
         }
     }
@@ -86,6 +95,19 @@ impl Checker for Auditor {
     fn tick(&self, engine: &Engine) {
         judge_suspects(engine);
     }
+}
+
+/// It tells a later check whether the value changes by itself.
+fn digest_of_view(
+    auditor: &Auditor,
+    function: &dyn Function,
+    told: &AuditArguments,
+    entry: &Entry,
+) -> Option<u64> {
+    let Comparer::ByView(show) = told.compare? else { return None };
+    let is_wanted =
+        function.is_audited() && !entry.stored.is_failure() && auditor.admits_view(function.name());
+    Some(is_wanted.then(|| show(entry.value()))??.digest())
 }
 
 fn is_next(auditor: &Auditor, key: KeyRef<'_>, entry: &Entry) -> bool {

@@ -61,7 +61,7 @@ async fn replay_all(stops_runtime: bool) {
         return;
     }
     let origin = Origin::of(TaskScope::current_runtime().as_ref());
-    let scopes = [Purpose::Trial, Purpose::Replay].map(AuditScope::new);
+    let scopes = new_scopes();
     for engine in audited_engines() {
         let Some(auditor) = auditor(&engine) else { continue };
         let mut left = MAX_CALLS;
@@ -73,7 +73,16 @@ async fn replay_all(stops_runtime: bool) {
                 && would_hit(&engine, auditor, load, &call)
             {
                 left -= 1;
-                if replay(&call, &scopes, TIME_LIMIT + auditor.grace).await.is_none() {
+                let limit = TIME_LIMIT + auditor.grace;
+                let mut returned = replay(&call, &scopes, limit).await;
+                let is_in_doubt = || auditor.is_in_doubt(load) && would_hit(&engine, auditor, load, &call);
+                if returned.is_some() && is_in_doubt() {
+                    returned = replay(&call, &new_scopes(), limit).await;
+                    if is_in_doubt() {
+                        process::record_not_comparable(call.function);
+                    }
+                }
+                if returned.is_none() {
                     auditor.record_stuck(call.function);
                     eprintln!(
                         "hydracache: `{}` is not checked after writes: its body did not return in time, and may wait for a lock \
@@ -84,6 +93,11 @@ async fn replay_all(stops_runtime: bool) {
             }
         }
     }
+}
+
+/// Each of them checks a key once.
+fn new_scopes() -> [Arc<AuditScope>; 2] {
+    [Purpose::Trial, Purpose::Replay].map(AuditScope::new)
 }
 
 fn would_hit(engine: &Engine, auditor: &Auditor, load: u64, call: &Replay) -> bool {

@@ -7,9 +7,10 @@ const MAX_DEPTH: usize = 300;
 
 /// What stands between two commas: text, and the lists in its brackets.
 #[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Item {
-    text: String,
-    lists: Vec<Vec<Item>>,
+pub(crate) struct Item {
+    /// With the opening bracket of each list.
+    pub(crate) text: String,
+    pub(crate) lists: Vec<Vec<Item>>,
 }
 
 /// The names of the fields on the way to the first difference, such as `owner.password`. `None` if there is
@@ -18,7 +19,7 @@ pub(super) fn difference(one: &str, other: &str) -> Option<String> {
     if one == other {
         return None;
     }
-    let [one, other] = [one, other].map(|mut text| list(&mut text, None, 0));
+    let [one, other] = [one, other].map(items);
     let mut path = Vec::new();
     differ(&one, &other, &mut path);
     (one != other).then(|| path.join("."))
@@ -52,6 +53,28 @@ fn is_empty(item: &Item) -> bool {
         return EMPTY.contains(&value.trim());
     }
     item.lists.iter().flatten().all(is_empty)
+}
+
+pub(crate) fn items(mut text: &str) -> Vec<Item> {
+    list(&mut text, None, 0)
+}
+
+impl Item {
+    /// The name of a field or the key of a map, if it has one, and the value.
+    pub(crate) fn into_key_and_value(mut self) -> (Option<Self>, Self) {
+        let (mut at, mut lists) = (0, 0);
+        while let Some(next) = self.text[at..].chars().next() {
+            if let Some(text) = self.text[at..].strip_prefix(": ") {
+                let value =
+                    Self { text: text.to_owned(), lists: self.lists.split_off(lists.min(self.lists.len())) };
+                self.text.truncate(at);
+                return (Some(self), value);
+            }
+            lists += usize::from(closing(next).is_some());
+            at += quoted_length(&self.text[at..]).unwrap_or(next.len_utf8());
+        }
+        (None, self)
+    }
 }
 
 /// Reads items up to the closing bracket. Those in braces are sorted.

@@ -6,6 +6,7 @@ mod errors;
 mod habits;
 mod production;
 mod race;
+mod views;
 
 use std::collections::HashMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

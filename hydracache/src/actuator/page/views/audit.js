@@ -17,6 +17,7 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
     functions.filter((fn) => fn.not_repeatable > 0).map(notRepeatable),
     functions.filter((fn) => fn.undecided + fn.failed + fn.skipped > 0).map(undecided),
     unseen(coverage.never_checked, 'Not checked so far: '),
+    unseen(coverage.not_comparable, 'Not fully compared: ', 'Derive `PartialEq` for the value, or say what to compare with `audit_by`.'),
     unseen(coverage.never_run, 'Writes that have not run so far: '),
   );
 }
@@ -54,13 +55,13 @@ function undecided({ name, undecided: late, failed, skipped }) {
 
 const SHOWN = 10;
 
-const unseen = (names, text) =>
+const unseen = (names, text, ...advice) =>
   names.length > 0 &&
   note('hint', [
     text,
     names.slice(0, SHOWN).map((name, at) => [at > 0 && ', ', code(name)]),
     names.length > SHOWN && `, and ${names.length - SHOWN} more`,
-  ]);
+  ], ...advice);
 
 const note = (severity, text, ...advice) =>
   h(

@@ -1,0 +1,36 @@
+//! When the [`View`] of a value may be trusted. If not, the coverage asks for `PartialEq`.
+
+use super::answer::Answer;
+use crate::audit::{Comparison, Show, View, process};
+use crate::entry::content::AnyValue;
+
+impl Answer {
+    pub(super) fn record_not_comparable(&self) {
+        self.function.inspect(|function| process::record_not_comparable(function.name()));
+    }
+
+    /// `None` if the value shows no data, or if values of its function change while they are cached.
+    pub(super) fn cached_view(&self, show: Show) -> Option<View> {
+        let view = show(self.entry.value())?;
+        let loaded = self.auditor().facts_of(&self.entry).and_then(|load| load.views.loaded);
+        let has_changed = loaded.is_some_and(|loaded| loaded != view.digest());
+        (!self.auditor().has_changing_values(self.name(), has_changed)).then_some(view)
+    }
+
+    /// Compares the cached value with that of the source. `None` if that says nothing.
+    pub(super) fn compare_views(&self, show: Show, now: &AnyValue) -> Option<Comparison> {
+        // The cached one last: both may share a counter, which is then seen to have changed.
+        let (now, cached) = (show(now)?, self.cached_view(show)?);
+        if cached.is_partial {
+            self.record_not_comparable();
+        }
+        if self.auditor().is_test() {
+            let digest = now.digest();
+            self.auditor().record_load(self.entry.reading, |load| load.views.add_run(digest));
+        }
+        match Comparison::of_views(cached, now) {
+            Comparison::Differs(parts) if parts.iter().all(|part| part.looks_like.is_some()) => None,
+            comparison => Some(comparison),
+        }
+    }
+}

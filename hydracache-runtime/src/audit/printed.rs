@@ -1,0 +1,140 @@
+//! Reads the `Debug` text of a value as a [`Tree`], without the parts that say nothing about its source.
+
+use std::fmt::{self, Debug, Write};
+
+use super::tree::Tree;
+use crate::base::sort::sort_by;
+use crate::entry::encoding::debug_text::{Item, items};
+
+/// The longest text that is compared.
+const MAX_BYTES: usize = 4 << 20;
+
+/// The most brackets around a part. A value that contains itself would overflow the stack.
+const MAX_DEPTH: usize = 100;
+
+/// How the names of types end whose text shows their present state, or a resource of the process.
+const STATEFUL: [&str; 15] = [
+    "Pool",
+    "Connection",
+    "Mutex",
+    "RwLock",
+    "OnceLock",
+    "LazyLock",
+    "OnceCell",
+    "Semaphore",
+    "Sender",
+    "Receiver",
+    "Instant",
+    "ThreadId",
+    "Listener",
+    "Stream",
+    "Socket",
+];
+
+/// Stands for a part that is not compared.
+const LEFT_OUT: &str = "_";
+
+/// With whether a part is left out. `None` if the text is too large, or shows no data.
+pub(super) fn tree_of(value: &dyn Debug) -> Option<(Tree, bool)> {
+    let (mut printed, mut reader) = (Limited::default(), Reader::default());
+    write!(printed, "{value:?}").ok()?;
+    let mut all = reader.list(items(&printed.text));
+    let tree = if all.len() == 1 { all.remove(0) } else { Tree::List(all) };
+    (reader.has_data || !reader.is_partial).then_some((tree, reader.is_partial))
+}
+
+#[derive(Default)]
+struct Limited {
+    text: String,
+    depth: usize,
+}
+
+impl Write for Limited {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.depth += text.matches(['(', '[', '{']).count();
+        self.depth = self.depth.saturating_sub(text.matches([')', ']', '}']).count());
+        if self.depth > MAX_DEPTH || self.text.len() + text.len() > MAX_BYTES {
+            return Err(fmt::Error);
+        }
+        self.text.write_str(text)
+    }
+}
+
+#[derive(Default)]
+struct Reader {
+    has_data: bool,
+    is_partial: bool,
+}
+
+impl Reader {
+    fn tree(&mut self, Item { text, mut lists }: Item) -> Tree {
+        let text = text.trim();
+        if text.starts_with('"') && lists.is_empty() {
+            return self.leaf(text);
+        }
+        let name = text.split(['(', '[', '{', '<']).next().unwrap_or_default().trim();
+        if text == ".." || has_address(text) || lists.first().is_some_and(|fields| is_stateful(name, fields))
+        {
+            self.is_partial = true;
+            return Tree::Leaf(LEFT_OUT.to_owned());
+        }
+        match (lists.len(), text.strip_suffix('{'), text.strip_suffix('(')) {
+            (0, ..) => self.leaf(text),
+            (1, ..) if text == "[" => Tree::List(self.list(lists.remove(0))),
+            (1, Some(name), _) => self.fields(name.trim(), lists.remove(0)),
+            (1, _, Some(name)) => numbered(name, self.list(lists.remove(0))),
+            _ => numbered(text, lists.into_iter().map(|list| Tree::List(self.list(list))).collect()),
+        }
+    }
+
+    fn leaf(&mut self, text: &str) -> Tree {
+        self.has_data = true;
+        let is_float = text.contains('.') && text.parse::<f64>().is_ok();
+        if is_float { Tree::Float(text.to_owned(), false) } else { Tree::Leaf(text.to_owned()) }
+    }
+
+    fn list(&mut self, items: Vec<Item>) -> Vec<Tree> {
+        items.into_iter().filter(|item| !item.text.is_empty()).map(|item| self.tree(item)).collect()
+    }
+
+    /// A struct. Without a `name`, a map or a set.
+    fn fields(&mut self, name: &str, items: Vec<Item>) -> Tree {
+        let field = |item: Item| match item.into_key_and_value() {
+            (Some(key), value) if !name.is_empty() && is_field(&key.text) => {
+                (format!(".{}", key.text), self.tree(value))
+            }
+            (Some(key), value) => (format!("[{}]", self.tree(key)), self.tree(value)),
+            (None, member) => (format!("[{}]", self.tree(member)), Tree::Leaf("a member".to_owned())),
+        };
+        parts(name, items.into_iter().filter(|item| !item.text.is_empty()).map(field).collect())
+    }
+}
+
+fn numbered(name: &str, all: Vec<Tree>) -> Tree {
+    let is_wrapper = all.len() == 1;
+    let step = |at| if is_wrapper { String::new() } else { format!(".{at}") };
+    parts(name, all.into_iter().enumerate().map(|(at, part)| (step(at), part)).collect())
+}
+
+fn parts(name: &str, mut parts: Vec<(String, Tree)>) -> Tree {
+    sort_by(&mut parts, Ord::cmp);
+    Tree::Parts(name.to_owned(), parts)
+}
+
+fn is_field(text: &str) -> bool {
+    !text.starts_with(|c: char| c.is_ascii_digit())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+/// `File` is also a usual name of a row, so its descriptor decides.
+fn is_stateful(name: &str, fields: &[Item]) -> bool {
+    let is_descriptor = |field: &Item| field.text.starts_with("fd: ") || field.text.starts_with("handle: 0x");
+    STATEFUL.iter().any(|ending| name.ends_with(ending)) || fields.iter().any(is_descriptor)
+}
+
+/// Flags have fewer digits than an address, and hashes have more.
+fn has_address(text: &str) -> bool {
+    text.split("0x")
+        .skip(1)
+        .any(|rest| (5..=16).contains(&rest.bytes().take_while(u8::is_ascii_hexdigit).count()))
+}

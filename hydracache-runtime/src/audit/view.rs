@@ -1,0 +1,61 @@
+//! Compares values without `PartialEq` and without a way back from bytes, by what `Serialize` or `Debug`
+//! shows.
+//!
+//! Such a value need not be data: it may be a client with a counter. So a difference needs more evidence than
+//! that of other values.
+
+use std::fmt::Debug;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use erased_serde::Serialize;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::printed;
+use super::tree::Tree;
+
+/// What a value shows of itself.
+#[derive(Debug)]
+pub struct View {
+    pub(super) tree: Tree,
+    /// Whether it leaves out a part, such as an address or a pool.
+    pub(super) is_partial: bool,
+}
+
+// The program may never call these traits itself, so it does not get their panics.
+impl View {
+    pub(crate) fn serialized(value: &dyn Serialize) -> Option<Self> {
+        let tree = catch_unwind(AssertUnwindSafe(|| Tree::of(value))).ok()?.ok()?;
+        Some(Self { tree, is_partial: false })
+    }
+
+    pub(crate) fn printed(value: &dyn Debug) -> Option<Self> {
+        let (tree, is_partial) = catch_unwind(AssertUnwindSafe(|| printed::tree_of(value))).ok()??;
+        Some(Self { tree, is_partial })
+    }
+
+    pub(super) fn digest(&self) -> u64 {
+        xxh3_64(self.tree.to_string().as_bytes())
+    }
+}
+
+/// The digests of the views of one entry.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Views {
+    /// The value when it was loaded.
+    pub(super) loaded: Option<u64>,
+    /// What the loader returned in the latest check.
+    pub(super) latest: Option<u64>,
+    /// Two runs in a row have shown the same.
+    pub(super) is_steady: bool,
+}
+
+impl Views {
+    pub(super) fn add_run(&mut self, digest: u64) {
+        self.is_steady |= self.latest.replace(digest).or(self.loaded) == Some(digest);
+    }
+
+    /// Whether a run has differed, and only another one can tell why.
+    pub(super) fn is_in_doubt(self) -> bool {
+        self.latest.is_some() && !self.is_steady
+    }
+}
