@@ -36,6 +36,19 @@ fn runtime() -> Runtime {
 }
 
 #[test]
+fn the_crate_metrics_gets_the_wait_of_each_write_once() {
+    let cache = HydraCache::local().invalidation_bus(hydracache::bus::InMemoryInvalidationBus::default());
+    let (runtime, recorder) = (Runtime::builder().cache(cache).build().unwrap(), DebuggingRecorder::new());
+    let export = telemetry::export_metrics(runtime.clone());
+    runtime.default_cache().invalidate_tag("prices").wait_blocking().unwrap();
+    metrics::with_local_recorder(&recorder, || (export.flush(), export.flush()));
+    let all = recorder.snapshotter().snapshot().into_vec();
+    let (.., waits) =
+        all.iter().find(|(key, ..)| key.key().name() == "hydracache_write_wait_seconds").unwrap();
+    assert!(matches!(waits, DebugValue::Histogram(times) if times.len() == 1), "{waits:?}");
+}
+
+#[test]
 fn the_crate_metrics() {
     let (runtime, recorder) = (runtime(), DebuggingRecorder::new());
     let export = telemetry::export_metrics(runtime.clone());

@@ -113,6 +113,28 @@ async fn a_function_with_new_keys_and_long_names_of_writers_is_shown_as_it_is() 
     .await;
 }
 
+#[tokio::test]
+async fn a_cache_that_costs_time_says_so_and_namesakes_stay_apart() {
+    let changed = "
+        const real = window.fetch;
+        window.fetch = async (address, ...more) => {
+          const answer = await real(address, ...more);
+          if (!String(address).endsWith('functions')) return answer;
+          const report = await answer.json();
+          Object.assign(report.totals, { calls: 9e6, saved_ms: -1200, sharing_ms: 2400, writes: 10, write_wait_ms: 400 });
+          Object.assign(report.functions[0], { name: 'app::depts::service::find', saved_ms: -800 });
+          Object.assign(report.functions[1], { name: 'app::users::service::find' });
+          return Response.json(report);
+        };";
+    Browser::test(async |browser| {
+        browser.run(changed).await;
+        let texts =
+            [r"cost callers 1.2\ss more", r"10 writes waited 400\sms", r"−800\sms", "users::service::find"];
+        audit::expect(browser, "negative-saving", &texts).await;
+    })
+    .await;
+}
+
 /// Some controls appear only with long lists. This repeats the functions of the example until there are 60,
 /// and adds nine warnings, some of them equal.
 const LONG_LISTS: &str = "

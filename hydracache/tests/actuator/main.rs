@@ -5,6 +5,7 @@
 mod access;
 mod actix;
 mod advice;
+mod blame;
 mod client;
 mod elsewhere;
 mod events;
@@ -15,6 +16,8 @@ mod nested_and_audit;
 mod reasons;
 mod routes;
 mod samples;
+#[cfg(feature = "tower")]
+mod savings;
 mod server;
 mod warnings;
 mod writes;

@@ -136,3 +136,23 @@ fn the_case_variants_of_a_set_have_one_tag() {
     let tag = |names: [&str; 2]| Tag::entity("of", HashSet::from(names.map(IgnoreCase)));
     assert_eq!(tag(["Émile", "frank"]), tag(["emile", "Frank"]));
 }
+
+/// As the compiler advises for a type without `KeySegment` and `Serialize`.
+#[hydracache::test]
+async fn the_data_of_a_foreign_type_keeps_its_values_apart() {
+    struct Font(Vec<u8>);
+    impl Font {
+        fn bytes(&self) -> &[u8] {
+            &self.0
+        }
+    }
+    #[hydracache::cached(key = (glyph, font.bytes()))]
+    fn width(font: &Font, glyph: usize) -> u8 {
+        font.0[glyph]
+    }
+    assert_eq!(
+        [5, 9, 5].map(|last| width(&Font([vec![0; 100_000], vec![last]].concat()), 100_000)),
+        [5, 9, 5]
+    );
+    assert_eq!(width::stats().loads, 2);
+}
