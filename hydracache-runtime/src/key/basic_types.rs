@@ -1,0 +1,161 @@
+//! `bool`, strings, pointers, options, slices and tuples as segments of a key.
+
+use std::borrow::Cow;
+use std::num;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::compact::Kind;
+use super::digest::digest;
+use super::{KeySegment, SegmentWriter, zones};
+
+impl KeySegment for bool {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    #[inline]
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        let (kind, text) = if *self { (Kind::TRUE, "true") } else { (Kind::FALSE, "false") };
+        out.value(kind, [], |out| out.raw(text));
+    }
+}
+
+impl KeySegment for char {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        out.value(Kind::CHAR, [u64::from(*self)], |out| out.escaped(self.encode_utf8(&mut [0; 4])));
+    }
+}
+
+impl KeySegment for num::NonZero<char> {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        self.get().write_segment(out);
+    }
+}
+
+impl KeySegment for str {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    #[inline]
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        out.text(self);
+    }
+}
+
+impl KeySegment for String {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    #[inline]
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        out.text(self);
+    }
+}
+
+impl KeySegment for super::CacheKey {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        if self.1.0 {
+            out.mark_ignored_case();
+        }
+        // Escaping would hide the marks of time zones, so one mark follows instead.
+        let instants = zones::without_zones(self.as_str());
+        out.text(&instants);
+        if instants.len() < self.as_str().len() {
+            out.already_escaped(&zones::mark(digest(self.as_str())));
+        }
+    }
+}
+
+impl<T: KeySegment + ?Sized + ToOwned> KeySegment for Cow<'_, T> {
+    const MAY_BEGIN_WITH_MARK: bool = T::MAY_BEGIN_WITH_MARK;
+
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        (**self).write_segment(out);
+    }
+}
+
+macro_rules! pointers {
+    ($($t:ty),*) => {$(
+        impl<T: KeySegment + ?Sized> KeySegment for $t {
+            const MAY_BEGIN_WITH_MARK: bool = T::MAY_BEGIN_WITH_MARK;
+
+            #[inline]
+            fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+                (**self).write_segment(out);
+            }
+        }
+    )*};
+}
+pointers!(&T, &mut T, Box<T>, Arc<T>, Rc<T>);
+
+impl<T: KeySegment> KeySegment for Option<T> {
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        match self {
+            None => out.mark(Kind::NONE, "%-"),
+            Some(value) => {
+                if T::MAY_BEGIN_WITH_MARK {
+                    out.mark(Kind::SOME, "%+");
+                }
+                value.write_segment(out);
+            }
+        }
+    }
+}
+
+impl<T: KeySegment> KeySegment for [T] {
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        T::write_segment_list(self, out);
+    }
+}
+
+impl<T: KeySegment> KeySegment for Vec<T> {
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        self.as_slice().write_segment(out);
+    }
+}
+
+impl<T: KeySegment, const N: usize> KeySegment for [T; N] {
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        self.as_slice().write_segment(out);
+    }
+}
+
+impl KeySegment for () {
+    const MAY_BEGIN_WITH_MARK: bool = false;
+
+    fn write_segment(&self, _: &mut SegmentWriter<'_>) {}
+}
+
+macro_rules! tuples {
+    ($($first:ident $($rest:ident)*;)*) => {$(
+        impl<$first: KeySegment, $($rest: KeySegment),*> KeySegment for ($first, $($rest,)*) {
+            #[inline]
+            #[allow(non_snake_case, reason = "the type parameters name their values")]
+            fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+                let ($first, $($rest,)*) = self;
+                $first.write_segment(out);
+                $(
+                    out.mark(Kind::NEXT, "%,");
+                    $rest.write_segment(out);
+                )*
+            }
+        }
+    )*};
+}
+tuples! {
+    A;
+    A B;
+    A B C;
+    A B C D;
+    A B C D E;
+    A B C D E F;
+    A B C D E F G;
+    A B C D E F G H;
+    A B C D E F G H I;
+    A B C D E F G H I J;
+    A B C D E F G H I J K;
+    A B C D E F G H I J K L;
+}

@@ -1,0 +1,235 @@
+//! The compact form of a key: its values as numbers, which are compared without writing text.
+//!
+//! A thread-local hit (`memory/hot_cache`) needs no string key. It compares the values of a call with
+//! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
+//! always means the same string key, whatever the types of the values are.
+
+#![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
+
+mod kind;
+mod parts;
+#[cfg(test)]
+mod tests;
+
+pub(super) use kind::Kind;
+use parts::KeyRest;
+pub(crate) use parts::{KeptKey, KeyHead, KeyParts};
+
+/// The number of words in a compact key. A string needs one for every eight bytes.
+const WORDS: usize = 11;
+
+/// The number of words in the first part of a key. Keys of up to three numbers have no second part.
+const HEAD: usize = 3;
+
+/// The number of values whose kinds share a word.
+const VALUES: u32 = 8;
+
+/// The most elements of a list in a compact key. Each takes three values, so few longer lists would fit.
+pub(super) const MAX_ELEMENTS: usize = 8;
+
+/// The longest text in a compact key, in bytes.
+const MAX_TEXT: usize = 8 * WORDS;
+
+/// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own
+/// begin.
+const TOO_LONG: u64 = u64::MAX;
+
+/// The kinds of a key whose only value is a number.
+const ONLY_NUMBER: u64 = Kind::NUMBER.0 as u64 | Kind::LAST;
+
+const _: () = assert!((WORDS - HEAD).is_multiple_of(2), "the hash takes the words after the head in pairs");
+
+const _: () =
+    assert!(MAX_TEXT + (Kind::TEXT as usize) < 128, "each length has its own kind, and the bit is free");
+
+/// The values of a key. Only those of the same function in the same runtime can be compared, because the
+/// constant parts of a key are left out.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct CompactKey {
+    /// The kinds of the values, the first one in the lowest byte.
+    kinds: u64,
+    words: [u64; WORDS],
+    used: usize,
+    /// The bytes of `kinds` that are taken.
+    values: u32,
+}
+
+/// How far a key is written. Each value that fits changes it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Position {
+    values: u32,
+    used: usize,
+}
+
+/// A factor for each word of a key: powers of 2^64 divided by the golden ratio. All are odd.
+const FACTORS: [u64; WORDS] = {
+    let (mut factors, mut at) = ([0x9E37_79B9_7F4A_7C15_u64; WORDS], 1);
+    while at < WORDS {
+        factors[at] = factors[at - 1].wrapping_mul(factors[0]);
+        at += 1;
+    }
+    factors
+};
+
+impl CompactKey {
+    /// The key of the manual API.
+    #[inline]
+    pub(crate) fn of_text(text: &str) -> Self {
+        let mut key = Self::default();
+        key.push_text_inline(text);
+        key
+    }
+
+    /// Adds a value.
+    #[inline(always)]
+    pub(super) fn push<const N: usize>(&mut self, kind: Kind, words: [u64; N]) {
+        let begin = self.next_word();
+        if self.begin_value(kind.0, N)
+            && let Some(places) = self.words.get_mut(begin..begin + N)
+        {
+            places.copy_from_slice(&words);
+        }
+    }
+
+    /// Adds a string.
+    #[inline]
+    pub(crate) fn push_text(&mut self, text: &str) {
+        self.push_text_inline(text);
+    }
+
+    /// An empty key makes most of it constant.
+    #[inline(always)]
+    fn push_text_inline(&mut self, text: &str) {
+        let bytes = text.as_bytes();
+        let length = u8::try_from(bytes.len()).ok().filter(|&length| usize::from(length) <= MAX_TEXT);
+        let Some(length) = length else {
+            return self.give_up();
+        };
+        let begin = self.next_word();
+        if !self.begin_value(Kind::TEXT + length, bytes.len().div_ceil(8)) {
+            return;
+        }
+        let (whole, rest) = bytes.as_chunks::<8>();
+        let (words, after) = self.words[begin..].split_at_mut(whole.len());
+        for (word, bytes) in words.iter_mut().zip(whole) {
+            *word = u64::from_le_bytes(*bytes);
+        }
+        if let ([_, ..], [last, ..]) = (rest, after) {
+            // The last eight bytes. Some of them are in the word before as well, which is faster than cutting
+            // them off.
+            *last = bytes.last_chunk().map_or_else(|| short_text(bytes), |bytes| u64::from_le_bytes(*bytes));
+        }
+    }
+
+    /// Marks the key as incomplete.
+    #[inline(always)]
+    pub(super) fn give_up(&mut self) {
+        self.kinds = TOO_LONG;
+    }
+
+    /// Ends a segment that began at the position `before`.
+    #[inline(always)]
+    pub(super) fn end_segment(&mut self, before: Position) {
+        if self.position() == before {
+            self.push::<0>(Kind::EMPTY, []);
+        }
+        if self.values > 0 {
+            self.kinds |= Kind::LAST << (8 * (self.values - 1));
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn position(&self) -> Position {
+        Position { values: self.values, used: self.used }
+    }
+
+    /// The value, if the key has only one, and that is a number.
+    #[inline(always)]
+    pub(crate) fn only_number(&self) -> Option<u64> {
+        (self.kinds == ONLY_NUMBER).then_some(self.words[0])
+    }
+
+    /// A hash of the key. Different keys may have the same one.
+    ///
+    /// Use its highest bits. There, the hashes of consecutive numbers are far apart (Fibonacci hashing).
+    #[inline(always)]
+    pub(crate) fn hash(&self) -> u64 {
+        let head = self.head().hash();
+        if self.used <= HEAD {
+            return head;
+        }
+        // Two words share a product, which saves half of the multiplications.
+        let pair =
+            |at: usize| (self.words[at] ^ self.words[at + 1].rotate_left(32)).wrapping_mul(FACTORS[at]);
+        (HEAD..WORDS).step_by(2).map(pair).fold(head, u64::wrapping_add)
+    }
+
+    /// The first part of the key.
+    #[inline]
+    pub(crate) fn head(&self) -> KeyHead {
+        let [first, second, third, ..] = self.words;
+        KeyHead { kinds: self.kinds, words: [first, second, third] }
+    }
+
+    /// All that a thread-local lookup needs.
+    #[inline]
+    pub(crate) fn parts(&self) -> KeyParts<'_> {
+        KeyParts { hash: self.hash(), head: self.head(), rest: self.rest() }
+    }
+
+    /// The numbers of a short key, for arguments that fit into registers.
+    #[inline(always)]
+    pub(crate) fn short(&self) -> Option<[u64; HEAD + 1]> {
+        let [first, second, third, ..] = self.words;
+        (self.used <= HEAD).then_some([self.kinds, first, second, third])
+    }
+
+    /// The second part. `None` if the key is short.
+    #[inline]
+    fn rest(&self) -> Option<&KeyRest> {
+        if self.used <= HEAD { None } else { self.words.last_chunk() }
+    }
+
+    /// Where the next value begins. If the kinds are full, they move to a word first.
+    #[inline(always)]
+    fn next_word(&mut self) -> usize {
+        if self.values == VALUES
+            && self.kinds != TOO_LONG
+            && let Some(word) = self.words.get_mut(self.used)
+        {
+            *word = self.kinds;
+            self.kinds = u64::from(Kind::EARLIER.0) | (self.used as u64) << 8;
+            (self.values, self.used) = (2, self.used + 1);
+        }
+        self.used
+    }
+
+    /// Counts a value with this many words. Returns whether it fits.
+    #[inline(always)]
+    fn begin_value(&mut self, kind: u8, words: usize) -> bool {
+        let fits = self.values < VALUES && self.used + words <= WORDS;
+        if fits {
+            self.kinds |= u64::from(kind) << (8 * self.values);
+            self.values += 1;
+            self.used += words;
+        } else {
+            self.give_up();
+        }
+        fits
+    }
+}
+
+/// A string of one to seven bytes in a word. Bytes may be in it twice: strings of one length still give
+/// different words.
+#[inline]
+fn short_text(bytes: &[u8]) -> u64 {
+    if let (Some(first), Some(last)) = (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {
+        return u64::from(u32::from_le_bytes(*first)) | u64::from(u32::from_le_bytes(*last)) << 32;
+    }
+    match *bytes {
+        [one] => u64::from(one),
+        [one, two] => u64::from(one) | u64::from(two) << 8,
+        [one, two, three] => u64::from(one) | u64::from(two) << 8 | u64::from(three) << 16,
+        _ => 0,
+    }
+}

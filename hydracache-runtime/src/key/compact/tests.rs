@@ -1,0 +1,154 @@
+//! Equal compact keys mean equal string keys.
+
+use std::collections::{HashMap, HashSet};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
+
+use crate::key::{KeyBuf, KeySegment, SegmentWriter};
+
+/// A segment of several values, whose number and types may differ from key to key.
+struct Segment(Vec<Value>);
+
+/// Writes a value.
+type Value = fn(&mut SegmentWriter<'_>);
+
+impl KeySegment for Segment {
+    fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+        self.0.iter().for_each(|write| write(out));
+    }
+}
+
+/// What decides whether two keys are equal. `None` for a key that does not fit.
+fn compact(key: &KeyBuf) -> Option<(u64, Vec<u64>)> {
+    let key = key.compact();
+    key.parts().is_complete().then(|| (key.head().kinds, key.words.to_vec()))
+}
+
+#[test]
+fn keys_with_the_same_compact_form_have_the_same_text() {
+    let values: [Value; 24] = [
+        |out| 0_u64.write_segment(out),
+        |out| 0_i8.write_segment(out),
+        |out| (-1_i64).write_segment(out),
+        |out| u64::MAX.write_segment(out),
+        // The bytes of this number are a string.
+        |out| u64::from_le_bytes(*b"00000000").write_segment(out),
+        |out| u128::MAX.write_segment(out),
+        |out| (-1_i128).write_segment(out),
+        |out| true.write_segment(out),
+        |out| '0'.write_segment(out),
+        |out| "".write_segment(out),
+        |out| "0".write_segment(out),
+        |out| "00000000".write_segment(out),
+        |out| "%-".write_segment(out),
+        |out| "true".write_segment(out),
+        |out| None::<u64>.write_segment(out),
+        |out| Some("%-").write_segment(out),
+        |out| Vec::<u64>::new().write_segment(out),
+        |out| Ipv4Addr::UNSPECIFIED.write_segment(out),
+        |out| SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0).write_segment(out),
+        |out| Duration::ZERO.write_segment(out),
+        // These have the same bits.
+        |out| 0x80_u64.write_segment(out),
+        |out| f32::from_bits(0x80).write_segment(out),
+        |out| f64::from_bits(0x80).write_segment(out),
+        |out| c"\x80".write_segment(out),
+    ];
+    let one_value = values.iter().map(|&value| vec![value]);
+    let two_values = values.iter().flat_map(|&one| values.iter().map(move |&other| vec![one, other]));
+    let segments: Vec<_> =
+        std::iter::once(Vec::new()).chain(one_value).chain(two_values).map(Segment).collect();
+    let mut texts = HashMap::new();
+    for first in &segments {
+        for second in &segments {
+            let mut key = KeyBuf::with_compact();
+            key.push_segment(first);
+            key.push_raw(":");
+            key.push_segment(second);
+            let compact = compact(&key).expect("short keys fit");
+            let text = texts.entry(compact).or_insert_with(|| key.as_str().to_owned());
+            assert_eq!(text, key.as_str());
+        }
+    }
+    assert!(texts.len() > 50_000, "{} compact keys", texts.len());
+}
+
+#[test]
+fn keys_with_several_words_of_kinds_differ() {
+    // The number looks like the kinds of eight times `true`.
+    let values: [Value; 2] =
+        [|out| true.write_segment(out), |out| u64::from_le_bytes([5; 8]).write_segment(out)];
+    let mut seen = HashSet::new();
+    for length in 0..=15 {
+        for choices in 0..1_usize << length {
+            let mut key = KeyBuf::only_compact();
+            key.push_segment(&Segment((0..length).map(|at| values[choices >> at & 1]).collect()));
+            match compact(&key) {
+                Some(compact) => assert!(seen.insert(compact), "{length} values: {choices:b}"),
+                None => assert!(choices.count_ones() > 9, "{length} values: {choices:b}"),
+            }
+        }
+    }
+}
+
+#[test]
+fn sets_have_the_same_compact_form_with_and_without_text() {
+    for length in 0..=9 {
+        let choices = [None, Some(true), Some(false)];
+        let set: HashSet<_> = (0..length).map(|at| (choices[at / 3], choices[at % 3])).collect();
+        let [one, other] = [KeyBuf::only_compact(), KeyBuf::with_compact()].map(|mut key| {
+            key.push_segment(&set);
+            compact(&key)
+        });
+        assert_eq!(one, other, "{length}");
+    }
+}
+
+#[test]
+fn a_key_that_does_not_fit_differs_from_its_begin() {
+    let (short, long): (Value, Value) =
+        (|out| "a".write_segment(out), |out| "b".repeat(99).write_segment(out));
+    let [begin, whole] = [vec![short], vec![short, long]].map(|values| {
+        let mut key = KeyBuf::only_compact();
+        key.push_segment(&Segment(values));
+        key.compact().head()
+    });
+    assert!(!begin.is(&whole));
+}
+
+#[test]
+fn both_ways_to_write_a_text_agree() {
+    for length in 8..=24 {
+        let (text, mut key) = (&"abcdefghijklmnopqrstuvwxyz"[..length], super::CompactKey::default());
+        key.push_text(text);
+        assert!(super::KeyHead::parts_of_text(text).is_some_and(|parts| parts.head.is(&key.head())));
+    }
+}
+
+#[test]
+fn texts_fit_up_to_88_bytes() {
+    let text = "0123456789".repeat(10);
+    let mut seen = HashMap::new();
+    for length in 0..=text.len() {
+        let mut key = KeyBuf::only_compact();
+        key.push_segment(&text[..length]);
+        assert_eq!(key.as_str(), "", "only the compact form was asked for");
+        let compact = compact(&key);
+        assert_eq!(compact.is_some(), length <= 88, "{length}");
+        if let Some(other) = compact.and_then(|compact| seen.insert(compact, length)) {
+            panic!("texts of {other} and {length} bytes are equal");
+        }
+    }
+}
+
+#[test]
+fn the_compact_form_is_the_same_with_and_without_text() {
+    let (mut one, mut other) = (KeyBuf::only_compact(), KeyBuf::with_compact());
+    for key in [&mut one, &mut other] {
+        key.push_raw("user:");
+        key.push_segment(&(7_u64, "a text of more than 24 bytes", -3_i8));
+    }
+    assert_eq!(compact(&one), compact(&other));
+    assert_eq!(one.compact().hash(), other.compact().hash());
+    assert_eq!(other.as_str(), "user:7%,a text of more than 24 bytes%,-3");
+}
