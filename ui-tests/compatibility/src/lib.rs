@@ -2,6 +2,8 @@
 //!
 //! Its names are part of keys and of stored values, so they must not change.
 
+#[cfg(feature = "disk")]
+pub mod entity_samples;
 pub mod samples;
 pub mod service;
 #[cfg(feature = "sharing")]

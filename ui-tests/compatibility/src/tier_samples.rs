@@ -197,6 +197,6 @@ async fn write_pins(folder: &Path) -> Result<()> {
 }
 
 /// That file would keep the sample out of the repository.
-fn remove_gitignore(folder: &Path) -> Result<()> {
+pub(crate) fn remove_gitignore(folder: &Path) -> Result<()> {
     Ok(fs::remove_file(folder.join("hydracache-disk-1/.gitignore"))?)
 }

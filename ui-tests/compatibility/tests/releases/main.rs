@@ -3,6 +3,7 @@
 #![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
 mod disk;
+mod entities;
 mod program_of_1ec29d25;
 mod program_of_ef48b14;
 mod program_of_f0551b1;

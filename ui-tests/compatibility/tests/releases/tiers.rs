@@ -30,7 +30,7 @@ fn server() -> redis::Connection {
 }
 
 /// Puts the records into Redis. Each call of the result is the cache of a new process there.
-fn restore(sample: &Path) -> impl Fn() -> HydraCache + use<> {
+pub(crate) fn restore(sample: &Path) -> impl Fn() -> HydraCache + use<> {
     let (mut server, prefix) = (server(), unique_name());
     for (name, bytes) in read_records(sample).unwrap() {
         let stored = toggle_server_id(&mut server, bytes).unwrap();
