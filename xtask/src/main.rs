@@ -6,6 +6,7 @@ mod comments;
 mod compatibility;
 mod costs;
 mod dependencies;
+mod examples;
 mod features;
 mod layers;
 mod licences;
@@ -19,6 +20,7 @@ mod servers;
 mod soak;
 mod suite;
 mod upgrade;
+mod workloads;
 mod workspace;
 
 use std::process::ExitCode;

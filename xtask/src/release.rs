@@ -1,12 +1,16 @@
 //! The source code of an earlier release.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context as _;
 
 use crate::workspace::{self, output};
+
+/// The releases that changed a stored format or a message.
+pub(crate) const RELEASES: [&str; 7] =
+    ["f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037", "d62a13fe"];
 
 /// Unpacks a commit into `target/releases`, unless it is there. Returns its folder.
 pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
@@ -37,6 +41,26 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
         fs::rename(scratch.path().join("source"), &folder)?;
     }
     Ok(folder)
+}
+
+/// Copies a folder that has only files.
+pub(crate) fn copy_files(from: &Path, to: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(to)?;
+    for file in fs::read_dir(from)? {
+        let file = file?;
+        fs::copy(file.path(), to.join(file.file_name()))?;
+    }
+    Ok(())
+}
+
+/// Adds a package to the workspace of an unpacked release, unless it is a member.
+pub(crate) fn add_member(root: &Path, folder: &str) -> anyhow::Result<()> {
+    let manifest = root.join("Cargo.toml");
+    let text = fs::read_to_string(&manifest)?;
+    if !text.contains(folder) {
+        fs::write(manifest, text.replacen("members = [", &format!("members = [\"{folder}\","), 1))?;
+    }
+    Ok(())
 }
 
 fn git() -> Command {

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::{comments, dependencies, layers, licences, links, public_api, readme, soak, workspace};
+use crate::{comments, dependencies, examples, layers, licences, links, public_api, readme, soak, workspace};
 use count::Results;
 pub(crate) use progress::TestProgram;
 pub(crate) use tee::run_tests;
@@ -29,6 +29,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let programs = run.step("build", || progress::build(cargo_test()))?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
     run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
+    run.step("earlier examples", || examples::run_copies(on_workspace(&["test", "--tests", "--no-run"])))?;
     run.tests("models and documentation tests", || models_beside(with(&servers, documentation_tests())))?;
     run.finish();
     Ok(())

@@ -6,13 +6,11 @@ mod program;
 
 use anyhow::Context as _;
 
+use crate::release::RELEASES;
 use crate::servers::Servers;
 use crate::workspace;
 use deploy::Deploy;
 use program::Program;
-
-/// The releases that changed a stored format or a message.
-const RELEASES: [&str; 6] = ["f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037"];
 
 /// The default number of writes in each stage.
 const WRITES: usize = 36;

@@ -160,8 +160,10 @@ const DATABASES: &[Job] = &[
         .count("HYDRACACHE_REPLICA_ROUNDS", 1_000),
 ];
 
-const UPGRADE: &[Job] =
-    &[Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100)];
+const UPGRADE: &[Job] = &[
+    Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
+    Job::xtask("the examples of each release that use servers", &["earlier-examples", "--from-git"]),
+];
 
 /// The limits that need an idle machine.
 const SPEED: &[Job] = &[

@@ -31,20 +31,10 @@ impl Program {
     pub(super) fn of_release(commit: &str) -> anyhow::Result<Self> {
         let root = release::unpack(commit)?;
         let (from, to) = (workspace::root().join(FOLDER), root.join(FOLDER));
-        fs::create_dir_all(to.join("src"))?;
-        for file in fs::read_dir(from.join("src"))? {
-            let file = file?;
-            fs::copy(file.path(), to.join("src").join(file.file_name()))?;
-        }
+        release::copy_files(&from.join("src"), &to.join("src"))?;
         let today = fs::read_to_string(from.join("Cargo.toml"))?;
         fs::write(to.join("Cargo.toml"), manifest(&today, &supported_features(&root)?))?;
-        let members = fs::read_to_string(root.join("Cargo.toml"))?;
-        if !members.contains(FOLDER) {
-            fs::write(
-                root.join("Cargo.toml"),
-                members.replacen("members = [", &format!("members = [\"{FOLDER}\","), 1),
-            )?;
-        }
+        release::add_member(&root, FOLDER)?;
         Self::build(&root, "earlier")
     }
 

@@ -1,0 +1,89 @@
+//! What ordinary programs pay: each workload yields counts, which are compared with those in `figures.md`.
+//!
+//! `cargo xtask workloads` also compiles this program with earlier releases, so it uses only the API of
+//! `a0119037`. `HYDRACACHE_WORKLOAD=hosts` runs only the workloads whose name contains this text.
+#![allow(clippy::unwrap_used, reason = "a test that panics fails")]
+
+mod computations;
+mod entities;
+mod meter;
+mod refreshes;
+mod replicas;
+mod server;
+mod shop;
+mod simulation;
+mod table;
+mod writes;
+
+use meter::Figures;
+use replicas::Place::{Memory, Redis};
+use shop::Style::{Derived, Plain, Untagged, Wide};
+use table::{TODAY, Table};
+
+type Workload = (&'static str, fn() -> Figures);
+
+const WORKLOADS: &[Workload] = &[
+    ("shop", || shop::run(Plain, Memory)),
+    ("shop, Redis", || shop::run(Plain, Redis)),
+    ("shop with the derive", || shop::run(Derived, Memory)),
+    ("shop with the derive, Redis", || shop::run(Derived, Redis)),
+    ("shop whose reads state no tags", || shop::run(Untagged, Memory)),
+    ("shop whose reads state no tags, Redis", || shop::run(Untagged, Redis)),
+    ("shop whose writes name the collection", || shop::run(Wide, Memory)),
+    ("sign-ups, Redis", entities::sign_ups),
+    ("absent rows beside other writes", entities::absent_beside_writes),
+    ("absent rows without writes, Redis", entities::absent_without_writes),
+    ("list beside other writes, Redis", entities::list_beside_writes),
+    ("list with a closure for tags, Redis", entities::tagged_list_beside_writes),
+    ("list of 500 rows, Redis", entities::long_list),
+    ("write that stores and invalidates", || writes::store_and_invalidate(Memory)),
+    ("write that stores and invalidates, Redis", || writes::store_and_invalidate(Redis)),
+    ("write with two attributes, Redis bus", writes::two_attributes),
+    ("page of 50 prices", refreshes::page),
+    ("polled dashboard", refreshes::dashboard),
+    ("export of 1,000 stale rows", refreshes::export),
+    ("1,000 hot keys", refreshes::hot_keys),
+    ("50 hosts, all healthy", || refreshes::hosts(0, simulation::HANGS)),
+    ("50 hosts, 10 time out", || refreshes::hosts(10, simulation::TIMES_OUT)),
+    ("50 hosts, 10 hang", || refreshes::hosts(10, simulation::HANGS)),
+    ("50 hosts, all hang", || refreshes::hosts(50, simulation::HANGS)),
+    ("50 hosts, all refuse", || refreshes::hosts(50, simulation::REFUSES)),
+    ("soft timeout, one loop, slow source", refreshes::loop_over_a_slow_source),
+    ("soft timeout, 100 callers, healthy source", refreshes::callers_of_a_healthy_source),
+    ("cache of 100", computations::small_cache),
+    ("recursion without reuse, cache of 100", computations::tiles),
+    ("recursion on a grid, cache of 100", computations::grid),
+    ("recursion with late reuse, cache of 100", computations::coins),
+    ("recursion on worker threads", computations::worker_threads),
+    ("command that runs twice, disk", computations::command),
+];
+
+#[test]
+fn no_workload_is_worse_than_recorded() {
+    let variable = |name| std::env::var(name).ok();
+    let only = variable("HYDRACACHE_WORKLOAD").unwrap_or_default();
+    let column = variable("HYDRACACHE_WORKLOADS_RELEASE").unwrap_or_else(|| TODAY.to_owned());
+    let records = variable("HYDRACACHE_WORKLOADS_RECORD").is_some();
+    let chosen: Vec<_> = WORKLOADS.iter().filter(|(name, _)| name.contains(&only)).collect();
+    assert!(!chosen.is_empty(), "no workload has `{only}` in its name");
+
+    let (mut table, mut faults) = (Table::read(), Vec::new());
+    for (workload, run) in chosen {
+        println!("{workload}");
+        let figures = run();
+        if records {
+            table.record(workload, &figures, &column);
+        }
+        table.print(workload, &figures);
+        faults.extend(table.faults(workload, &figures));
+    }
+    if records {
+        table.write(&WORKLOADS.iter().map(|(name, _)| *name).collect::<Vec<_>>());
+    }
+    // An earlier release is only measured.
+    assert!(
+        faults.is_empty() || column != TODAY,
+        "see `Workloads` in CONTRIBUTING.md:\n{}",
+        faults.join("\n")
+    );
+}

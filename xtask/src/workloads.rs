@@ -1,0 +1,55 @@
+//! `cargo xtask workloads`: what ordinary programs pay, with this code or with an earlier release.
+
+use std::fs;
+use std::path::Path;
+
+use crate::{release, workspace};
+
+const SOURCE: &str = "ui-tests/compatibility/tests/workloads";
+const TABLE: &str = "figures.md";
+
+/// The package of the workloads in a release, and its test program. The release may have its own `workloads`.
+const PACKAGE: &str = "later_workloads";
+
+const DEPENDENCIES: &str = r#"
+fastrand.workspace = true
+futures-util.workspace = true
+hydracache.workspace = true
+hydracache-cluster.workspace = true
+redis.workspace = true
+serde.workspace = true
+tempfile.workspace = true
+tokio = { workspace = true, features = ["macros", "test-util"] }
+"#;
+
+/// Runs the workloads. With `record`, their figures replace the column of the commit, or that of today.
+pub(crate) fn run(commit: Option<&str>, record: bool) -> anyhow::Result<()> {
+    // With the selection of the other tests, most dependencies are compiled already.
+    let mut command = workspace::cargo(&["test", "--workspace", "--all-features", "--test"]);
+    command.envs(record.then_some(("HYDRACACHE_WORKLOADS_RECORD", "1")));
+    let Some(commit) = commit else {
+        command.args(["workloads", "--", "--nocapture"]);
+        return workspace::run(command);
+    };
+    let (root, source) = (release::unpack(commit)?, workspace::root().join(SOURCE));
+    let copy = root.join(PACKAGE).join("tests/workloads");
+    release::copy_files(&source, &copy)?;
+    add_package(&root)?;
+    command.args([PACKAGE, "--config=profile.dev.package.tokio.opt-level=1", "--target-dir"]);
+    command.arg(workspace::target()?).args(["--", "--nocapture"]);
+    command.current_dir(root).env("HYDRACACHE_WORKLOADS_RELEASE", commit);
+    workspace::run(command)?;
+    if record {
+        fs::copy(copy.join(TABLE), source.join(TABLE))?;
+    }
+    Ok(())
+}
+
+fn add_package(root: &Path) -> anyhow::Result<()> {
+    let manifest = format!(
+        "[package]\nname = '{PACKAGE}'\nversion.workspace = true\nedition.workspace = true\n\
+         [[test]]\nname = '{PACKAGE}'\npath = 'tests/workloads/main.rs'\n[dev-dependencies]{DEPENDENCIES}"
+    );
+    fs::write(root.join(PACKAGE).join("Cargo.toml"), manifest)?;
+    release::add_member(root, PACKAGE)
+}
