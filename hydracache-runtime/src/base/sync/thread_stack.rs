@@ -1,6 +1,7 @@
 //! How much stack the current thread has left.
 //!
-//! Linux tells it in `/proc`. Other systems tell it only to `unsafe` code.
+//! Only Linux is asked. Its thread library knows the stacks that it has created. `/proc` knows the others:
+//! that of the main thread, which grows, and those of coroutines.
 
 use std::cell::Cell;
 use std::fs;
@@ -14,24 +15,58 @@ thread_local! {
 pub(super) fn below(address: usize) -> Option<usize> {
     let (start, end) = KNOWN.get();
     if cfg!(target_os = "linux") && !(start..end).contains(&address) {
-        let read = |name| fs::read(name).map(|text| String::from_utf8_lossy(&text).into_owned()).ok();
-        let found =
-            read("/proc/self/maps").and_then(|maps| find(address, &maps, || read("/proc/self/limits")));
-        KNOWN.set(found.unwrap_or((0, usize::MAX)));
+        KNOWN.set(bounds(address).unwrap_or((0, usize::MAX)));
     }
     let (start, _) = KNOWN.get();
     (start != 0).then(|| address - start)
 }
 
-/// The stack of the main thread grows up to its limit. Those of other threads are mapped whole.
-fn find(address: usize, maps: &str, limits: impl FnOnce() -> Option<String>) -> Option<(usize, usize)> {
+fn bounds(address: usize) -> Option<(usize, usize)> {
+    let of_thread = of_thread_library().filter(|(start, end)| (*start..*end).contains(&address));
+    let read = |name| fs::read(name).map(|text| String::from_utf8_lossy(&text).into_owned()).ok();
+    let Some(maps) = read("/proc/self/maps") else { return of_thread };
+    find(address, of_thread, &maps, || read("/proc/self/limits"))
+}
+
+#[cfg(all(target_os = "linux", not(miri)))]
+#[allow(unsafe_code, reason = "the well-kept crates that wrap these calls need a C compiler")]
+fn of_thread_library() -> Option<(usize, usize)> {
+    let mut attributes = std::mem::MaybeUninit::<libc::pthread_attr_t>::uninit();
+    let (mut start, mut size) = (std::ptr::null_mut(), 0);
+    // SAFETY: The current thread is alive, and each pointer leads to a local of the expected type. If
+    // `pthread_getattr_np` returns 0, it has initialised the attributes. Only then are they read, and
+    // destroyed once. `start` is used only as a number.
+    let is_known = unsafe {
+        if libc::pthread_getattr_np(libc::pthread_self(), attributes.as_mut_ptr()) != 0 {
+            return None;
+        }
+        let status = libc::pthread_attr_getstack(attributes.as_ptr(), &raw mut start, &raw mut size);
+        libc::pthread_attr_destroy(attributes.as_mut_ptr());
+        status == 0
+    };
+    is_known.then(|| (start.addr(), start.addr().saturating_add(size)))
+}
+
+#[cfg(not(all(target_os = "linux", not(miri))))]
+fn of_thread_library() -> Option<(usize, usize)> {
+    None
+}
+
+/// The stack of the main thread grows up to its limit, which musl does not tell. Any other mapping may hold
+/// several stacks: the guard pages of glibc 2.42 do not split it.
+fn find(
+    address: usize,
+    of_thread: Option<(usize, usize)>,
+    maps: &str,
+    limits: impl FnOnce() -> Option<String>,
+) -> Option<(usize, usize)> {
     let (line, start, end) = maps.lines().find_map(|line| {
         let (start, end) = line.split(' ').next()?.split_once('-')?;
         let (start, end) = (usize::from_str_radix(start, 16).ok()?, usize::from_str_radix(end, 16).ok()?);
         (start..end).contains(&address).then_some((line, start, end))
     })?;
     if !line.ends_with("[stack]") {
-        return Some((start, end));
+        return of_thread.or(Some((start, end)));
     }
     let limits = limits()?;
     let limit = limits.lines().find_map(|line| line.strip_prefix("Max stack size"))?;
@@ -50,10 +85,15 @@ mod tests {
     fn the_main_thread_has_its_limit_and_others_their_mapping() {
         let limits =
             |soft: &str| Some(format!("Max cpu time  9  9\nMax stack size  {soft}  unlimited  bytes\n"));
-        assert_eq!(find(0x8000, MAPS, || None), Some((0x2000, 0x9000)));
-        assert_eq!(find(0x7f000, MAPS, || limits("262144")), Some((0x40000, 0x80000)));
-        assert_eq!(find(0x7f000, MAPS, || limits("unlimited")), None);
-        assert_eq!(find(0xa000, MAPS, || None), None);
+        assert_eq!(find(0x8000, None, MAPS, || None), Some((0x2000, 0x9000)));
+        assert_eq!(find(0x7f000, None, MAPS, || limits("262144")), Some((0x40000, 0x80000)));
+        assert_eq!(find(0x7f000, None, MAPS, || limits("unlimited")), None);
+        assert_eq!(find(0x8000, Some((0x6000, 0x9000)), MAPS, || None), Some((0x6000, 0x9000)));
+        assert_eq!(
+            find(0x7f000, Some((0x70000, 0x80000)), MAPS, || limits("262144")),
+            Some((0x40000, 0x80000))
+        );
+        assert_eq!(find(0xa000, None, MAPS, || None), None);
     }
 
     #[test]
