@@ -3,6 +3,8 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
+use foldhash::HashSet;
+
 use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::Entry;
 use crate::key::tag::TagVersion;
@@ -19,6 +21,7 @@ pub(super) struct States {
     pub(super) weight: AtomicU64,
     /// The bytes of the last value that was measured.
     pub(super) value_bytes: AtomicU64,
+    pub(super) reuse: Reuse,
     pub(super) pins: PlainMutex<Option<Pins>>,
     /// Loads that have lost their caller may go on, but pin nothing.
     pub(super) has_ended: AtomicBool,
@@ -33,5 +36,43 @@ impl States {
     pub(super) fn end(&self) {
         self.has_ended.store(true, Relaxed);
         let _dropped_after_the_lock = self.pins.lock().take();
+    }
+}
+
+/// About as many keys as a recursion keeps of small states.
+const MAX_REMEMBERED: usize = 3_000_000;
+
+/// Finds out whether a recursion of large values needs any of them twice. A walk over a tree does not.
+#[derive(Default)]
+pub(super) struct Reuse {
+    has_large_values: AtomicBool,
+    is_seen: AtomicBool,
+    /// The hashes of the keys that were loaded while that was in doubt.
+    loaded: PlainMutex<HashSet<u64>>,
+}
+
+impl Reuse {
+    /// Whether the states are large, and none was needed twice so far.
+    #[inline]
+    pub(super) fn is_in_doubt(&self) -> bool {
+        self.has_large_values.load(Relaxed) && !self.is_seen.load(Relaxed)
+    }
+
+    pub(super) fn record_large_value(&self) {
+        self.has_large_values.store(true, Relaxed);
+    }
+
+    pub(super) fn record_hit(&self) {
+        self.is_seen.store(true, Relaxed);
+    }
+
+    pub(super) fn record_load(&self, key_hash: u64) {
+        let mut loaded = self.loaded.lock();
+        if loaded.len() == MAX_REMEMBERED {
+            loaded.clear();
+        }
+        if !loaded.insert(key_hash) {
+            self.record_hit();
+        }
     }
 }

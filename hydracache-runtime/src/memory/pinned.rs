@@ -85,6 +85,12 @@ struct Pin {
     bytes: u64,
 }
 
+impl Pin {
+    fn is_of(&self, one: &Keyed) -> bool {
+        one.hash() == self.hash && one.entry.reading == self.reading
+    }
+}
+
 impl Pins {
     pub(super) fn new(table: &Arc<Pinned>) -> Self {
         Self { table: Arc::clone(table), own: VecDeque::new() }
@@ -101,13 +107,29 @@ impl Pins {
     /// Unpins its oldest entries while all recursions together have more than `limit` bytes.
     #[inline]
     pub(crate) fn trim(&mut self, limit: u64, mut unpinned: impl FnMut(Arc<Entry>)) {
-        while self.table.bytes() > limit
-            && let Some(Pin { hash, reading, bytes }) = self.own.pop_front()
-        {
-            let entry = self.table.take(hash, |one| one.hash() == hash && one.entry.reading == reading);
-            self.table.bytes.fetch_sub(bytes, Ordering::AcqRel);
-            entry.into_iter().for_each(&mut unpinned);
+        while self.table.bytes() > limit && !self.own.is_empty() {
+            self.unpin_oldest().into_iter().for_each(&mut unpinned);
         }
+    }
+
+    /// Unpins all but its `latest` entries. Stops at one that has had a hit, and returns whether it has.
+    pub(crate) fn trim_unread(&mut self, latest: usize, mut unpinned: impl FnMut(Arc<Entry>)) -> bool {
+        while let Some(oldest) = self.own.front().filter(|_| self.own.len() > latest) {
+            let was_read = |one: &Keyed| oldest.is_of(one) && one.entry.hits() > 0;
+            if self.table.shard(oldest.hash).lock().find(oldest.hash, was_read).is_some() {
+                return true;
+            }
+            self.unpin_oldest().into_iter().for_each(&mut unpinned);
+        }
+        false
+    }
+
+    #[inline]
+    fn unpin_oldest(&mut self) -> Option<Arc<Entry>> {
+        let pin = self.own.pop_front()?;
+        let entry = self.table.take(pin.hash, |one| pin.is_of(one));
+        self.table.bytes.fetch_sub(pin.bytes, Ordering::AcqRel);
+        entry
     }
 }
 

@@ -115,10 +115,10 @@ fn a_recursion_that_returns_panics_or_is_dropped_frees_its_states() {
 
 #[test]
 fn beyond_its_memory_a_recursion_drops_old_states_and_reports_that_once() {
-    /// Each state seems to have a copy of `text`.
+    /// Each state seems to have a copy of `text`, and is needed twice.
     #[cached(skip(text))]
     fn copies(n: u32, text: &Arc<str>) -> (usize, Arc<str>) {
-        (1..if n == 0 { 1_000 } else { 0 }).for_each(|n| _ = copies(n, text));
+        (1..if n == 0 { 1_000 } else { 0 }).for_each(|n| _ = (copies(n, text), copies(n, text)));
         (Arc::strong_count(text), text.clone())
     }
     for (cache, most) in
@@ -167,4 +167,48 @@ fn exact_dependencies_do_not_use_up_a_limit_in_bytes() {
         best(grid, rest, room).max(with)
     }
     small().sync_scope(|| assert!(best(&Grid::default(), 40, 300) > 0 && best::stats().loads > 9_000));
+}
+
+#[test]
+fn large_states_that_are_never_needed_twice_take_about_the_capacity() {
+    #[derive(Clone)]
+    struct WithoutSerde(usize, #[expect(dead_code, reason = "it is counted")] Arc<str>);
+    #[cached(skip(pixels))]
+    fn tile(id: u32, pixels: &Arc<str>) -> WithoutSerde {
+        let parts = (2 * id..2 * id + 2).filter(|part| *part < 2_048).map(|part| tile(part, pixels).0);
+        WithoutSerde(parts.max().unwrap_or(Arc::strong_count(pixels)), pixels.clone())
+    }
+    #[cached(skip(pixels))]
+    fn weighed(id: u32, pixels: &Arc<str>) -> (usize, Arc<str>) {
+        let parts = (2 * id..2 * id + 2).filter(|part| *part < 2_048).map(|part| weighed(part, pixels).0);
+        (parts.max().unwrap_or(Arc::strong_count(pixels)), pixels.clone())
+    }
+    let pixels = || Arc::from("x".repeat(1 << 20));
+    let hundred = || runtime(HydraCache::local().max_capacity(100));
+    let most_alive = [
+        hundred().sync_scope(|| tile(1, &pixels()).0),
+        hundred().sync_scope(|| weighed(1, &pixels()).0),
+        runtime(HydraCache::local().max_bytes(100 << 20)).sync_scope(|| tile(1, &pixels()).0),
+    ];
+    assert!(most_alive.iter().all(|most| *most <= 130), "{most_alive:?}");
+}
+
+#[test]
+fn large_states_are_kept_once_one_is_needed_twice() {
+    #[derive(Clone)]
+    struct Path(Vec<u8>);
+    #[cached]
+    fn path(x: u32, y: u32) -> Path {
+        assert!(path::stats().loads < 10_000, "states are loaded again and again");
+        let before = [x.checked_sub(1).map(|x| (x, y)), y.checked_sub(1).map(|y| (x, y))];
+        let longest = before.into_iter().flatten().map(|(x, y)| path(x, y).0.len() + 1).max();
+        Path(vec![0; longest.unwrap_or(0)])
+    }
+    // The second table has rows that are longer than the cache, so its first row is lost.
+    for (rows, columns, most_loads) in [(150, 20, 3_000), (20, 150, 3_150)] {
+        runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+            assert_eq!(path(rows - 1, columns - 1).0.len(), 168);
+            assert!(path::stats().loads <= most_loads, "{} loads", path::stats().loads);
+        });
+    }
 }

@@ -107,6 +107,10 @@ impl Claim {
     /// A value that the recursion around the call has loaded, but could not store.
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
-        self.recursion()?.kept(&self.key).inspect(|_| keep_private())
+        let recursion = self.recursion()?;
+        let entry = recursion.kept(&self.key)?;
+        recursion.outermost_states().reuse.record_hit();
+        keep_private();
+        Some(entry)
     }
 }

@@ -1,5 +1,8 @@
 //! The *states* of a recursion: the values that it has loaded. It keeps them until its outermost call
 //! returns, because one that branches takes exponential time if they are evicted.
+//!
+//! Large states are kept only once the recursion has needed one of them twice. Until then it keeps the latest
+//! few.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
@@ -21,6 +24,12 @@ const MAX_BYTES: u64 = 1 << 30;
 
 /// The estimated memory of a state besides its value.
 const STATE_BYTES: u64 = 400;
+
+/// A value with more bytes is large. So is one whose size is unknown.
+const SMALL_VALUE: u64 = 1 << 10;
+
+/// The latest large states that are kept in any case, unless the whole cache is smaller.
+const FEW_STATES: u64 = 16;
 
 /// One in this many values is measured. A prime, so that it does not follow the rows of a table.
 const MEASURED: u64 = 61;
@@ -77,6 +86,20 @@ impl Claim {
         }
     }
 
+    /// How many large states a recursion keeps while it has needed none twice.
+    fn latest_states(&self) -> u64 {
+        match self.engine.config() {
+            config if config.in_bytes || config.capacity == 0 => FEW_STATES,
+            config => (config.capacity / 4).max(config.capacity.min(FEW_STATES)),
+        }
+    }
+
+    /// The same, or `None` if it keeps all.
+    #[inline]
+    fn most_states(&self, owner: &States) -> Option<usize> {
+        owner.reuse.is_in_doubt().then(|| self.latest_states().try_into().ok())?
+    }
+
     /// Call it right after the entry was stored, under the same lock of its key.
     #[inline]
     pub(in crate::engine) fn pin_state(&self, entry: &Arc<Entry>, displaced: &mut Displaced) {
@@ -92,6 +115,12 @@ impl Claim {
             let pins = pins.get_or_insert_with(|| self.engine.memory.new_pins());
             pins.add(self.key.clone(), entry, room.weigh(entry, recursions.states()));
             pins.trim(room.spare(), |entry| displaced.take(entry));
+            if self
+                .most_states(owner)
+                .is_some_and(|most| pins.trim_unread(most, |entry| displaced.take(entry)))
+            {
+                owner.reuse.record_hit();
+            }
         }
     }
 
@@ -105,7 +134,7 @@ impl Claim {
                 &self.key,
                 Arc::clone(entry),
                 room.weigh(entry, recursions.states()),
-                room.spare(),
+                (room.spare(), self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX)),
             );
         }
     }
@@ -124,21 +153,31 @@ impl Claim {
     #[inline]
     pub(crate) fn count_state(&self, entry: &Entry) {
         if let Some(recursions) = self.as_state() {
-            self.count_in(recursions.states(), entry);
+            self.count_in(recursions, entry);
         }
     }
 
-    fn count_in(&self, states: &States, entry: &Entry) {
+    fn count_in(&self, recursions: &Recursions, entry: &Entry) {
+        let (states, reuse) = (recursions.states(), &recursions.outermost_states().reuse);
         let (room, count) = (self.room(), states.count.fetch_add(1, Relaxed) + 1);
         if count == EXACT_STATES {
             self.depend_on_all_keys(states);
         }
-        // Up to its capacity, the cache holds values of any size anyway.
-        let beyond = count.checked_sub(self.engine.config().capacity);
-        if matches!(room, Room::Default) && beyond.is_some_and(|beyond| beyond % MEASURED == 1) {
-            states.value_bytes.store(self.measure(entry), Relaxed);
+        let has_weight = !matches!(room, Room::Default) && entry.weight() != 0;
+        if !has_weight && count.checked_sub(self.latest_states()).is_some_and(|beyond| beyond % MEASURED == 1)
+        {
+            let bytes = self.measure(entry);
+            if bytes.is_none_or(|bytes| bytes > SMALL_VALUE) {
+                reuse.record_large_value();
+            }
+            states.value_bytes.store(bytes.unwrap_or(size_of_val(&entry.stored) as u64), Relaxed);
         }
-        let weight = room.weigh(entry, states);
+        if reuse.is_in_doubt() {
+            return reuse.record_load(self.key.hash_value());
+        }
+        // Up to its capacity, the cache holds values of any size anyway.
+        let fits = matches!(room, Room::Default) && count <= self.engine.config().capacity;
+        let weight = if fits { STATE_BYTES } else { room.weigh(entry, states) };
         let before = states.weight.fetch_add(weight, Relaxed);
         let passes = |limit| (before..before + weight).contains(&limit);
         // With exact dependencies, a state weighs several kilobytes.
@@ -153,12 +192,16 @@ impl Claim {
         }
     }
 
-    /// Nobody has asked for this call of `Serialize`, so its panic must not reach the caller.
-    fn measure(&self, entry: &Entry) -> u64 {
+    /// The bytes of a value, if they can be known. Nobody has asked for this call of `Serialize`, so its panic
+    /// must not reach the caller.
+    fn measure(&self, entry: &Entry) -> Option<u64> {
         let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
-        let shown = || if entry.stored.is_failure() { None } else { catch_unwind(weigh).ok()?.ok() };
-        let bytes = || shown().unwrap_or(size_of_val(&entry.stored)) as u64;
-        self.settings.weight.map_or_else(bytes, u64::from).min(MAX_BYTES)
+        let bytes = match self.settings.weight {
+            Some(stated) => stated.into(),
+            None if entry.stored.may_own_memory() => catch_unwind(weigh).ok()?.ok()? as u64,
+            None => size_of_val(&entry.stored) as u64,
+        };
+        Some(MAX_BYTES.min(bytes))
     }
 
     #[cold]
