@@ -28,10 +28,15 @@ const MAX_LOADS: u32 = 4;
 const MUCH_LONGER: u64 = 8;
 
 /// A load is given at least one second, so that a short pause of the process starts no loads.
-const LEAST: u64 = 1_000_000_000;
+pub(super) const LEAST: u64 = 1_000_000_000;
 
 /// A load whose caller was cancelled is given at least 20 milliseconds.
 const LEAST_IF_CALLER_LEFT: u64 = 20_000_000;
+
+/// After how many nanoseconds a load is overdue.
+pub(super) fn much_longer_than(usual: u64) -> u64 {
+    usual.saturating_mul(MUCH_LONGER).max(LEAST)
+}
 
 /// The hedge delay: how long a call waits for another load of its key, in nanoseconds since its start.
 #[derive(Debug, Clone, Copy)]
@@ -49,7 +54,7 @@ impl HedgeDelay {
     /// so it waits only if the load is still within its usual time. Until that is known, it waits for a
     /// second: otherwise short timeouts would multiply the loads of a cold start.
     pub(crate) fn new(usual: Option<u64>, wait_timeout: u64) -> Self {
-        let long = usual.map_or(u64::MAX, |usual| usual.saturating_mul(MUCH_LONGER).max(LEAST));
+        let long = usual.map_or(u64::MAX, much_longer_than);
         let short = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
         Self { usual: long.min(wait_timeout), caller_left: short.min(wait_timeout) }
     }
@@ -153,6 +158,7 @@ impl Claim {
     #[inline]
     pub(crate) fn add_to_usual_time(&self, took: u64) {
         let waited = self.rare().map_or(0, |rare| rare.waited_for_owner.load(Ordering::Relaxed));
+        self.record_answer(took);
         self.engine.load_times(self.counters.as_ref()).add(took.saturating_sub(waited));
     }
 
@@ -217,7 +223,7 @@ impl Engine {
             Some(slot) if slot.current.as_ref().is_some_and(|current| current.id() == claim.id()) => {
                 if !slot.has_room_beside(claim) {
                     Leaving::Never
-                } else if is_paid_for || claim.is_unattended() || own.has_budget() {
+                } else if is_paid_for || claim.is_unattended() || own.may_hedge() {
                     Leaving::Now
                 } else {
                     Leaving::WithPermit

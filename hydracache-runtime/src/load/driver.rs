@@ -13,7 +13,8 @@
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use super::background::{Lender, Refresh};
+use super::background::Lender;
+use super::refresh::Refresh;
 use super::{Answer, Run};
 use crate::engine::loader::ErrorSlot;
 use crate::engine::loader::{Body, Cancel, Loader};

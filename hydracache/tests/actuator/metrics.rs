@@ -130,6 +130,9 @@ async fn a_used_up_budget_is_counted_and_shown() {
                     .contains(r#"hydracache_deferred_loads_total{cache="main",function="metrics.stock"} 6"#),
                 "{metrics}"
             );
+            // The queued refreshes start later than their values live.
+            shelf.wait(2 * minute);
+            tokio::task::yield_now().await;
             assert!(client.get_text("/health").await.1.contains("raise `max_extra_loads`"));
         })
         .await;

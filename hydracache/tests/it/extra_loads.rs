@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache::settings::HydraCacheConfig;
-use hydracache::testing::ManualClock;
+use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{HydraCache, Runtime, cached};
 
-use crate::support::{Desk, finish_refreshes, poll_once, settle, with_one_blocking_thread};
+use crate::support::{Desk, finish_refreshes, poll_once, runtime_over, settle, with_one_blocking_thread};
 
 const BUDGET: usize = 4;
 const STALE: Duration = Duration::from_secs(61);
@@ -48,7 +48,7 @@ async fn pairs(desk: Desk, ids: Vec<u64>) -> HashMap<u64, u64> {
 }
 
 #[test]
-fn each_function_refreshes_within_its_budget_and_later_hits_do_the_rest() {
+fn each_function_refreshes_within_its_budget_and_queues_the_rest() {
     with("{}", async |clock| {
         let read_all = async |[one, many, merged]: &[Desk; 3]| {
             for id in 0..20 {
@@ -90,9 +90,7 @@ fn keys_that_are_always_read_first_do_not_starve_the_others() {
         };
         visit(&Default::default()).await;
         let desks = Default::default();
-        for _ in 0..20 / BUDGET {
-            visit(&desks).await;
-        }
+        visit(&desks).await;
         for desk in &desks {
             assert_eq!(desk.asked().concat(), (0..20).collect::<Vec<_>>());
         }
@@ -128,8 +126,10 @@ fn blocking_refreshes_take_no_more_threads_than_the_setting() {
         tokio::task::spawn_blocking(move || held.recv());
         (0..20).for_each(|id| _ = blocking(id));
         drop(release);
-        finish_refreshes().await;
-        assert_eq!(blocking::stats().refreshes, 2);
+        for _ in 0..10 {
+            finish_refreshes().await;
+        }
+        assert_eq!((blocking::stats().deferred_loads, blocking::stats().refreshes), (18, 20));
     });
 }
 
@@ -171,4 +171,40 @@ fn the_hedge_of_a_bulk_call_is_one_load() {
         clock.advance(Duration::from_secs(2));
         assert_eq!((waiter.await.len(), desk.loads()), (20, 1));
     });
+}
+
+#[tokio::test]
+async fn stale_values_that_only_the_tier_has_are_refreshed_through_the_queue() {
+    #[cached(name = "extra.soft", skip(desk), ttl = "1m", stale_on_error = "1h", soft_timeout = "1s")]
+    async fn soft(desk: Desk, id: u64) -> Result<u64, String> {
+        Ok(query(&desk, &[id]).await[&id])
+    }
+    let (tier, clock) = (InMemoryTier::new(), ManualClock::new());
+    let cache =
+        || HydraCache::local().clock(clock.clone()).tier(tier.clone()).tier_timeout(STALE).near_lease(STALE);
+    let [first, second] = [(); 2].map(|()| runtime_over(cache().build()));
+    for id in 0..10 {
+        let _in_first = first.enter();
+        assert_eq!(Ok(row(Desk::default(), id).await), soft(Desk::default(), id).await);
+        first.default_cache().drain(STALE).await.unwrap();
+        row::expire(id).await.unwrap();
+        soft::expire(id).await.unwrap();
+    }
+    let (_in_second, desks) = (second.enter(), [(); 2].map(|()| Desk::closed()));
+    for id in 0..10 {
+        assert_eq!(row(desks[0].clone(), id).await, id);
+        let (mut call, loads) = (pin!(soft(desks[1].clone(), id)), desks[1].loads());
+        while poll_once(&mut call).is_pending() {
+            clock.advance(Duration::from_secs((desks[1].loads() - loads) as u64));
+            settle().await;
+        }
+    }
+    for desk in &desks {
+        desk.open(10);
+        while desk.loads() < 10 {
+            settle().await;
+        }
+        assert!(desk.most_at_once() <= BUDGET);
+    }
+    assert_eq!([row::stats(), soft::stats()].map(|stats| stats.deferred_loads), [6, 6]);
 }

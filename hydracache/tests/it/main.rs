@@ -43,6 +43,7 @@ mod read_back;
 mod reference;
 mod reference_cluster;
 mod reference_events;
+mod refresh_queue;
 mod renewing;
 mod segments;
 mod serialized_keys;

@@ -15,9 +15,9 @@ use crate::entry::value::{Format, MemoryValue, ValueFormat};
 use crate::key::Key;
 use crate::key::KeyRoom;
 use crate::key::tag::Tag;
-use crate::load::background::Refresh;
 use crate::load::driver::{Closure, Driver, Returns};
 use crate::load::error_sharing::ErrorCloner;
+use crate::load::refresh::Refresh;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::load::{Call, Execution, Loaded, Miss, ReadAction, Request, Run, decide, look_up};
 

@@ -117,6 +117,7 @@ impl Engine {
             let usable = there.as_ref().is_some_and(|entry| self.is_usable(entry, || now));
             if let Some(entry) = &there {
                 entry.end_freshness(now);
+                entry.outdate_refreshes(self.validity.seq());
                 if usable && !entry.stored.is_failure() && entry.tell_expiry_once() {
                     let change = Change { kind: CacheEventKind::Expired, by };
                     self.emit_event(change, displaced.wakes(), || {

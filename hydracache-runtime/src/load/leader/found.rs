@@ -73,30 +73,36 @@ impl Leader {
             return Taken::Value(self.commit_found(value, &mut described, found));
         }
         let (entry, is_stored) = self.keep_older_value(value, described, found);
-        let is_served =
-            is_stored && decision != Decision::Load && allows_refresh(self.claim.key.as_ref(), &entry);
+        let is_served = is_stored
+            && (decision != Decision::Load || (may_continue && self.claim.skips_soft_timeout(&entry)))
+            && allows_refresh(self.claim.key.as_ref(), &entry);
         let meanwhile = match (is_served.then(|| self.serve_due(&entry, decision)), due) {
             (Some(served), Some(due)) => {
                 *due.lock() = Some(entry);
                 self.claim.abandon(FlightResult::Abandoned);
                 return Taken::Due(served);
             }
-            (Some(served), None) if !self.take_permit() => {
+            (Some(served), None) if !self.become_refresh(&entry) => {
                 self.claim.abandon(FlightResult::Abandoned);
                 return Taken::Due(served);
             }
-            (served, _) => served.inspect(|_| self.claim.count(Count::Refresh)),
+            (served, _) => served,
         };
         let looking = &mut self.extras.get_or_insert_default().looking;
         (looking.outdated, looking.count, looking.meanwhile) = (Some(entry), looking.count + 1, meanwhile);
         Taken::Outdated
     }
 
-    /// Whether the load may go on as a refresh.
-    fn take_permit(&mut self) -> bool {
-        let held = &mut self.extras.get_or_insert_default().permit;
-        *held = held.take().or_else(|| self.claim.permit());
-        held.is_some()
+    /// Whether the load goes on as a refresh. One that must wait for its permit gives up its claim.
+    fn become_refresh(&mut self, entry: &Arc<Entry>) -> bool {
+        let Some(refreshing) = self.claim.ask_to_refresh(std::slice::from_ref(entry)) else { return false };
+        if refreshing.must_wait() {
+            self.claim.abandon(FlightResult::Abandoned);
+        } else {
+            self.claim.count(Count::Refresh);
+        }
+        self.extras.get_or_insert_default().refreshing = Some(refreshing);
+        true
     }
 
     fn commit_found(&mut self, value: Unfinished, described: &mut Described, found: RemoteValue) -> Loaded {

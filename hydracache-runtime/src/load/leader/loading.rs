@@ -5,14 +5,15 @@ use std::task::{Context, Poll, ready};
 use futures_util::future::BoxFuture;
 
 use super::{Leader, Taken};
-use crate::base::sync::Handle;
+use crate::base::sync::{Arc, Handle};
 use crate::engine::Check;
-use crate::engine::Elsewhere;
 use crate::engine::flights::Cancellation;
 use crate::engine::loader::{Body, Cancel, Loader};
+use crate::engine::{Elsewhere, Refreshing};
+use crate::entry::Entry;
 use crate::load::limits::{Limits, Stopped};
 use crate::load::loader_frame::LoaderFrame;
-use crate::load::{Answer, Failure, Loaded};
+use crate::load::{Answer, Call, Failure, Loaded};
 
 /// Call [`cancel`](Self::cancel) before dropping one that is not ready.
 pub(in crate::load) struct Loading {
@@ -134,6 +135,21 @@ impl Loading {
     #[inline]
     pub(in crate::load) fn take_meanwhile(&mut self) -> Option<Loaded> {
         self.leader.extras.as_mut()?.looking.meanwhile.take()
+    }
+
+    /// Counts the load as an extra load, unless it is one already.
+    pub(in crate::load) fn outlast_soft_timeout(&mut self, stale: &Arc<Entry>) {
+        let extras = self.leader.extras.get_or_insert_default();
+        if extras.permit.is_none() {
+            extras.refreshing.get_or_insert_with(|| self.leader.claim.outlast_soft_timeout(stale));
+        }
+    }
+
+    /// The rest of a load that has given up its claim, because its refresh must wait for a permit.
+    pub(in crate::load) fn take_late_refresh(&mut self) -> Option<(Call, Refreshing)> {
+        let Leader { claim, request, extras, .. } = &mut self.leader;
+        let refreshing = extras.as_mut()?.refreshing.take_if(|refreshing| refreshing.must_wait())?;
+        Some((Call::of_refresh(claim, request.take(), extras.take()), refreshing))
     }
 
     /// Stops waiting for other processes. The next poll runs the loader.

@@ -205,11 +205,15 @@ async fn a_large_recursion_is_cured() {
 
 #[tokio::test]
 async fn deferred_refreshes_are_cured() {
-    #[cached(ttl = "1s", stale_while_revalidate = "1h")]
+    #[cached(ttl = "100s", refresh_ahead = "50s")]
     async fn price(id: u8) -> u8 {
         id
     }
-    let page = async |_, _: &ManualClock| (join_all((0..9).map(price)).await, tokio::task::yield_now().await);
+    let page = async |_, clock: &ManualClock| {
+        join_all((0..9).map(price)).await;
+        clock.advance(70 * SECOND);
+        tokio::task::yield_now().await;
+    };
     let warned = [advice(local(), &page).await, advice(local().max_extra_loads(99), &page).await];
     assert_cured("extra_loads", "raise `max_extra_loads`", warned.each_ref());
 }

@@ -1,0 +1,60 @@
+//! What an entry knows of its background refreshes. One that succeeds replaces the entry.
+
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed};
+
+/// A second refresh helps if the first one hangs on a dead connection. More would only fill the budget.
+const MAX_RUNNING: u32 = 2;
+
+/// One quick failure may be chance. A refresh that hangs counts as this many.
+const LASTING_FAILURES: u32 = 2;
+
+/// The counts only order the work, so a race costs at most one needless place in a queue.
+#[derive(Debug, Default)]
+pub(crate) struct Refreshes {
+    queued: AtomicU32,
+    running: AtomicU32,
+    failures: AtomicU32,
+    /// The sequence number of the latest `expire` of the entry. Used under the lock of its key.
+    expired_at: AtomicU64,
+}
+
+impl Refreshes {
+    pub(crate) fn allow_another(&self) -> bool {
+        self.queued.load(Relaxed) == 0 && self.running.load(Relaxed) < MAX_RUNNING
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.running.load(Relaxed) > 0
+    }
+
+    pub(crate) fn keep_failing(&self) -> bool {
+        self.failures.load(Relaxed) >= LASTING_FAILURES
+    }
+
+    pub(crate) fn add(&self, is_queued: bool) {
+        self.count(is_queued).fetch_add(1, Relaxed);
+    }
+
+    /// For one that was queued.
+    pub(crate) fn start(&self) {
+        self.running.fetch_add(1, Relaxed);
+        self.queued.fetch_sub(1, Relaxed);
+    }
+
+    pub(crate) fn end(&self, is_queued: bool, has_failed: bool, has_hung: bool) {
+        self.failures.fetch_add(if has_hung { LASTING_FAILURES } else { has_failed.into() }, Relaxed);
+        self.count(is_queued).fetch_sub(1, Relaxed);
+    }
+
+    pub(super) fn record_expiry(&self, seq: u64) {
+        self.expired_at.store(seq, Relaxed);
+    }
+
+    pub(crate) fn was_expired_after(&self, stamp: u64) -> bool {
+        self.expired_at.load(Relaxed) > stamp
+    }
+
+    fn count(&self, is_queued: bool) -> &AtomicU32 {
+        if is_queued { &self.queued } else { &self.running }
+    }
+}
