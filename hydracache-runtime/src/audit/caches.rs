@@ -8,7 +8,7 @@ use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::Scope;
 use crate::engine::{Engine, Initiator, Target, Write, Writes};
 use crate::entry::Entry;
-use crate::key::tag::forms;
+use crate::key::tag::implied;
 use crate::key::without_version;
 use crate::nested::Kind;
 use crate::observe::observe;
@@ -81,7 +81,7 @@ fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_
     }
     let mut change = Writes::NONE;
     change.add(&match scope {
-        Scope::Tag => Write::begin(forms::all(target).map(|form| Target::Tag(form.into_owned()))),
+        Scope::Tag => Write::begin(implied::with_forms(target).map(|form| Target::Tag(form.into_owned()))),
         _ => Write::begin([Target::Keys(without_version(target).into())].into_iter()),
     });
     for home in audited_engines() {

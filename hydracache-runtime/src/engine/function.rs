@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::key::tag::Tag;
+
 /// An annotated function, as the layers below `functions` see it. It is shown with its place in the source
 /// code.
 pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
@@ -12,6 +14,9 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
 
     /// Whether it has `tags = |value| ..`.
     fn has_tags_of_value(&self) -> bool;
+
+    /// For a bulk function that returns entities: the tags of a key without a row, besides those of the call.
+    fn tags_of_absence(&self, stated: &[Tag]) -> Option<Vec<Tag>>;
 
     /// Whether no statement of its body runs before its future is polled.
     fn is_lazy(&self) -> bool;

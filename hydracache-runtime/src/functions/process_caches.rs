@@ -9,7 +9,7 @@ use super::runtime::{INSTALLED, Runtime};
 use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
-use crate::engine::{all_engines, register_entities};
+use crate::engine::all_engines;
 
 /// Decides as long as no runtime is installed.
 static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
@@ -34,7 +34,7 @@ impl LocalBuilder {
     /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
-        register_entities(super::submitted::entity_names());
+        super::submitted::register_all_entities();
         let cache = self.start()?;
         if !cache.engine.config().is_standalone && !is_caching_enabled() {
             cache.engine.switch_off();

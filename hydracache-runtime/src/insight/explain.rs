@@ -15,7 +15,7 @@ use crate::engine::{Engine, EntryState, RunningLoad};
 use crate::entry::{EntryFacts, StoredBy};
 use crate::event::MissReason;
 use crate::functions::call_site::CallSite;
-use crate::key::tag::forms;
+use crate::key::tag::{forms, implied};
 use crate::key::zones::without_zones;
 use crate::key::{KeyRef, covers};
 use crate::observe::journal::{self, Happened, JournalEvent};
@@ -154,7 +154,7 @@ impl Insight {
         let tags: Vec<_> = found
             .entry
             .iter()
-            .flat_map(|entry| entry.facts.tags.given_names())
+            .flat_map(|entry| entry.facts.tags.given_names().chain(tag_of_new_row(&journal, &entry.facts)))
             .map(|tag| {
                 let event =
                     latest(&journal, |scope, target| scope == Scope::Tag && forms::are_same(target, tag));
@@ -229,6 +229,17 @@ impl Insight {
 }
 
 /// The latest invalidation that fits.
+/// The tag that has ended a list or a `None` which did not have it.
+fn tag_of_new_row<'a>(journal: &'a [Arc<JournalEvent>], entry: &EntryFacts) -> Option<&'a str> {
+    let has = |tag: &str| entry.tags.names().any(|own| own == tag);
+    journal.iter().filter(|event| event.tick >= entry.created).find_map(|event| match &event.what {
+        Happened::Invalidated { scope: Scope::Tag, target, .. } => {
+            (!has(target) && implied::by(target).into_iter().any(has)).then_some(&**target)
+        }
+        _ => None,
+    })
+}
+
 fn latest(journal: &[Arc<JournalEvent>], fits: impl Fn(Scope, &str) -> bool) -> Option<&JournalEvent> {
     let mut latest_first = journal.iter().rev().map(|event| &**event);
     latest_first.find(|event| match &event.what {

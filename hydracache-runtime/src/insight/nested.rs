@@ -40,7 +40,10 @@ impl Insight {
         let what = match (kind, site) {
             (Kind::Key | Kind::RewrittenKey, Some(site)) => format!("`{name}({})`", arguments(site, rest)),
             (Kind::Key | Kind::RewrittenKey, None) => format!("the key `{text}`"),
-            (Kind::Tag, _) => format!("the tag `{text}`"),
+            (Kind::Tag, _) => match crate::key::tag::implied::entity_in(text) {
+                Some(entity) => format!("a tag of the entity `{entity}`"),
+                None => format!("the tag `{text}`"),
+            },
             (Kind::Namespace, _) => format!("all of `{name}`"),
             (Kind::KeyPrefix, _) => format!("some key of `{name}`"),
             (Kind::TagPrefix, _) => format!("some tag `{text}:…`"),

@@ -89,6 +89,16 @@ impl Marker {
         Self { bytes: (u128::from_le_bytes(self.bytes) ^ identity).to_le_bytes(), ..self }
     }
 
+    /// A marker that changes with each of these, and has the time of the latest. `None` without any.
+    pub(crate) fn of_all(all: &[Self]) -> Option<Self> {
+        let mut head = all.iter().min_by_key(|one| one.age())?.head;
+        if head[..2] == CREATED && all.iter().any(Self::is_change) {
+            head[..2].copy_from_slice(&CHANGED);
+        }
+        let bytes: Vec<u8> = all.iter().flat_map(|one| one.bytes).collect();
+        Some(Self { bytes: xxhash_rust::xxh3::xxh3_128(&bytes).to_le_bytes(), head })
+    }
+
     /// Whether an invalidation has made it.
     pub(crate) fn is_change(&self) -> bool {
         self.head[..2] == CHANGED

@@ -36,7 +36,8 @@ impl JournalEvent {
     pub(crate) fn reaches(&self, key: &StoreKey, entry: &EntryFacts) -> bool {
         match &self.what {
             Happened::Invalidated { scope: Scope::Tag, target, .. } => {
-                entry.tags.names().any(|tag| tag == target)
+                let implied = crate::key::tag::implied::by(target);
+                entry.tags.names().any(|tag| tag == target || implied.contains(&tag))
             }
             Happened::Invalidated { scope: Scope::Key, target, .. } => key.as_str() == target,
             Happened::Invalidated { scope: Scope::Everything, .. } => true,

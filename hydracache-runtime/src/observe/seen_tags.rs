@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use foldhash::quality::FixedState;
 
 use crate::entry::Entry;
-use crate::key::tag::forms;
+use crate::key::tag::{ANY_DB, implied};
 
 const WORDS: usize = 2_048;
 
@@ -36,8 +36,7 @@ impl SeenTags {
     }
 
     pub(super) fn add(&self, entry: &Entry) {
-        for tag in entry.tags.names() {
-            let tag = tag.strip_prefix(crate::key::tag::ANY_DB).unwrap_or(tag);
+        for tag in entry.tags.names().map(without_any_db) {
             self.tags.add(tag);
             self.first_segments.add(first_segment(tag));
         }
@@ -46,8 +45,13 @@ impl SeenTags {
     /// Whether no entry has had this tag. If in doubt, `false`.
     pub(super) fn lacks(&self, tag: &str) -> bool {
         let is_seen = |form: &str| self.tags.has(form) && self.first_segments.has(first_segment(form));
-        self.is_complete.get().is_some() && !forms::all(tag).any(|form| is_seen(&form))
+        self.is_complete.get().is_some()
+            && !implied::with_forms(tag).any(|form| is_seen(without_any_db(&form)))
     }
+}
+
+fn without_any_db(tag: &str) -> &str {
+    tag.strip_prefix(ANY_DB).unwrap_or(tag)
 }
 
 fn first_segment(tag: &str) -> &str {

@@ -126,8 +126,8 @@ fn each_container_shows_its_entities() {
     assert_tags(|| stated(1), own, others);
     assert_tags(|| by_club(2), &["member:1", "first:2:1"], others);
     assert_tags(|| many(&[1]), own, &["member:0"]);
-    assert_tags(|| generic(2_u8), own, others);
-    assert_tags(|| outer(true), own, others);
+    assert_tags(|| generic(2_u8), own, &["club:4"]);
+    assert_tags(|| outer(true), own, &["club:4"]);
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn rarer_containers_show_their_entities_too() {
 
 #[test]
 fn a_long_list_hits() {
-    let (own, others) = (&["member:4999", "members"], &["member:5000"]);
+    let (own, others) = (&["member:4999", "member:5000", "members"], &["club:4"]);
     assert_tags(|| list(5_000), own, others);
     assert_tags(|| page(5_000), own, others);
     assert_tags(|| outer(false), own, &["other"]);
@@ -153,15 +153,73 @@ fn a_long_list_hits() {
 
 #[test]
 fn an_insert_ends_an_outcome_without_entities() {
-    assert_tags(|| one(7), &["member:7", "members"], &[]);
-    assert_tags(|| many(&[7]), &["member:7", "members"], &[]);
+    let (own, others) = (&["member:7", "members", "club:3", "db:shop:member:7"], &["cart:1", "membership"]);
+    assert_tags(|| one(7), own, others);
+    assert_tags(|| many(&[7]), own, others);
     assert_tags(survives_error, &["member:99"], &[]);
-    assert_tags(|| list(0), &["club:3", "members"], &[]);
+    assert_tags(|| list(0), own, others);
     assert_tags(|| stated(7), &["member:7", "members"], &["member:8"]);
-    assert_tags(with_gap, &["member:7"], &[]);
-    assert_tags(by_email, &["members"], &["other"]);
+    assert_tags(with_gap, own, others);
+    assert_tags(by_email, &["members", "member:7"], &["club:3"]);
     assert_tags(|| any_container(0), &["members"], &["other"]);
-    assert_tags(|| page(0), &["club:3", "members"], &[]);
+    assert_tags(|| page(0), own, others);
+}
+
+#[test]
+fn a_row_ends_each_list_that_states_no_narrower_tag() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "badge:gold")]
+    struct WithoutCollection(#[hydracache(id)] u8, #[hydracache(tenant)] u8);
+    #[cached]
+    fn badges(count: u8) -> Vec<WithoutCollection> {
+        (0..count).map(|id| WithoutCollection(id, 1)).collect()
+    }
+    #[cached(tags = ["members"])]
+    fn of_collection(count: u64) -> Vec<Member> {
+        rows(count)
+    }
+    #[cached(tags = ["club:3"])]
+    fn of_club(count: u64) -> Vec<Member> {
+        rows(count)
+    }
+    #[cached(tags = |page| hydracache::entity_tags(&page.items).entity("club", 3))]
+    fn page_of_club() -> Page<Member> {
+        Page { items: rows(2) }
+    }
+    let (new_row, club) = (&["member:7"], &["club:3"]);
+    assert_tags(|| list(2), new_row, &["club:4"]);
+    assert_tags(|| outer(true), new_row, &["club:4"]);
+    assert_tags(|| (of_collection(2), of_club(2)), new_row, &["club:4"]);
+    assert_tags(|| of_collection(0), new_row, club);
+    assert_tags(|| (of_club(0), of_club(2), page_of_club()), club, new_row);
+    assert_tags(|| badges(1), &["badge%3Agold:7"], &["tenant:2", "member:7"]);
+    assert_tags(|| badges(0), &["badge%3Agold:7", "tenant:2"], new_row);
+}
+
+#[test]
+fn an_absence_can_be_put() {
+    isolated_sync(|| {
+        one::put(7, None).fire();
+        save(0);
+        invalidate("cart:1");
+        assert!(one::peek(7).is_some() && list::peek(0).is_some());
+        invalidate("member:7");
+        assert!(one::peek(7).is_none() && list::peek(0).is_none());
+    });
+}
+
+#[test]
+fn a_write_reads_back_the_lists_that_its_row_could_enter() {
+    #[invalidates(tags = ["member:{result}"])]
+    fn insert() -> u8 {
+        drop((list(0), list(2)));
+        7
+    }
+    isolated_sync(|| {
+        drop((list(0), list(2)));
+        insert();
+        assert_eq!(list::stats().loads, 4);
+    });
 }
 
 #[test]

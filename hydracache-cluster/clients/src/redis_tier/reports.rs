@@ -117,6 +117,11 @@ impl Reports {
         }
     }
 
+    /// Whether the marker existed when it was last read.
+    pub(super) fn knows(&self, name: &str) -> bool {
+        self.known.contains_key(name)
+    }
+
     /// Takes a report of the server.
     pub(super) fn reported(&mut self, name: &str) -> Verdict {
         self.outdate(name);

@@ -41,8 +41,16 @@ pub(super) enum Work {
 pub(super) struct Request {
     pub(super) work: Work,
     pub(super) names: Vec<String>,
+    /// The positions of the names that it writes. The others are only read.
+    pub(super) written: Vec<usize>,
     /// Receives the markers as they are stored. Dropped if the server has refused a command.
     pub(super) done: oneshot::Sender<Vec<Option<Marker>>>,
+}
+
+impl Request {
+    fn written_names(&self) -> impl Iterator<Item = &String> {
+        self.written.iter().map(|at| &self.names[*at])
+    }
 }
 
 /// Why there are no more rounds on a connection.
@@ -147,7 +155,7 @@ fn commands(tracking: &Tracking, names: &[String], requests: &[Request]) -> (Pip
             Work::Change(ttl) | Work::ChangeFrom(_, ttl) => ("GET", ttl, Marker::changed),
             Work::Check => continue,
         };
-        for name in &request.names {
+        for name in request.written_names() {
             let marker = new_marker();
             pipeline.add_command(commands.set_marker(name, marker, ttl)).arg(option);
             written.push(marker);
@@ -179,7 +187,7 @@ fn follow_writes(
         return true;
     }
     let mut is_accepted = true;
-    for (name, (marker, answer)) in request.names.iter().zip(writes) {
+    for (name, (marker, answer)) in request.written_names().zip(writes) {
         let Some(finding) = findings.get_mut(name) else { continue };
         match (request.work, answer) {
             // A full server refuses `NX` also for a marker that it has.

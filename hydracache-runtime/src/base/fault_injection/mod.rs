@@ -108,4 +108,6 @@ crate::__planted_bugs! {
     FailureWithoutRecord,
     /// A write of a key leaves the entry that a recursion has pinned.
     WriteLeavesPinned,
+    /// A marker that another load has seen during this one counts as seen before it.
+    MarkerSeenDuringLoad,
 }

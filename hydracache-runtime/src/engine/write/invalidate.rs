@@ -136,7 +136,10 @@ impl Engine {
         tag::check_text(tag)?;
         tag::spelling::check_used(&[tag]);
         let tag = &*tag::forms::stored(tag);
-        for form in tag::forms::all(tag) {
+        // An implied tag has other entries, which may be made of those with this one.
+        let _atomic = (!tag::implied::by(tag).is_empty())
+            .then(|| AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Tag(tag.to_owned())]));
+        for form in tag::implied::with_forms(tag) {
             let _writing = self.writing(Written::Tag(&form));
             self.end_tag(&form);
         }

@@ -1,6 +1,6 @@
 //! A reusable set of tags.
 
-use super::Tag;
+use super::{Tag, implied};
 use crate::key::KeySegment;
 
 /// A set of tags that belong together, for [`CacheOptions::tag_set`](crate::CacheOptions::tag_set).
@@ -12,7 +12,7 @@ use crate::key::KeySegment;
 /// let options = CacheOptions::new().tag_set(tags);
 /// assert_eq!(options.tag_names().collect::<Vec<_>>(), ["profiles", "tenant:7", "profile:42"]);
 /// ```
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, Eq)]
 #[must_use = "pass the tags to `CacheOptions::tag_set`"]
 pub struct TagSet(Vec<Tag>);
 
@@ -36,6 +36,14 @@ impl TagSet {
     /// Adds the tag `tenant:id`.
     pub fn tenant(self, id: impl KeySegment) -> Self {
         self.entity("tenant", id)
+    }
+}
+
+/// Ignores the reserved tag that [`entity_tags`](crate::entity_tags) adds for a list.
+impl PartialEq for TagSet {
+    fn eq(&self, other: &Self) -> bool {
+        let is_given = |tag: &&Tag| !implied::is_any_row(tag.as_str());
+        self.0.iter().filter(is_given).eq(other.0.iter().filter(is_given))
     }
 }
 

@@ -43,7 +43,7 @@ impl SecondTier {
         let Ok(mut names) = self.inner_names(entry) else { return };
         names.extend(self.names.of_entry(key, entry.tags.names()));
         let names: Vec<String> = names.into_iter().collect();
-        let Ok(read) = self.call(self.config.tier.read(None, &names)).await else { return };
+        let Ok(read) = self.read(None, &names).await else { return };
         let current: HashSet<_> = SeenMarkers::of_read(&names, &read.markers).all().iter().copied().collect();
         let seen = exact().filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
         if seen.copied().collect::<HashSet<_>>() == current {

@@ -119,7 +119,7 @@ impl SecondTier {
     ) -> Option<FoundInTier> {
         let (name, read_at) =
             (self.name_of_value(fingerprint, engine.codec().id(), reader.key)?, engine.now());
-        let read = self.call(self.config.tier.read(Some(&name), markers)).await.ok()?;
+        let read = self.read(Some(&name), markers).await.ok()?;
         match Record::read(&read.value.as_ref()?.0) {
             Some(Record::Value(value)) => return self.valid(value, reader, (&read, read_at), markers).await,
             Some(Record::Claim(_)) => {}
@@ -180,7 +180,7 @@ impl SecondTier {
             let (names, expected): (Vec<_>, Vec<_>) =
                 markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
             if !names.is_empty() {
-                let added = self.call(self.config.tier.read(None, &names)).await.ok()?;
+                let added = self.read(None, &names).await.ok()?;
                 let same = added.markers.iter().copied().eq(expected.into_iter().map(Some));
                 if !same {
                     return None;

@@ -22,7 +22,7 @@ use std::collections::HashSet;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::forms;
+use crate::key::tag::implied;
 use crate::key::{escape_into, in_all_versions, stored, type_arguments, without_version};
 use crate::lease::NearCopies;
 
@@ -124,6 +124,16 @@ impl Names {
         (0..EPOCHS).map(|number| self.name('e', &number.to_string())).collect()
     }
 
+    pub(crate) fn is_epoch(&self, marker: &str) -> bool {
+        matches!(self.parts_of(marker), Some(("e", _)))
+    }
+
+    /// Whether a marker of any cache is that of an absence, which no tier stores.
+    #[cfg(feature = "disk")]
+    pub(crate) fn is_absence(marker: &str) -> bool {
+        marker.split_once(":t:").is_some_and(|(_, tag)| implied::is_absence(tag))
+    }
+
     /// The position of the epoch of a tag in [`epochs`](Self::epochs).
     pub(crate) fn epoch_of(tag: &str) -> usize {
         usize::try_from(xxh3_64(tag.as_bytes()) % EPOCHS).expect("there are few epochs")
@@ -142,7 +152,11 @@ impl Names {
             CacheInvalidation::Tag(tag) => {
                 let of_form =
                     |form: &str| [self.name('e', &Self::epoch_of(form).to_string()), self.tag(form)];
-                forms::all(tag).flat_map(|form| of_form(&form)).collect()
+                // The marker of an absence is made of the epochs.
+                implied::with_forms(tag)
+                    .filter(|form| !implied::is_absence(form))
+                    .flat_map(|form| of_form(&form))
+                    .collect()
             }
             // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
             // prefixes would need a marker for each segment of each key.
@@ -170,7 +184,6 @@ impl Names {
             Some(("k", key)) => in_all_versions(key).map(CacheInvalidation::Key).collect(),
             // As a prefix, because that also reaches keys of the manual API.
             Some(("n", segment)) => in_all_versions(segment).map(CacheInvalidation::Prefix).collect(),
-            // Nothing in memory depends on an epoch.
             _ => Vec::new(),
         }
     }

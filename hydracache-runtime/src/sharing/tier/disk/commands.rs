@@ -150,6 +150,7 @@ fn is_valid(files: &Files, name: &str, bytes: &Bytes) -> bool {
         Some(Record::Value(value)) => value
             .markers
             .iter()
+            .filter(|(name, _)| !Names::is_absence(name))
             .all(|(name, marker)| files.markers.read(name).is_ok_and(|now| now == Some(*marker))),
         // Also the record of a later release.
         _ => true,
