@@ -5,6 +5,7 @@ mod advice;
 #[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
 mod cures;
 mod nested;
+mod on_tiers;
 
 use hydracache::prelude::*;
 use hydracache_db::DbCache;

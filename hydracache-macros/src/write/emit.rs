@@ -12,6 +12,7 @@ use super::invalidates::Invalidates;
 use super::lending::gives_connections_back;
 use super::pending::Pending;
 use super::rows::Rows;
+use super::stack::{Acts, Stack};
 use super::tags::Tag;
 use super::timing::At;
 use crate::cached::signature::Signature;
@@ -40,12 +41,13 @@ pub(crate) struct Wrapping {
     after_err: TokenStream,
     /// Whether the function waits for other processes after success, and not after an error.
     waits_only_after_ok: bool,
+    pub(super) acts: Acts,
     /// The facts for the registry.
     facts: TokenStream,
 }
 
 impl Wrapping {
-    pub(crate) fn of_invalidates(args: &Invalidates, signature: &Signature) -> Self {
+    pub(super) fn of_invalidates(args: &Invalidates, signature: &Signature, stack: Stack) -> Self {
         let facade = Facade::new(args.facade.as_ref());
         let span = generated(signature.span());
         let runtime = runtime_at(span);
@@ -72,6 +74,7 @@ impl Wrapping {
                 after_ok: nothing.clone(),
                 after_err: nothing,
                 waits_only_after_ok: false,
+                acts: Acts::Never,
                 facts,
             };
         }
@@ -83,22 +86,35 @@ impl Wrapping {
                 signature,
             ),
         };
+        let acts = match args.at {
+            At::Before | At::Commit => Acts::Never,
+            At::AfterOk => Acts::AfterOk.max(stack.inner),
+            At::Always => Acts::Always,
+        };
+        let skip = quote_spanned!(span=> __guard.skip() #publish);
+        let otherwise = if acts.min(stack.inner) == Acts::Never {
+            quote_spanned!(span=> __guard.defuse();)
+        } else {
+            confirmed(skip.clone(), args.fails_unconfirmed, signature)
+        };
         let after_ok = match &args.when {
             None => apply.clone(),
             Some(closure) => {
                 let result = result_name();
                 let given = quote!(#result, #closure);
                 let holds = call_over(quote_spanned!(span=> #runtime::of_value::<_, bool>), given, closure);
-                quote_spanned!(span=> if #holds { #apply } else { __guard.defuse(); })
+                quote_spanned!(span=> if #holds { #apply } else { #otherwise })
             }
         };
         // After an error there is no result, so only what was known before the body can be invalidated.
         let after_err = match args.at {
             At::Always => quote_spanned!(span=> __guard.fail() #publish;),
+            _ if acts == Acts::Always => quote_spanned!(span=> #skip;),
             _ => quote_spanned!(span=> __guard.defuse();),
         };
+        let stacked = stack.on_guard(span);
         let guard = match &args.transaction {
-            None => on_connections(quote_spanned!(span=> #runtime::Guard::new(#early)), signature),
+            None => on_connections(quote_spanned!(span=> #runtime::Guard::new(#early) #stacked), signature),
             Some(transaction) => {
                 let list = commit_list(transaction);
                 // `when` needs the result, so nothing is added before the body has run.
@@ -110,18 +126,30 @@ impl Wrapping {
         let before = quote_spanned!(span=> let __guard = #guard;);
         let targets = args.transaction.is_none().then(|| targets_of_guard(args, span));
         let guard = args.transaction.is_none().then(|| Ident::new("__guard", span));
-        let (returns, waits_only_after_ok) = (args.returns, args.at == At::AfterOk && signature.is_async());
-        Self { facade, returns, before, targets, guard, after_ok, after_err, waits_only_after_ok, facts }
+        let (returns, waits_only_after_ok) = (args.returns, acts == Acts::AfterOk && signature.is_async());
+        Self {
+            facade,
+            returns,
+            before,
+            targets,
+            guard,
+            after_ok,
+            after_err,
+            waits_only_after_ok,
+            acts,
+            facts,
+        }
     }
 
-    pub(crate) fn of_put(args: &Put, signature: &Signature) -> Self {
+    pub(super) fn of_put(args: &Put, signature: &Signature, stack: Stack) -> Self {
         let facade = Facade::new(args.facade.as_ref());
         let span = generated(signature.span());
         let publish = publish(signature);
         let (mut before, mut after_ok) = (TokenStream::new(), TokenStream::new());
         if let Some(target) = &args.target {
             let writing = on_connections(target.on_handle("writing"), signature);
-            before.extend(quote_spanned!(span=> let __writing = #writing;));
+            let stacked = stack.on_guard(span);
+            before.extend(quote_spanned!(span=> let __writing = #writing #stacked;));
             let result = result_name();
             // Where the compiler reports a value of the wrong type.
             let place = match (&args.value, &signature.output_type) {
@@ -164,6 +192,7 @@ impl Wrapping {
             after_ok,
             after_err,
             waits_only_after_ok: false,
+            acts: Acts::Always,
             facts,
         }
     }

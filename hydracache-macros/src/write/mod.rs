@@ -7,6 +7,7 @@ mod invalidates;
 mod lending;
 mod pending;
 mod rows;
+mod stack;
 mod tags;
 mod timing;
 mod unconfirmed;
@@ -20,6 +21,7 @@ use syn::{Ident, ItemFn, Token};
 use self::cache_put::Put;
 use self::emit::Wrapping;
 use self::invalidates::Invalidates;
+use self::stack::Stack;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::return_type::is_plain;
 use crate::diagnostics::{Errors, first_line};
@@ -28,18 +30,18 @@ use crate::parsing::shared_options::Returns;
 
 /// Expands `#[invalidates]`. After an error the function stays as it was written.
 pub(crate) fn invalidates(attribute: TokenStream, item: TokenStream) -> TokenStream {
-    expand("invalidates", item, |signature, errors| {
+    expand("invalidates", attribute, item, |attribute, signature, stack, errors| {
         let args = Invalidates::parse(attribute, signature, errors);
         args.check(signature, errors);
         check_returns(args.returns, signature, errors);
         unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
-        Wrapping::of_invalidates(&args, signature).failing(args.fails_unconfirmed, signature)
+        Wrapping::of_invalidates(&args, signature, stack).failing(args.fails_unconfirmed, signature)
     })
 }
 
 /// Expands `#[cache_put]`. After an error the function stays as it was written.
 pub(crate) fn cache_put(attribute: TokenStream, item: TokenStream) -> TokenStream {
-    expand("cache_put", item, |signature, errors| {
+    expand("cache_put", attribute, item, |attribute, signature, stack, errors| {
         let args = Put::parse(attribute, errors);
         invalidates::refuse_transaction(signature, errors, |name| {
             format!(
@@ -49,14 +51,15 @@ pub(crate) fn cache_put(attribute: TokenStream, item: TokenStream) -> TokenStrea
         });
         check_returns(args.returns, signature, errors);
         unconfirmed::check(args.fails_unconfirmed, args.returns, signature, errors);
-        Wrapping::of_put(&args, signature).failing(args.fails_unconfirmed, signature)
+        Wrapping::of_put(&args, signature, stack).failing(args.fails_unconfirmed, signature)
     })
 }
 
 fn expand(
     name: &str,
+    attribute: TokenStream,
     item: TokenStream,
-    wrapping: impl FnOnce(&Signature, &mut Errors) -> Wrapping,
+    wrapping: impl FnOnce(TokenStream, &Signature, Stack, &mut Errors) -> Wrapping,
 ) -> TokenStream {
     let mut errors = Errors::default();
     let function: ItemFn = match syn::parse2(item.clone()) {
@@ -71,9 +74,11 @@ fn expand(
     if let Some(constness) = &function.sig.constness {
         errors.on(constness, format!("`#[{name}]` does not work on a `const fn`: remove `const`"));
     }
-    let signature = Signature::new(function, None);
-    let wrapping = wrapping(&signature, &mut errors);
+    let (stack, attribute) = Stack::read(attribute, &function);
+    let mut signature = Signature::new(function, None);
+    let wrapping = wrapping(attribute, &signature, stack, &mut errors);
     if errors.is_empty() {
+        stack.leave_note(wrapping.acts, &mut signature.item);
         return wrapping.emit(&signature);
     }
     let errors = errors.into_tokens();

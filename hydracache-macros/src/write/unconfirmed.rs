@@ -39,8 +39,7 @@ pub(super) fn check(
         );
     }
     // A later attribute wraps this one.
-    let mut later = signature.item.attrs.iter().filter_map(|attribute| attribute.path().segments.last());
-    if later.any(|name| name.ident == "invalidates" || name.ident == "cache_put") {
+    if signature.item.attrs.iter().any(super::stack::is_write) {
         errors.at(
             span,
             "the attributes below would take this error for a failed write: move `unconfirmed` to the last \

@@ -14,7 +14,6 @@ use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{InDoubtWrite, frame};
 use crate::functions::test_failure;
-use crate::invalidation::receipt::WriteReceipt;
 
 /// The state of an argument that may be a connection.
 #[derive(Debug)]
@@ -144,16 +143,16 @@ impl Connections {
         self.is_any_open = false;
     }
 
-    /// Applies the invalidations after the write, or leaves them to the commit.
-    pub(super) fn invalidate(
+    /// Returns the invalidations that follow the write at once. The others are left to the commit.
+    pub(super) fn due_now(
         &self,
-        all: &[PendingInvalidation],
+        all: Vec<PendingInvalidation>,
         place: &'static Location<'static>,
-    ) -> WriteReceipt {
-        for pending in all {
+    ) -> Vec<PendingInvalidation> {
+        for pending in &all {
             self.schedule(pending, place);
         }
-        PendingInvalidation::apply(if self.may_be_visible() { all } else { &[] }, place)
+        if self.may_be_visible() { all } else { Vec::new() }
     }
 
     /// Arranges the later invalidation that an open transaction needs.

@@ -4,6 +4,7 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
 use super::published::Published;
+use super::stack::{Part, Stack};
 use super::transaction::{Connections, TransactionState};
 use super::write_body::WriteTargets;
 use crate::audit::OpenWrite;
@@ -14,6 +15,7 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::InDoubtWrite;
 use crate::functions::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
+use crate::invalidation::receipt::WriteReceipt;
 use crate::key::tag::Tag;
 
 /// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
@@ -47,6 +49,7 @@ pub struct Guard {
     /// The attribute, for operators.
     place: &'static Location<'static>,
     open: OpenWrite,
+    stack: Stack,
 }
 
 impl Guard {
@@ -55,7 +58,13 @@ impl Guard {
     pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
         let (pending, place) = (Vec::from_iter(pending), Location::caller());
         let open = PendingInvalidation::open(&pending, place);
-        Self { pending, connections: Connections::default(), place, open }
+        Self { pending, connections: Connections::default(), place, open, stack: Stack::default() }
+    }
+
+    /// For a function with several write attributes.
+    pub fn stacked(mut self, has_inner: bool, has_outer: bool) -> Self {
+        self.stack = Stack::new(has_inner, has_outer);
+        self
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -78,6 +87,7 @@ impl Guard {
             let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
             self.open.add(|| (targets.write(), caches()));
         }
+        self.stack.show_in(&targets.write());
         targets
     }
 
@@ -86,9 +96,15 @@ impl Guard {
         self.pending.clear();
     }
 
+    /// The same if inner attributes may have invalidations to wait for.
+    pub fn skip(mut self) -> Published {
+        self.pending.clear();
+        self.apply([])
+    }
+
     /// Invalidates after an error, and again later: it may be a timeout of a write that continues.
     pub fn fail(self) -> Published {
-        self.pending.iter().for_each(|pending| pending.mark_in_doubt(InDoubtWrite::Failed));
+        self.mark_in_doubt(InDoubtWrite::Failed);
         self.apply([])
     }
 
@@ -96,7 +112,21 @@ impl Guard {
     /// other processes.
     pub fn apply(mut self, more: impl IntoIterator<Item = PendingInvalidation>) -> Published {
         self.pending.extend(more);
-        Published(self.connections.invalidate(&mem::take(&mut self.pending), self.place))
+        Published(self.finish())
+    }
+
+    pub(super) fn mark_in_doubt(&self, doubt: InDoubtWrite) {
+        self.pending.iter().for_each(|pending| pending.mark_in_doubt(doubt));
+    }
+
+    pub(super) fn take_part(&mut self) -> Part {
+        let all = self.connections.due_now(mem::take(&mut self.pending), self.place);
+        Part::Invalidations { all, place: self.place, _open: mem::take(&mut self.open) }
+    }
+
+    fn finish(&mut self) -> WriteReceipt {
+        let part = self.take_part();
+        self.stack.finish(Some(part))
     }
 }
 
@@ -105,8 +135,8 @@ impl Drop for Guard {
         if self.pending.is_empty() {
             return;
         }
-        self.pending.iter().for_each(|pending| pending.mark_in_doubt(InDoubtWrite::of_drop()));
-        let invalidate = || self.connections.invalidate(&self.pending, self.place).fire();
+        self.mark_in_doubt(InDoubtWrite::of_drop());
+        let invalidate = || self.finish().fire();
         if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
             tracing::error!("the invalidation after a write panicked");
         }

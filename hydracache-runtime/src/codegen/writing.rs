@@ -7,6 +7,7 @@ use futures_util::future::BoxFuture;
 
 use super::function::{Values, ops_of_site};
 use super::published::Published;
+use super::stack::{Part, Stack};
 use super::transaction::{TransactionState, TransactionWatch};
 use super::write::Guard;
 use super::write_body::WriteTargets;
@@ -14,7 +15,7 @@ use crate::audit::process;
 use crate::base::error::CacheResult;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite};
+use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite, WrittenValue};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
 use crate::invalidation::CacheInvalidation;
@@ -87,6 +88,7 @@ pub struct CachePutGuard<V> {
     watched: Vec<TransactionWatch>,
     /// What the second tier has said before the body ran.
     in_tier: Option<InTier>,
+    stack: Stack,
 }
 
 impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
@@ -100,7 +102,13 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
             .as_ref()
             .ok()
             .and_then(|(engine, intent)| InTier::new(engine, intent.as_ref()?, values, &options));
-        Self { of, values, format, options, instead, watched: Vec::new(), in_tier }
+        Self { of, values, format, options, instead, watched: Vec::new(), in_tier, stack: Stack::default() }
+    }
+
+    /// For a function with several write attributes.
+    pub fn stacked(mut self, has_inner: bool, has_outer: bool) -> Self {
+        self.stack = Stack::new(has_inner, has_outer);
+        self
     }
 
     /// Adds an argument of the write that may be a connection.
@@ -129,9 +137,7 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
 
     /// Removes the key after an error.
     pub fn fail(mut self) -> Published {
-        let removed = self.give_up(InDoubtWrite::Failed).into_iter();
-        let all = removed.chain(self.instead.take().map(|all| all.fail().0));
-        Published(all.fold(WriteReceipt::new(Ok(())), WriteReceipt::and))
+        Published(self.give_up(InDoubtWrite::Failed))
     }
 
     /// Stores the written value. If there was another write in between, removes the key instead.
@@ -141,12 +147,12 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
             self = self.on(watch.state());
         }
         let (engine, intent) = match &mut self.of {
-            Err(error) => return Published(WriteReceipt::new(Err(error.clone()))),
+            Err(error) => return Published(self.stack.finish(None).refused(error.clone())),
             Ok((engine, intent)) => (Arc::clone(engine), intent),
         };
-        if let Some(all) = self.instead.take() {
+        if let Some(mut all) = self.instead.take() {
             intent.take().inspect(|intent| engine.cancel_intent(intent));
-            return all.apply([]);
+            return Published(self.stack.finish(Some(all.take_part())));
         }
         // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
         // key.
@@ -156,11 +162,15 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
         let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
         let entry = stored
             .map(|(intent, options)| ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())));
-        let Some(intent) = intent.take() else { return Published(WriteReceipt::new(Ok(()))) };
-        Published(match entry {
-            Some(entry) => ops.close_intent(&intent, entry, in_tier.map(|(write, _)| write)).map(drop),
-            None => engine.give_up(&intent),
-        })
+        let (entry, local) = match entry.transpose() {
+            Ok(entry) => (entry, Ok(())),
+            Err(error) => (None, Err(error)),
+        };
+        let in_tier = in_tier.map(|(write, _)| write);
+        let value = intent
+            .take()
+            .map(|intent| Part::Value(Box::new(WrittenValue { engine, intent, entry, in_tier })));
+        Published(WriteReceipt::new(local).and(self.stack.finish(value)))
     }
 }
 
@@ -169,22 +179,50 @@ impl<V> CachePutGuard<V> {
     #[track_caller]
     pub fn targets(&self) -> WriteTargets {
         process::record_write(Location::caller());
-        if let Some(all) = &self.instead {
-            return all.targets(&[], &[]);
-        }
-        let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
-        let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
-        WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
+        let targets = if let Some(all) = &self.instead {
+            all.targets(&[], &[])
+        } else {
+            let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
+            let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
+            WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
+        };
+        self.stack.show_in(&targets.write());
+        targets
     }
 
-    fn give_up(&mut self, doubt: InDoubtWrite) -> Option<WriteReceipt> {
-        let (engine, intent) = self.of.as_mut().ok()?;
-        Some(engine.give_up_in_doubt(&intent.take()?, doubt))
+    fn give_up(&mut self, doubt: InDoubtWrite) -> WriteReceipt {
+        give_up(self.of.as_mut().ok(), self.instead.take(), &mut self.stack, doubt)
     }
+}
+
+/// Removes the key of a write that may still happen.
+fn give_up(
+    of: Option<&mut (Arc<Engine>, Option<Intent>)>,
+    instead: Option<Guard>,
+    stack: &mut Stack,
+    doubt: InDoubtWrite,
+) -> WriteReceipt {
+    let mut parts = Vec::new();
+    if let Some((engine, intent)) = of
+        && let Some(intent) = intent.take()
+    {
+        engine.mark_in_doubt(&CacheInvalidation::Key(intent.key.as_str().to_owned()), doubt);
+        parts.push(Part::Value(Box::new(WrittenValue {
+            engine: Arc::clone(engine),
+            intent,
+            entry: None,
+            in_tier: None,
+        })));
+    }
+    if let Some(mut guard) = instead {
+        guard.mark_in_doubt(doubt);
+        parts.push(guard.take_part());
+    }
+    stack.finish(parts)
 }
 
 impl<V> Drop for CachePutGuard<V> {
     fn drop(&mut self) {
-        self.give_up(InDoubtWrite::of_drop()).into_iter().for_each(WriteReceipt::fire);
+        self.give_up(InDoubtWrite::of_drop()).fire();
     }
 }

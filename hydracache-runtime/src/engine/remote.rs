@@ -122,8 +122,11 @@ pub(crate) trait TierWritePermit: Send + Sync {
 
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
 
+    /// The write of the value also invalidates these targets. Call it before it applies them.
+    fn join_write(&mut self, targets: &[&CacheInvalidation]);
+
     /// Call it just before the key is published, and then [`overwrite`](Self::overwrite).
-    fn expect_overwrite(&self);
+    fn expect_overwrite(&mut self);
 
     /// Stores the value if no other write of the key has overlapped. `claim` is that of its load.
     fn overwrite(

@@ -94,6 +94,8 @@ fn every_bug_has_a_test() {
             | PlantedBug::FailureWithoutRecord
             | PlantedBug::ClaimAfterWrite
             | PlantedBug::WriteLeavesPinned
+            | PlantedBug::MarkerSeenDuringLoad
+            | PlantedBug::ValueSurvivesOtherWrite
             | PlantedBug::NumberBeforeVersion
             | PlantedBug::HotCacheIgnoresSubscribers => true,
             _ => nested::COVERED.contains(&bug),

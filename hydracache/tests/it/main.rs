@@ -37,6 +37,7 @@ mod moved_types;
 mod name_collisions;
 mod nested;
 mod number_keys;
+mod one_write;
 mod overtaken;
 mod plain_values;
 mod read_back;

@@ -110,4 +110,6 @@ crate::__planted_bugs! {
     WriteLeavesPinned,
     /// A marker that another load has seen during this one counts as seen before it.
     MarkerSeenDuringLoad,
+    /// The value of a write also survives the tags that another write invalidates at the same moment.
+    ValueSurvivesOtherWrite,
 }

@@ -19,7 +19,9 @@ impl SecondTier {
     /// Call it before the write is queued.
     pub(super) fn note_large_write(&self, write: &CacheInvalidation) {
         if write.count() > if self.config.tier.is_local() { 1 } else { FEW_TARGETS } {
-            let (markers, mut waiting) = (self.names.of_invalidation(write), self.large_writes.lock());
+            let mut markers = self.names.of_invalidation(write);
+            self.leave_to_overwrites(&mut markers);
+            let mut waiting = self.large_writes.lock();
             if waiting.len() + markers.len() <= MAX_MARKERS {
                 waiting.extend(markers);
             }

@@ -5,10 +5,13 @@
 //!    loads, and all that was made of them.
 //! 3. If that change has replaced the marker of step 1, no other write has overlapped. Then the value is
 //!    stored under the new marker.
+//!
+//! If the same write invalidates tags, their markers and epochs take these steps too.
 
 use std::time::Duration;
 
 use foldhash::HashMap;
+use futures_util::future::{try_join, try_join_all};
 
 use super::SecondTier;
 use crate::base::error::CacheResult;
@@ -28,7 +31,10 @@ struct OfKey {
     invalidations: usize,
     /// The marker of step 1, while the invalidation of step 2 is on its way.
     expected: Option<Marker>,
-    changed_to: Option<Marker>,
+    /// The marker that step 2 has replaced, and the new one.
+    change: Option<(Marker, Marker)>,
+    /// Step 2 has other targets too.
+    is_in_write: bool,
 }
 
 #[derive(Debug)]
@@ -40,22 +46,27 @@ pub(super) struct Overwrite {
 impl Overwrite {
     /// Call it before step 1. Returns one for each marker of the key.
     pub(super) fn begin(tier: &Arc<SecondTier>, key: &str) -> Vec<Self> {
-        let begin = |marker: String| {
-            tier.overwrites.0.lock().entry(marker.clone()).or_default().open += 1;
-            Self { tier: Arc::clone(tier), marker }
-        };
-        tier.names.of_key(key).map(begin).collect()
+        tier.names.of_key(key).map(|marker| Self::of_marker(tier, marker)).collect()
+    }
+
+    pub(super) fn of_marker(tier: &Arc<SecondTier>, marker: String) -> Self {
+        tier.overwrites.0.lock().entry(marker.clone()).or_default().open += 1;
+        Self { tier: Arc::clone(tier), marker }
+    }
+
+    pub(super) fn join_write(&self) {
+        self.with(|state| state.is_in_write = true);
     }
 
     /// Call it just before step 2.
     pub(super) fn expect(&self, before: Marker) {
-        // Beside another write of the key, the comparison could be made for that one.
-        self.with(|state| state.expected = (state.open == 1 && state.invalidations == 0).then_some(before));
+        self.with(|state| state.expected = (state.invalidations == 0).then_some(before));
     }
 
-    /// After step 2: the new marker, if no other write has overlapped.
-    pub(super) fn new_marker(&self) -> Option<Marker> {
-        self.with(|state| state.changed_to.filter(|_| state.invalidations == 1))
+    /// After step 2: the marker that has replaced `before`, if no other write has overlapped.
+    pub(super) fn new_marker(&self, before: Marker) -> Option<Marker> {
+        let (replaced, new) = self.with(|state| state.change.filter(|_| state.invalidations == 1))?;
+        (replaced == before).then_some(new)
     }
 
     fn with<R>(&self, work: impl FnOnce(&mut OfKey) -> R) -> R {
@@ -106,28 +117,54 @@ impl SecondTier {
         Some(is_alone)
     }
 
-    /// Changes markers in their order, except that those of overwrites come last.
+    /// Removes the markers whose next change must compare them.
+    pub(super) fn leave_to_overwrites(&self, markers: &mut Vec<String>) {
+        let all = self.overwrites.0.lock();
+        markers.retain(|marker| all.get(marker).is_none_or(|state| state.expected.is_none()));
+    }
+
+    /// Changes markers in their order, except that those of overwrites are compared in a later step.
     pub(super) async fn change_markers(&self, mut markers: Vec<String>, ttl: Duration) -> CacheResult<()> {
-        let mut compared = Vec::new();
+        let (mut compared, mut is_one_write) = (Vec::new(), false);
         {
             let mut all = self.overwrites.0.lock();
             markers.retain(|marker| {
-                let expected = all.get_mut(marker).and_then(|state| state.expected.take());
-                compared.extend(expected.map(|expected| (marker.clone(), expected)));
-                expected.is_none()
+                let Some(state) = all.get_mut(marker) else { return true };
+                let Some(expected) = state.expected.take() else { return true };
+                compared.push((marker.clone(), expected));
+                is_one_write |= state.is_in_write;
+                false
             });
         }
-        if !markers.is_empty() {
-            self.config.tier.change(&markers, ttl).await?;
+        let (epochs, compared) = compared.into_iter().partition(|(marker, _)| self.names.is_epoch(marker));
+        try_join(self.compare_and_change(epochs, ttl), self.change_unseen(&markers, ttl)).await?;
+        self.compare_and_change(compared, ttl).await?;
+        if is_one_write {
+            // Between the steps, another process may have rebuilt a total from a row that had not had its
+            // turn. And the marker of a tag must change after its epoch.
+            markers.retain(|marker| !self.names.is_epoch(marker));
+            self.change_unseen(&markers, ttl).await?;
         }
+        Ok(())
+    }
+
+    async fn change_unseen(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
+        if markers.is_empty() { Ok(()) } else { self.config.tier.change(markers, ttl).await }
+    }
+
+    async fn compare_and_change(&self, compared: Vec<(String, Marker)>, ttl: Duration) -> CacheResult<()> {
         let change = async |(marker, expected): (String, Marker)| {
             let mut changed_to = self.config.tier.change_from(&marker, expected, ttl).await?;
             if planted(PlantedBug::OverwriteIgnoresOthers) {
                 changed_to = self.config.tier.read(None, std::slice::from_ref(&marker)).await?.markers[0];
             }
-            self.overwrites.0.lock().entry(marker).and_modify(|state| state.changed_to = changed_to);
+            self.overwrites
+                .0
+                .lock()
+                .entry(marker)
+                .and_modify(|state| state.change = Some(expected).zip(changed_to));
             Ok(())
         };
-        futures_util::future::try_join_all(compared.into_iter().map(change)).await.map(drop)
+        try_join_all(compared.into_iter().map(change)).await.map(drop)
     }
 }

@@ -41,6 +41,8 @@ struct Shard {
     floor: u64,
     /// The record is emptied only by [`TagTable::forget_until`].
     has_no_limit: bool,
+    /// Counts the calls of [`TagTable::invalidate`].
+    invalidations: u64,
 }
 
 impl TagTable {
@@ -78,6 +80,7 @@ impl TagTable {
     pub(crate) fn invalidate(&self, text: &str, number: impl FnOnce() -> u64) -> usize {
         let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
+        shard.invalidations += 1;
         match shard.find(hash, text) {
             Some(version) => version.invalidate(number),
             None => shard.remember(hash, number()),
@@ -138,9 +141,17 @@ impl TagTable {
         self.shards.iter().map(|shard| shard.lock().versions.len()).sum()
     }
 
-    fn shard(&self, hash: u64) -> &Mutex<Shard> {
+    pub(super) fn invalidations_in(&self, shard: usize) -> u64 {
+        self.shards[shard].lock().invalidations
+    }
+
+    pub(super) fn number_of_shard(hash: u64) -> usize {
         // The hash tables inside the shard use the lowest and the highest bits of the hash.
-        &self.shards[(hash >> 32) as usize % SHARDS]
+        (hash >> 32) as usize % SHARDS
+    }
+
+    fn shard(&self, hash: u64) -> &Mutex<Shard> {
+        &self.shards[Self::number_of_shard(hash)]
     }
 }
 

@@ -1,0 +1,183 @@
+//! The tags of entities between two processes that share a second tier.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Mutex;
+use std::time::Duration;
+
+use hydracache::DiskTier;
+use hydracache::prelude::*;
+use hydracache::testing::ManualClock;
+use hydracache_cluster::RedisTier;
+use serde::{Deserialize, Serialize};
+
+const MINUTE: Duration = Duration::from_mins(1);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "book", collection = "books")]
+struct Book(#[hydracache(id)] u64);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "loan")]
+struct Loan(#[hydracache(id)] u64);
+
+struct Pair {
+    processes: [Runtime; 2],
+    rows: Mutex<BTreeSet<u64>>,
+}
+
+impl Pair {
+    fn rows(&self) -> BTreeSet<u64> {
+        self.rows.lock().unwrap().clone()
+    }
+
+    /// Runs a call in one process. Afterwards both know of all that it has changed.
+    async fn call<T>(&self, process: usize, call: impl Future<Output = T>) -> T {
+        let answer = self.processes[process].scope(call).await;
+        self.processes[process].default_cache().drain(MINUTE).await.unwrap();
+        self.processes[1 - process].catch_up().await.unwrap();
+        answer
+    }
+
+    fn loads(&self) -> u64 {
+        self.processes.iter().map(|one| one.default_cache().stats().loads).sum()
+    }
+}
+
+async fn on_each_tier(test: impl AsyncFn(&Pair)) {
+    let url = std::env::var("HYDRACACHE_TEST_REDIS").expect("`cargo xtask servers` starts a Redis");
+    let folder = tempfile::tempdir().unwrap();
+    for is_redis in [true, false] {
+        println!("on Redis: {is_redis}");
+        let process = |()| {
+            let cache = HydraCache::local().tier_timeout(MINUTE).clock(ManualClock::new());
+            let cache = if is_redis {
+                cache.tier(RedisTier::connect(&url).prefix(folder.path().to_string_lossy()))
+            } else {
+                cache.tier(DiskTier::open(&folder))
+            };
+            Runtime::builder().cache(cache).build().unwrap()
+        };
+        test(&Pair { processes: [(); 2].map(process), rows: Mutex::default() }).await;
+    }
+}
+
+#[cached(skip(pair))]
+async fn book(pair: &Pair, id: u64) -> Option<Book> {
+    pair.rows().take(&id).map(Book)
+}
+
+#[cached(skip(pair), tags = ["book:{id}"])]
+async fn stated(pair: &Pair, id: u64) -> Option<Book> {
+    pair.rows().take(&id).map(Book)
+}
+
+#[cached(skip(pair), tags = |book| book.iter().flat_map(hydracache::entity_tags))]
+async fn with_closure(pair: &Pair, id: u64) -> Option<Book> {
+    pair.rows().take(&id).map(Book)
+}
+
+#[cached(skip(pair), bulk = ids, none = "cache")]
+async fn in_bulk(pair: &Pair, ids: &[u64]) -> HashMap<u64, Book> {
+    pair.rows().into_iter().filter(|id| ids.contains(id)).map(|id| (id, Book(id))).collect()
+}
+
+#[cached(skip(pair))]
+async fn page(pair: &Pair, id: u64) -> bool {
+    book(pair, id).await.is_some()
+}
+
+#[cached(skip(pair))]
+async fn loans(pair: &Pair) -> Vec<Loan> {
+    pair.rows().into_iter().map(Loan).collect()
+}
+
+#[invalidates(tags = ["book:{id}", "loan:{id}"])]
+async fn insert(pair: &Pair, id: u64) {
+    pair.rows.lock().unwrap().insert(id);
+}
+
+#[tokio::test]
+async fn a_new_row_ends_absences_and_lists_in_both_processes() {
+    on_each_tier(async |pair| {
+        let finds = async |id| {
+            let (bulk, list) = (in_bulk(pair, &[id]).await, loans(pair).await);
+            [
+                page(pair, id).await,
+                with_closure(pair, id).await.is_some(),
+                bulk.len() == 1,
+                list.contains(&Loan(id)),
+            ]
+        };
+        for (id, writer) in [(1, 0), (2, 1), (3, 0)] {
+            for is_there in [false, true] {
+                for process in [0, 1, 0, 1] {
+                    assert_eq!(pair.call(process, finds(id)).await, [is_there; 4], "{id} in {process}");
+                }
+                pair.call(writer, insert(pair, id)).await;
+            }
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_absence_and_its_caller_are_shared_while_nothing_is_written() {
+    on_each_tier(async |pair| {
+        for process in [0, 1, 0, 1] {
+            pair.call(process, async { (page(pair, 7).await, loans(pair).await) }).await;
+            pair.call(0, in_bulk(pair, &[7])).await;
+        }
+        assert_eq!(pair.loads(), 4);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_list_is_stored_beside_unrelated_writes() {
+    #[cached(skip(pair), tags = ["shelf:1"])]
+    async fn shelf(pair: &Pair) -> Vec<Book> {
+        for cart in 0..20 {
+            pair.processes[1].default_cache().invalidate_tag(format!("cart:{cart}")).await.unwrap();
+        }
+        (0..50).map(Book).collect()
+    }
+    on_each_tier(async |pair| {
+        for process in [0, 0, 0, 1, 0] {
+            pair.call(process, shelf(pair)).await;
+        }
+        assert_eq!(pair.loads(), 2);
+    })
+    .await;
+}
+
+#[cache_put(book(id) = Some(Book(id)))]
+#[invalidates(tags = ["book:{id}", "loan:{id}"])]
+#[cache_put(stated(id) = Some(Book(id)))]
+async fn save(pair: &Pair, id: u64, meanwhile: impl Future<Output = ()>) {
+    pair.rows.lock().unwrap().insert(id);
+    meanwhile.await;
+}
+
+#[tokio::test]
+async fn the_values_of_a_write_survive_its_own_tags_only() {
+    on_each_tier(async |pair| {
+        let both = async || [book(pair, 7).await, stated(pair, 7).await];
+        assert_eq!(pair.call(1, loans(pair)).await, []);
+        pair.call(0, save(pair, 7, async {})).await;
+        for process in [0, 1] {
+            assert_eq!(pair.call(process, both()).await, [Some(Book(7)), Some(Book(7))]);
+        }
+        assert_eq!((pair.loads(), pair.call(1, loans(pair)).await), (1, vec![Loan(7)]));
+        for deleter in &pair.processes {
+            let delete = async {
+                pair.rows.lock().unwrap().clear();
+                deleter.default_cache().invalidate_tag("book:7").await.unwrap();
+            };
+            pair.call(0, save(pair, 7, delete)).await;
+            for process in [1, 0] {
+                assert_eq!(pair.call(process, both()).await, [None, None]);
+            }
+        }
+    })
+    .await;
+}

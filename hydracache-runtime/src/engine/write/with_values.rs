@@ -1,0 +1,177 @@
+//! A write that invalidates and also stores values. Its own tags spare these values. Those of a concurrent
+//! write do not, because that write may have changed the source later.
+//!
+//! A tag remembers only its latest invalidation, so the own one hides any other. The write therefore checks
+//! each value first, and then counts: if the shards of its tags have had only its own invalidations since,
+//! the value gets a stamp from after them.
+
+use foldhash::HashSet;
+
+use super::all_targets::{InCache, write_all};
+use super::{Intent, WriteKind};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::engine::{Engine, Initiator, RemoteWrite};
+use crate::entry::Entry;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::key::tag::implied;
+
+/// The outcome of a write intent.
+pub(crate) struct WrittenValue {
+    pub(crate) engine: Arc<Engine>,
+    pub(crate) intent: Intent,
+    /// `None` removes the key. Nobody else may have the entry yet.
+    pub(crate) entry: Option<Arc<Entry>>,
+    /// What the second tier has said before the source was written.
+    pub(crate) in_tier: Option<RemoteWrite>,
+}
+
+/// Invalidates the targets, stores the values, and then publishes one message for each cache.
+pub(crate) fn write_with_values(targets: &[InCache<'_>], values: Vec<WrittenValue>) -> WriteReceipt {
+    let key = |value: &WrittenValue| CacheInvalidation::Key(value.intent.key.as_str().to_owned());
+    let keys: Vec<_> = values.iter().map(|value| (Arc::clone(&value.engine), key(value))).collect();
+    let of_values = keys.iter().map(|(engine, key)| (&**engine, key, Initiator::Caller));
+    let all: Vec<_> = targets.iter().copied().chain(of_values).collect();
+    let mut values: Vec<_> = values.into_iter().map(|value| Storing::begin(value, targets)).collect();
+    let receipt = write_all(WriteKind::SourceChanged, &all, &mut |position, (engine, what, by)| {
+        if let Some(at) = position.checked_sub(targets.len()) {
+            values[at].store();
+        } else {
+            engine.invalidate_locally(what, by)?;
+            for value in values.iter_mut().filter(|one| one.value.engine.id() == engine.id()) {
+                value.count_own(what);
+            }
+        }
+        Ok(())
+    });
+    values.into_iter().for_each(Storing::share);
+    receipt
+}
+
+struct Storing {
+    value: WrittenValue,
+    /// The tags of the value that the write invalidates.
+    own_tags: HashSet<String>,
+    /// Their shards, each with the number of its invalidations if nobody else makes one.
+    expected: Vec<(usize, u64)>,
+}
+
+/// The names that an invalidation ends, once for each time.
+fn tags_of(what: &CacheInvalidation) -> Vec<String> {
+    let CacheInvalidation::Tag(tag) = what else { return Vec::new() };
+    implied::with_forms(tag).map(Into::into).collect()
+}
+
+impl Storing {
+    fn begin(mut value: WrittenValue, targets: &[InCache<'_>]) -> Self {
+        let WrittenValue { engine, entry, in_tier, .. } = &mut value;
+        let here: Vec<_> =
+            targets.iter().filter(|target| target.0.id() == engine.id()).map(|target| target.1).collect();
+        // First, so that a concurrent write is noticed either by the tier or by the checks here.
+        if let Some(permit) = in_tier.as_mut().and_then(|write| write.target.as_mut()) {
+            permit.join_write(&here);
+        }
+        let ended: HashSet<_> = here.into_iter().flat_map(tags_of).collect();
+        let names = entry.iter().flat_map(|entry| entry.tags.names());
+        let own_tags: HashSet<_> = names.filter(|tag| ended.contains(*tag)).map(str::to_owned).collect();
+        let (tags, mut expected) = (&engine.validity.tags, Vec::<(usize, u64)>::new());
+        for shard in own_tags.iter().map(|tag| tags.shard_of(tag)) {
+            if expected.iter().all(|known| known.0 != shard) {
+                expected.push((shard, tags.invalidations_in(shard)));
+            }
+        }
+        entry.take_if(|entry| !engine.validity.hold_since(&entry.tags, entry.stamp));
+        Self { value, own_tags, expected }
+    }
+
+    fn count_own(&mut self, what: &CacheInvalidation) {
+        for shard in tags_of(what).iter().map(|tag| self.value.engine.validity.tags.shard_of(tag)) {
+            self.expected.iter_mut().filter(|known| known.0 == shard).for_each(|known| known.1 += 1);
+        }
+    }
+
+    /// Leaves the entry invalid if another write may have reached it.
+    fn spare(&mut self) {
+        let WrittenValue { engine, entry: Some(entry), .. } = &mut self.value else { return };
+        let (validity, stamp) = (&engine.validity, engine.validity.seq());
+        let is_alone =
+            self.expected.iter().all(|(shard, count)| validity.tags.invalidations_in(*shard) == *count);
+        if (is_alone || planted(PlantedBug::ValueSurvivesOtherWrite))
+            && validity.others_hold_since(&entry.tags, entry.stamp, &|tag| self.own_tags.contains(tag))
+            && !engine.zones.may_have_missed(entry)
+        {
+            Arc::get_mut(entry).expect("the entry is not stored yet").stamp = stamp;
+        }
+    }
+
+    fn store(&mut self) {
+        if !self.own_tags.is_empty() {
+            self.spare();
+        }
+        let WrittenValue { engine, intent, entry, in_tier } = &mut self.value;
+        if !engine.close_intent(intent, entry.clone()) {
+            *in_tier = None;
+        }
+        if let Some(permit) = in_tier.as_mut().and_then(|write| write.target.as_mut()) {
+            permit.expect_overwrite();
+        }
+    }
+
+    /// Call it after the write was queued for the other processes.
+    fn share(self) {
+        let WrittenValue { engine, entry, in_tier, .. } = self.value;
+        if let Some((entry, RemoteWrite { target: Some(permit), copy_use, .. })) = entry.zip(in_tier) {
+            permit.overwrite(
+                &engine,
+                None,
+                entry,
+                copy_use,
+                engine.remote().and_then(|remote| remote.last_ticket()),
+            );
+        }
+    }
+}
+
+#[cfg(all(test, hydracache_shuttle, feature = "test-util", feature = "planted-bugs"))]
+mod models {
+    use super::*;
+    use crate::base::sync::{AtomicU64, Ordering::SeqCst};
+    use crate::entry::value::ValueFormat;
+    use crate::testing::models::{explore, must_detect};
+    use crate::{CacheOptions, HydraCache};
+
+    /// One write stores the row and invalidates its tag. Another one changes it, and invalidates `other`.
+    fn two_writes(other: &'static str) -> impl Fn() + Send + Sync {
+        move || {
+            let (cache, source) = (HydraCache::local().max_capacity(8).build(), Arc::new(AtomicU64::new(0)));
+            let second = shuttle::thread::spawn({
+                let (cache, source) = (cache.clone(), Arc::clone(&source));
+                move || {
+                    source.store(2, SeqCst);
+                    cache.invalidate_tag(other).fire();
+                }
+            });
+            let (engine, options) = (Arc::clone(&cache.engine), CacheOptions::new().tags(["row", "table"]));
+            let intent = engine.open_intent(cache.ops().owned_key("key").unwrap(), None);
+            source.store(1, SeqCst);
+            let entry =
+                cache.ops().outcome(&intent, 1_u64, &ValueFormat::write_only(), (&options, None)).ok();
+            let own = (&*cache.engine, &CacheInvalidation::Tag("row".to_owned()), Initiator::Caller);
+            write_with_values(&[own], vec![WrittenValue { engine, intent, entry, in_tier: None }]).fire();
+            second.join().unwrap();
+            assert!(cache.peek::<u64>("key").unwrap().is_none_or(|row| row == source.load(SeqCst)));
+        }
+    }
+
+    #[test]
+    fn a_value_survives_no_later_write() {
+        explore(two_writes("row"));
+        explore(two_writes("table"));
+    }
+
+    #[test]
+    fn a_write_that_does_not_count_is_noticed() {
+        must_detect(PlantedBug::ValueSurvivesOtherWrite, two_writes("row"));
+    }
+}
