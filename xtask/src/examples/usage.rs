@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 
 use super::compiler::Compiler;
 use super::example::Example;
@@ -18,11 +18,17 @@ const SERVICES: [&str; 4] = ["actix_diesel", "actuator", "kubernetes", "sandbox"
 /// They need or start a server.
 const WITH_SERVERS: [&str; 4] = ["airports", "cluster_three_nodes", "pg_change_feed", "redis_tier"];
 
-/// Examples that assert what a later release has changed on purpose, and the place of that assertion.
-const OUTDATED: [(&str, &str); 1] = [
+/// Examples that a later release has broken on purpose, and a part of their error. The page on upgrading states
+/// both changes.
+const OUTDATED: [(&str, &str); 2] = [
     // It expects that a failed write invalidates nothing. But such a write may have happened.
     ("f0551b1/invalidation", "invalidation.rs:121:"),
+    ("f0551b1/quickstart", "this argument is missing from the key"),
 ];
+
+/// Assertions that 1,000 callers share one load. A load that stalls on a busy machine gets a second one, so they are
+/// limits on time. Like the others, they count only in the part `speed` of the soak.
+const NEED_AN_IDLE_MACHINE: [&str; 2] = ["f41efbd/quickstart.rs:70:", "ef48b14/quickstart.rs:71:"];
 
 #[derive(Default)]
 pub(super) struct Addresses {
@@ -47,6 +53,23 @@ pub(super) fn is_small(example: &Example) -> bool {
 
 /// Returns what the example has done.
 pub(super) fn check(example: &Example, compiler: &Compiler, at: &Addresses) -> anyhow::Result<&'static str> {
+    let outdated = OUTDATED.iter().find(|(label, _)| *label == example.label());
+    match (compile_and_run(example, compiler, at), outdated) {
+        (Ok(_), Some(_)) => bail!("it passes, so it is not outdated"),
+        (Err(error), Some((_, part))) if error.to_string().contains(part) => Ok("stops where it is outdated"),
+        (Err(error), None) if is_due_to_a_busy_machine(&error.to_string()) => {
+            Ok("stops at an assertion that needs an idle machine; `cargo xtask soak speed` checks it")
+        }
+        (outcome, _) => outcome,
+    }
+}
+
+fn is_due_to_a_busy_machine(error: &str) -> bool {
+    std::env::var_os("HYDRACACHE_SPEED_LIMITS").is_none()
+        && NEED_AN_IDLE_MACHINE.iter().any(|place| error.contains(place))
+}
+
+fn compile_and_run(example: &Example, compiler: &Compiler, at: &Addresses) -> anyhow::Result<&'static str> {
     let folder = tempfile::tempdir()?;
     let program = folder.path().join(&example.name);
     if SERVICES.contains(&&*example.name) {
@@ -55,13 +78,7 @@ pub(super) fn check(example: &Example, compiler: &Compiler, at: &Addresses) -> a
     compiler.compile(example, "link", &program)?;
     // Two versions of an example would use the same tables and keys.
     let _turn = (!is_small(example)).then(|| at.turn.lock());
-    let printed = workspace::output(&mut command(&example.name, folder.path(), at)?);
-    if let Some((_, place)) = OUTDATED.iter().find(|(label, _)| *label == example.label()) {
-        let error = printed.err().context("it passes, so it is not outdated")?;
-        ensure!(error.to_string().contains(place), error);
-        return Ok("runs up to its outdated assertion");
-    }
-    let printed = printed?;
+    let printed = workspace::output(&mut command(&example.name, folder.path(), at)?)?;
     if let Some(expected) = &example.last_line {
         ensure!(printed.lines().last() == Some(expected), "the last line is not `{expected}`:\n{printed}");
     }

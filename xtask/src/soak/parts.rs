@@ -179,6 +179,8 @@ const SPEED: &[Job] = &[
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
     timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),
     Job::tests("writes to a full outbox", "feeds", FULL_OUTBOX),
+    Job::xtask("single-flight in earlier examples", &["earlier-examples", "quickstart"])
+        .count("HYDRACACHE_SPEED_LIMITS", 1),
 ];
 
 const fn timed(what: &'static str, program: &'static str, filters: &'static [&'static str]) -> Job {
