@@ -69,6 +69,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         println!("another client ran: {update}");
         assert_eq!(airports.name("EGLL").await?, "Heathrow");
         println!("pg_change_feed: {} loads, {} change", airports.loads(), feed.status().applied);
+        feed.stop().await;
         return Ok(());
     }
     println!("Run this command, or any other change to the table:\n\n    psql {url} -c \"{update}\"\n");

@@ -9,7 +9,7 @@ use std::panic::Location;
 use std::sync::{LazyLock, Mutex, PoisonError};
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::cache_id;
+use hydracache_runtime::db_support::{ProblemKind, cache_id, problems_of};
 
 use super::read::CacheRead;
 use crate::cache::DbCache;
@@ -48,15 +48,14 @@ impl Statements {
             return None;
         }
         Some(format!(
-            "the cache key `{key}` is used for two statements, so one of them can return the result of the other: `{first}` \
-             ({place}) and `{sql}` ({at}); give one of them its own `key`, or make them equal"
+            "the cache key `{key}` is used for two statements, `{first}` ({place}) and `{sql}` ({at})"
         ))
     }
 }
 
 impl<V: CacheValue> CacheRead<V> {
-    /// Logs a warning if the key of this read was used with another statement. `sql` is `None` if the driver
-    /// does not show it.
+    /// Reports a problem if the key of this read was used with another statement. `sql` is `None` if the
+    /// driver does not show it.
     pub(crate) fn check_statement(&self, sql: Option<&str>, at: Place) {
         if !cfg!(debug_assertions) {
             return;
@@ -65,8 +64,10 @@ impl<V: CacheValue> CacheRead<V> {
         let mut statements = STATEMENTS.lock().unwrap_or_else(PoisonError::into_inner);
         let warning = statements.record(cache_id(self.view.cache()), key, sql, at);
         drop(statements);
-        if let Some(warning) = warning {
-            tracing::warn!("{warning}");
+        if let Some(why) = warning
+            && let Some(problem) = problems_of(self.view.cache()).add(ProblemKind::TwoStatements, &why, &why)
+        {
+            tracing::warn!("{problem}");
         }
     }
 

@@ -1,9 +1,10 @@
 //! The hooks on the connections.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, Once, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use ::sqlx::SqliteConnection;
+use hydracache_runtime::db_support::{ProblemKind, problems_of};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
@@ -26,18 +27,18 @@ pub struct SqliteFeed {
 struct Shared {
     tables: Arc<[WatchedTable]>,
     work: mpsc::UnboundedSender<Work>,
-    warned: Once,
 }
 
 impl Shared {
     fn committed(&self, reported: Reported) {
         if reported.lacks_former_ids() {
-            self.warned.call_once(|| {
-                tracing::warn!(
-                    "a SQLite connection was attached before a watched table was created, so each of its updates invalidates \
-                     everything; run migrations before the pool connects, or call `attach` again after them"
-                );
-            });
+            let why = "it was attached before a watched table was created";
+            for table in &*self.tables {
+                if let Some(problem) = problems_of(table.db.cache()).add(ProblemKind::AttachedEarly, "", &why)
+                {
+                    tracing::warn!("{problem}");
+                }
+            }
         }
         if let Some(changes) = reported.into_changes() {
             invalidate(&self.tables, &changes);
@@ -67,7 +68,7 @@ impl SqliteFeed {
         work: mpsc::UnboundedSender<Work>,
         task: JoinHandle<()>,
     ) -> Self {
-        let shared = Arc::new(Shared { tables, work, warned: Once::new() });
+        let shared = Arc::new(Shared { tables, work });
         Self { shared, task: Arc::new(AbortOnDrop(task)) }
     }
 

@@ -16,14 +16,14 @@ use crate::engine::TaskScope;
 use crate::engine::frame::with_reads;
 use crate::engine::{Engine, Frame, tracked_in};
 use crate::entry::encoding::{self, PostcardCodec};
-use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
-use crate::functions::for_peers::report_obstacle;
+use crate::functions::for_peers::report_problem;
 use crate::functions::loader::{Loading, encode, not_provided};
 use crate::functions::runtime::Runtime;
 use crate::functions::runtime::with_function;
 use crate::load::error_sharing::ErrorProbe;
 use crate::nested::Reads;
+use crate::problem::ProblemKind;
 use crate::sharing::cluster::PeerValue;
 use crate::sharing::dependencies::dependencies_for_peer;
 
@@ -107,7 +107,7 @@ impl Asked {
     {
         let bytes = if self.is_for_peer {
             encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version())
-                .inspect_err(|error| report_obstacle(site, Obstacle::NotEncoded, error))?
+                .inspect_err(|error| report_problem(site, ProblemKind::NotEncoded, error))?
         } else {
             encode(site.name(), "the value", value)?
         };

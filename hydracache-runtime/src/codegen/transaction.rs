@@ -3,17 +3,18 @@
 //! What a read sees there may never be committed, so it bypasses the cache. What a write changes there is not
 //! visible before the commit, so a concurrent read would cache the old row again after an invalidation.
 
-use std::collections::BTreeSet;
+use std::fmt;
 use std::panic::Location;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::connection_types::ConnectionType;
-use crate::base::sync::PlainMutex;
 use crate::cache::commit_list::CommitList;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::{InDoubtWrite, frame};
+use crate::functions::runtime::with_problems;
 use crate::functions::test_failure;
+use crate::problem::{ProblemKind, report};
 
 /// The state of an argument that may be a connection.
 #[derive(Debug)]
@@ -65,13 +66,11 @@ impl TransactionState {
         if let Self::Unknown(name) = self
             && name.contains("Connection")
             && let Some((_, feature)) = features.iter().find(|(path, _)| name.contains(path))
-            && is_first_warning(place)
         {
-            tracing::warn!(
-                "the write at {place} cannot tell whether its `{name}` is in a transaction, where it would invalidate too \
-                 early; take the type of the connection or `impl Connection`, enable the feature `{feature}` of `hydracache`, \
-                 and use the version of the driver that it supports"
+            let why = format_args!(
+                "needs the feature `{feature}` of `hydracache` to tell whether its `{name}` is in a transaction"
             );
+            report_write(ProblemKind::UnknownConnection, place, why);
         }
     }
 }
@@ -168,7 +167,8 @@ impl Connections {
         } else if let Some(name) = self.undecided.filter(|_| !is_repeated()) {
             // Most such connections are in no transaction, so caching goes on.
             pending.mark_in_doubt(InDoubtWrite::Failed);
-            report_undecided(name, place);
+            let why = format_args!("cannot tell whether its `{name}` is in a transaction");
+            report_write(ProblemKind::UndecidedWrite, place, why);
         }
     }
 
@@ -187,26 +187,14 @@ fn report_open_transaction(place: &'static Location<'static>) {
          `#[invalidates]` with the same targets on the function that commits"
     );
     test_failure::report(&message);
-    if is_first_warning(place) {
-        tracing::warn!(
-            "{message}. Until then, its targets are not cached in this process for the `abandoned_write_timeout`, and \
-             are invalidated again after it"
-        );
-    }
+    report_write(
+        ProblemKind::OpenTransaction,
+        place,
+        format_args!("has returned inside an open transaction"),
+    );
 }
 
 #[cold]
-fn report_undecided(name: &str, place: &'static Location<'static>) {
-    if is_first_warning(place) {
-        tracing::warn!(
-            "the write at {place} cannot tell whether its `{name}` is in a transaction, where it would invalidate too early; \
-             pass the pool, name the type of the argument, or put `#[invalidates]` with the same targets on the function that \
-             commits. Until then, its targets are invalidated again after the `abandoned_write_timeout`"
-        );
-    }
-}
-
-fn is_first_warning(place: &'static Location<'static>) -> bool {
-    static WARNED: PlainMutex<BTreeSet<&'static Location<'static>>> = PlainMutex::new(BTreeSet::new());
-    WARNED.lock().insert(place)
+fn report_write(kind: ProblemKind, place: &Location<'_>, why: fmt::Arguments<'_>) {
+    with_problems(|all| report!(all, kind, &place.to_string(), "the write at {place} {why}"));
 }

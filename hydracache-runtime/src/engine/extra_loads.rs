@@ -17,7 +17,8 @@ use crate::base::sync::Arc;
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::entry::Entry;
-use crate::event::{Budget, Count, ExtraLoad, MAX_QUEUED, Obstacle, Permit};
+use crate::event::{Budget, Count, ExtraLoad, MAX_QUEUED, Permit};
+use crate::problem::ProblemKind;
 
 /// How often a call that waits for a permit asks again without being woken.
 pub(crate) const ASK_FOR_PERMIT_EVERY: Duration = Duration::from_millis(250);
@@ -79,7 +80,7 @@ impl Refreshing {
         let now = claim.engine.now();
         if self.kind == ExtraLoad::Refresh && now > harmless_until {
             let why = format_args!("a refresh has waited {:.0?} for its turn", now.since(since));
-            claim.report_obstacle(Obstacle::ExtraLoads, &why);
+            claim.report_problem(ProblemKind::ExtraLoads, &why);
         }
     }
 
@@ -120,7 +121,10 @@ impl Claim {
         }
         if self.budget().is_queue_full(kind) {
             self.count(Count::DeferredLoad);
-            self.report_obstacle(Obstacle::ExtraLoads, &format_args!("{MAX_QUEUED} refreshes were waiting"));
+            self.report_problem(
+                ProblemKind::ExtraLoads,
+                &format_args!("{MAX_QUEUED} refreshes were waiting"),
+            );
             return None;
         }
         Some(Refreshing::new(entries, kind, None, Some(self.wait_of(&entries[0]))))
@@ -185,7 +189,7 @@ impl Claim {
     pub(crate) fn report_deferred(&self) {
         self.count(Count::DeferredLoad);
         let why = format_args!("{} were running already", self.engine.config.max_extra_loads);
-        self.report_obstacle(Obstacle::ExtraLoads, &why);
+        self.report_problem(ProblemKind::ExtraLoads, &why);
     }
 
     #[inline]

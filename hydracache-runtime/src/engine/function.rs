@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::key::tag::Tag;
+use crate::problem::Problems;
 
 /// An annotated function, as the layers below `functions` see it. It is shown with its place in the source
 /// code.
@@ -31,8 +32,8 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     fn invalidating_attribute(&self) -> String;
 
     /// A load has ended because its caller gave up. If all callers time out before the source answers, the
-    /// cache is never filled. So the first such load is logged.
-    fn report_lost_load(&self);
+    /// cache is never filled. So the first such load is a problem.
+    fn report_lost_load(&self, problems: &Problems);
 
     /// The name of the annotated write at a place.
     fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str>;

@@ -11,15 +11,15 @@
 //! 3. **It stays in its process.** The second tier does not get it, and the owner of a key allows no copy.
 //! 4. **A waiter takes it only if it has arrived before that end.**
 
-use std::collections::BTreeSet;
 use std::panic::Location;
 
 use super::{Claim, Engine, EntrySpec, SourceChoice, frame};
-use crate::base::sync::{Arc, PlainMutex};
+use crate::base::sync::Arc;
 use crate::base::time::clock::{Clock, Tick, nanos};
 use crate::key::tag::EntryTags;
 use crate::lease::{Marker, SeenMarkers};
 use crate::nested::{Changed, Kind};
+use crate::problem::{ProblemKind, report};
 
 /// Only two changes of a name are known. If both are recent, an earlier one may be missing too, and its lag
 /// may be almost over. Such a value is used for one of this many parts of the lag. Not using it at all would
@@ -60,11 +60,12 @@ pub fn choose_source<T>(primary: T, replica: T) -> T {
 }
 
 fn warn_without_lag(place: &'static Location<'static>) {
-    static WARNED: PlainMutex<BTreeSet<&Location<'_>>> = PlainMutex::new(BTreeSet::new());
-    if frame::parent().is_some_and(|load| load.settings.lag == 0) && WARNED.lock().insert(place) {
-        tracing::warn!(
-            "`choose_source` at {place} runs inside a load without a `lag`, so it returns the primary; add `lag = \"2s\"`, \
-             or as long as the replica may be behind"
+    if let Some(load) = frame::parent().filter(|load| load.settings.lag == 0) {
+        report!(
+            load.engine.profile(load.counters.as_ref()).problems,
+            ProblemKind::SourceWithoutLag,
+            load.tags.namespace_name(),
+            "`choose_source` at {place} runs inside a load without a `lag`, so it returns the primary"
         );
     }
 }

@@ -8,10 +8,11 @@ use crate::base::sync::Arc;
 use crate::entry::Entry;
 use crate::event::{
     CacheEventKind, CacheEventOrigin, CacheEvents, Count, Counters, EventListener, Filter, ListenerHandle,
-    MissReason, Obstacle, Profile, Watched,
+    MissReason, Profile, Watched,
 };
 use crate::key::Key;
 use crate::key::{KeyRef, StoreKey};
+use crate::problem::{ProblemKind, Problems};
 
 /// Keeps records of a cache for its operators. `observe/` implements it.
 pub(crate) trait Observer: Any + Send + Sync {
@@ -153,25 +154,29 @@ impl Engine {
         self.profile(function).record_read(key.split(':').next().unwrap_or_default());
     }
 
-    /// Counts a lasting reason why a value is not stored or not shared. Its first case in a function, or in a
-    /// namespace of direct calls, is logged and shown on the live page.
+    /// The problems of the cache itself, and of its direct calls.
+    pub(crate) fn problems(&self) -> &Problems {
+        &self.profile(None).problems
+    }
+
+    /// Counts a problem of a call. Its first case in a function, or in a namespace of direct calls, is logged
+    /// and remembered.
     #[cold]
-    pub(crate) fn report_obstacle(
+    pub(crate) fn report_problem(
         &self,
         function: Option<&Arc<Counters>>,
         namespace: &str,
-        obstacle: Obstacle,
+        kind: ProblemKind,
         why: &dyn Display,
     ) {
-        let (_, effect, fix) = obstacle.facts();
-        if let Some(count) = Count::of_obstacle(obstacle) {
+        if let Some(count) = Count::of_problem(kind) {
             self.count(function, count);
         }
-        if self.profile(function).obstacles.add(obstacle, namespace, why) {
+        if let Some(problem) = self.profile(function).problems.add(kind, namespace, why) {
             tracing::warn!(
                 function = crate::base::error::unescaped(namespace),
                 cache = self.config.name,
-                "{effect}: {why}. {fix}. Further cases are counted, but not logged"
+                "{problem}. Further cases are not logged"
             );
         }
     }

@@ -29,7 +29,7 @@ pub(crate) trait Remote: Any + Send + Sync {
     fn backlog(&self) -> Option<Backlog>;
 
     /// Tells the cache its name in a runtime, which is empty for the default cache, and all caches there.
-    fn enter_runtime(&self, name: &str, all: &mut dyn Iterator<Item = &Engine>);
+    fn enter_runtime(&self, engine: &Engine, name: &str, all: &mut dyn Iterator<Item = &Engine>);
 
     /// The sweeper calls it several times a second.
     fn tick(&self);

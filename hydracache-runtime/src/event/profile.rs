@@ -8,8 +8,8 @@ use smol_str::SmolStr;
 
 use super::durations::Durations;
 use super::miss_reason::{MissReason, Misses};
-use super::obstacle::Obstacles;
 use crate::base::sync::{Arc, PlainMutex};
+use crate::problem::Problems;
 
 /// What the misses and loads of a function are like. Recorded only while the cache is observed, and never by
 /// a hit.
@@ -35,7 +35,7 @@ pub(crate) struct Profile {
     /// number.
     many_queries: PlainMutex<Option<(SmolStr, u32)>>,
     /// Recorded also if nobody observes the cache.
-    pub(crate) obstacles: Obstacles,
+    pub(crate) problems: Problems,
 }
 
 /// A load that failed.

@@ -11,7 +11,7 @@ use super::runtime::{Runtime, with_function};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::engine::InScope;
-use crate::event::Obstacle;
+use crate::problem::ProblemKind;
 use crate::sharing::cluster::{PeerFunctions, PeerValue};
 use crate::sharing::session;
 
@@ -39,7 +39,7 @@ impl PeerFunctions for Registry {
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
         let (runtime, loading) = self.begin_load(function, version, arguments).inspect_err(|error| {
             if let Some(loader) = self.loader(function).filter(|_| error.kind() == ErrorKind::Decode) {
-                let report = || report_obstacle(loader.function(), Obstacle::Arguments, error);
+                let report = || report_problem(loader.function(), ProblemKind::Arguments, error);
                 self.runtime().task_scope().enter(report);
             }
         })?;
@@ -48,10 +48,10 @@ impl PeerFunctions for Registry {
 }
 
 /// Reports why a function cannot answer another node.
-pub(crate) fn report_obstacle(site: &'static CallSite, obstacle: Obstacle, why: &Error) {
+pub(crate) fn report_problem(site: &'static CallSite, kind: ProblemKind, why: &Error) {
     with_function(site, |state| {
         if let Some((state, cache)) = state.and_then(|state| Some((state, state.cache.as_ref()?))) {
-            cache.engine.report_obstacle(Some(state.counters()), site.escaped_namespace(), obstacle, why);
+            cache.engine.report_problem(Some(state.counters()), site.escaped_namespace(), kind, why);
         }
     });
 }

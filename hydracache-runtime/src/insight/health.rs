@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::numbers::{float, spell};
+use super::problems::ListedWarning;
 use super::warnings::{self, Facts, Warning};
 use super::{Insight, Watched};
 use crate::audit::AuditReport;
@@ -22,7 +23,7 @@ use crate::sharing::{link, session};
 pub struct HealthReport {
     status: Status,
     checks: Vec<Check>,
-    warnings: Vec<Warning>,
+    warnings: Vec<ListedWarning>,
     #[serde(skip_serializing_if = "Option::is_none")]
     audit: Option<AuditReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,10 +64,14 @@ impl Insight {
         let checks: Vec<_> =
             self.caches.iter().flat_map(checks_of).chain(of_cluster).map(Check::without_secrets).collect();
         let all_well = checks.iter().all(|check| check.ok);
+        let mut warnings = self.problems();
+        warnings
+            .extend((0..self.subjects.len()).flat_map(|at| self.warnings_of(at)).map(ListedWarning::from));
+        warnings.sort_by_key(ListedWarning::rank);
         let audit = self.audit();
         HealthReport {
             status: if all_well { Status::Serving } else { Status::Degraded },
-            warnings: (0..self.subjects.len()).flat_map(|at| self.warnings_of(at)).collect(),
+            warnings,
             checks,
             audit_coverage: audit.is_some().then(AuditCoverage::of_this_process),
             audit,

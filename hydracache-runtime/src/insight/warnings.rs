@@ -18,7 +18,6 @@ use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::call_site::CallSite;
 use crate::functions::config::variable_of_function;
 use crate::functions::submitted::functions;
-use crate::observe::without_secrets;
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;
@@ -81,7 +80,7 @@ pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
         [never_expires_in_use, new_key_on_every_call, ended_by_inner_values, invalidated_often, cheap_load];
     let others = [loads_fail, never_called, many_queries, misses_arrive_apart];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
-    others.iter().filter_map(|rule| rule(facts)).chain(obstacles(facts)).chain(wasteful).collect()
+    others.iter().filter_map(|rule| rule(facts)).chain(wasteful).collect()
 }
 
 impl Facts<'_> {
@@ -253,20 +252,6 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     let latest = facts.because.as_ref().map(|because| format!(": lately {because}")).unwrap_or_default();
     let text = format!("Hardly hits, because the cached values that it reads keep changing{latest}");
     Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
-}
-
-/// The lasting reasons why values are not stored or not shared.
-fn obstacles(facts: &Facts<'_>) -> Vec<Warning> {
-    let profile = facts.subject.counters().and_then(|counters| counters.profile());
-    let all = profile.map(|profile| profile.obstacles.all()).unwrap_or_default();
-    all.into_iter()
-        .map(|met| {
-            let (kind, effect, fix) = met.obstacle.facts();
-            let (first, rest) = effect.split_at(1);
-            let text = format!("{}{rest}: {}", first.to_uppercase(), without_secrets(&met.why));
-            facts.warning(Severity::Warning, kind, text, fix.to_owned())
-        })
-        .collect()
 }
 
 fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {

@@ -6,10 +6,11 @@ use crate::engine::{Engine, Fact, Function, track_stale};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::entry::load_policy::{Decision, LoadPolicy};
-use crate::event::{CacheEventKind, Count, Counters, Obstacle};
+use crate::event::{CacheEventKind, Count, Counters};
 use crate::key::KeyRef;
 use crate::key::tag::{EntryTags, TagVersion};
 use crate::memory::InsertionCount;
+use crate::problem::ProblemKind;
 
 /// Access to one cache, with the counters and the namespace of a typed view or an annotated function.
 #[derive(Debug, Clone, Copy)]
@@ -163,11 +164,11 @@ pub(crate) enum HitAction {
 }
 
 impl KeyOps<'_> {
-    /// See [`Engine::report_obstacle`].
+    /// See [`Engine::report_problem`].
     #[cold]
-    pub(crate) fn report_obstacle(&self, obstacle: Obstacle, why: &dyn std::fmt::Display) {
+    pub(crate) fn report_problem(&self, kind: ProblemKind, why: &dyn std::fmt::Display) {
         let tags = EntryTags::new(self.namespace_version());
-        self.engine.report_obstacle(self.counters, tags.namespace_name(), obstacle, why);
+        self.engine.report_problem(self.counters, tags.namespace_name(), kind, why);
     }
 }
 

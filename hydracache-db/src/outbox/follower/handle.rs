@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use hydracache_runtime::db_support::{ProblemKind, problems_of};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -72,7 +73,7 @@ impl Shared {
 }
 
 /// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower). Dropping it stops the follower,
-/// which is logged as a warning.
+/// which is reported as a problem.
 ///
 /// Without the follower, the caches learn nothing of other processes. So everything in their memory is
 /// invalidated when it stops. What is cached or read from a second tier later may be stale.
@@ -142,11 +143,14 @@ impl Drop for FollowerHandle {
     fn drop(&mut self) {
         self.task.abort();
         self.targets.distrust_memory();
-        if !self.is_stopping {
-            tracing::warn!(
-                "the handle of an outbox follower was dropped, so its caches no longer learn of other processes; keep the \
-                 handle as long as the service runs, or call `stop`"
-            );
+        if self.is_stopping {
+            return;
+        }
+        let why = "the handle of an outbox follower was dropped";
+        for cache in self.targets.caches() {
+            if let Some(problem) = problems_of(cache).add(ProblemKind::DroppedFollower, "", &why) {
+                tracing::warn!(cache = cache.name(), "{problem}");
+            }
         }
     }
 }

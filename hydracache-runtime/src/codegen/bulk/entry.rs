@@ -12,11 +12,11 @@ use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
-use crate::event::Obstacle;
 use crate::functions::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Miss, ReadAction, decide, look_up};
+use crate::problem::ProblemKind;
 
 /// What a bulk call wants to know of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -95,7 +95,7 @@ impl<F: CachedFn> Entries<'_, F> {
     pub fn when_known(self, holds: Option<bool>) -> Self {
         if holds.is_none() {
             let why = "it cannot evaluate the `when` or `enabled` of this function";
-            warn_of(self.function.describe().values.site, Obstacle::UnknownCondition, &why);
+            warn_of(self.function.describe().values.site, ProblemKind::UnknownCondition, &why);
         }
         self.when(holds == Some(true))
     }

@@ -5,9 +5,9 @@ use crate::engine::claim::Claim;
 use crate::engine::frame::keep_private;
 use crate::engine::recursion::Recursions;
 use crate::entry::Entry;
-use crate::event::Obstacle;
 use crate::key::version_of;
 use crate::nested::{Dependencies, name_prefix};
+use crate::problem::ProblemKind;
 
 /// From this many queries of one function in one loader, the live page warns.
 const MANY_QUERIES: u32 = 10;
@@ -72,7 +72,10 @@ impl Claim {
         let Some(reads) = self.reads.get() else { return };
         let has_done_so = !is_stored && reads.has_written();
         if self.engine.version_table().always_invalidates_itself(self.key.hash_value(), has_done_so) {
-            self.report_obstacle(Obstacle::InvalidatesItself, &"that has happened in several loads in a row");
+            self.report_problem(
+                ProblemKind::InvalidatesItself,
+                &"that has happened in several loads in a row",
+            );
         }
     }
 

@@ -12,12 +12,12 @@ use crate::engine::claim::Claim;
 use crate::engine::recursion::{Recursions, States};
 use crate::engine::{Engine, untracked_sync};
 use crate::entry::{Depth, Entry};
-use crate::event::Obstacle;
 use crate::key::tag::TagVersion;
 use crate::key::{version_of, without_version};
 use crate::memory::Size;
 use crate::memory::store::Displaced;
 use crate::nested::{Dependencies, Kind, has_prefix, name_prefix};
+use crate::problem::ProblemKind;
 
 /// What the recursions of a cache may keep, if that is bounded in entries.
 const MAX_BYTES: u64 = 1 << 30;
@@ -188,7 +188,7 @@ impl Claim {
             let (limit, unit) =
                 (room.size().weight(), if room.size().is_in_bytes() { "bytes" } else { "entries" });
             let why = format_args!("{count} states exceed the limit of {limit} {unit}");
-            self.report_obstacle(Obstacle::LargeRecursion, &why);
+            self.report_problem(ProblemKind::LargeRecursion, &why);
         }
     }
 

@@ -1,17 +1,24 @@
-//! [`Runtime::problems`]: the warnings of the log, for a program that has none.
+//! [`Runtime::problems`] and stderr: how problems reach a program that has no log.
 
 use std::collections::HashSet;
+use std::io::Write as _;
+
+use tracing::subscriber::NoSubscriber;
 
 use super::Runtime;
-use crate::event::Profile;
-use crate::sharing::second_tier::tier_problems;
+use crate::event::Counters;
+use crate::observe::without_secrets;
+use crate::problem::{Harm, OF_PROCESS, Problem, Problems};
+use crate::sharing::second_tier::{tier_limitations, tier_problems};
 
 impl Runtime {
-    /// What has kept values from being stored or found so far, as sentences for the user. Usually empty.
+    /// The lasting mistakes that the cache has noticed so far, each with its fix. Usually empty.
     ///
-    /// These are the problems of the second tiers, such as a full disk, and those of single functions, such
-    /// as a value that cannot be encoded. No call fails for them. So a command without a `tracing` subscriber
-    /// prints them before it ends. The wording may change between releases.
+    /// Those that can cause old values come first, such as a misspelled tag. The others cost loads, such as a
+    /// full disk. No call fails for them. So a command without a `tracing` subscriber prints them before it
+    /// ends. The wording may change between releases.
+    ///
+    /// Only the installed runtime has the problems of the whole program, such as those of its tags.
     ///
     /// ```
     /// for problem in hydracache_runtime::Runtime::current().problems() {
@@ -19,25 +26,47 @@ impl Runtime {
     /// }
     /// ```
     pub fn problems(&self) -> Vec<String> {
-        let mut all = Vec::new();
+        let plain = |problem: Problem| (problem.harm(), problem.to_string());
+        let mut all: Vec<_> = self.general_problems().into_iter().map(plain).collect();
         for cache in self.caches().chain(&self.other_caches()) {
-            all.extend(tier_problems(&cache.engine));
-            all.extend(obstacles(cache.name(), cache.engine.profile(None)));
+            let engine = &cache.engine;
+            all.extend(tier_problems(engine).into_iter().map(plain));
+            all.extend(tier_limitations(engine).into_iter().map(|text| (Harm::Loads, text)));
+            all.extend(named(cache.name(), engine.direct_counters()));
+            all.extend(engine.queries().all().flat_map(|query| named(&query.name, &query.counters)));
         }
         for (site, state) in self.functions() {
-            if let Some(profile) = state.known_counters().and_then(|counters| counters.profile()) {
-                all.extend(obstacles(site.name(), profile));
-            }
+            all.extend(state.known_counters().into_iter().flat_map(|counters| named(site.name(), counters)));
         }
+        all.sort_by_key(|(harm, _)| *harm);
         let mut seen = HashSet::new();
-        all.retain(|problem| seen.insert(problem.clone()));
+        all.iter().map(|(_, text)| without_secrets(text)).filter(|text| seen.insert(text.clone())).collect()
+    }
+
+    /// The problems that belong to no function and no cache.
+    pub(crate) fn general_problems(&self) -> Vec<Problem> {
+        let mut all = self.own_problems().all();
+        if self.is_installed() {
+            all.extend(OF_PROCESS.all());
+        }
         all
+    }
+
+    pub(in crate::functions) fn own_problems(&self) -> &Problems {
+        &self.0.problems
     }
 }
 
-fn obstacles(name: &str, profile: &Profile) -> impl Iterator<Item = String> {
-    profile.obstacles.all().into_iter().map(move |met| {
-        let (_, effect, fix) = met.obstacle.facts();
-        format!("`{name}`: {effect}: {}. {fix}", met.why)
-    })
+fn named(name: &str, counters: &Counters) -> impl Iterator<Item = (Harm, String)> {
+    counters.problems().into_iter().map(move |problem| (problem.harm(), format!("`{name}`: {problem}")))
+}
+
+/// Tells a developer who has no log what `install` would have refused.
+pub(super) fn print_without_log(refusals: &[String]) {
+    if cfg!(debug_assertions) && tracing::dispatcher::get_default(tracing::Dispatch::is::<NoSubscriber>) {
+        for refusal in refusals {
+            // `eprintln!` would panic on a closed pipe.
+            _ = writeln!(std::io::stderr(), "hydracache: {}", without_secrets(refusal));
+        }
+    }
 }

@@ -3,7 +3,6 @@
 mod text;
 
 use std::any::type_name;
-use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -11,7 +10,7 @@ use serde::Serialize;
 
 use self::text::{Failure, text_of};
 use super::{KeySegment, SegmentWriter};
-use crate::base::sync::PlainMutex;
+use crate::problem::{OF_PROCESS, ProblemKind, report};
 
 /// Makes a part of a key from a value that implements `Serialize`, such as a type of another crate.
 ///
@@ -27,7 +26,7 @@ use crate::base::sync::PlainMutex;
 ///   varies, so does the key: a read may miss, and so may an invalidation by key. Give such entries a tag
 ///   without the set, and invalidate that.
 /// - If `Serialize` **fails**, the call gets a key that no other call has, so the function runs each time.
-///   The first failure of a type is logged as a warning.
+///   The first failure of a type is reported as a problem.
 ///
 /// ```
 /// use std::collections::HashSet;
@@ -61,13 +60,12 @@ impl<T: Serialize> KeySegment for Serialized<T> {
 /// value's string starts with `!`.
 #[cold]
 fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'_>) {
-    static WARNED: PlainMutex<BTreeSet<&str>> = PlainMutex::new(BTreeSet::new());
-    if WARNED.lock().insert(name) {
-        tracing::warn!(
-            "a `{name}` in a key cannot be serialized, so calls with it never hit: {failure}; correct its `Serialize`, \
-             or make the key from its fields"
-        );
-    }
+    report!(
+        OF_PROCESS,
+        ProblemKind::KeyNotSerialized,
+        name,
+        "a `{name}` in a key cannot be serialized: {failure}"
+    );
     let is_tag = out.mark_ignored_case();
     out.text("!");
     if !is_tag {

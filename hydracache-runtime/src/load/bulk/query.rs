@@ -9,10 +9,11 @@ use crate::engine::flights::Cancellation;
 use crate::engine::loader::BulkLoader;
 use crate::engine::{Claim, cycle};
 use crate::entry::validity::ReadStamp;
-use crate::event::{Count, Obstacle};
+use crate::event::Count;
 use crate::load::limits::{Limits, Stopped};
 use crate::load::loader_frame::LoaderFrame;
 use crate::load::{Failure, Leader};
+use crate::problem::ProblemKind;
 
 /// Leaders, with the positions of their keys.
 pub(super) type Leaders = Vec<(usize, Leader)>;
@@ -120,10 +121,10 @@ impl Query {
         // It may be the row of an absent key, in a source that ignores case.
         let unasked = loader.count_rows();
         if unasked > 0 && self.options.caches_absence && !absent.is_empty() {
-            claim.report_obstacle(Obstacle::UnaskedKey, &format_args!("it has returned {unasked} of them"));
+            claim.report_problem(ProblemKind::UnaskedKey, &format_args!("it has returned {unasked} of them"));
         }
         if stores_unasked {
-            loader.store_rows(self.read_stamp, &|error| claim.report_obstacle(Obstacle::NotStored, &error));
+            loader.store_rows(self.read_stamp, &|error| claim.report_problem(ProblemKind::NotStored, &error));
         }
         // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.
         for leader in absent {

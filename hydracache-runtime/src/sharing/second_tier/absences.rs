@@ -11,10 +11,10 @@ use crate::base::error::CacheResult;
 use crate::base::sync::PlainMutex;
 use crate::engine::Claim;
 use crate::entry::Entry;
-use crate::event::Obstacle;
 use crate::invalidation::CacheInvalidation;
 use crate::key::tag::implied::Implied;
 use crate::lease::Marker;
+use crate::problem::ProblemKind;
 use crate::sharing::tier::TierRead;
 
 /// How many absent keys are watched for a second load.
@@ -47,7 +47,7 @@ impl Absences {
             let why = format_args!(
                 "the function states neither `{entity}:{{id}}` nor the collection of that entity"
             );
-            claim.report_obstacle(Obstacle::EveryTag, &why);
+            claim.report_problem(ProblemKind::EveryTag, &why);
         }
     }
 }

@@ -6,6 +6,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::SecondTier;
 use crate::key::definitions::Declared;
+use crate::problem::{ProblemKind, Problems, report};
 
 /// What a cache is in its runtime.
 #[derive(Debug, Clone, Copy, Default)]
@@ -34,15 +35,20 @@ impl SecondTier {
     }
 
     /// Only the first name of a cache counts. That of the default cache is empty.
-    pub(in crate::sharing) fn enter_runtime<'a>(&self, name: &str, mut all: impl Iterator<Item = &'a Self>) {
+    pub(in crate::sharing) fn enter_runtime<'a>(
+        &self,
+        name: &str,
+        problems: &Problems,
+        mut all: impl Iterator<Item = &'a Self>,
+    ) {
         let has_siblings = all.any(|other| self.is_sibling_of(other));
         let needs_label = !name.is_empty() && (has_siblings || self.names.are_default());
         let label = if needs_label { xxh3_64(name.as_bytes()) } else { 0 };
         if self.role.set(Role { label, has_siblings }).is_ok() && needs_label && has_siblings {
-            tracing::warn!(
-                "the cache `{name}` has the same `name` as another one on its second tier, so a flush, an invalidation \
-                 or a `put` in one also ends entries of the other; add `.name({name:?})` to its builder"
+            let message = format!(
+                "the cache `{name}` has the same `name` as another one on its second tier; add `.name({name:?})` to its builder"
             );
+            report!(problems, ProblemKind::SameCacheName, name, message = &message);
         }
     }
 

@@ -30,6 +30,7 @@ use bytes::Bytes;
 
 use crate::base::error::CacheResult;
 use crate::lease::{Marker, NearCopies, NearLease};
+use crate::problem::Problem;
 
 #[cfg(feature = "disk")]
 pub use disk::{DiskInfo, DiskTier, DiskUsage};
@@ -176,7 +177,7 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
 
     /// What has gone wrong since the start, if the tier knows more than the errors of its calls.
     #[doc(hidden)]
-    fn problems(&self) -> Vec<String> {
+    fn problems(&self) -> Vec<Problem> {
         Vec::new()
     }
 

@@ -15,6 +15,7 @@ use super::{DEFAULT_MAX_TTL, NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::lease::Marker;
+use crate::problem::Problem;
 
 /// A call of a [`Tier`], as a service receives it. The variants are the methods of the trait.
 #[derive(Debug, Clone)]
@@ -184,7 +185,7 @@ where
         self.tier.as_ref().map(|tier| tier.limitations()).unwrap_or_default()
     }
 
-    fn problems(&self) -> Vec<String> {
+    fn problems(&self) -> Vec<Problem> {
         self.tier.as_ref().map(|tier| tier.problems()).unwrap_or_default()
     }
 

@@ -70,7 +70,14 @@ impl Values {
                     usage.0[subfolder] = bytes;
                 }
             }
-            if self.fits(usage, needed) { Ok(()) } else { self.remove_all(first_part(&candidates), usage) }
+            if self.fits(usage, needed) {
+                return Ok(());
+            }
+            let evicted = first_part(&candidates);
+            for file in evicted.iter().filter(|file| file.is_alive) {
+                self.thrashing.lock().record_eviction(&file.path, file.used);
+            }
+            self.remove_all(evicted, usage)
         })?
     }
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::changes::Changes;
 use super::markers::Markers;
-use super::problems::Problems;
+use super::problems::Reporter;
 use super::system::{Access, NamedFile, Root, if_present, write_at};
 use super::usage::{FolderLock, Locked, SUBFOLDERS};
 use super::values::{self, BLOCK, Values};
@@ -39,7 +39,7 @@ pub(super) struct Opener<'a> {
     pub(super) path: &'a Path,
     pub(super) max_bytes: u64,
     pub(super) near: &'a NearCopies,
-    pub(super) problems: &'a Arc<Problems>,
+    pub(super) problems: &'a Arc<Reporter>,
     /// The memory may have copies, so all changes in the folder are reported.
     pub(super) was_open: bool,
 }

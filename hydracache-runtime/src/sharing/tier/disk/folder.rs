@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 
 use super::files::{Files, Opener, is_being_deleted, overhead};
-use super::problems::{Problems, with_cure};
+use super::problems::{Reporter, with_cure};
 use super::system::{Access, if_present, is_on_network, lacks_descriptors, open, remove, retry, sync_folder};
 use super::usage::Usage;
 use super::values::Found;
@@ -38,7 +38,7 @@ pub(super) struct Folder {
     pub(super) path: PathBuf,
     pub(super) max_bytes: u64,
     pub(super) near: NearCopies,
-    pub(super) problems: Arc<Problems>,
+    pub(super) problems: Arc<Reporter>,
     id: u64,
     files: PlainMutex<Option<Arc<Files>>>,
     was_open: AtomicBool,
@@ -54,7 +54,7 @@ impl Folder {
             path: Self::path_in(path),
             max_bytes,
             near,
-            problems: Arc::new(Problems::new(Self::path_in(path))),
+            problems: Arc::new(Reporter::new(Self::path_in(path))),
             id: random_number(),
             files: PlainMutex::default(),
             was_open: AtomicBool::new(false),

@@ -12,6 +12,7 @@
 //! | `usage.rs` | the file `usage`: the bytes in use, and the lock of the folder |
 //! | `commands.rs`, `info.rs` | `info`, `clear` and `prune` |
 //! | `problems.rs` | what has gone wrong |
+//! | `thrashing.rs` | whether the folder is too small for one run |
 //! | `system/` | what differs between operating systems, such as the rights of the folder |
 //!
 //! Every loss is safe, because a value without its markers is a miss. So only the markers are ever synced.
@@ -29,6 +30,7 @@ mod problems;
 mod system;
 #[cfg(test)]
 mod tests;
+mod thrashing;
 mod usage;
 mod value_file;
 mod values;
@@ -48,6 +50,7 @@ use super::{NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::lease::{Marker, NearLease};
+use crate::problem::Problem;
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 
@@ -210,7 +213,7 @@ impl Tier for DiskTier {
         Ok(())
     }
 
-    fn problems(&self) -> Vec<String> {
+    fn problems(&self) -> Vec<Problem> {
         self.folder.get().map(|folder| folder.problems.all()).unwrap_or_default()
     }
 

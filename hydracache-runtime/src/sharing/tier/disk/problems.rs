@@ -1,4 +1,4 @@
-//! What has gone wrong in a folder: for the log, and for a program that has none.
+//! Turns what has gone wrong in a folder into problems.
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
@@ -6,14 +6,14 @@ use std::path::PathBuf;
 
 use super::system::lacks_descriptors;
 use crate::base::error::{CacheResult, Error};
-use crate::base::sync::PlainMutex;
+use crate::problem::{Problem, ProblemKind, Problems, report};
 
-const REMEMBERED: usize = 8;
+const SUBJECT: &str = "disk";
 
 #[derive(Debug)]
-pub(super) struct Problems {
+pub(super) struct Reporter {
     folder: PathBuf,
-    met: PlainMutex<Vec<String>>,
+    list: Problems,
 }
 
 /// An error and its cure. The tier's own errors have theirs.
@@ -28,31 +28,40 @@ pub(super) fn with_cure(error: &io::Error) -> String {
     format!("{error}; {cure}")
 }
 
-impl Problems {
+impl Reporter {
     pub(super) fn new(folder: PathBuf) -> Self {
-        Self { folder, met: PlainMutex::default() }
+        Self { folder, list: Problems::default() }
     }
 
-    /// Only the first one is logged.
-    pub(super) fn add(&self, problem: &dyn Display) {
-        let (sentence, mut met) = (self.sentence(problem), self.met.lock());
-        let is_first = met.is_empty();
-        if met.len() < REMEMBERED && !met.contains(&sentence) {
-            met.push(sentence);
-        }
-        drop(met);
-        if is_first {
-            let folder = self.folder.display();
-            tracing::warn!(%folder, %problem, "the disk tier has a problem that costs loads; later ones are not logged");
+    /// Only the first fault is logged, because one cause usually makes several operations fail.
+    pub(super) fn add(&self, fault: &dyn Display) {
+        if let Some(new) = self.list.add_message(ProblemKind::FolderFault, SUBJECT, &self.message(fault))
+            && self.all().iter().find(|first| first.kind == new.kind) == Some(&new)
+        {
+            tracing::warn!(folder = %self.folder.display(), "{new}. Further cases are not logged");
         }
     }
 
-    pub(super) fn sentence(&self, problem: &dyn Display) -> String {
-        format!("the cache folder `{}` has a problem that costs loads: {problem}", self.folder.display())
+    pub(super) fn add_too_small(&self, files: u64) {
+        report!(
+            self.list,
+            ProblemKind::FolderTooSmall,
+            SUBJECT,
+            "the folder `{}` is too small, with room for at most {files} values",
+            self.folder.display()
+        );
     }
 
-    pub(super) fn all(&self) -> Vec<String> {
-        self.met.lock().clone()
+    pub(super) fn sentence(&self, fault: &dyn Display) -> String {
+        Problem::of_message(ProblemKind::FolderFault, SUBJECT, &self.message(fault)).to_string()
+    }
+
+    fn message(&self, fault: &dyn Display) -> String {
+        format!("`{}`: {fault}", self.folder.display())
+    }
+
+    pub(super) fn all(&self) -> Vec<Problem> {
+        self.list.all()
     }
 
     /// Adds an error, and turns it into one that names the folder.

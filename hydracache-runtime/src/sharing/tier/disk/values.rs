@@ -12,13 +12,14 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::problems::Problems;
+use super::problems::Reporter;
 use super::system::{
     Access, Root, beside, check_length, if_present, is_refused, open, read_at, remove, write_at,
 };
+use super::thrashing::Thrashing;
 use super::usage::{FolderLock, Locked, SUBFOLDERS, Usage};
 use super::value_file::{HEAD, Lifetime, ValueFile};
-use crate::base::sync::Arc;
+use crate::base::sync::{Arc, PlainMutex};
 
 pub(super) const FOLDER: &str = "values";
 const EXTENSION: &str = ".value";
@@ -38,13 +39,14 @@ const MARK_USE_FROM: u64 = 64 << 10;
 #[derive(Debug)]
 pub(super) struct Values {
     root: Arc<Root>,
-    problems: Arc<Problems>,
+    problems: Arc<Reporter>,
     path: PathBuf,
     pub(super) lock: FolderLock,
     /// How many bytes all values may take.
     pub(super) limit: u64,
     /// Eviction is near, so each read sets the time of its file.
     is_half_full: AtomicBool,
+    pub(super) thrashing: PlainMutex<Thrashing>,
 }
 
 /// What a read has found.
@@ -100,9 +102,17 @@ impl Present {
 }
 
 impl Values {
-    pub(super) fn new(root: Arc<Root>, lock: FolderLock, limit: u64, problems: Arc<Problems>) -> Self {
+    pub(super) fn new(root: Arc<Root>, lock: FolderLock, limit: u64, problems: Arc<Reporter>) -> Self {
         let is_half_full = Usage::peek(&root.path).is_some_and(|usage| usage.total() > limit / 2);
-        Self { path: root.path.join(FOLDER), root, problems, lock, limit, is_half_full: is_half_full.into() }
+        Self {
+            path: root.path.join(FOLDER),
+            root,
+            problems,
+            lock,
+            limit,
+            is_half_full: is_half_full.into(),
+            thrashing: PlainMutex::new(Thrashing::new()),
+        }
     }
 
     pub(super) fn subfolder(&self, number: usize) -> PathBuf {
@@ -132,6 +142,7 @@ impl Values {
         {
             // Without it, the value is only evicted earlier.
             drop(present.file.map(|file| file.set_modified(SystemTime::now())));
+            self.thrashing.lock().record_hit();
         }
         Ok(Found::Value(value))
     }
@@ -170,6 +181,9 @@ impl Values {
                 self.evict(after - before).await?;
                 continue;
             }
+            if before == 0 && after > 0 {
+                self.check_size(&path);
+            }
             let written = new.as_ref().map_or(Ok(()), |bytes| self.write(&path, present, bytes));
             let left =
                 if new.is_some() && written.is_ok() { after } else { self.remove(&path).map(|()| 0)? };
@@ -177,6 +191,12 @@ impl Values {
                 self.update_usage(&locked, |usage| usage.resize(subfolder, before.max(after), left))?;
             }
             return written.map(|()| true);
+        }
+    }
+
+    fn check_size(&self, new_file: &Path) {
+        if self.is_half_full.load(Ordering::Relaxed) && self.thrashing.lock().record_new_file(new_file) {
+            self.problems.add_too_small(self.limit / on_disk(1));
         }
     }
 

@@ -1,0 +1,79 @@
+//! The lists of `problem/` as warnings of `/health`.
+
+use serde::Serialize;
+
+use super::Insight;
+use super::warnings::{Severity, Warning};
+use crate::event::Counters;
+use crate::functions::runtime::Runtime;
+use crate::observe::without_secrets;
+use crate::problem::{Harm, OF_PROCESS, Problem};
+use crate::sharing::second_tier::tier_problems;
+
+/// A warning as `/health` lists it.
+#[derive(Debug, Serialize)]
+pub(super) struct ListedWarning {
+    #[serde(flatten)]
+    warning: Warning,
+    /// Whether callers may get old values.
+    old_values: bool,
+}
+
+impl ListedWarning {
+    /// Old values come first, and then calls that fail.
+    pub(super) fn rank(&self) -> (bool, bool) {
+        (!self.old_values, self.warning.severity != Severity::Error)
+    }
+}
+
+impl From<Warning> for ListedWarning {
+    fn from(warning: Warning) -> Self {
+        Self { warning, old_values: false }
+    }
+}
+
+impl Insight {
+    /// The problems of the functions, queries and caches, of their runtime and of the process.
+    pub(super) fn problems(&self) -> Vec<ListedWarning> {
+        let mut general = self.runtime.as_ref().map_or_else(|| OF_PROCESS.all(), Runtime::general_problems);
+        general.extend(self.caches.iter().flat_map(|known| tier_problems(&known.cache.engine)));
+        let mut all: Vec<_> = general.iter().map(|problem| listed(problem, &problem.subject, 0.0)).collect();
+        for (at, subject) in self.subjects.iter().enumerate() {
+            for problem in subject.counters().into_iter().flat_map(Counters::problems) {
+                all.push(match self.row(at) {
+                    Some((row, _)) => listed(&problem, &row.name, row.savings.lost_ms),
+                    None => listed(&problem, subject.cache.as_deref().unwrap_or_default(), 0.0),
+                });
+            }
+        }
+        // A function with `entries` is no subject.
+        for (site, state) in self.runtime.iter().flat_map(Runtime::functions) {
+            if let Some(counters) = state.known_counters().filter(|_| site.shares_entries()) {
+                all.extend(counters.problems().iter().map(|problem| listed(problem, site.name(), 0.0)));
+            }
+        }
+        all
+    }
+}
+
+fn listed(problem: &Problem, name: &str, lost_ms: f64) -> ListedWarning {
+    let old_values = problem.harm() == Harm::OldValues;
+    let warning = Warning {
+        severity: Severity::Warning,
+        kind: problem.kind.row().name,
+        function: name.to_owned(),
+        text: sentence(&problem.text()),
+        cure: sentence(problem.fix()),
+        since: None,
+        lost_ms: if old_values { 0.0 } else { lost_ms },
+    };
+    ListedWarning { warning, old_values }
+}
+
+fn sentence(text: &str) -> String {
+    let mut shown = without_secrets(text);
+    if let Some(first) = shown.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    shown
+}

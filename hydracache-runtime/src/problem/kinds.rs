@@ -1,0 +1,240 @@
+//! One row for each kind of problem.
+//!
+//! A new kind also needs a row in `examples/tests/problems`, and one in `docs/reference/problems.md`.
+
+/// What a problem costs. The worst comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Harm {
+    OldValues,
+    Loads,
+}
+
+/// What all cases of a kind have in common. Backticks mark code.
+pub(crate) struct Row {
+    /// The `kind` in `/health`, which later releases keep.
+    pub(crate) name: &'static str,
+    pub(super) harm: Harm,
+    pub(super) effect: &'static str,
+    pub(super) fix: &'static str,
+}
+
+macro_rules! kinds {
+    ($($kind:ident => $name:literal, $harm:ident, $effect:literal, $fix:literal;)*) => {
+        /// A kind of lasting mistake.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum ProblemKind {
+            $(#[doc = $effect] $kind,)*
+        }
+
+        static ROWS: &[Row] = &[$(Row { name: $name, harm: Harm::$harm, effect: $effect, fix: $fix },)*];
+    };
+}
+
+impl ProblemKind {
+    pub(crate) fn row(self) -> &'static Row {
+        &ROWS[self as usize]
+    }
+}
+
+kinds! {
+    UnknownTag => "unknown_tag", OldValues,
+        "a write may leave old values",
+        "Correct the tag";
+
+    HiddenEntity => "hidden_entity", OldValues,
+        "a write may leave old values",
+        "Add `tags = |value| hydracache::entity_tags(&value.items)` with the field that has the entities. Keep \
+         each other tag with `.tag(..)` on its result";
+
+    TwoSpellings => "two_spellings", OldValues,
+        "a tag has two spellings, and an invalidation of one does not reach the other",
+        "Replace `format!` by a template";
+
+    LocalCache => "local_cache", OldValues,
+        "the invalidations of other processes do not reach a function",
+        "To limit its size, replace `cache` by `max_capacity` in the attribute. If that is intended, add \
+         `.standalone()` to the cache";
+
+    OpenTransaction => "open_transaction", OldValues,
+        "a read could cache the old rows again before a commit",
+        "With Diesel, install `hydracache::connection::CommitHook`. With any driver, use `at = commit(tx)`, or \
+         put `#[invalidates]` with the same targets on the function that commits. Until then, its targets are not \
+         cached in this process for the `abandoned_write_timeout`, and are invalidated again after it";
+
+    UndecidedWrite => "undecided_write", OldValues,
+        "a write may invalidate before its commit",
+        "Pass the pool, name the type of the argument, or put `#[invalidates]` with the same targets on the \
+         function that commits. Until then, its targets are invalidated again after the `abandoned_write_timeout`";
+
+    UnknownConnection => "unknown_connection", OldValues,
+        "a write may invalidate before its commit",
+        "Take the type of the connection or `impl Connection`, enable that feature, and use the version of the \
+         driver that it supports";
+
+    TwoStatements => "two_statements", OldValues,
+        "a query can return the result of another",
+        "Give one of them its own `key`, or make them equal";
+
+    DroppedFollower => "dropped_follower", OldValues,
+        "a cache may no longer learn of the writes of other processes",
+        "Keep the handle as long as the service runs, or call `stop`";
+
+    MissingTriggers => "missing_triggers", OldValues,
+        "the writes of a table do not reach the caches",
+        "Run `install_triggers` again after replacing a table, adding a partition or disabling triggers";
+
+    InvalidCall => "bypassed", Loads,
+        "the call bypasses the cache",
+        "Correct the key, the tags or the options of the call";
+
+    NotStored => "not_stored", Loads,
+        "a loaded value is not stored",
+        "If the value cannot be changed like that, cache smaller parts of it";
+
+    ExpiresWhileLoading => "expires_while_loading", Loads,
+        "a load took longer than the time to live of its value, so the next call loads it again",
+        "Use a longer time to live, or state one if the value inherits it. Or add `stale_while_revalidate`";
+
+    NotEncoded => "not_shared", Loads,
+        "a value stays in the memory of this process",
+        "Cache a type that serde writes and reads back whole. If a skipped or masked field does not matter, write \
+         a `PartialEq` that ignores it. To accept this, add `memory_only`";
+
+    NoSerde => "no_serde", Loads,
+        "the values of a function stay out of the second tier",
+        "Derive both traits, or add them to the bounds of a generic type. For an `Arc`, enable the feature `rc` \
+         of serde. To accept this, add `memory_only`";
+
+    NoWeight => "no_weight", Loads,
+        "a loaded value is not stored",
+        "State its bytes, as in `weight = |value| value.len() as u32`, or derive serde's traits for its type. In \
+         a generic function, add them to the bounds";
+
+    NotDecoded => "not_decoded", Loads,
+        "a value of another process is not used",
+        "That is expected after an update, and while two releases run. Raise the `version` of a function when its \
+         type changes, so that each release keeps its own values";
+
+    InnerValues => "kept_from_tier", Loads,
+        "a value stays out of the second tier",
+        "If it may lag behind what it reads, add `independent` and a `ttl`, or put single calls into \
+         `untracked(..)`";
+
+    EveryTag => "kept_from_tier", Loads,
+        "a value stays out of the second tier",
+        "Give the function that returns no value a tag that an insert invalidates: for an entity, that of its id \
+         or of its collection. Split a list with more than 20,000 tags";
+
+    Followed => "owner_not_asked", Loads,
+        "each node loads the key by itself",
+        "Publish the outbox on the cluster with an `OutboxRelay` instead of following it on each node";
+
+    NameCollision => "namesake", Loads,
+        "the values of a function stay out of the second tier",
+        "Give each function its own `name`";
+
+    Arguments => "arguments_not_sent", Loads,
+        "the owner of a key does not load it for other nodes",
+        "Use arguments that serde can read back whole, and the same types on all nodes. Or remove `loader`";
+
+    InvalidatesItself => "invalidates_itself", Loads,
+        "a loader invalidates or overwrites what it has read, so its value is never stored",
+        "Move the write out of the cached function, or put the read into `untracked(..)`";
+
+    LargeRecursion => "large_recursion", Loads,
+        "a recursion cannot keep all its states, and may load them many times",
+        "If it is slow, give the function a larger `max_capacity` or `max_bytes`, or `max_capacity = \
+         \"unlimited\"`";
+
+    LostContext => "lost_context", Loads,
+        "a background load is cancelled, because its key is another one there",
+        "If the key reads a task-local, pass it as an argument, or carry it with `carry_context` of the cache. \
+         Arguments that the key passes to a function must be `Clone` and `Send`";
+
+    MayBeTransaction => "may_be_transaction", Loads,
+        "the call bypasses the cache, because what it reads may never be committed",
+        "Pass the pool, or name the type of the argument, as in `&DatabaseConnection` or `&mut PgConnection`";
+
+    UnknownCondition => "unknown_condition", Loads,
+        "a bulk function with `entries` bypasses the cache",
+        "Let `when` and `enabled` use only the arguments of the key, without `await`. Or remove `entries`";
+
+    UnaskedKey => "unasked_key", Loads,
+        "a bulk load has returned a key that nobody asked for, so the keys that it left out are not cached as \
+         absent",
+        "Return each row under the key that was requested. In a `DbCache`, add `ignore_case` to an entity whose \
+         source ignores case";
+
+    TwoBodies => "two_bodies", Loads,
+        "two bodies of a function replace each other's values in the second tier",
+        "That is expected while two releases run, and after a rollback. Otherwise state a `version`: the same one \
+         if both bodies return the same values, and different ones if not";
+
+    OversizedBatch => "oversized_batch", Loads,
+        "a merged query fails, and its keys are loaded in further queries",
+        "If that happens again and again, the source limits the size of a query: lower `batch`";
+
+    Unverified => "unverified", Loads,
+        "a stale value is not served, because another process may have invalidated it",
+        "Bring the second tier back. If an invalidated value is better than an error, set \
+         `serve_unverified_stale` on the cache";
+
+    ExtraLoads => "extra_loads", Loads,
+        "a refresh or a hedged load was put off",
+        "That protects a slow source. If it has room, raise `max_extra_loads` of the cache. If the loader needs \
+         the threads that wait for it, as with rayon, add `single_flight = false`";
+
+    WaitTimeout => "wait_timeout", Loads,
+        "a call has waited in vain for another load of its key, and loads by itself",
+        "If the loader needs the threads that wait for it, as with rayon, add `single_flight = false`. If it \
+         waits for a task that needs the same key, start that with `hydracache::spawn` or `tracked`. If it is \
+         slow, raise `wait_timeout`. If it hangs, set `load_timeout`";
+
+    InvalidSetup => "invalid_setup", Loads,
+        "`install` would refuse this program",
+        "Correct it, and call `Runtime::builder().install()` at start-up";
+
+    IgnoredSetting => "ignored_setting", Loads,
+        "a setting has no effect",
+        "Correct or remove it";
+
+    NoCache => "no_cache", Loads,
+        "the calls of a function bypass the cache",
+        "Install the runtime before the first call";
+
+    WideWrite => "wide_write", Loads,
+        "the write of one row invalidates all rows",
+        "Name only the row";
+
+    LostLoad => "lost_load", Loads,
+        "the cache stays empty while all callers give up",
+        "Add `adopt = \"clone\"` to let such loads continue, or `adopt = false` to accept it";
+
+    KeyNotSerialized => "key_not_serialized", Loads,
+        "some calls never hit",
+        "Correct its `Serialize`, or make the key from its fields";
+
+    SourceWithoutLag => "source_without_lag", Loads,
+        "the replica is never read",
+        "Add `lag = \"2s\"`, or as long as the replica may be behind";
+
+    SameCacheName => "same_cache_name", Loads,
+        "a flush, an invalidation or a `put` in one cache also ends entries of another",
+        "Give each cache its own `name`";
+
+    Forked => "forked", Loads,
+        "a cache is switched off",
+        "Build it after the fork";
+
+    AttachedEarly => "attached_early", Loads,
+        "each update on a SQLite connection invalidates everything",
+        "Run migrations before the pool connects, or call `attach` again after them";
+
+    FolderFault => "folder_fault", Loads,
+        "a cache folder has a problem that costs loads",
+        "If that happens again, check the disk, and what else changes the folder";
+
+    FolderTooSmall => "folder_too_small", Loads,
+        "each run evicts the values that the next one needs",
+        "Raise `max_bytes` of the `DiskTier`. Or add `memory_only` to functions that are faster than a file";
+}
