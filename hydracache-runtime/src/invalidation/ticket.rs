@@ -65,7 +65,7 @@ impl Ticket {
     /// Records that the caller of a write waits, from the first call until the ticket is dropped.
     pub(super) fn begin_wait(&mut self) {
         if self.wait.is_none() {
-            self.wait = self.waits.as_ref().map(Wait::begin);
+            self.wait = self.waits.as_ref().map(|all| Box::new(Wait::begin(all)));
         }
     }
 

@@ -30,8 +30,8 @@ pub(super) struct Wait {
 }
 
 impl Wait {
-    pub(super) fn begin(all: &Arc<WriteWaits>) -> Box<Self> {
-        Box::new(Self { all: Arc::clone(all), began: all.clock.now() })
+    pub(super) fn begin(all: &Arc<WriteWaits>) -> Self {
+        Self { all: Arc::clone(all), began: all.clock.now() }
     }
 }
 
