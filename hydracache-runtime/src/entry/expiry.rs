@@ -1,0 +1,148 @@
+//! Until when an entry may be used: its time to live, its time to idle, and the leases of its copies.
+
+use super::load_policy::{Decision, LoadPolicy, Times, decide};
+use super::{Entry, Rare};
+use crate::base::sync::{Arc, Ordering};
+use crate::base::time::clock::Tick;
+use crate::lease::Near;
+
+impl Entry {
+    #[inline]
+    pub(crate) fn fresh_until(&self) -> Tick {
+        Tick::from_raw(self.fresh_until.load(Ordering::Acquire))
+    }
+
+    /// Before this time, neither the entry's time to idle nor its second-tier lease expires.
+    #[inline]
+    fn unlimited_until(&self) -> Tick {
+        self.rare().map_or(Tick::NEVER, |rare| Tick::from_raw(rare.unlimited_until.load(Ordering::Relaxed)))
+    }
+
+    /// Whether the value is fresh. Reads the clock only if the entry can expire.
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
+    pub(crate) fn is_fresh(&self, now: impl FnOnce() -> Tick) -> bool {
+        let end = self.fresh_until();
+        if self.rare().is_none() {
+            return end == Tick::NEVER || now() < end;
+        }
+        if end.min(self.unlimited_until()) == Tick::NEVER {
+            return true;
+        }
+        let now = now();
+        now < end && self.is_usable(now)
+    }
+
+    /// The idle state, if the entry has a time to idle.
+    #[inline]
+    fn idling(&self) -> Option<&Rare> {
+        self.rare().filter(|rare| rare.idle != 0)
+    }
+
+    /// Records a read, if the entry has a time to idle.
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
+    pub(crate) fn touch(&self, now: impl FnOnce() -> Tick) {
+        #[cold]
+        fn record(rare: &Rare, now: impl FnOnce() -> Tick) {
+            rare.last_used.fetch_max(now().raw(), Ordering::Relaxed);
+        }
+        if let Some(rare) = self.idling() {
+            record(rare, now);
+        }
+    }
+
+    /// How a call with this load policy uses the entry, if it is valid.
+    ///
+    /// A stale value that is served counts as a read too: it resets the time to idle.
+    pub(crate) fn decide(&self, policy: &LoadPolicy, now: impl FnOnce() -> Tick) -> Decision {
+        if self.fresh_until().min(self.unlimited_until()) == Tick::NEVER {
+            return Decision::Hit;
+        }
+        let now = now();
+        if self.is_usable(now) { decide(self.times(), policy, now) } else { Decision::Load }
+    }
+
+    pub(crate) fn times(&self) -> Times {
+        Times { created: self.created, fresh_until: self.fresh_until(), pause: self.pause() }
+    }
+
+    /// Whether a call may use the value, fresh or stale: the time to idle has not passed, and no other
+    /// process can have invalidated the value unnoticed.
+    #[inline]
+    pub(crate) fn is_usable(&self, now: Tick) -> bool {
+        now < self.unlimited_until() || self.is_usable_within_limits(now)
+    }
+
+    fn is_usable_within_limits(&self, now: Tick) -> bool {
+        let Some(rare) = self.rare() else { return true };
+        if rare.idle != 0 && now >= rare.idle_from() {
+            return false;
+        }
+        let end = self.copies().map(|near| near.end()).min().unwrap_or(Tick::NEVER);
+        if let Some(all) = self.dependencies().filter(|all| all.has_other_leases()) {
+            return now < end && all.hold_under_leases();
+        }
+        let leased = self.copies().map(|near| near.leased_until()).min().unwrap_or(Tick::NEVER);
+        if rare.idle == 0 && now < leased {
+            // The end of a lease only moves forward, so hits need not ask again before it.
+            rare.unlimited_until.store(leased.raw(), Ordering::Relaxed);
+        }
+        now < end
+    }
+
+    /// For an entry that is not [usable](Self::is_usable): whether a word of its own second tier would change
+    /// that.
+    pub(crate) fn lacks_only_its_lease(&self, now: Tick) -> bool {
+        now < self.provisional_until()
+            && self.idling().is_none_or(|rare| now < rare.idle_from())
+            && self.dependencies().is_none_or(|all| all.hold_under_leases())
+    }
+
+    /// The copies from the second tier that the entry is, or was made of.
+    pub(crate) fn copies(&self) -> impl Iterator<Item = &Arc<Near>> {
+        self.near().into_iter().chain(self.dependencies().into_iter().flat_map(|all| all.copies()))
+    }
+
+    /// When the value ends because its source, or that of a part, may have lagged. [`Tick::NEVER`] if not.
+    #[inline]
+    pub(crate) fn provisional_until(&self) -> Tick {
+        if self.rare().is_none() {
+            return Tick::NEVER;
+        }
+        self.copies().map(|near| near.provisional_until()).min().unwrap_or(Tick::NEVER)
+    }
+
+    pub(crate) fn is_provisional(&self) -> bool {
+        self.provisional_until() != Tick::NEVER
+    }
+
+    /// When the entry can be removed, if stale values may be served for `keep` nanoseconds after expiry.
+    #[inline]
+    pub(crate) fn end(&self, keep: u64) -> Tick {
+        let keep = if self.stored.is_failure() { 0 } else { keep };
+        let end = self.fresh_until().plus(keep);
+        self.idling().map_or(end, |rare| end.min(rare.idle_from()))
+    }
+
+    /// Expires the entry for all readers. The windows for stale values start now.
+    pub(crate) fn end_freshness(&self, now: Tick) {
+        self.is_manually_expired.store(true, Ordering::Relaxed);
+        self.fresh_until.fetch_min(now.raw(), Ordering::AcqRel);
+    }
+
+    pub(crate) fn is_manually_expired(&self) -> bool {
+        self.is_manually_expired.load(Ordering::Relaxed)
+    }
+
+    /// Records that subscribers were notified of the expiry. Returns `false` if they already were.
+    pub(crate) fn tell_expiry_once(&self) -> bool {
+        !self.rare_or_new().expiry_reported.swap(true, Ordering::AcqRel)
+    }
+}
+
+impl Rare {
+    fn idle_from(&self) -> Tick {
+        Tick::from_raw(self.last_used.load(Ordering::Relaxed)).plus(self.idle)
+    }
+}

@@ -1,0 +1,41 @@
+//! When an entry may be loaded again: the claim of a refresh, and the back-off after a failed load.
+
+use super::load_policy::Pause;
+use super::{Entry, Refreshes};
+use crate::base::sync::Ordering;
+use crate::base::time::clock::Tick;
+
+impl Entry {
+    pub(super) fn pause(&self) -> Pause {
+        let raw = self.rare().map_or(0, |rare| rare.pause.load(Ordering::Acquire));
+        Pause { until: Tick::from_raw(raw & !1), failed: raw & 1 == 1 }
+    }
+
+    /// Claims the background refresh of this entry. Returns `false` if another caller claimed it, or a load
+    /// failed, less than `pause` ago.
+    ///
+    /// The claim is a pause on the entry, as long as the back-off after a failed load. So one atomic number
+    /// tells other callers that a refresh is running, that it failed, and when to try again.
+    pub(crate) fn claim_refresh(&self, now: Tick, pause: u64) -> bool {
+        let until = &self.rare_or_new().pause;
+        let known = until.load(Ordering::Acquire);
+        let claimed = now.plus(pause).raw() & !1;
+        known & !1 <= now.raw()
+            && until.compare_exchange(known, claimed, Ordering::AcqRel, Ordering::Relaxed).is_ok()
+    }
+
+    /// Ends the refreshes that are queued. Call it under the lock of the key.
+    pub(crate) fn outdate_refreshes(&self, seq: u64) {
+        self.rare().inspect(|rare| rare.refreshes.record_expiry(seq));
+    }
+
+    pub(crate) fn refreshes(&self) -> &Refreshes {
+        &self.rare_or_new().refreshes
+    }
+
+    /// Records a failed load. Until the back-off expires, callers that accept a stale value do not load.
+    pub(crate) fn record_failure(&self, now: Tick, pause: u64) {
+        let until = &self.rare_or_new().pause;
+        until.store(now.plus(pause).raw() | 1, Ordering::Release);
+    }
+}
