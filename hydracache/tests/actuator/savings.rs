@@ -27,8 +27,9 @@ fn distant(tier: &InMemoryTier) -> (Shelf, Arc<Semaphore>) {
             let (tier, clock, gate, read) = shared.clone();
             async move {
                 match &request {
-                    TierRequest::Read { value: Some(name), .. }
-                        if read.lock().unwrap().insert(name.clone()) =>
+                    // Reads without markers are the bookkeeping of a background thread.
+                    TierRequest::Read { value: Some(name), markers }
+                        if !markers.is_empty() && read.lock().unwrap().insert(name.clone()) =>
                     {
                         clock.advance(TRIP)
                     }
