@@ -125,6 +125,11 @@ kinds! {
         "Give the function that returns no value a tag that an insert invalidates: for an entity, that of its id \
          or of its collection. Split a list with more than 20,000 tags";
 
+    AbsenceInTier => "absence_in_tier", Loads,
+        "with a second tier, each tag that is invalidated ends a `None` or an empty list",
+        "State the tag of the id if the function has it as an argument. Otherwise give the entity a `collection`, \
+         and state that tag";
+
     Followed => "owner_not_asked", Loads,
         "each node loads the key by itself",
         "Publish the outbox on the cluster with an `OutboxRelay` instead of following it on each node";

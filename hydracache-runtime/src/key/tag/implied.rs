@@ -105,7 +105,7 @@ pub(crate) fn by(tag: &str) -> Vec<&'static str> {
 
 /// All that the invalidation of `tag` ends: what it implies, and its own forms.
 pub(crate) fn with_forms(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
-    by(tag).into_iter().map(|implied| Cow::Borrowed(implied)).chain(forms::all(tag))
+    by(tag).into_iter().map(Cow::Borrowed).chain(forms::all(tag))
 }
 
 /// Whether a tag that begins with `start` may imply `implied`.

@@ -47,7 +47,7 @@ impl Absences {
             let why = format_args!(
                 "the function states neither `{entity}:{{id}}` nor the collection of that entity"
             );
-            claim.report_problem(ProblemKind::EveryTag, &why);
+            claim.report_problem(ProblemKind::AbsenceInTier, &why);
         }
     }
 }
