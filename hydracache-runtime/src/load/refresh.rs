@@ -22,7 +22,7 @@ pub(crate) struct Refresh {
     pub(crate) entry: Arc<Entry>,
 }
 
-    #[allow(clippy::boxed_local, reason = "the caller is compiled for each function, and moves only a pointer")]
+#[allow(clippy::boxed_local, reason = "the caller is compiled for each function, and moves only a pointer")]
 impl Refresh {
     /// Prepares it for the tokio runtime of the caller, unless the key is being loaded.
     pub(super) fn begin(self: Box<Self>, body: &mut dyn Body) -> Option<Box<Orphan>> {

@@ -124,15 +124,15 @@ async fn a_used_up_budget_is_counted_and_shown() {
             read_all().await;
             shelf.wait(2 * minute);
             read_all().await;
+            // The queued refreshes start later than their values live.
+            shelf.wait(2 * minute);
+            tokio::task::yield_now().await;
             let (_, metrics) = client.get_text("/metrics").await;
             assert!(
                 metrics
                     .contains(r#"hydracache_deferred_loads_total{cache="main",function="metrics.stock"} 6"#),
                 "{metrics}"
             );
-            // The queued refreshes start later than their values live.
-            shelf.wait(2 * minute);
-            tokio::task::yield_now().await;
             assert!(client.get_text("/health").await.1.contains("raise `max_extra_loads`"));
         })
         .await;

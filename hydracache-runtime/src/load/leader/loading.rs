@@ -13,7 +13,8 @@ use crate::engine::{Elsewhere, Refreshing};
 use crate::entry::Entry;
 use crate::load::limits::{Limits, Stopped};
 use crate::load::loader_frame::LoaderFrame;
-use crate::load::{Answer, Call, Failure, Loaded};
+use crate::load::request::Extras;
+use crate::load::{Answer, Failure, Loaded, Request};
 
 /// Call [`cancel`](Self::cancel) before dropping one that is not ready.
 pub(in crate::load) struct Loading {
@@ -146,10 +147,12 @@ impl Loading {
     }
 
     /// The rest of a load that has given up its claim, because its refresh must wait for a permit.
-    pub(in crate::load) fn take_late_refresh(&mut self) -> Option<(Call, Refreshing)> {
-        let Leader { claim, request, extras, .. } = &mut self.leader;
+    pub(in crate::load) fn take_late_refresh(
+        &mut self,
+    ) -> Option<(Request, Option<Box<Extras>>, Refreshing)> {
+        let Leader { request, extras, .. } = &mut self.leader;
         let refreshing = extras.as_mut()?.refreshing.take_if(|refreshing| refreshing.must_wait())?;
-        Some((Call::of_refresh(claim, request.take(), extras.take()), refreshing))
+        Some((request.take(), extras.take(), refreshing))
     }
 
     /// Stops waiting for other processes. The next poll runs the loader.
