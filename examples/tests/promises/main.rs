@@ -10,6 +10,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod cycles;
+mod entity_histories;
 mod entrances;
 mod histories;
 mod lifetimes;

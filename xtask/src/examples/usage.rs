@@ -18,16 +18,16 @@ const SERVICES: [&str; 4] = ["actix_diesel", "actuator", "kubernetes", "sandbox"
 /// They need or start a server.
 const WITH_SERVERS: [&str; 4] = ["airports", "cluster_three_nodes", "pg_change_feed", "redis_tier"];
 
-/// Examples that a later release has broken on purpose, and a part of their error. The page on upgrading states
-/// both changes.
+/// Examples that a later release has broken on purpose, and a part of their error. The page on upgrading
+/// states both changes.
 const OUTDATED: [(&str, &str); 2] = [
     // It expects that a failed write invalidates nothing. But such a write may have happened.
     ("f0551b1/invalidation", "invalidation.rs:121:"),
     ("f0551b1/quickstart", "this argument is missing from the key"),
 ];
 
-/// Assertions that 1,000 callers share one load. A load that stalls on a busy machine gets a second one, so they are
-/// limits on time. Like the others, they count only in the part `speed` of the soak.
+/// Assertions that 1,000 callers share one load. A load that stalls on a busy machine gets a second one, so
+/// they are limits on time. Like the others, they count only in the part `speed` of the soak.
 const NEED_AN_IDLE_MACHINE: [&str; 2] = ["f41efbd/quickstart.rs:70:", "ef48b14/quickstart.rs:71:"];
 
 #[derive(Default)]
