@@ -79,8 +79,8 @@ impl Call {
         let extras = self.extras.get_or_insert_default();
         extras.refreshing = Some(refreshing);
         extras.same_key.as_ref().is_none_or(|same_key| has_its_key(same_key, &self.own)).then_some(())?;
-        // The closure may have read the source before the wait. A valid entry proves that its key and its tags
-        // were not invalidated since, but the new value may have other tags.
+        // The closure may have read the source before the wait. A valid entry proves that its key and its
+        // tags were not invalidated since, but the new value may have other tags.
         let needs_first_stamp = self.request.value_hook.is_some() && !self.is_lazy();
         let stamp =
             if needs_first_stamp { self.own.read_stamp.stamp } else { self.own.engine.validity.seq() };

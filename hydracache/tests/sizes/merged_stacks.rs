@@ -25,8 +25,8 @@ fn recurse_at_end_of(memory: &mut [u128], size: usize) -> usize {
     let (mut attributes, mut thread, mut result) =
         (MaybeUninit::uninit(), MaybeUninit::uninit(), ptr::null_mut());
     assert!(size <= size_of_val(memory));
-    // SAFETY: The stack lies in `memory`, which is borrowed until the thread is joined. The attributes and the
-    // id are used only after the call that initialises them has succeeded.
+    // SAFETY: The stack lies in `memory`, which is borrowed until the thread is joined. The attributes and
+    // the id are used only after the call that initialises them has succeeded.
     unsafe {
         assert_eq!(libc::pthread_attr_init(attributes.as_mut_ptr()), 0);
         assert_eq!(libc::pthread_attr_setstack(attributes.as_mut_ptr(), stack, size), 0);

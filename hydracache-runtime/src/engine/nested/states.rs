@@ -192,8 +192,8 @@ impl Claim {
         }
     }
 
-    /// The bytes of a value, if they can be known. Nobody has asked for this call of `Serialize`, so its panic
-    /// must not reach the caller.
+    /// The bytes of a value, if they can be known. Nobody has asked for this call of `Serialize`, so its
+    /// panic must not reach the caller.
     fn measure(&self, entry: &Entry) -> Option<u64> {
         let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
         let bytes = match self.settings.weight {

@@ -1,8 +1,8 @@
 //! A `None` or an empty list that any tag of its entity ends, see `key/tag/implied.rs`.
 //!
 //! A writer may not know the entity. But each writer of each release changes an epoch for each tag. So the
-//! marker of an absence is a hash of all epochs. No tier stores that marker. An earlier release, which ignores
-//! the reports of epochs, therefore finds such a record invalid.
+//! marker of an absence is a hash of all epochs. No tier stores that marker. An earlier release, which
+//! ignores the reports of epochs, therefore finds such a record invalid.
 
 use foldhash::HashMap;
 

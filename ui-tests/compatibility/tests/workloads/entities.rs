@@ -48,13 +48,14 @@ pub(crate) async fn sign_ups() -> Figures {
     replicas.costs(&meter)
 }
 
-#[cached(skip(meter))]
+/// Its `ttl` outlasts the workloads, because Redis does not follow the simulated time.
+#[cached(skip(meter), ttl = "24h")]
 async fn ban(meter: &Meter, visitor: u64) -> Option<Ban> {
     meter.load();
     (visitor == 0).then_some(Ban(visitor))
 }
 
-#[cached(skip(meter))]
+#[cached(skip(meter), ttl = "24h")]
 async fn may_enter(meter: &Meter, visitor: u64) -> bool {
     meter.load();
     ban(meter, visitor).await.is_none()

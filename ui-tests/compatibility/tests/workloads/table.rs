@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::fs;
 
-use crate::meter::Figure;
+use crate::meter::{Figure, PROBLEMS, WRONG_ANSWERS};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/workloads/figures.md");
 
@@ -35,6 +35,9 @@ impl Row {
     }
 
     fn fault(&self, measured: u64) -> Option<String> {
+        if measured > 0 && [WRONG_ANSWERS, PROBLEMS].contains(&&*self.figure) {
+            return Some(format!("is {measured}, and must be 0"));
+        }
         let Some(&recorded) = self.by_column.get(TODAY) else { return Some("is not recorded".to_owned()) };
         if measured * 100 > recorded * (100 + TOLERANCE_PERCENT) {
             return Some(format!("has risen from {recorded} to {measured}"));
@@ -124,4 +127,6 @@ fn a_figure_fails_if_it_rises_or_is_missing_or_lacks_a_reason() {
     assert_eq!(table.faults("b", &[("loads", 0)]), ["b: `loads` is not recorded"]);
     table.record("a", &[("loads", 111)], TODAY);
     assert!(table.faults("a", &[("loads", 111)])[0].contains("needs a reason"));
+    table.record("a", &[(PROBLEMS, 1)], TODAY);
+    assert_eq!(table.faults("a", &[(PROBLEMS, 1)]), ["a: `problems` is 1, and must be 0"]);
 }
