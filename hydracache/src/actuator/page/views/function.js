@@ -67,7 +67,7 @@ function heading(fn, health, ui) {
         h(
           'p',
           { class: 'note' },
-          h('span', { class: `severity ${warning.severity}`, 'aria-hidden': 'true' }),
+          h('span', { class: `severity ${warning.old_values ? 'old' : warning.severity}`, 'aria-hidden': 'true' }),
           h('span', null, prose(`${warning.text}. `), h('span', { class: 'quiet' }, prose(`${warning.cure}.`))),
         ),
     ),

@@ -1,0 +1,214 @@
+//! Mistakes in the options or in the body of one function.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use futures_util::future::join_all;
+use hydracache::testing::{InMemoryTier, ManualClock};
+use hydracache::{LocalBuilder, Runtime, cached, invalidates};
+use serde::{Deserialize, Serialize};
+use tokio::task::yield_now;
+
+use crate::process::{SECOND, builder, installed, local};
+use crate::sharing::on_tier;
+
+static CLOCK: LazyLock<ManualClock> = LazyLock::new(ManualClock::new);
+
+/// Runs ten rounds, three seconds apart.
+async fn rounds<T>(cache: LocalBuilder, round: impl AsyncFn(u64) -> T) -> Runtime {
+    let runtime = installed(cache.clock(CLOCK.clone()));
+    for number in 0..10 {
+        round(number).await;
+        yield_now().await;
+        runtime.default_cache().drain(60 * SECOND).await.unwrap();
+        CLOCK.advance(3 * SECOND);
+    }
+    runtime
+}
+
+/// Lets other tasks run while the clock moves.
+async fn pass(seconds: u32) {
+    for _ in 0..seconds {
+        yield_now().await;
+        CLOCK.advance(SECOND);
+    }
+}
+
+/// Scenarios whose cure changes only the options of the attribute.
+macro_rules! cured_by_options {
+    ($($scenario:ident in $cache:expr, ($($before:tt)*) => ($($after:tt)*)
+        fn $name:ident $arguments:tt -> $output:ty $body:block $round:expr;)*) => {$(
+        mod $scenario {
+            #[allow(unused_imports, reason = "some bodies need nothing")]
+            use super::*;
+
+            #[cached($($before)*)]
+            pub(super) async fn before $arguments -> $output $body
+
+            #[cached($($after)*)]
+            pub(super) async fn after $arguments -> $output $body
+        }
+
+        pub(crate) async fn $scenario(cured: bool) -> Runtime {
+            if cured {
+                use $scenario::after as $name;
+                rounds($cache, $round).await
+            } else {
+                use $scenario::before as $name;
+                rounds($cache, $round).await
+            }
+        }
+    )*};
+}
+
+#[derive(Clone)]
+struct Plain;
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+struct Lossy(u8, #[serde(skip)] u8);
+
+#[derive(Clone, Copy)]
+struct Unwritable(u8);
+
+impl Serialize for Unwritable {
+    fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+        Err(serde::ser::Error::custom("it has <b>no</b> text"))
+    }
+}
+
+#[cached(when = false)]
+fn never_stored() {}
+
+#[cached(when = std::future::ready(id > 0).await)]
+async fn awaits(id: u64) -> u64 {
+    id
+}
+
+fn rows(ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().map(|id| (*id, *id)).collect()
+}
+
+cured_by_options! {
+    zero_ttl in local(), (ttl = Duration::ZERO) => (ttl = SECOND)
+        fn call() -> u8 { 1 }
+        async |_| call().await;
+    too_large in local().max_bytes(1 << 20), (weight = |_| 2 << 20) => (weight = |_| 2 << 10)
+        fn call() -> u8 { 1 }
+        async |_| call().await;
+    no_weight in local().max_bytes(1 << 20), () => (weight = |_| 1)
+        fn call() -> Plain { Plain }
+        async |_| call().await;
+    short_ttl in local(), (ttl = "1s") => (ttl = "1h")
+        fn call() -> u8 { CLOCK.advance(2 * SECOND); 1 }
+        async |_| call().await;
+    no_stale_window in local(), (ttl = "1s") => (ttl = "1s", stale_while_revalidate = "1h")
+        fn call() -> u8 { CLOCK.advance(2 * SECOND); 1 }
+        async |_| call().await;
+    lost_load in local(), (skip(_pool)) => (skip(_pool), adopt = "clone")
+        fn call(_pool: &Plain) -> u8 { yield_now().await; 1 }
+        async |_| call(&Plain).now_or_never();
+    unknown_condition in local(), (bulk = ids, entries = awaits(*ids)) => (bulk = ids)
+        fn call(ids: &[u64]) -> HashMap<u64, u64> { rows(ids) }
+        async |_| (awaits(2).await, call(&[1]).await);
+    oversized_batch in local(), (bulk = ids, batch) => (bulk = ids, batch = 2)
+        fn call(ids: &[u64]) -> Result<HashMap<u64, u64>, u8> { if ids.len() > 2 { Err(1) } else { Ok(rows(ids)) } }
+        async |round| join_all((0..4).map(|id| call::one(4 * round + id))).await;
+    waits_for_its_waiter in local(), (skip(worker)) => (skip(worker), single_flight = false)
+        fn call(worker: Option<tokio::sync::oneshot::Receiver<u8>>) -> u8 {
+            if let Some(worker) = worker { worker.await.unwrap() } else { 1 }
+        }
+        async |_| {
+            let (done, worker) = tokio::sync::oneshot::channel();
+            tokio::join!(call(Some(worker)), async { done.send(call(None).await) }, pass(40))
+        };
+    key_not_serialized in local(), (key = hydracache::Serialized(&filter)) => (key = filter.0)
+        fn call(filter: Unwritable) -> u8 { filter.0 }
+        async |_| call(Unwritable(1)).await;
+    source_without_lag in local(), () => (lag = "2s")
+        fn call(_id: u64) -> u8 { hydracache::choose_source(1, 2) }
+        async |round| call(round).await;
+    no_serde in on_tier(InMemoryTier::new()), () => (memory_only, weight = |_| 1)
+        fn call() -> Plain { Plain }
+        async |_| call().await;
+    not_encoded in on_tier(InMemoryTier::new()), () => (memory_only, weight = |_| 1)
+        fn call() -> Lossy { Lossy(1, 1) }
+        async |_| call().await;
+    inner_values in on_tier(InMemoryTier::new()), () => (independent, ttl = "1h")
+        fn call() -> u8 { never_stored(); 1 }
+        async |_| call().await;
+}
+
+pub(crate) async fn invalidates_itself(cured: bool) -> Runtime {
+    #[cached]
+    fn basket() {}
+    #[invalidates(basket())]
+    fn order() {}
+    #[cached]
+    fn check_out(cured: bool) {
+        if cured {
+            hydracache::untracked_sync(basket);
+        } else {
+            basket();
+        }
+        order();
+    }
+    rounds(local(), async |_| check_out(cured)).await
+}
+
+pub(crate) async fn large_recursion(cured: bool) -> Runtime {
+    #[cached(max_capacity = 2)]
+    fn limited(n: u64) -> u64 {
+        if n < 2 { n } else { limited(n - 1) + limited(n - 2) }
+    }
+    #[cached(max_capacity = "unlimited")]
+    fn unlimited(n: u64) -> u64 {
+        if n < 2 { n } else { unlimited(n - 1) + unlimited(n - 2) }
+    }
+    rounds(local(), async |_| assert_eq!(if cured { unlimited(12) } else { limited(12) }, 144)).await
+}
+
+pub(crate) async fn lost_context(cured: bool) -> Runtime {
+    tokio::task_local!(static TENANT: u8);
+    fn tenant() -> Option<u8> {
+        TENANT.try_with(|tenant| *tenant).ok()
+    }
+    #[cached(key = tenant(), ttl = "1s", stale_while_revalidate = "1h")]
+    async fn plan() {}
+
+    let carrying = local().carry_context(tenant, |tenant, load| TENANT.sync_scope(*tenant, load));
+    rounds(if cured { carrying } else { local() }, async |_| TENANT.scope(7, plan()).await).await
+}
+
+pub(crate) async fn unasked_key(cured: bool) -> Runtime {
+    #[cached(bulk = names, none = "cache", skip(cured))]
+    fn by_name(cured: bool, names: &[String]) -> HashMap<String, u8> {
+        names.iter().map(|name| (if cured { name.clone() } else { name.to_lowercase() }, 1)).collect()
+    }
+    rounds(local(), async |_| by_name(cured, &["Ada".to_owned()])).await
+}
+
+/// After many quick loads, nine keys with two callers each become slow. Each second caller wants a hedged
+/// load.
+pub(crate) async fn many_slow_loads(cured: bool) -> Runtime {
+    #[cached]
+    async fn price(id: u8) {
+        CLOCK.advance(SECOND / 1000);
+        for _ in 0..if id < 9 { 40 } else { 0 } {
+            yield_now().await;
+        }
+    }
+    let runtime = installed(local().clock(CLOCK.clone()).max_extra_loads(if cured { 99 } else { 1 }));
+    join_all((9..99).map(price)).await;
+    tokio::join!(join_all((0..9).chain(0..9).map(price)), pass(5));
+    runtime
+}
+
+#[tokio::test]
+async fn a_problem_stays_with_its_tenant() {
+    let tenants = [(); 2].map(|()| builder().build().unwrap());
+    tenants[0].scope(zero_ttl::before()).await;
+    tenants[0].scope(crate::databases::write_in_a_transaction()).await;
+    assert_eq!(tenants.map(|runtime| runtime.problems().len()), [2, 0]);
+}

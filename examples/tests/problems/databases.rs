@@ -1,0 +1,182 @@
+//! Mistakes with connections, queries and feeds.
+
+use hydracache::prelude::*;
+use hydracache_db::DbCache;
+use hydracache_db::outbox::{self, OutboxFollower};
+use hydracache_db::sqlite::SqliteFeed;
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{Connection as _, Executor as _, SqliteConnection, SqliteExecutor, SqlitePool};
+
+use crate::process::{installed, local};
+
+const CREATE: &str = "create table items (id integer primary key); insert into items values (1)";
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "item", table = "items")]
+struct Item {
+    #[hydracache(id)]
+    id: i64,
+}
+
+/// Each scenario has a working folder of its own.
+fn file() -> SqliteConnectOptions {
+    SqliteConnectOptions::new().filename("shop.db").create_if_missing(true)
+}
+
+pub(crate) async fn pool() -> SqlitePool {
+    let pool = SqlitePool::connect_with(file()).await.unwrap();
+    outbox::migrate(&pool).await.unwrap();
+    pool
+}
+
+async fn connection() -> SqliteConnection {
+    SqliteConnection::connect("sqlite::memory:").await.unwrap()
+}
+
+#[cached(skip(db), tags = ["stock"])]
+async fn stock(db: impl SqliteExecutor<'_>) -> i64 {
+    sqlx::query_scalar("select 1").fetch_one(db).await.unwrap()
+}
+
+#[invalidates(tags = ["stock"])]
+async fn restock(connection: &mut SqliteConnection) {
+    connection.execute(CREATE).await.unwrap();
+}
+
+pub(crate) async fn write_in_a_transaction() {
+    let mut connection = connection().await;
+    let mut transaction = connection.begin().await.unwrap();
+    restock(&mut transaction).await;
+    transaction.commit().await.unwrap();
+}
+
+pub(crate) async fn open_transaction(cured: bool) -> Runtime {
+    #[invalidates(tags = ["stock"])]
+    async fn commits() {
+        write_in_a_transaction().await;
+    }
+
+    let runtime = installed(local());
+    if cured {
+        commits().await;
+    } else {
+        write_in_a_transaction().await;
+    }
+    runtime
+}
+
+pub(crate) async fn undecided_write(cured: bool) -> Runtime {
+    #[invalidates(tags = ["stock"])]
+    async fn write(db: impl SqliteExecutor<'_>) {
+        db.execute(CREATE).await.unwrap();
+    }
+
+    let runtime = installed(local());
+    if cured {
+        write(&pool().await).await;
+    } else {
+        write(&mut connection().await).await;
+    }
+    runtime
+}
+
+pub(crate) async fn undecided_read(cured: bool) -> Runtime {
+    let runtime = installed(local());
+    if cured {
+        stock(&pool().await).await;
+    } else {
+        stock(&mut connection().await).await;
+    }
+    runtime
+}
+
+pub(crate) async fn unknown_connection(cured: bool) -> Runtime {
+    struct Wrapped<C>(C);
+    #[invalidates(tags = ["stock"])]
+    async fn write_wrapped(connection: &mut Wrapped<SqliteConnection>) {
+        connection.0.execute(CREATE).await.unwrap();
+    }
+
+    let (runtime, mut wrapped) = (installed(local()), Wrapped(connection().await));
+    if cured {
+        restock(&mut wrapped.0).await;
+    } else {
+        write_wrapped(&mut wrapped).await;
+    }
+    runtime
+}
+
+pub(crate) async fn two_statements(cured: bool) -> Runtime {
+    let (runtime, pool) = (installed(local()), pool().await);
+    let db = DbCache::new(runtime.default_cache().clone(), "shop");
+    let read = async |key: &str, sql: &'static str| -> (i64,) {
+        db.cached().key(key).sqlx_one(&pool, sqlx::query_as(sql)).await.unwrap()
+    };
+    read("one", "select 1").await;
+    assert_eq!(read(if cured { "two" } else { "one" }, "select 2").await == (2,), cured);
+    runtime
+}
+
+pub(crate) async fn dropped_follower(cured: bool) -> Runtime {
+    let runtime = installed(local());
+    let follower =
+        OutboxFollower::new(pool().await).apply_to_cache(runtime.default_cache()).start().await.unwrap();
+    if cured {
+        follower.stop().await;
+    }
+    runtime
+}
+
+pub(crate) async fn attached_early(cured: bool) -> Runtime {
+    let (runtime, mut connection) =
+        (installed(local()), SqliteConnection::connect_with(&file()).await.unwrap());
+    let db = DbCache::new(runtime.default_cache().clone(), "shop");
+    let feed = SqliteFeed::builder().rows_of::<Item>(&db).unwrap().start(&file()).await.unwrap();
+    feed.attach(&mut connection).await.unwrap();
+    connection.execute(CREATE).await.unwrap();
+    if cured {
+        feed.attach(&mut connection).await.unwrap();
+    }
+    connection.execute("update items set id = 2").await.unwrap();
+    runtime
+}
+
+/// `cargo xtask test` starts a server.
+pub(crate) fn postgres() -> Option<String> {
+    let url = std::env::var("HYDRACACHE_TEST_POSTGRES").ok();
+    if url.is_none() {
+        let required = std::env::var("HYDRACACHE_TEST_SERVERS").is_ok_and(|value| value == "required");
+        assert!(!required, "HYDRACACHE_TEST_POSTGRES is not set: run the tests with `cargo xtask test`");
+        eprintln!("skipped: HYDRACACHE_TEST_POSTGRES is not set");
+    }
+    url
+}
+
+/// This cure needs no restart.
+pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
+    let (runtime, name) = (installed(local()), format!("problems_{}", fastrand::u64(..)));
+    let options: sqlx::postgres::PgConnectOptions = postgres().unwrap().parse().unwrap();
+    let mut admin = sqlx::PgConnection::connect_with(&options).await.unwrap();
+    admin.execute(sqlx::AssertSqlSafe(format!("create database {name}"))).await.unwrap();
+    let pool = sqlx::PgPool::connect_with(options.database(&name)).await.unwrap();
+    pool.execute(CREATE).await.unwrap();
+    outbox::migrate(&pool).await.unwrap();
+    let install = async || hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();
+    install().await;
+    pool.execute("alter table items disable trigger user").await.unwrap();
+    let follower =
+        OutboxFollower::new(pool.clone()).apply_to_cache(runtime.default_cache()).start().await.unwrap();
+    let until_limited = async |is_limited| {
+        while follower.status().limitation.is_some() != is_limited {
+            follower.caught_up().await.unwrap();
+        }
+    };
+    until_limited(true).await;
+    if cured {
+        install().await;
+        until_limited(false).await;
+    }
+    follower.stop().await;
+    admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();
+    runtime
+}

@@ -1,0 +1,192 @@
+//! Mistakes in tags, in settings, and in the start of a program.
+
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+
+use hydracache::bus::InMemoryInvalidationBus;
+use hydracache::prelude::*;
+use hydracache::{Tag, entity_tags};
+
+use crate::process::{SECOND, installed, local, print_report};
+
+static SOURCE: AtomicU64 = AtomicU64::new(1);
+
+fn read() -> u64 {
+    SOURCE.load(SeqCst)
+}
+
+/// Whether `call` returns the new state of the source after `write`.
+fn is_reached(call: impl Fn() -> u64, write: impl Fn()) -> bool {
+    call();
+    SOURCE.fetch_add(1, SeqCst);
+    write();
+    call() == read()
+}
+
+#[cached(tags = ["score:{id}"])]
+fn score(id: u64) -> u64 {
+    read()
+}
+
+pub(crate) async fn misspelled_tag(cured: bool) -> Runtime {
+    #[invalidates(tags = ["scores:{id}"])]
+    fn planted_set_score(id: u64) {}
+    #[invalidates(tags = ["score:{id}"])]
+    fn set_score(id: u64) {}
+
+    let write = if cured { set_score } else { planted_set_score };
+    assert_eq!(is_reached(|| score(7), || write(7)), cured);
+    Runtime::current()
+}
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "user", collection = "users")]
+struct User {
+    #[hydracache(id)]
+    id: u64,
+    role: u64,
+}
+
+#[derive(Clone)]
+struct Page<T> {
+    items: Vec<T>,
+}
+
+pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
+    fn rows() -> Page<User> {
+        Page { items: vec![User { id: 7, role: read() }] }
+    }
+    #[cached(tags = ["users"])]
+    fn planted_page() -> Page<User> {
+        rows()
+    }
+    #[cached(tags = |page| entity_tags(&page.items).tag("users"))]
+    fn page() -> Page<User> {
+        rows()
+    }
+    /// Right as it is, because the write names its tag.
+    #[cached(tags = ["staff"])]
+    fn staff() -> Page<User> {
+        rows()
+    }
+    #[invalidates(tags = ["user:{id}", "staff"])]
+    fn promote(id: u64) {}
+
+    let (runtime, call) = (installed(local()), if cured { page } else { planted_page });
+    assert_eq!(is_reached(|| call().items[0].role, || promote(7)), cured);
+    assert!(is_reached(|| staff().items[0].role, || promote(7)));
+    runtime
+}
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "post", collection = "posts")]
+struct Post(#[hydracache(id)] u64);
+
+pub(crate) async fn wide_write(cured: bool) -> Runtime {
+    #[cached(tags = ["post:{id}"])]
+    fn post(id: u64) -> Post {
+        Post(id)
+    }
+    #[cached(tags = ["posts"])]
+    fn list() -> Vec<Post> {
+        vec![Post(read())]
+    }
+    #[cached(tags = ["topic:{topic}"])]
+    fn of_topic(topic: u8) -> Vec<Post> {
+        vec![Post(read())]
+    }
+    #[cached(tags = ["posts"])]
+    fn count() -> u64 {
+        read()
+    }
+    #[cached]
+    fn newest() -> Post {
+        Post(read())
+    }
+    #[invalidates(tags = ["post:{id}", "posts"])]
+    fn planted_insert(id: u64) {}
+    #[invalidates(all(count), all(of_topic), all(newest), tags = ["post:{id}"])]
+    fn insert(id: u64) {}
+
+    let (runtime, write) = (installed(local()), if cured { insert } else { planted_insert });
+    assert!(runtime.problems().concat().contains("`all(newest)`"));
+    post(0);
+    let calls: [fn() -> u64; 4] = [|| list()[0].0, || of_topic(1)[0].0, count, || newest().0];
+    assert_eq!(calls.map(|call| is_reached(call, || write(read()))), [true; 4]);
+    assert_eq!(post::peek(0).is_some(), cured, "whether another row is left");
+    runtime
+}
+
+pub(crate) async fn two_spellings(cured: bool) -> Runtime {
+    #[derive(Clone, Copy, KeySegment)]
+    struct Id(u8);
+    impl std::fmt::Display for Id {
+        fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            write!(f, "{:03}", self.0)
+        }
+    }
+    #[cached(tags = ["shelf:{id}"])]
+    fn shelf(id: Id) -> u64 {
+        read()
+    }
+
+    let runtime = installed(local());
+    let tag = || if cured { Tag::entity("shelf", Id(7)) } else { format!("shelf:{}", Id(7)).into() };
+    assert_eq!(is_reached(|| shelf(Id(7)), || runtime.default_cache().invalidate_tag(tag()).fire()), cured);
+    runtime
+}
+
+#[cached(cache = "pictures", tags = ["pictures"])]
+fn planted_picture() {}
+
+fn connected() -> hydracache::LocalBuilder {
+    local().invalidation_bus(InMemoryInvalidationBus::default())
+}
+
+pub(crate) async fn local_cache(cured: bool) -> Runtime {
+    let pictures = if cured { local().standalone() } else { local() };
+    let runtime = Runtime::builder()
+        .cache(connected())
+        .named("pictures", pictures)
+        .expect_tag("scores:{id}")
+        .install()
+        .unwrap();
+    assert_ne!(runtime.problems().concat().contains("planted_picture"), cured);
+    runtime
+}
+
+pub(crate) async fn no_cache(cured: bool) -> Runtime {
+    let runtime = if cured { installed(local()) } else { Runtime::current() };
+    (0..2).for_each(|_| planted_picture());
+    assert_eq!(planted_picture::stats().hits, u64::from(cured));
+    assert_ne!(runtime.problems().concat().contains("planted_picture"), cured);
+    runtime
+}
+
+pub(crate) async fn switched_off(cured: bool) -> Runtime {
+    assert_eq!(is_reached(|| score(7), || ()), cured);
+    Runtime::current()
+}
+
+pub(crate) async fn in_bytes(_: bool) -> Runtime {
+    installed(local().max_bytes(1 << 20))
+}
+
+/// The child reports, on a new thread, because the executor does not survive a fork.
+pub(crate) async fn forked(cured: bool) -> Runtime {
+    let start = || crate::process::built(connected());
+    let inherited = (!cured).then(start);
+    if let Some(runtime) = &inherited {
+        // Its threads must have started, or the child could inherit a lock that they hold.
+        runtime.default_cache().flush().await.unwrap();
+        runtime.default_cache().drain(60 * SECOND).await.unwrap();
+    }
+    if let fork::Fork::Parent(child) = fork::fork().unwrap() {
+        std::process::exit((fork::waitpid(child).unwrap() != 0).into());
+    }
+    let child = std::thread::spawn(move || {
+        let runtime = inherited.unwrap_or_else(start);
+        assert_ne!(runtime.sync_scope(|| is_reached(|| score(7), || ())), cured);
+        tokio::runtime::Runtime::new().unwrap().block_on(print_report(&runtime));
+    });
+    std::process::exit(child.join().is_err().into())
+}

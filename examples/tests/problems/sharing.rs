@@ -1,0 +1,189 @@
+//! Mistakes with a second tier or a cluster.
+
+use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
+
+use hydracache::prelude::*;
+use hydracache::testing::{InMemoryTier, ManualClock};
+use hydracache::{ClusterControlPlane as _, DiskTier, LocalBuilder};
+use hydracache_db::outbox::{OutboxFollower, OutboxRelay};
+use serde::{Deserialize, Serialize};
+
+use crate::databases::pool;
+use crate::nodes::{Node, settings};
+use crate::process::{SECOND, builder, built, local};
+
+pub(crate) fn on_tier(tier: impl hydracache::tier::Tier) -> LocalBuilder {
+    local().tier(tier).tier_timeout(60 * SECOND)
+}
+
+/// One run of a program, until the tier has its values.
+async fn run(cache: LocalBuilder, calls: impl Future) -> Runtime {
+    let runtime = built(cache);
+    runtime.scope(calls).await;
+    runtime.default_cache().drain(60 * SECOND).await.unwrap();
+    runtime
+}
+
+pub(crate) async fn long_list(cured: bool) -> Runtime {
+    #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[hydracache(entity = "line")]
+    struct Line(#[hydracache(id)] u32);
+    #[cached]
+    async fn lines(count: u32) -> Vec<Line> {
+        (0..count).map(Line).collect()
+    }
+    run(on_tier(InMemoryTier::new()), lines(if cured { 100 } else { 20_001 })).await
+}
+
+pub(crate) async fn namesakes(cured: bool) -> Runtime {
+    macro_rules! constant {
+        ($value:literal, $name:literal) => {{
+            #[cached(name = $name)]
+            fn constant() -> u8 {
+                $value
+            }
+            constant()
+        }};
+    }
+    run(on_tier(InMemoryTier::new()), async {
+        if cured {
+            (constant!(1, "first"), constant!(2, "second"))
+        } else {
+            (constant!(1, "twin"), constant!(2, "twin"))
+        }
+    })
+    .await
+}
+
+pub(crate) async fn changed_type(cured: bool) -> Runtime {
+    static RELEASE: AtomicU8 = AtomicU8::new(1);
+    /// Each release reads only its own values.
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(try_from = "u8")]
+    struct Answer(u8);
+    impl TryFrom<u8> for Answer {
+        type Error = u8;
+        fn try_from(written: u8) -> Result<Self, u8> {
+            if written == RELEASE.load(SeqCst) { Ok(Self(written)) } else { Err(written) }
+        }
+    }
+    #[cached(name = "answer", version = 1)]
+    async fn answer() -> Answer {
+        Answer(RELEASE.load(SeqCst))
+    }
+    #[cached(name = "answer", version = 2)]
+    async fn raised() -> Answer {
+        Answer(RELEASE.load(SeqCst))
+    }
+
+    run(folder("cache", true), answer()).await;
+    RELEASE.store(2, SeqCst);
+    run(folder("cache", true), async { if cured { raised().await } else { answer().await } }).await
+}
+
+pub(crate) async fn unverified(cured: bool) -> Runtime {
+    #[cached(skip(is_down), ttl = "1m", stale_on_error = "1h")]
+    async fn rate(is_down: bool) -> Result<u8, u8> {
+        if is_down { Err(0) } else { Ok(1) }
+    }
+
+    let (tier, clock) = (InMemoryTier::new(), ManualClock::new());
+    let runtime = run(on_tier(tier.same_connection()).clock(clock.clone()), rate(false)).await;
+    if !cured {
+        tier.disconnect();
+    }
+    clock.advance(120 * SECOND);
+    assert_eq!(runtime.scope(rate(true)).await.is_ok(), cured);
+    runtime
+}
+
+pub(crate) async fn same_cache_name(cured: bool) -> Runtime {
+    let cache = || on_tier(DiskTier::open("cache"));
+    builder()
+        .cache(cache())
+        .named("second", if cured { cache().name("second") } else { cache() })
+        .build()
+        .unwrap()
+}
+
+#[cached]
+async fn text(_id: u32, length: usize) -> String {
+    std::iter::repeat_with(fastrand::alphanumeric).take(length).collect()
+}
+
+fn folder(path: impl AsRef<std::path::Path>, is_large: bool) -> LocalBuilder {
+    on_tier(DiskTier::open(path).max_bytes(if is_large { 16 << 20 } else { 1 << 20 }))
+}
+
+pub(crate) async fn value_larger_than_folder(cured: bool) -> Runtime {
+    run(folder("cache", cured), text(0, 1 << 20)).await
+}
+
+async fn read_all(ids: impl Iterator<Item = u32>) {
+    for id in ids {
+        text(id, 1).await;
+    }
+}
+
+pub(crate) async fn small_folder(cured: bool) -> Runtime {
+    run(folder("cache", cured), read_all(0..400)).await;
+    let second = run(folder("cache", cured), read_all(0..400)).await;
+    assert_eq!(second.sync_scope(text::stats).loads == 0, cured);
+    second
+}
+
+#[tokio::test]
+async fn a_full_folder_that_evicts_what_nobody_needs_is_no_problem() {
+    let path = tempfile::tempdir().unwrap();
+    for first in [0, 400, 800] {
+        assert_eq!(run(folder(&path, false), read_all(first..first + 400)).await.problems(), [""; 0]);
+    }
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize, KeySegment)]
+struct Account(u8, #[serde(skip)] bool);
+
+#[cached(name = "balance", loader)]
+async fn balance(account: Account) -> bool {
+    account.1
+}
+
+/// Calls a function that another node could run. `prepare` gets the cache of the caller.
+async fn in_cluster<T>(is_lossy: bool, prepare: impl AsyncFnOnce(&HydraCache) -> T) -> (Runtime, T) {
+    let a = Node::start(settings("a", &[])).await;
+    let b = Node::start(settings("b", &[&a])).await;
+    let [caller, owner] = [&a, &b].map(|node| builder().cache(node.cache.clone()).build().unwrap());
+    owner.serve_peers();
+    let is_owned = |account: &Account| {
+        let nodes = a.cluster.membership().nodes();
+        nodes.owner(balance::key(account.clone()).as_str()).is_some_and(|node| !node.loaders().is_empty())
+    };
+    let owned = || (0..99).map(|id| Account(id, is_lossy)).find(is_owned);
+    a.until("an owner that runs the function", |_| owned().is_some()).await;
+    let prepared = prepare(&a.cache).await;
+    a.until_it_answers().await;
+    assert_eq!(caller.scope(balance(owned().unwrap())).await, is_lossy);
+    assert!(is_lossy || owner.problems().is_empty());
+    // Only the owner sees that an argument has changed.
+    (if is_lossy { owner } else { caller }, prepared)
+}
+
+pub(crate) async fn lossy_argument(cured: bool) -> Runtime {
+    in_cluster(!cured, async |_| ()).await.0
+}
+
+pub(crate) async fn followed(cured: bool) -> Runtime {
+    let pool = pool().await;
+    if cured {
+        return in_cluster(false, async |cache| {
+            OutboxRelay::new(pool).publish_for_cache(cache).run_once().await.unwrap()
+        })
+        .await
+        .0;
+    }
+    let follow =
+        async |cache: &HydraCache| OutboxFollower::new(pool).apply_to_cache(cache).start().await.unwrap();
+    let (runtime, follower) = in_cluster(false, follow).await;
+    follower.stop().await;
+    runtime
+}

@@ -1,0 +1,96 @@
+//! The table: a kind, its name and harm, a part of its advice, and a scenario that can follow that advice.
+
+use futures_util::future::LocalBoxFuture;
+use hydracache::Runtime;
+
+use crate::{calls, databases, setup, sharing};
+
+#[derive(PartialEq)]
+pub(crate) enum Harm {
+    OldValues,
+    Loads,
+}
+
+pub(crate) struct Row {
+    pub(crate) kind: &'static str,
+    pub(crate) name: &'static str,
+    pub(crate) harm: Harm,
+    pub(crate) advice: &'static str,
+    /// With `true`, it applies the cure. It returns the runtime to ask.
+    pub(crate) scenario: fn(bool) -> LocalBoxFuture<'static, Runtime>,
+    /// The environment variable before and after the cure.
+    pub(crate) variables: &'static [&'static str],
+}
+
+macro_rules! rows {
+    ($($kind:ident, $name:ident, $harm:ident, $advice:literal, $scenario:path $(, $variable:literal)*;)*) => {
+        pub(crate) static ROWS: &[Row] = &[$(Row {
+            kind: stringify!($kind),
+            name: stringify!($name),
+            harm: Harm::$harm,
+            advice: $advice,
+            scenario: |cured| Box::pin($scenario(cured)),
+            variables: &[$($variable),*],
+        }),*];
+    };
+}
+
+rows! {
+    UnknownTag, unknown_tag, OldValues, "Correct the tag", setup::misspelled_tag;
+    HiddenEntity, hidden_entity, OldValues, "entity_tags", setup::hidden_entity;
+    TwoSpellings, two_spellings, OldValues, "`Tag::entity(\"shelf\", id)`", setup::two_spellings;
+    LocalCache, local_cache, OldValues, "`.standalone()`", setup::local_cache;
+    OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;
+    UndecidedWrite, undecided_write, OldValues, "Pass the pool", databases::undecided_write;
+    UnknownConnection, unknown_connection, OldValues, "the type of the connection", databases::unknown_connection;
+    TwoStatements, two_statements, OldValues, "its own `key`", databases::two_statements;
+    DroppedFollower, dropped_follower, OldValues, "call `stop`", databases::dropped_follower;
+    MissingTriggers, missing_triggers, OldValues, "`install_triggers`", databases::missing_triggers;
+
+    InvalidSetup, invalid_setup, Loads, "Did you mean `enabled`?", setup::switched_off,
+        "HYDRACACHE_ENABLE=false", "HYDRACACHE_ENABLED=false";
+    IgnoredSetting, ignored_setting, Loads, "set `HYDRACACHE_ENABLED=false`", setup::switched_off,
+        "HYDRACACHE_OFF=true", "HYDRACACHE_ENABLED=false";
+    IgnoredSetting, ignored_setting, Loads, "Rename it to `HYDRACACHE_ENABLED`", setup::switched_off,
+        "HYDRA_CACHE_ENABLED=false", "HYDRACACHE_ENABLED=false";
+    IgnoredSetting, ignored_setting, Loads, "two underscores", setup::switched_off,
+        "HYDRACACHE_CACHES_DEFAULT_ENABLED=false", "HYDRACACHE_CACHES__DEFAULT__ENABLED=false";
+    IgnoredSetting, ignored_setting, Loads, "Remove one of the two", setup::in_bytes,
+        "HYDRACACHE_CACHES__DEFAULT__MAX_CAPACITY=9";
+    NoCache, no_cache, Loads, "Install the runtime", setup::no_cache;
+    WideWrite, wide_write, Loads, "remove `posts` and add `all(count)`, `all(of_topic)`.", setup::wide_write;
+    Forked, forked, Loads, "after the fork", setup::forked;
+
+    InvalidCall, bypassed, Loads, "the options", calls::zero_ttl;
+    NotStored, not_stored, Loads, "smaller parts", calls::too_large;
+    NoWeight, no_weight, Loads, "`weight = ", calls::no_weight;
+    ExpiresWhileLoading, expires_while_loading, Loads, "a longer time to live", calls::short_ttl;
+    ExpiresWhileLoading, expires_while_loading, Loads, "`stale_while_revalidate`", calls::no_stale_window;
+    InvalidatesItself, invalidates_itself, Loads, "`untracked(..)`", calls::invalidates_itself;
+    LargeRecursion, large_recursion, Loads, "\"unlimited\"", calls::large_recursion;
+    LostContext, lost_context, Loads, "`carry_context`", calls::lost_context;
+    LostLoad, lost_load, Loads, "`adopt = \"clone\"`", calls::lost_load;
+    UnknownCondition, unknown_condition, Loads, "remove `entries`", calls::unknown_condition;
+    UnaskedKey, unasked_key, Loads, "the key that was requested", calls::unasked_key;
+    OversizedBatch, oversized_batch, Loads, "lower `batch`", calls::oversized_batch;
+    WaitTimeout, wait_timeout, Loads, "`single_flight = false`", calls::waits_for_its_waiter;
+    ExtraLoads, extra_loads, Loads, "raise `max_extra_loads`", calls::many_slow_loads;
+    KeyNotSerialized, key_not_serialized, Loads, "from its fields", calls::key_not_serialized;
+    SourceWithoutLag, source_without_lag, Loads, "`lag = \"2s\"`", calls::source_without_lag;
+    NoSerde, no_serde, Loads, "`memory_only`", calls::no_serde;
+    NotEncoded, not_shared, Loads, "`memory_only`", calls::not_encoded;
+    InnerValues, kept_from_tier, Loads, "`independent` and a `ttl`", calls::inner_values;
+
+    MayBeTransaction, may_be_transaction, Loads, "Pass the pool", databases::undecided_read;
+    AttachedEarly, attached_early, Loads, "call `attach` again", databases::attached_early;
+
+    EveryTag, kept_from_tier, Loads, "20,000 tags", sharing::long_list;
+    NameCollision, namesake, Loads, "its own `name`", sharing::namesakes;
+    NotDecoded, not_decoded, Loads, "Raise the `version`", sharing::changed_type;
+    Unverified, unverified, Loads, "Bring the second tier back", sharing::unverified;
+    SameCacheName, same_cache_name, Loads, "`.name(\"second\")`", sharing::same_cache_name;
+    FolderFault, folder_fault, Loads, "Raise `max_bytes`", sharing::value_larger_than_folder;
+    FolderTooSmall, folder_too_small, Loads, "Raise `max_bytes`", sharing::small_folder;
+    Arguments, arguments_not_sent, Loads, "read back whole", sharing::lossy_argument;
+    Followed, owner_not_asked, Loads, "`OutboxRelay`", sharing::followed;
+}
