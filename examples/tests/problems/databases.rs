@@ -161,20 +161,15 @@ pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
     let pool = sqlx::PgPool::connect_with(options.database(&name)).await.unwrap();
     pool.execute(CREATE).await.unwrap();
     outbox::migrate(&pool).await.unwrap();
-    let install = async || hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();
-    install().await;
+    hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();
     pool.execute("alter table items disable trigger user").await.unwrap();
     let follower =
         OutboxFollower::new(pool.clone()).apply_to_cache(runtime.default_cache()).start().await.unwrap();
-    let until_limited = async |is_limited| {
-        while follower.status().limitation.is_some() != is_limited {
-            follower.caught_up().await.unwrap();
-        }
-    };
-    until_limited(true).await;
+    follower.caught_up().await.unwrap();
+    assert!(runtime.problems().concat().contains("lacks its triggers"));
     if cured {
-        install().await;
-        until_limited(false).await;
+        pool.execute("alter table items enable trigger user").await.unwrap();
+        follower.caught_up().await.unwrap();
     }
     follower.stop().await;
     admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();

@@ -45,7 +45,7 @@ rows! {
     UnknownConnection, unknown_connection, OldValues, "the type of the connection", databases::unknown_connection;
     TwoStatements, two_statements, OldValues, "its own `key`", databases::two_statements;
     DroppedFollower, dropped_follower, OldValues, "call `stop`", databases::dropped_follower;
-    MissingTriggers, missing_triggers, OldValues, "`install_triggers`", databases::missing_triggers;
+    MissingTriggers, missing_triggers, OldValues, "enable trigger user", databases::missing_triggers;
 
     InvalidSetup, invalid_setup, Loads, "Did you mean `enabled`?", setup::switched_off,
         "HYDRACACHE_ENABLE=false", "HYDRACACHE_ENABLED=false";

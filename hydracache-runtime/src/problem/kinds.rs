@@ -81,7 +81,8 @@ kinds! {
 
     MissingTriggers => "missing_triggers", OldValues,
         "the writes of a table do not reach the caches",
-        "Run `install_triggers` again after replacing a table, adding a partition or disabling triggers";
+        "Run `install_triggers` again after replacing a table or adding a partition. If they are disabled, run \
+         `alter table .. enable trigger user`";
 
     InvalidCall => "bypassed", Loads,
         "the call bypasses the cache",
