@@ -35,6 +35,35 @@ pub(crate) async fn long_list(cured: bool) -> Runtime {
     run(on_tier(InMemoryTier::new()), lines(if cured { 100 } else { 20_001 })).await
 }
 
+pub(crate) async fn absence(cured: bool) -> Runtime {
+    #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[hydracache(entity = "guest")]
+    struct Guest(#[hydracache(id)] u8);
+    #[cached]
+    async fn untagged(_id: u8) -> Option<Guest> {
+        None
+    }
+    #[cached(tags = ["guest:{id}"])]
+    async fn tagged(id: u8) -> Option<Guest> {
+        None
+    }
+
+    let writer = folder("cache", true).build();
+    run(folder("cache", true), async {
+        for _ in 0..3 {
+            if cured {
+                tagged(7).await;
+            } else {
+                untagged(7).await;
+            }
+            Runtime::current().default_cache().drain(60 * SECOND).await.unwrap();
+            writer.invalidate_tag("unrelated").await.unwrap();
+            Runtime::current().catch_up().await.unwrap();
+        }
+    })
+    .await
+}
+
 pub(crate) async fn namesakes(cured: bool) -> Runtime {
     macro_rules! constant {
         ($value:literal, $name:literal) => {{
@@ -161,11 +190,11 @@ async fn in_cluster<T>(is_lossy: bool, prepare: impl AsyncFnOnce(&HydraCache) ->
     let owned = || (0..99).map(|id| Account(id, is_lossy)).find(is_owned);
     a.until("an owner that runs the function", |_| owned().is_some()).await;
     let prepared = prepare(&a.cache).await;
-    a.until_it_answers().await;
+    for node in [&a, &b] {
+        node.until_it_answers().await;
+    }
     assert_eq!(caller.scope(balance(owned().unwrap())).await, is_lossy);
-    assert!(is_lossy || owner.problems().is_empty());
-    // Only the owner sees that an argument has changed.
-    (if is_lossy { owner } else { caller }, prepared)
+    (caller, prepared)
 }
 
 pub(crate) async fn lossy_argument(cured: bool) -> Runtime {

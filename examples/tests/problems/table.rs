@@ -85,6 +85,7 @@ rows! {
     AttachedEarly, attached_early, Loads, "call `attach` again", databases::attached_early;
 
     EveryTag, kept_from_tier, Loads, "20,000 tags", sharing::long_list;
+    AbsenceInTier, absence_in_tier, Loads, "State the tag of the id", sharing::absence;
     NameCollision, namesake, Loads, "its own `name`", sharing::namesakes;
     NotDecoded, not_decoded, Loads, "Raise the `version`", sharing::changed_type;
     Unverified, unverified, Loads, "Bring the second tier back", sharing::unverified;
