@@ -11,6 +11,7 @@ mod merged_stacks;
 mod own_size;
 mod recursion;
 mod room;
+mod window;
 
 use hydracache::{HydraCache, LocalBuilder, Runtime};
 

@@ -1,0 +1,93 @@
+//! The room for new entries follows the workload.
+
+use std::ops::Range;
+
+use hydracache::{HydraCache, cached};
+
+use super::runtime;
+
+const BYTES: u32 = 100_000;
+
+/// The weights are mixed, with a mean of `BYTES`.
+#[cached(weight = |bytes| *bytes)]
+fn item(id: u64) -> u32 {
+    [BYTES / 2, BYTES, BYTES / 2 * 3][(id % 3) as usize]
+}
+
+/// Runs a check with one shard, with several, and with a size in bytes. It gets the number of values that
+/// fit.
+fn in_each_store(check: impl Fn(u64)) {
+    for size in [100, 512] {
+        runtime(HydraCache::local().max_capacity(size)).sync_scope(|| check(size));
+    }
+    runtime(HydraCache::local().max_bytes(500 * u64::from(BYTES))).sync_scope(|| check(500));
+}
+
+fn loads(ids: impl Iterator<Item = u64>) -> u64 {
+    let before = item::stats().loads;
+    ids.for_each(|id| _ = item(id));
+    item::stats().loads - before
+}
+
+fn rounds(count: usize, ids: Range<u64>) -> impl Iterator<Item = u64> {
+    std::iter::repeat_n(ids, count).flatten()
+}
+
+/// Each job computes its values ahead, and then reads them. Returns the percentage that is computed again.
+fn computed_again(jobs: Range<u64>, values: u64) -> u64 {
+    let all = (jobs.end - jobs.start) * values;
+    100 * (loads(jobs.flat_map(|job| rounds(2, job * values..(job + 1) * values))) - all) / all
+}
+
+#[test]
+fn a_job_finds_the_values_that_it_has_computed_ahead() {
+    in_each_store(|size| {
+        computed_again(0..15, size / 4);
+        let percent = computed_again(15..25, size / 4);
+        assert!(percent <= 10, "{percent} % with room for {size}");
+    });
+}
+
+#[test]
+fn the_window_grows_to_a_delay_far_beyond_its_end() {
+    runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+        let read_ahead = |ids: Range<u64>| loads(ids.flat_map(|id| [id + 40, id]));
+        read_ahead(0..1_000);
+        let loads = read_ahead(1_000..1_500);
+        assert!(loads <= 520, "{loads} loads of 500 values");
+    });
+}
+
+#[test]
+fn popular_values_survive_a_scan_after_the_window_has_grown() {
+    in_each_store(|size| {
+        computed_again(0..15, size * 3 / 4);
+        let percent = computed_again(15..18, size * 3 / 4);
+        assert!(percent <= 50, "{percent} % with room for {size}");
+        let popular = 100 * size..100 * size + size * 2 / 5;
+        loads(rounds(4, popular.clone()).chain(200 * size..203 * size));
+        let lost = loads(popular);
+        assert!(lost <= size / 10, "{lost} are lost with room for {size}");
+    });
+}
+
+#[test]
+fn a_loop_above_the_capacity_hits() {
+    in_each_store(|size| {
+        let keys = size * 3 / 2;
+        loads(rounds(6, 0..keys));
+        let hits = keys - loads(0..keys);
+        assert!(hits >= size * 6 / 10, "{hits} hits with room for {size}");
+    });
+}
+
+#[test]
+fn the_window_shrinks_when_popular_values_need_its_room() {
+    runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+        computed_again(0..30, 75);
+        let mixed = |calls: Range<u64>| loads(calls.flat_map(|call| [10_000 + call % 70, 20_000 + call]));
+        mixed(0..3_000);
+        let misses = mixed(3_000..3_700) - 700;
+        assert!(misses <= 70, "{misses} misses in 700 reads");
+    });
+}
