@@ -76,9 +76,9 @@ mod tests {
         let compact = |name: &str| {
             let mut key = KeyBuf::only_compact();
             key.push_segment(&IgnoreCase(name));
-            format!("{:?}", key.compact())
+            key.compact().head()
         };
-        assert_eq!(compact("Bob"), compact("bob"));
-        assert_ne!(compact("Bob"), compact("Rob"));
+        assert!(compact("Bob").is(&compact("bob")));
+        assert!(!compact("Bob").is(&compact("Rob")));
     }
 }

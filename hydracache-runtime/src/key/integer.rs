@@ -5,47 +5,78 @@ use std::sync::LazyLock;
 
 use super::byte_list::ByteTexts;
 use super::compact::{Kind, MAX_ELEMENTS};
-use super::{KeySegment, SegmentWriter};
+use super::{KeySegment, SegmentWriter, fingerprint};
+
+/// An integer of up to 64 bits.
+trait Word: itoa::Integer + KeySegment {
+    /// The kind of a long list. The words alone would not tell `-1` from `u64::MAX`.
+    const LIST: Kind;
+
+    /// Extends it to 64 bits.
+    fn word(self) -> u64;
+}
 
 macro_rules! integers {
-    ($($t:ty => $kind:expr $(=> $write_list:path)?),*) => {$(
+    ($($($t:ty),* => $kind:expr, $list:expr, $write_long_list:path;)*) => {$($(
+        impl Word for $t {
+            const LIST: Kind = $list;
+
+            #[allow(
+                clippy::cast_lossless,
+                clippy::cast_sign_loss,
+                clippy::cast_possible_truncation,
+                clippy::inline_always,
+                reason = "it only extends a type of at most 64 bits"
+            )]
+            #[inline(always)]
+            fn word(self) -> u64 {
+                self as u64
+            }
+        }
+
         impl KeySegment for $t {
             const MAY_BEGIN_WITH_MARK: bool = false;
 
             #[inline]
             fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-                // Integers of all types are extended to 64 bits. A negative one has a kind of its own.
-                #[allow(
-                    clippy::cast_lossless,
-                    clippy::cast_sign_loss,
-                    clippy::cast_possible_truncation,
-                    reason = "no type of this list has more than 64 bits"
-                )]
-                let word = *self as u64;
-                out.value($kind(*self), [word], |out| out.raw(itoa::Buffer::new().format(*self)));
+                out.value($kind(*self), [self.word()], |out| out.raw(itoa::Buffer::new().format(*self)));
             }
 
-            $(fn write_segment_list(values: &[Self], out: &mut SegmentWriter<'_>) {
-                $write_list(values, out);
-            })?
+            #[inline]
+            fn write_segment_list(values: &[Self], out: &mut SegmentWriter<'_>) {
+                if values.len() <= MAX_ELEMENTS {
+                    out.list(values.iter());
+                } else {
+                    $write_long_list(values, out);
+                }
+            }
         }
-    )*};
+    )*)*};
 }
 integers! {
-    u8 => |_| Kind::NUMBER => write_bytes,
-    u16 => |_| Kind::NUMBER, u32 => |_| Kind::NUMBER, u64 => |_| Kind::NUMBER, usize => |_| Kind::NUMBER,
-    i8 => signed, i16 => signed, i32 => signed, i64 => signed, isize => signed
+    u8 => |_| Kind::NUMBER, Kind::BYTES, write_bytes;
+    u16, u32, u64, usize => |_| Kind::NUMBER, Kind::NUMBERS, write_numbers;
+    i8, i16, i32, i64, isize => signed, Kind::SIGNED_NUMBERS, write_numbers;
+}
+
+#[inline(never)]
+fn write_numbers<T: Word>(numbers: &[T], out: &mut SegmentWriter<'_>) {
+    let elements = |out: &mut SegmentWriter<'_>| {
+        for &number in numbers {
+            out.raw_element(itoa::Buffer::new().format(number));
+        }
+    };
+    out.long_list(T::LIST, || fingerprint::of_numbers(numbers, T::word), elements);
 }
 
 fn write_bytes(bytes: &[u8], out: &mut SegmentWriter<'_>) {
     static TEXTS: LazyLock<ByteTexts> =
         LazyLock::new(|| ByteTexts::new(|byte, text| SegmentWriter::heap(text).element(byte)));
-    if bytes.len() <= MAX_ELEMENTS {
-        out.list(bytes.iter());
-    } else if out.wants_list(bytes.len()) {
-        TEXTS.write(bytes, |piece| out.raw(piece));
-        out.end_list();
-    }
+    out.long_list(
+        u8::LIST,
+        || fingerprint::of_bytes(bytes),
+        |out| TEXTS.write(bytes, |piece| out.raw(piece)),
+    );
 }
 
 /// The kind of a signed integer.

@@ -48,6 +48,11 @@ impl Kind {
     pub(super) const EARLIER: Self = Self(31);
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`](super::MAX_TEXT).
     pub(super) const TEXT: u8 = 32;
+    /// Long values, by their fingerprints.
+    pub(super) const LONG_TEXT: Self = Self(124);
+    pub(in crate::key) const BYTES: Self = Self(125);
+    pub(in crate::key) const NUMBERS: Self = Self(126);
+    pub(in crate::key) const SIGNED_NUMBERS: Self = Self(127);
 
     /// The bit of the last value of a segment. Without it, `("a", "bc")` and `("ab", "c")` could be equal for
     /// types that write a varying number of values.

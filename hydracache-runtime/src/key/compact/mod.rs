@@ -3,6 +3,8 @@
 //! A thread-local hit (`memory/hot_cache`) needs no string key. It compares the values of a call with
 //! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
 //! always means the same string key, whatever the types of the values are.
+//!
+//! A long string or list of integers takes two words: see `fingerprint.rs`.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
@@ -10,6 +12,10 @@ mod kind;
 mod parts;
 #[cfg(test)]
 mod tests;
+
+use std::fmt;
+
+use super::fingerprint;
 
 pub(super) use kind::Kind;
 use parts::KeyRest;
@@ -30,6 +36,10 @@ pub(super) const MAX_ELEMENTS: usize = 8;
 /// The longest text in a compact key, in bytes.
 const MAX_TEXT: usize = 8 * WORDS;
 
+/// A longer text has a fingerprint. The key of a shorter one rarely needs a digest, so the store finds it
+/// fast.
+const LONG_TEXT: usize = 896;
+
 /// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own
 /// begin.
 const TOO_LONG: u64 = u64::MAX;
@@ -40,11 +50,11 @@ const ONLY_NUMBER: u64 = Kind::NUMBER.0 as u64 | Kind::LAST;
 const _: () = assert!((WORDS - HEAD).is_multiple_of(2), "the hash takes the words after the head in pairs");
 
 const _: () =
-    assert!(MAX_TEXT + (Kind::TEXT as usize) < 128, "each length has its own kind, and the bit is free");
+    assert!(MAX_TEXT + (Kind::TEXT as usize) < Kind::LONG_TEXT.0 as usize, "each length has its own kind");
 
 /// The values of a key. Only those of the same function in the same runtime can be compared, because the
 /// constant parts of a key are left out.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct CompactKey {
     /// The kinds of the values, the first one in the lowest byte.
     kinds: u64,
@@ -52,6 +62,13 @@ pub(crate) struct CompactKey {
     used: usize,
     /// The bytes of `kinds` that are taken.
     values: u32,
+}
+
+/// Leaves out the words, which may be fingerprints. Users can print it through a `SegmentWriter`.
+impl fmt::Debug for CompactKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("CompactKey").finish_non_exhaustive()
+    }
 }
 
 /// How far a key is written. Each value that fits changes it.
@@ -94,7 +111,24 @@ impl CompactKey {
     /// Adds a string.
     #[inline]
     pub(crate) fn push_text(&mut self, text: &str) {
-        self.push_text_inline(text);
+        if text.len() > LONG_TEXT {
+            self.push_long_text(text);
+        } else {
+            self.push_text_inline(text);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn push_long_text(&mut self, text: &str) {
+        self.push_fingerprint(Kind::LONG_TEXT, || fingerprint::of_bytes(text.as_bytes()));
+    }
+
+    /// Adds a long value, unless the key is incomplete anyway.
+    pub(super) fn push_fingerprint(&mut self, kind: Kind, fingerprint: impl FnOnce() -> [u64; 2]) {
+        if self.kinds != TOO_LONG {
+            self.push(kind, fingerprint());
+        }
     }
 
     /// An empty key makes most of it constant.

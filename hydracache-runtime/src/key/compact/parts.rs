@@ -1,18 +1,20 @@
 //! A finished compact key, as a thread-local cache looks for it and keeps it.
+//!
+//! These types lack `Debug`, because their words may be fingerprints.
 
 use std::num::NonZeroU64;
 
 use super::{FACTORS, HEAD, Kind, ONLY_NUMBER, TOO_LONG, WORDS};
 
 /// The kinds of all values, and the first words.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub(crate) struct KeyHead {
     pub(super) kinds: u64,
     pub(super) words: [u64; HEAD],
 }
 
 /// A key for a thread-local lookup.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub(crate) struct KeyParts<'k> {
     pub(crate) hash: u64,
     pub(super) head: KeyHead,
@@ -24,10 +26,8 @@ pub(crate) struct KeyParts<'k> {
 pub(super) type KeyRest = [u64; WORDS - HEAD];
 
 /// A complete key in a thread-local slot. A short one needs no allocation.
-#[derive(Debug)]
 pub(crate) struct KeptKey(Kept);
 
-#[derive(Debug)]
 enum Kept {
     /// With the inverted kinds. Those of a complete key are then never 0, so the enum needs no tag.
     Short(NonZeroU64, [u64; HEAD]),

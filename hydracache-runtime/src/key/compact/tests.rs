@@ -1,6 +1,6 @@
 //! Equal compact keys mean equal string keys.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
@@ -151,4 +151,49 @@ fn the_compact_form_is_the_same_with_and_without_text() {
     assert_eq!(compact(&one), compact(&other));
     assert_eq!(one.compact().hash(), other.compact().hash());
     assert_eq!(other.as_str(), "user:7%,a text of more than 24 bytes%,-3");
+}
+
+/// The compact form and the text of a value that fits.
+fn both_forms(value: impl KeySegment) -> ((u64, Vec<u64>), String) {
+    let (mut one, mut other) = (KeyBuf::only_compact(), KeyBuf::with_compact());
+    one.push_segment(&value);
+    other.push_segment(&value);
+    assert_eq!((compact(&one), one.as_str()), (compact(&other), ""));
+    (compact(&one).expect("it has a fingerprint"), other.as_str().to_owned())
+}
+
+#[test]
+fn long_values_with_the_same_compact_form_have_the_same_text() {
+    let mut texts = HashMap::new();
+    for length in (7..20).chain(62..68).chain(897..900) {
+        for changed in (0..=length).rev().take(70).chain([0]) {
+            let bytes: Vec<_> = (0..length).map(|at| u8::from(at == changed)).collect();
+            let signed: Vec<_> = bytes.iter().map(|&byte| -i64::from(byte)).collect();
+            let unsigned: Vec<_> = signed.iter().copied().map(i64::cast_unsigned).collect();
+            let text = str::from_utf8(&bytes).unwrap();
+            for (compact, text) in
+                [both_forms(text), both_forms(&bytes), both_forms(signed), both_forms(unsigned)]
+            {
+                assert_eq!(*texts.entry(compact).or_insert_with(|| text.clone()), text);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_list_with_a_fingerprint_has_the_text_of_any_other_list() {
+    let (numbers, mut key) = ([i64::MIN, -1, 0, i64::MAX].repeat(50), KeyBuf::new());
+    key.push_segment(&VecDeque::from(numbers.clone()));
+    assert_eq!(both_forms(numbers).1, key.as_str());
+}
+
+#[test]
+fn a_writer_shows_no_fingerprint() {
+    let shown = |letter: &str| {
+        let mut key = KeyBuf::only_compact();
+        key.push_segment(&letter.repeat(1_000));
+        assert!(compact(&key).is_some());
+        format!("{:?}", SegmentWriter::stack(&mut key))
+    };
+    assert_eq!(shown("a"), shown("b"));
 }
