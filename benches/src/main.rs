@@ -1,4 +1,4 @@
-//! Compares HydraCache with other caches and prints tables of results and aims.
+//! Compares HydraCache with other caches and prints tables of results.
 //!
 //! - `rows`: one file per measurement. Start reading here.
 //! - `contestants`: the compared caches, one file each.
@@ -54,7 +54,11 @@ fn run() -> Result<(), String> {
         Command::Writer(settings) => {
             rows::writes::run_writer(&settings).map_err(|error| error.to_string())?;
         }
-        Command::Section { row, effort } => print!("{}", (row.measure)(effort)),
+        Command::Section { row, effort } => {
+            let section = (row.measure)(effort);
+            print!("{section}");
+            section.check()?;
+        }
         Command::Table { rows, effort, write } => {
             let report = report(&rows, effort)?;
             if write {
@@ -76,7 +80,6 @@ fn report(rows: &[Row], effort: Effort) -> Result<String, String> {
     for row in rows {
         eprintln!("measuring {} …", row.about);
         let section = section(row, effort).map_err(|error| format!("{}: {error}", row.name))?;
-        print!("{section}");
         report.push('\n');
         report.push_str(&section);
     }
@@ -91,8 +94,10 @@ fn section(row: &Row, effort: Effort) -> Result<String, String> {
         child.arg("--quick");
     }
     let output = child.stderr(Stdio::inherit()).output().map_err(|error| error.to_string())?;
+    let section = String::from_utf8(output.stdout).map_err(|error| error.to_string())?;
+    print!("{section}");
     if !output.status.success() {
         return Err(format!("the child process failed: {}", output.status));
     }
-    String::from_utf8(output.stdout).map_err(|error| error.to_string())
+    Ok(section)
 }

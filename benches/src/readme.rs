@@ -63,9 +63,8 @@ fn headlines(results: &str) -> Option<String> {
 fn replaced(text: &str, report: &str) -> Option<String> {
     let (before, rest) = text.split_once(BEGIN)?;
     let (_, after) = rest.split_once(END)?;
-    // Aims are for those who tune the code. Readers of the file want the figures.
     let blocks = report.split("\n\n").map(str::trim);
-    let figures: Vec<_> = blocks.filter(|block| !block.is_empty() && !block.starts_with("| aim |")).collect();
+    let figures: Vec<_> = blocks.filter(|block| !block.is_empty()).collect();
     Some(format!("{before}{BEGIN}\n\n{}\n\n{END}{after}", figures.join("\n\n")))
 }
 
@@ -76,7 +75,7 @@ mod tests {
     #[test]
     fn only_text_between_the_markers_is_replaced() {
         let text = format!("above\n{BEGIN}\nold\n{END}\nbelow\n");
-        let new = replaced(&text, "new\n\n| aim | met |\n\n").unwrap();
+        let new = replaced(&text, "new\n\n\n\n").unwrap();
         assert_eq!(new, format!("above\n{BEGIN}\n\nnew\n\n{END}\nbelow\n"));
         assert_eq!(replaced(&new, "new").as_ref(), Some(&new));
         assert_eq!(replaced("no markers", "new"), None);

@@ -1,19 +1,16 @@
-//! Formats the results of a row as Markdown: tables of figures, then the aims.
+//! Formats the results of a row as Markdown.
 
 use std::fmt::{self, Display, Formatter};
 
 use crate::number::short;
 use crate::rounds::Figures;
 
-/// Header of the first column in the table of aims.
-const AIM: &str = "aim";
-
-/// The results of one row: figures and aims.
+/// The results of one row: its figures, and the conditions that it has failed.
 #[derive(Debug, Default)]
 pub(crate) struct Section {
     title: String,
     blocks: Vec<Block>,
-    verdicts: Vec<Verdict>,
+    failures: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -26,14 +23,6 @@ enum Block {
 struct Table {
     header: Vec<String>,
     lines: Vec<Vec<String>>,
-}
-
-/// An aim and its result.
-#[derive(Debug)]
-struct Verdict {
-    aim: String,
-    measured: String,
-    outcome: String,
 }
 
 impl Section {
@@ -70,35 +59,16 @@ impl Section {
         }
     }
 
-    /// Adds an aim with an upper limit.
-    pub(crate) fn at_most(&mut self, aim: impl Into<String>, limit: f64, measured: f64, unit: &str) {
-        let off = (measured / limit - 1.0) * 100.0;
-        let outcome = if measured <= limit {
-            format!("met, {} % below", short(-off))
-        } else {
-            format!("**missed**, {} % above", short(off))
-        };
-        self.add_verdict(aim, format!("{}, at most {}", with(measured, unit), with(limit, unit)), outcome);
+    /// Adds a condition without which the program fails. It must not depend on the speed of the machine.
+    pub(crate) fn require(&mut self, condition: impl Display, measured: impl Display, holds: bool) {
+        if !holds {
+            self.failures.push(format!("required: {condition}; measured: {measured}"));
+        }
     }
 
-    /// Adds an aim with a lower limit.
-    pub(crate) fn at_least(&mut self, aim: impl Into<String>, limit: f64, measured: f64, unit: &str) {
-        let off = (measured / limit - 1.0) * 100.0;
-        let outcome = if measured >= limit {
-            format!("met, {} % above", short(off))
-        } else {
-            format!("**missed**, {} % below", short(-off))
-        };
-        self.add_verdict(aim, format!("{}, at least {}", with(measured, unit), with(limit, unit)), outcome);
-    }
-
-    /// Adds an aim without a limit.
-    pub(crate) fn holds(&mut self, aim: impl Into<String>, measured: impl Into<String>, met: bool) {
-        self.add_verdict(aim, measured.into(), if met { "met" } else { "**missed**" }.to_owned());
-    }
-
-    fn add_verdict(&mut self, aim: impl Into<String>, measured: String, outcome: String) {
-        self.verdicts.push(Verdict { aim: aim.into(), measured, outcome });
+    /// An error that lists the conditions that do not hold.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        if self.failures.is_empty() { Ok(()) } else { Err(self.failures.join("\n")) }
     }
 }
 
@@ -112,28 +82,14 @@ impl Display for Section {
             }
             writeln!(f)?;
         }
-        if self.verdicts.is_empty() {
-            return Ok(());
-        }
-        let header = [AIM, "measured", "outcome"].map(str::to_owned);
-        let lines: Vec<_> = self
-            .verdicts
-            .iter()
-            .map(|verdict| vec![verdict.aim.clone(), verdict.measured.clone(), verdict.outcome.clone()])
-            .collect();
-        write_table(f, &header, &lines)?;
-        writeln!(f)
+        Ok(())
     }
-}
-
-fn with(number: f64, unit: &str) -> String {
-    format!("{} {unit}", short(number)).trim_end().to_owned()
 }
 
 fn write_table(f: &mut Formatter<'_>, header: &[String], lines: &[Vec<String>]) -> fmt::Result {
     writeln!(f, "| {} |", header.join(" | "))?;
-    // The first column is left-aligned, and so is the whole table of aims.
-    let rule = |at: usize| if at > 0 && header[0] != AIM { "---:" } else { "---" };
+    // The first column is left-aligned.
+    let rule = |at: usize| if at > 0 { "---:" } else { "---" };
     writeln!(f, "|{}|", (0..header.len()).map(rule).collect::<Vec<_>>().join("|"))?;
     lines.iter().try_for_each(|line| writeln!(f, "| {} |", line.join(" | ")))
 }
@@ -143,15 +99,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_condition_that_does_not_hold_is_an_error() {
+        let mut section = Section::new("Some row");
+        section.require("one load", 1, true);
+        assert_eq!(section.check(), Ok(()));
+        section.require("no allocation", 2, false);
+        assert_eq!(section.check().unwrap_err(), "required: no allocation; measured: 2");
+    }
+
+    #[test]
     fn a_section_is_written_as_markdown() {
         let mut section = Section::new("Some row");
         section.note("A note.");
         let reference = Figures { name: "base", samples: vec![10.0, 10.0, 10.0] };
         let own = Figures { name: "own", samples: vec![20.0, 30.0, 25.0] };
-        section.times(&[reference.clone(), own.clone()], &reference);
-        section.at_most("twice the base", 2.0, own.ratio(&reference), "×");
-        section.at_least("as fast as the base", 1.0, 1.5, "");
-        section.holds("it works", "it did not", false);
+        section.times(&[reference.clone(), own], &reference);
         let expected = "\
 ### Some row
 
@@ -161,12 +123,6 @@ A note.
 |---|---:|---:|
 | base | 10.0 | 1.00 |
 | own | 25.0 | 2.50 |
-
-| aim | measured | outcome |
-|---|---|---|
-| twice the base | 2.50 ×, at most 2.00 × | **missed**, 25.0 % above |
-| as fast as the base | 1.50, at least 1.00 | met, 50.0 % above |
-| it works | it did not | **missed** |
 
 ";
         assert_eq!(section.to_string(), expected);

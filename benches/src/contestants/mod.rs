@@ -22,8 +22,6 @@ pub(crate) fn misses() -> Vec<ContestantSpec> {
     [ours::MISSES, quick_cache::MISSES, cached::MISSES, foyer::MISSES, moka::MISSES].concat()
 }
 
-pub(crate) use self::foyer::MISS as FOYER_MISS;
-pub(crate) use self::moka::MISS as MOKA_MISS;
 pub(crate) use self::quick_cache::{HIT as QUICK_CACHE_HIT, MISS as QUICK_CACHE_MISS};
 
 #[cfg(test)]

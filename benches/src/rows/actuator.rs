@@ -45,9 +45,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let figures = nanos_per_operation(&contestants, effort);
     drop(ended);
     reader.join().expect("the reader does not panic");
-    let [alone, watched] = [&ours::WATCHED[0], &ours::WATCHED[1]].map(|spec| named(&figures, spec.name));
-    section.times(&figures, alone);
-    section.at_most(format!("{}: 1.02 × without", watched.name), 1.02, watched.ratio(alone), "×");
+    section.times(&figures, named(&figures, ours::WATCHED[0].name));
     section
 }
 

@@ -133,9 +133,6 @@ async fn with_trivial_source(rounds: usize, section: &mut Section) {
             sample(&mut all[2], size, |id| eager.load_one(id)).await;
         }
         section.times(&all, &all[0]);
-        if size.0 == 1 {
-            section.at_most("a lone miss: 10 µs", 10.0, all[0].median() / 1e3, "µs");
-        }
     }
 }
 
@@ -168,8 +165,7 @@ async fn with_postgres(rounds: usize, section: &mut Section) {
     section.times(&all, &all[0]);
     let (queries, keys) = (users::stats().bulk_queries, users::stats().bulk_keys);
     let is_one = queries == 2 * rounds as u64 && keys == 100 * queries && user::stats().loads == keys;
-    section.holds("100 cold keys are one query", format!("{queries} queries for {keys} keys"), is_one);
-    section.at_least("on PostgreSQL: 5 × as fast as single loads", 5.0, all[1].ratio(&all[0]), "×");
+    section.require("100 cold keys are one query", format!("{queries} queries for {keys} keys"), is_one);
 }
 
 /// Reads 10,000 keys in turn, in real time. The first second loads them, and is not counted.
@@ -190,10 +186,4 @@ async fn with_refreshes(effort: Effort, section: &mut Section) {
         "With `refresh_ahead`, 10,000 keys in use for {length} s, with a TTL of 2 s: {merged} queries with `batch`, and {alone} \
          for a function of one key."
     ));
-    section.at_least(
-        "refreshes: a fiftieth of the queries",
-        50.0,
-        as_f64(alone) / as_f64(merged.max(1)),
-        "×",
-    );
 }

@@ -80,7 +80,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
         }
     }
     for (name, range) in own {
-        section.holds(
+        section.require(
             format!("{name}: exactly one load in each run"),
             format!("{} to {}", range.0, range.1),
             range == (1, 1),

@@ -99,8 +99,7 @@ async fn measure_cluster(effort: Effort) -> Section {
     section.table(&["", "median"]);
     section.line(vec!["a load at the owner".into(), micros(at_owner)]);
     section.line(vec!["an echo over HTTP".into(), micros(echo)]);
-    section.at_most("a load at the owner: 1.5 × an echo", 1.5, at_owner / echo, "×");
-    section.holds(
+    section.require(
         format!("{} callers on three nodes: exactly one load in each run", whole(CALLERS)),
         format!("{loads:?}"),
         loads.iter().all(|loads| *loads == 1),

@@ -20,13 +20,11 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let figures = nanos_per_operation(&contestants, effort);
     let get = named(&figures, prepared::GET);
     section.times(&figures, get);
-    let own = named(&figures, prepared::PREPARED);
-    section.at_most(format!("{}: 1.5 × `get`", own.name), 1.5, own.ratio(get), "×");
     for spec in &prepared::ALL[1..] {
         let contestant = spec.make(SMALL_SET);
         contestant.run(CALLS);
         let allocations = as_f64(contestant.run_and_count_allocations(CALLS)) / as_f64(CALLS);
-        section.holds(
+        section.require(
             format!("{}: no allocations", spec.name),
             format!("{} per call", short(allocations)),
             allocations == 0.0,

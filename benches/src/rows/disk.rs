@@ -68,9 +68,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let (misses, hits) = calls(effort);
     section.times(&misses, &misses[0]);
     section.times(&hits, &hits[4]);
-    section.at_least("a miss that stores: 2 × as fast as `cached`", 2.0, misses[1].ratio(&misses[0]), "×");
-    section.at_least("a repeated hit: 20 × as fast as `cached`", 20.0, hits[2].ratio(&hits[1]), "×");
-    section.at_most("the first hit: 3 × a plain read", 3.0, hits[0].ratio(&hits[4]), "×");
 
     let entries = if effort.quick { 10_000 } else { 1_000_000 };
     run("large").sync_scope(|| time(0..entries, ours));
@@ -79,7 +76,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
         "From nothing to the first hit in a folder of {entries} values: {:.1} ms.",
         opening / 1e6
     ));
-    section.at_most("opening a large folder: 50 ms", 50.0, opening / 1e6, "ms");
     section
 }
 

@@ -53,20 +53,16 @@ pub(crate) fn measure(effort: Effort) -> Section {
     section.table(&[""].into_iter().chain(players.iter().map(|(name, _)| *name)).collect::<Vec<_>>());
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let hot_key = format!("one hot key on {cores} cores");
-    for (name, roles, keys, lead) in [
-        ("reads, 1 thread", &[Role::Reads][..], &keys[..], Some(1.0)),
-        ("reads, 2 threads", &[Role::Reads; 2], &keys, Some(1.0)),
-        ("reads beside a writer", &[Role::Reads, Role::Writes], &keys, Some(1.0)),
-        ("writes beside a reader", &[Role::Writes, Role::Reads], &keys, None),
-        (&hot_key, &vec![Role::Reads; cores], &[keys[0]; STEP], Some(2.0)),
+    for (name, roles, keys) in [
+        ("reads, 1 thread", &[Role::Reads][..], &keys[..]),
+        ("reads, 2 threads", &[Role::Reads; 2], &keys),
+        ("reads beside a writer", &[Role::Reads, Role::Writes], &keys),
+        ("writes beside a reader", &[Role::Writes, Role::Reads], &keys),
+        (&hot_key, &vec![Role::Reads; cores], &[keys[0]; STEP]),
     ] {
         let rates = in_turns(&players, roles, keys, effort);
         section
             .line([name.to_owned()].into_iter().chain(rates.iter().map(|one| short(one.median()))).collect());
-        if let Some(lead) = lead {
-            let least = rates[1..].iter().map(|peer| rates[0].ratio(peer)).fold(f64::MAX, f64::min);
-            section.at_least(format!("{name}: × the fastest peer"), lead, least, "×");
-        }
     }
     section
 }

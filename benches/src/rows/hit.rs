@@ -19,10 +19,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let figures = nanos_per_operation(&contestants, effort);
     let quick = named(&figures, contestants::QUICK_CACHE_HIT);
     section.times(&figures, quick);
-    for (manual, factor) in [(ours::GET, 1.0), (ours::GET_OR_LOAD_WITH, 2.0)] {
-        let ratio = named(&figures, manual).ratio(quick);
-        section.at_most(format!("{manual}: {factor} × {}", quick.name), factor, ratio, "×");
-    }
     judge_allocations(&mut section);
     section
 }
@@ -34,7 +30,7 @@ fn judge_allocations(section: &mut Section) {
         let contestant = spec.make(SMALL_SET);
         contestant.run(CALLS);
         let allocations = as_f64(contestant.run_and_count_allocations(CALLS)) / as_f64(CALLS);
-        section.holds(
+        section.require(
             format!("{}: no allocations", spec.name),
             format!("{} per call", short(allocations)),
             allocations == 0.0,

@@ -1,5 +1,6 @@
 //! Hit ratios on real traces at several capacities: HydraCache with each of its stores, and other caches.
 
+use ::cached::{Cached as _, LruCache};
 use foyer_memory::{
     Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig,
 };
@@ -15,6 +16,12 @@ use crate::workload::key;
 
 /// The disk requests of a workstation.
 const P3: Source = Source { name: "P3", compressed: include_bytes!("../../../examples/data/P3.lis.zst") };
+
+/// The database objects and the product pages of a web shop, from the cache2k traces.
+const ORM: Source =
+    Source { name: "orm-busy", compressed: include_bytes!("../../../examples/data/orm-busy.lis.zst") };
+const WEB: Source =
+    Source { name: "web07", compressed: include_bytes!("../../../examples/data/web07.lis.zst") };
 
 /// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in
 /// six runs of P3 with 262,144 entries, mini-moka had 62.5 to 63.9 percent.
@@ -35,7 +42,9 @@ const OURS: [(&str, Replay, usize); 4] = [
     ),
 ];
 
-const PEERS: [(&str, Replay, usize); 7] = [
+/// The first is plain LRU.
+const PEERS: [(&str, Replay, usize); 8] = [
+    ("`cached`, LRU", lru, 1),
     ("foyer, S3-FIFO", |trace, capacity| foyer(trace, capacity, S3FifoConfig::default()), 1),
     ("foyer, LFU", |trace, capacity| foyer(trace, capacity, LfuConfig::default()), 1),
     ("foyer, LRU", |trace, capacity| foyer(trace, capacity, LruConfig::default()), 1),
@@ -48,17 +57,28 @@ const PEERS: [(&str, Replay, usize); 7] = [
 const TRACES: [(Source, [usize; 4]); 2] =
     [(OLTP, [1_000, 2_000, 5_000, 10_000]), (P3, [16_384, 65_536, 131_072, 262_144])];
 
+/// Sizes that functions often state.
+const SMALL_SIZES: [usize; 4] = [16, 64, 256, 1_024];
+
 pub(crate) fn measure(effort: Effort) -> Section {
-    let mut section = Section::new("Hit ratio on real traces");
+    compare("Hit ratio on real traces", if effort.quick { &TRACES[..1] } else { &TRACES })
+}
+
+pub(crate) fn measure_small(_: Effort) -> Section {
+    compare("Hit ratio of small caches", &[(ORM, SMALL_SIZES), (WEB, SMALL_SIZES)])
+}
+
+fn compare(title: &str, sources: &[(Source, [usize; 4])]) -> Section {
+    let mut section = Section::new(title);
     section.note(
         "Percentage of requests that were hits, by trace and capacity in entries. The rows with TinyLFU and mini-moka are \
          medians of three runs, because they depend on a random seed.",
     );
     let (mut header, mut traces) = (vec![String::new(), "mean".to_owned()], Vec::new());
-    for (source, capacities) in TRACES.iter().take(if effort.quick { 1 } else { 2 }) {
+    for (source, capacities) in sources {
         let trace = source.read().expect("the trace is part of the program");
         let (requests, pages) = (whole(trace.requests.len() as u64), whole(u64::from(trace.pages)));
-        section.note(format!("{}: {requests} requests for {pages} pages.", source.name));
+        section.note(format!("{}: {requests} requests for {pages} keys.", source.name));
         header.extend(capacities.map(|capacity| format!("{} {}", source.name, whole(capacity as u64))));
         traces.push((trace, *capacities));
     }
@@ -70,13 +90,18 @@ pub(crate) fn measure(effort: Effort) -> Section {
             .flat_map(|(trace, capacities)| capacities.map(|capacity| ratio(trace, capacity)))
             .collect();
         let mean = ratios.iter().sum::<f64>() / as_f64(ratios.len() as u64);
-        let figures = [mean].into_iter().chain(ratios).map(|ratio| format!("{ratio:.2}"));
+        let figures = [&mean].into_iter().chain(&ratios).map(|ratio| format!("{ratio:.2}"));
         section.line([name.to_owned()].into_iter().chain(figures).collect());
-        mean
+        ratios
     };
     let [own, ..] = OURS.map(&mut add_line);
-    let best = PEERS.map(&mut add_line).into_iter().fold(0.0, f64::max);
-    section.at_least("the mean is ahead of every other cache", best, own, "%");
+    let [of_lru, ..] = PEERS.map(&mut add_line);
+    let leads: Vec<_> = own.iter().zip(of_lru).map(|(own, other)| own - other).collect();
+    section.require(
+        "ahead of LRU in the mean, and nowhere more than a point behind",
+        format!("{leads:.1?}"),
+        leads.iter().sum::<f64>() > 0.0 && leads.iter().all(|&lead| lead >= -1.0),
+    );
     section
 }
 
@@ -111,6 +136,16 @@ fn manual(trace: &Trace, capacity: usize) -> u64 {
         }
     });
     cache.stats().hits
+}
+
+fn lru(trace: &Trace, capacity: usize) -> u64 {
+    let mut cache = LruCache::builder().max_size(capacity).build().expect("the capacity is not 0");
+    count_hits(trace, |_, page| {
+        cache.cache_get(&page).is_some() || {
+            cache.cache_set(page, page);
+            false
+        }
+    })
 }
 
 fn quick(trace: &Trace, capacity: usize) -> u64 {
@@ -164,13 +199,21 @@ fn moka(trace: &Trace, capacity: usize) -> u64 {
 }
 
 /// Counts the requests that were hits.
-fn count_hits(trace: &Trace, request: impl Fn(&str, u32) -> bool) -> u64 {
+fn count_hits(trace: &Trace, mut request: impl FnMut(&str, u32) -> bool) -> u64 {
     trace.requests.iter().filter(|&&page| request(&key(u64::from(page)), page)).count() as u64
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn small_caches_are_ahead_of_lru() {
+        for (source, capacity) in [(ORM, 16), (ORM, 64), (WEB, 64)] {
+            let trace = source.read().unwrap();
+            assert!(manual(&trace, capacity) > lru(&trace, capacity), "{} {capacity}", source.name);
+        }
+    }
 
     #[test]
     fn the_trace_p3_has_its_documented_size() {

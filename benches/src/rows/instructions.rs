@@ -35,7 +35,6 @@ fn add_checked(section: &mut Section, operations: u64) {
         if spec.name == checked::PAGE {
             let each = counted.map(|count| count / as_f64(checked::PARTS));
             section.line(line(&format!("{}, for each hit", spec.name), &each, plain));
-            section.at_most("a hit inside a loader", 600.0, each.unwrap_or(f64::NAN), "instructions");
         } else {
             section.line(line(spec.name, &counted, plain));
         }

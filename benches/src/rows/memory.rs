@@ -12,25 +12,24 @@ use crate::rounds::Effort;
 use crate::table::Section;
 use crate::workload::{Record, capacity_for, key};
 
-const SHARED: &str = "HydraCache, one shared tag";
-const UNIQUE: &str = "HydraCache, one unique tag per entry";
-const MOKA: &str = "moka (future)";
-const MINI_MOKA: &str = "mini-moka";
-
 /// Fills a cache with this many entries. Returns the cache and the number of entries that it holds.
 type Fill = fn(u64) -> (Box<dyn Send>, u64);
 
 const FILLS: [(&str, Fill); 8] = [
-    (SHARED, |entries| ours(entries, Eviction::Clock, |_| CacheOptions::new().tag("all"))),
-    (UNIQUE, |entries| ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))),
+    ("HydraCache, one shared tag", |entries| {
+        ours(entries, Eviction::Clock, |_| CacheOptions::new().tag("all"))
+    }),
+    ("HydraCache, one unique tag per entry", |entries| {
+        ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))
+    }),
     ("`#[cached]`, one shared tag, the default name", annotated),
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))
     }),
     ("quick_cache", quick),
     ("foyer (memory, S3-FIFO)", foyer),
-    (MOKA, moka),
-    (MINI_MOKA, mini_moka),
+    ("moka (future)", moka),
+    ("mini-moka", mini_moka),
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
@@ -41,16 +40,9 @@ pub(crate) fn measure(effort: Effort) -> Section {
          of entries, so no cache evicts.",
     );
     section.table(&["", "bytes per entry", "entries held"]);
-    let mut measured = Vec::new();
     for (name, fill) in FILLS {
         let (bytes, held) = bytes_per_entry(fill, entries);
-        measured.push((name, bytes));
         section.line(vec![name.to_owned(), short(bytes), whole(held)]);
-    }
-    let of = |name: &str| measured.iter().find(|one| one.0 == name).map_or(f64::NAN, |one| one.1);
-    section.at_most(UNIQUE, 250.0, of(UNIQUE), "bytes");
-    for peer in [MOKA, MINI_MOKA] {
-        section.at_most(format!("{SHARED}: below {peer}"), of(peer), of(SHARED), "bytes");
     }
     section
 }

@@ -42,7 +42,11 @@ pub(crate) fn measure(effort: Effort) -> Section {
     ] {
         section.line(vec![name.to_owned(), whole(old)]);
     }
-    section.holds("HydraCache stores no old value", format!("{} of {}", whole(own), whole(races)), own == 0);
+    section.require(
+        "HydraCache stores no old value",
+        format!("{} of {}", whole(own), whole(races)),
+        own == 0,
+    );
     section
 }
 

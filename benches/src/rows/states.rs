@@ -30,8 +30,6 @@ pub(crate) fn measure(effort: Effort) -> Section {
             nanos_alone = nanos_alone.min(nanos_per_state(independent, side));
         }
         let (states, ratio) = (whole(states(side)), nanos / nanos_alone);
-        section.at_most(format!("{states} states: bytes"), 500.0, bytes, "bytes");
-        section.at_most(format!("{states} states: 1.5 × `independent`"), 1.5, ratio, "×");
         section.line(vec![states, short(bytes), short(bytes_alone), short(nanos), short(ratio)]);
     }
     let more = bytes_of(|| _ = sized(0)) - bytes_of(|| _ = without_size(0));

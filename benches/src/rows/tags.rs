@@ -11,12 +11,6 @@ use crate::rounds::Effort;
 use crate::table::Section;
 use crate::workload::{Record, capacity_for, key};
 
-/// The aim for one call, in nanoseconds.
-const MICROSECOND: f64 = 1_000.0;
-
-/// Largest ratio of two times that count as equal: about the cost of one miss in the CPU caches.
-const SAME: f64 = 2.0;
-
 /// The number of entries, and how many of them share one tag.
 #[derive(Debug, Clone, Copy)]
 struct Size {
@@ -75,21 +69,12 @@ pub(crate) fn measure(effort: Effort) -> Section {
     }
     for (size, outcome) in sizes.iter().zip(&own) {
         let entries_per_tag = whole(size.entries_per_tag);
-        let time = median(outcome.times.clone());
-        section.at_most(format!("entries per tag = {entries_per_tag}: below 1 µs"), MICROSECOND, time, "ns");
-        section.holds(
+        section.require(
             format!("entries per tag = {entries_per_tag}: memory is released"),
             format!("{} bytes are left, {} if removed one by one", outcome.swept, outcome.removed),
             outcome.swept <= outcome.removed + outcome.filled / 100,
         );
     }
-    let (smallest, largest) = (median(own[0].times.clone()), median(own[2].times.clone()));
-    section.at_most(
-        "the largest tag: the same time as the smallest, within 2 ×",
-        SAME,
-        largest / smallest,
-        "×",
-    );
     section
 }
 

@@ -136,10 +136,7 @@ async fn measure_with(url: &str, effort: Effort, section: &mut Section) {
     for figures in [&memory, &single, &bulk] {
         section.times(figures, &figures[0]);
     }
-    let more = memory[1].median() - memory[0].median();
-    section.at_most("a hit in memory: 5 ns more with a tier", 5.0, more, "ns");
-    section.at_most("a hit in the tier: 1.3 × plain commands", 1.3, single[1].ratio(&single[0]), "×");
-    section.holds("all values come from the tier", format!("{loads} loads"), loads == MANY + 2);
+    section.require("all values come from the tier", format!("{loads} loads"), loads == MANY + 2);
 }
 
 fn ids() -> Vec<u64> {

@@ -82,8 +82,6 @@ fn measure_one(section: &mut Section, name: &str, (kind, address): (&str, &str),
     let per_second = f64::from(WRITERS.iter().sum::<u32>() * 2 * rounds) / begin.elapsed().as_secs_f64();
     let figures = [one / 1e3, tags / one, writes / one, busy / 1e3, per_second].map(short);
     section.line([name.to_owned()].into_iter().chain(figures).collect());
-    section.at_most(format!("{name}: ten tags"), 2.0, tags / one, "×");
-    section.at_most(format!("{name}: ten writes"), 3.0, writes / one, "×");
 }
 
 struct Process(Child, Lines<BufReader<ChildStdout>>);

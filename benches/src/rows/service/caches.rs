@@ -15,8 +15,6 @@ use crate::workload::{Customer, wait_once};
 pub(super) const CAPACITY: usize = 32_768;
 const TTL: Duration = Duration::from_secs(3600);
 
-pub(super) const S3_FIFO: &str = "`Eviction::S3Fifo`";
-
 /// A cache, and how it replays calls.
 pub(super) struct Player {
     pub(super) name: &'static str,
@@ -105,7 +103,7 @@ pub(super) fn variants(with_node: bool) -> Vec<Player> {
         Player { name: "`String` argument", play: Box::new(with_strings) },
         Player::new("`Arc` value", read_shared, async |id| drop(shared::invalidate(id).await)),
         Player::new(
-            S3_FIFO,
+            "`Eviction::S3Fifo`",
             async |id| id_of(in_s3_fifo(id).await),
             async |id| drop(in_s3_fifo::invalidate(id).await),
         ),

@@ -48,21 +48,9 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let all = install(None);
     for (workload, threads) in cases() {
         let (times, misses) = run(&all, &caches::with_peers(workload.by_tag), workload, threads, effort);
-        let (name, [ours, quick, cached, foyer, moka]) = (workload.on(threads), &times[..]) else {
-            unreachable!()
-        };
+        let (name, quick) = (workload.on(threads), &times[1]);
         let figures = times.iter().map(|one| one.ratio(quick)).chain([quick.median(), 100.0 * misses]);
-        section.line([name.clone()].into_iter().chain(figures.map(short)).collect());
-        let all_fit = workload.keys < CAPACITY as u64 && workload.writes == 0.0;
-        section.at_most(
-            format!("{name}: × quick_cache"),
-            if all_fit { 1.3 } else { 1.7 },
-            ours.ratio(quick),
-            "×",
-        );
-        for peer in [foyer, moka].into_iter().chain(all_fit.then_some(cached)) {
-            section.at_most(format!("{name}: ahead of {}", peer.name), 1.0, ours.ratio(peer), "×");
-        }
+        section.line([name].into_iter().chain(figures.map(short)).collect());
     }
     section
 }
@@ -90,12 +78,7 @@ pub(crate) fn measure_variants(effort: Effort) -> Section {
         let (times, _) = run(&all, &players, workload, threads, effort);
         let (name, integer) = (workload.on(threads), &times[0]);
         let cell = |at| times.get(at).map_or_else(String::new, |one: &Figures| short(one.ratio(integer)));
-        section.line(
-            [name.clone()].into_iter().chain((1..=4).map(cell)).chain([short(integer.median())]).collect(),
-        );
-        for variant in times[1..].iter().filter(|one| one.name != caches::S3_FIFO) {
-            section.at_most(format!("{name}: {}", variant.name), 1.25, variant.ratio(integer), "×");
-        }
+        section.line([name].into_iter().chain((1..=4).map(cell)).chain([short(integer.median())]).collect());
     }
     section
 }

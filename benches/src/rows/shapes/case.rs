@@ -35,6 +35,8 @@ pub(super) enum Pattern {
     OneKey(usize),
     Hits,
     Misses,
+    /// Too few to fill a cache, because the peers keep each key whole.
+    LongMisses,
     Puts,
     Recursion,
 }
@@ -46,6 +48,7 @@ impl Pattern {
             Self::OneKey(calls) => (100, calls),
             Self::Hits => (125_000, 40_000),
             Self::Misses => (45_000, 4_000),
+            Self::LongMisses => (10, 40),
             Self::Puts => (55_000, 8_000),
             Self::Recursion => (1, 1),
         }
@@ -66,7 +69,7 @@ impl Pattern {
             Self::Hits | Self::Puts => {
                 Box::new((0..KEYS).map(|at| at * 7_919 % KEYS).chain(zipf::ranks(KEYS, 0)))
             }
-            Self::Misses | Self::Recursion => Box::new(KEYS..),
+            Self::Misses | Self::LongMisses | Self::Recursion => Box::new(KEYS..),
         }
     }
 
@@ -74,7 +77,7 @@ impl Pattern {
         match self {
             // A sharded cache may evict before it is full.
             Self::OneKey(_) | Self::Hits => loads <= self.operations() / 500,
-            Self::Misses | Self::Puts | Self::Recursion => loads == self.operations(),
+            Self::Misses | Self::LongMisses | Self::Puts | Self::Recursion => loads == self.operations(),
         }
     }
 }

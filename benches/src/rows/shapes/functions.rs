@@ -20,6 +20,7 @@ use crate::workload::Customer;
 pub(super) const CAPACITY: usize = 32_768;
 
 static PAGE: LazyLock<String> = LazyLock::new(|| "<p>some words of a page</p>".repeat(1_850));
+static IDS: LazyLock<Vec<u64>> = LazyLock::new(|| (0..1_000).map(|at| at * 7_919).collect());
 
 thread_local! {
     /// The id of the running call, so that no loader has to parse its arguments.
@@ -50,6 +51,10 @@ struct Filter {
 impl Call<'_> {
     fn tenant(self) -> u32 {
         self.id as u32 % 512
+    }
+
+    fn page(self) -> String {
+        [self.mail, &PAGE].concat()
     }
 
     fn filter(self) -> Filter {
@@ -138,6 +143,16 @@ async fn peer_of_bytes(page: Vec<u8>) -> Customer {
     load()
 }
 
+#[cached(crate = ::hydracache, name = "back_office::shop::of_ids", ttl = "1h", tags = ["customers"])]
+async fn of_ids(ids: Vec<u64>) -> Customer {
+    load()
+}
+
+#[concurrent_cached(max_size = 32768, ttl_secs = 3600)]
+async fn peer_of_ids(ids: Vec<u64>) -> Customer {
+    load()
+}
+
 /// Makes all calls in one task, and checks their results. A closure would add a future to each.
 macro_rules! read_all {
     ($call:ident in $calls:ident, $read:expr) => {
@@ -180,6 +195,8 @@ shape!(of_struct(call): search | peer_search(call.filter()), Filter, call.filter
 shape!(long_text(call): of_text | peer_of_text(PAGE.clone()), String, PAGE.clone(), &black_box(PAGE.clone()));
 shape!(long_bytes(call): of_bytes | peer_of_bytes(PAGE.clone().into_bytes()),
     Vec<u8>, PAGE.clone().into_bytes(), &black_box(PAGE.clone().into_bytes()));
+shape!(long_list(call): of_ids | peer_of_ids(IDS.clone()), Vec<u64>, IDS.clone(), &black_box(IDS.clone()));
+shape!(new_text(call): of_text | peer_of_text(call.page()), String, call.page(), &call.page());
 
 pub(super) fn put(who: Who, calls: &[Call<'_>]) {
     static QUICK: LazyLock<Cache<u64, Customer>> = LazyLock::new(|| Cache::new(CAPACITY));

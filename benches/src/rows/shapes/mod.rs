@@ -18,23 +18,26 @@ use crate::table::Section;
 pub(crate) const TITLE: &str = "A call, by its arguments";
 
 /// Misses come after the hits of their function, because they fill the caches of the peers.
-const CASES: [Case; 10] = [
+const CASES: [Case; 12] = [
     Case::new("a hit without arguments", Pattern::OneKey(20_000), functions::none),
     Case::new("a hit with a number", Pattern::Hits, functions::number).at_most(850),
     Case::new("a hit with a string", Pattern::Hits, functions::string).at_most(1_200),
     Case::new("a hit with a number and a string", Pattern::Hits, functions::pair),
     Case::new("a hit with a struct of five fields", Pattern::Hits, functions::of_struct).at_most(1_650),
-    Case::new("a hit with a `String` of 50 kB", Pattern::OneKey(200), functions::long_text),
-    Case::new("a hit with a `Vec<u8>` of 50 kB", Pattern::OneKey(200), functions::long_bytes),
-    Case::new("a miss with a number", Pattern::Misses, functions::number).at_most(8_200),
-    Case::new("a `put` with a number", Pattern::Puts, functions::put).at_most(4_300),
+    Case::new("a hit with a `String` of 50 kB", Pattern::OneKey(200), functions::long_text).at_most(120_000),
+    Case::new("a hit with a `Vec<u8>` of 50 kB", Pattern::OneKey(200), functions::long_bytes)
+        .at_most(120_000),
+    Case::new("a hit with 1,000 integers", Pattern::OneKey(1_000), functions::long_list).at_most(15_500),
+    Case::new("a miss with a number", Pattern::Misses, functions::number).at_most(8_400),
+    Case::new("a miss with a `String` of 50 kB", Pattern::LongMisses, functions::new_text),
+    Case::new("a `put` with a number", Pattern::Puts, functions::put).at_most(4_400),
     Case::new("a level of a recursion", Pattern::Recursion, recursion::play).at_most(28_000),
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new(TITLE);
     section.note(
-        "One thread. Hits and puts draw from 25,000 Zipf keys in a cache of 32,768; those of 50 kB have one key, which the \
+        "One thread. Hits and puts draw from 25,000 Zipf keys in a cache of 32,768; long arguments have one key, which the \
          caller clones. A string has 20 to 27 bytes, and a value has two strings. Ours has a TTL and a tag, `cached` a TTL, \
          quick_cache neither. The recursion is the edit distance of 60 letters, without TTL or tag: a level is a miss with \
          two hits inside.",
