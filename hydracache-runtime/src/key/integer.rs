@@ -4,6 +4,7 @@ use std::num;
 use std::sync::LazyLock;
 
 use super::byte_list::ByteTexts;
+use super::bytes::halves;
 use super::compact::{Kind, MAX_ELEMENTS};
 use super::{KeySegment, SegmentWriter, fingerprint};
 
@@ -83,16 +84,6 @@ fn write_bytes(bytes: &[u8], out: &mut SegmentWriter<'_>) {
 #[inline]
 fn signed<T: Default + PartialOrd>(value: T) -> Kind {
     if value < T::default() { Kind::NEGATIVE } else { Kind::NUMBER }
-}
-
-/// The two halves of a number.
-#[inline]
-pub(super) fn halves(number: u128) -> [u64; 2] {
-    #[allow(clippy::cast_possible_truncation, reason = "these are the lower 64 bits")]
-    let low = number as u64;
-    #[allow(clippy::cast_possible_truncation, reason = "these are the upper 64 bits")]
-    let high = (number >> 64) as u64;
-    [low, high]
 }
 
 impl KeySegment for u128 {

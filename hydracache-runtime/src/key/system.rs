@@ -82,7 +82,7 @@ impl KeySegment for SocketAddrV6 {
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        let [low, high] = super::integer::halves(self.ip().to_bits());
+        let [low, high] = super::bytes::halves(self.ip().to_bits());
         let rest = u64::from(self.scope_id()) << 16 | u64::from(self.port());
         out.value(Kind::SOCKET_V6, [low, high, rest], |out| out.formatted(format_args!("{self}")));
         // `Display` leaves it out.
