@@ -123,6 +123,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!((hundred.len(), database.take_counts()), (100, (0, 0)));
     println!("  {} airports were warmed up, then read without a query", hundred.len());
 
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("bulk: {} keys loaded", airport::stats().loads + stops::stats().loads);
     Ok(())
 }

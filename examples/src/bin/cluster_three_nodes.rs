@@ -141,6 +141,9 @@ fn watch_the_cluster() -> Outcome {
     for node in [&mut a, &mut b, &mut c] {
         expect("John F. Kennedy", &node.ask(&["get", "KJFK"])?)?;
     }
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("cluster_three_nodes: 3 processes, {} airports, {loads} loads, no stale reads", AIRPORTS.len());
     Ok(())
 }

@@ -151,6 +151,9 @@ async fn main() -> Result<(), BoxError> {
     println!("  \"{error}\"; {} query, inside the transaction", queries() - before);
     assert_eq!(queries() - before, 1);
 
+    for problem in hydracache::Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("diesel_sqlite: {} loads for 1005 reads", service.cache.cache().stats().loads);
     Ok(())
 }

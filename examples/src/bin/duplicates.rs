@@ -98,6 +98,9 @@ fn search(folder: &Path) -> Result<(), Box<dyn Error>> {
     for paths in by_hash.values() {
         println!("{}\n", paths.join("\n"));
     }
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("duplicates: {} files, {} read, {} groups", files.len(), hash::stats().loads, by_hash.len());
     Ok(())
 }

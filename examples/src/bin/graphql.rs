@@ -88,6 +88,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     page("warm").await?;
     run(r#"mutation { rename(id: 7, name: "Ada") }"#).await?;
     page("after a write").await?;
+    for problem in hydracache::Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!(
         "graphql: 300 posts, {} queries for {} users",
         users::stats().bulk_queries,

@@ -161,6 +161,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(after.name, "London");
 
     let write_attributes = Runtime::current().registry().invalidators().count();
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("invalidation: {write_attributes} write attributes, no stale reads");
     Ok(())
 }

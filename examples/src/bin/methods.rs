@@ -117,6 +117,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(names.peek("BIRK"), Some(reykjavik));
 
     let cached: Vec<_> = registry.functions().map(|function| function.name()).collect();
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("methods: {} cached functions: {}", cached.len(), cached.join(", "));
     assert_eq!(cached.len(), 4);
     Ok(())

@@ -94,5 +94,8 @@ async fn visit() {
     println!("The independent flyer keeps its text:\n  {first_flyer}");
     assert_eq!(flyer(&prices).await, first_flyer);
 
+    for problem in hydracache::Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("nested: {} of {parts} parts loaded again", loads() - parts);
 }

@@ -92,6 +92,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
         println!("  {name}: key {key}, defined at {}:{}", function.file(), function.line());
     }
     let stats = find_airport::stats();
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("quickstart: {} hits, {} loads", stats.hits, stats.loads);
     assert_eq!(stats.loads, 6);
     Ok(())

@@ -74,6 +74,9 @@ async fn first(url: &str) -> Result<(), Box<dyn Error>> {
     }
     println!("second process: {found:?}, {:?} after the first one has changed it", renamed.elapsed());
     println!("first process:  {:?}", name(folder, "EGLL").await?);
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("redis_tier: 2 processes, {} loads", name::stats().loads + loads);
     Ok(())
 }

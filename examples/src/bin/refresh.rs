@@ -156,6 +156,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert!(matches!(error, WeatherError::Cache(_)));
     println!("  {error}");
 
+    for problem in Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("refresh: {} station readings", station.readings());
     assert_eq!(station.readings(), 9);
     Ok(())

@@ -132,6 +132,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(query_count(), queries_before_hit, "the row is still cached");
 
     let stats = service.cache.cache().stats();
+    for problem in hydracache::Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("sea_orm_sqlite: {} reads, {} queries", stats.hits + stats.misses, query_count() - before);
     Ok(())
 }

@@ -121,6 +121,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(count::peek("IS"), Some(0));
 
     let stats = stats();
+    for problem in hydracache::Runtime::current().problems() {
+        eprintln!("warning: {problem}");
+    }
     println!("sqlx_sqlite: {} hits, {} loads", stats.hits, stats.loads);
     Ok(())
 }
