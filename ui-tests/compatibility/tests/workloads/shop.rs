@@ -179,8 +179,11 @@ pub(crate) async fn run(style: Style, place: Place) -> Figures {
     }
     match (style, place) {
         (Style::Wide, _) => {
-            let is_named =
-                replicas.runtimes[0].problems().iter().any(|problem| problem.contains("wide::save"));
+            // The runtime of the process has the problems of the attributes.
+            let is_named = hydracache::Runtime::current()
+                .problems()
+                .iter()
+                .any(|problem| problem.contains("wide::save"));
             [replicas.costs(&db.meter), vec![("writes that no problem names", (!is_named).into())]].concat()
         }
         // A problem may advise a tag for the absent rows.
