@@ -2,9 +2,9 @@
 
 use std::any::type_name;
 
-use super::connection_types::ConnectionType;
-use super::locate::report_undecided;
-use super::transaction::TransactionState;
+use super::connection::connection_types::ConnectionType;
+use super::connection::transaction::TransactionState;
+use super::reads::locate::report_undecided;
 use crate::functions::call_site::CallSite;
 use crate::key::variant_of;
 

@@ -13,7 +13,8 @@
 
 use std::panic::Location;
 
-use super::{Claim, Engine, EntrySpec, SourceChoice, frame};
+use super::context::frame;
+use super::{Claim, Engine, EntrySpec, SourceChoice};
 use crate::base::sync::Arc;
 use crate::base::time::clock::{Clock, Tick, nanos};
 use crate::key::tag::EntryTags;

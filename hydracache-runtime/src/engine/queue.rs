@@ -6,8 +6,8 @@
 
 use std::future::{Future, poll_fn};
 
-use super::claim::Claim;
-use super::frame::parent;
+use super::claims::claim::Claim;
+use super::context::frame::parent;
 use crate::base::sync::{Arc, Ordering};
 
 /// A caller that waits for a claim. Dropping it unregisters it.

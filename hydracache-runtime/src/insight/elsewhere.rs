@@ -10,7 +10,7 @@ use crate::base::time::clock::nanos;
 use crate::observe::without_secrets;
 use crate::sharing::cluster::{ClusterLogStatus, ClusterRole, Session};
 use crate::sharing::session;
-use crate::sharing::tier::TierStatus;
+use crate::sharing::tier_storage::TierStatus;
 
 /// The nodes of a cluster, as this one knows them.
 #[derive(Debug, Serialize)]

@@ -14,8 +14,8 @@ use crate::observe::Missed;
 use crate::observe::{observe, without_secrets};
 use crate::sharing::bus_worker::Link;
 use crate::sharing::cluster::Session;
-use crate::sharing::second_tier::tier_status;
-use crate::sharing::tier::TierStatus;
+use crate::sharing::tier_protocol::tier_status;
+use crate::sharing::tier_storage::TierStatus;
 use crate::sharing::{link, session};
 
 /// The state of all caches.

@@ -8,7 +8,7 @@ use crate::event::Counters;
 use crate::functions::runtime::Runtime;
 use crate::observe::without_secrets;
 use crate::problem::{Harm, OF_PROCESS, Problem};
-use crate::sharing::second_tier::tier_problems;
+use crate::sharing::tier_protocol::tier_problems;
 
 /// A warning as `/health` lists it.
 #[derive(Debug, Serialize)]

@@ -2,7 +2,7 @@
 
 use super::Insight;
 use super::measurements::{Family, Kind, number};
-use crate::sharing::tier::TierStatus;
+use crate::sharing::tier_storage::TierStatus;
 
 impl Insight {
     pub(super) fn of_tiers(&self) -> Vec<Family> {

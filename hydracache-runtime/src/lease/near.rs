@@ -29,7 +29,7 @@ impl SeenMarkers {
         Self(names.iter().zip(markers).map(seen).collect())
     }
 
-    /// See `sharing/second_tier/unread.rs`.
+    /// See `sharing/tier_protocol/unread.rs`.
     pub(crate) fn unread(names: &[String]) -> Self {
         let unread = Marker::unread();
         Self(names.iter().map(|name| (Self::hash(name), unread)).collect())

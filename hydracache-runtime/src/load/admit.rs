@@ -4,7 +4,7 @@
 //! the call: a write around it, a dry run, and the time at which it arrived.
 
 use crate::base::fault_injection::{PlantedBug, planted};
-use crate::engine::frame::{may_be_in_write, with_writes};
+use crate::engine::context::frame::{may_be_in_write, with_writes};
 use crate::engine::{Arrival, Checker, Claim, Engine, LoadMode};
 use crate::entry::Entry;
 use crate::key::Key;

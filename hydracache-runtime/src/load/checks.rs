@@ -1,6 +1,6 @@
 //! What a call does differently while the audit checks it, or a call around it.
 
-use crate::engine::frame::audit_scope;
+use crate::engine::context::frame::audit_scope;
 use crate::engine::{AuditScope, Engine, Function};
 use crate::entry::Entry;
 use crate::key::KeyRef;

@@ -17,8 +17,8 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 
 use crate::base::error::{Error, LoadError, SharedError};
-use crate::engine::answer::Failure;
-use crate::engine::loader::ErrorSlot;
+use crate::engine::interfaces::answer::Failure;
+use crate::engine::interfaces::loader::ErrorSlot;
 
 /// How errors of type `E` are copied for waiters, whether `E` can hold an error of the cache, and how it is
 /// printed.

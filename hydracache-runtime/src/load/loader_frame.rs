@@ -8,7 +8,7 @@ use tracing::level_filters::LevelFilter;
 
 use crate::base::sync::Arc;
 use crate::base::sync::stack::grow_stack;
-use crate::engine::loader::Cancel;
+use crate::engine::interfaces::loader::Cancel;
 use crate::engine::{Claim, Frame};
 
 /// Everything around one run of a loader.

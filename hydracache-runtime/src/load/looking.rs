@@ -1,7 +1,7 @@
 //! What a load has found in the second tier so far. See `leader/found.rs`.
 
 use crate::base::sync::{Arc, PlainMutex};
-use crate::engine::answer::Loaded;
+use crate::engine::interfaces::answer::Loaded;
 use crate::entry::Entry;
 
 /// After this many values that were too old, the leader loads whatever the tier has.

@@ -12,7 +12,7 @@ use super::loader_frame::LoaderFrame;
 use super::request::has_its_key;
 use super::{Call, Leader};
 use crate::base::sync::{Arc, Handle, PlainMutex, block_on};
-use crate::engine::loader::Body;
+use crate::engine::interfaces::loader::Body;
 use crate::engine::{Engine, Frame, Function, Refreshing, TaskScope};
 use crate::entry::Entry;
 

@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use crate::base::error::{CacheResult, Error};
 use crate::lease::{Marker, NearCopies, NearLease};
-use crate::sharing::tier::{Names, Tier, TierRead};
+use crate::sharing::tier_storage::{Names, Tier, TierRead};
 
 /// A [`Tier`] for tests of several caches in one process.
 ///

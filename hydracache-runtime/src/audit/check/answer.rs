@@ -5,7 +5,7 @@ use crate::audit::{Auditor, Comparison, Fingerprint, KeyGap, Suspect};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::engine::Function;
-use crate::engine::frame::audit_scope;
+use crate::engine::context::frame::audit_scope;
 use crate::engine::{AuditScope, Purpose};
 use crate::engine::{Claim, SourceChoice};
 use crate::entry::Entry;

@@ -11,7 +11,7 @@ use crate::audit::process;
 use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
 use crate::engine::Function;
-use crate::engine::frame::audit_scope;
+use crate::engine::context::frame::audit_scope;
 use crate::entry::Entry;
 use crate::key::{covers, in_all_versions, without_version};
 use crate::nested::Kind;

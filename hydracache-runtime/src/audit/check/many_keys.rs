@@ -7,8 +7,8 @@ use futures_util::future::BoxFuture;
 use super::run::{Check, Trial};
 use crate::base::sync::Arc;
 use crate::engine::BulkCheck;
-use crate::engine::answer::{ByPosition, Failure};
-use crate::engine::loader::{BulkLoader, Cancel};
+use crate::engine::interfaces::answer::{ByPosition, Failure};
+use crate::engine::interfaces::loader::{BulkLoader, Cancel};
 use crate::entry::Unfinished;
 
 pub(super) struct CheckingMany {

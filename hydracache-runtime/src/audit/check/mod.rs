@@ -26,7 +26,7 @@ use super::{
     Arguments, AuditArguments, Auditor, Comparer, KeptArguments, LoadFacts, Origin, Replay, Rerun, Views,
 };
 use crate::base::sync::Arc;
-use crate::engine::frame::audit_scope;
+use crate::engine::context::frame::audit_scope;
 use crate::engine::{
     self, AuditScope, BulkCheck, Checked, Checker, Claim, Engine, Function, Purpose, TaskScope,
 };

@@ -9,8 +9,8 @@ use super::answer::Outcome;
 use super::run::{Check, Trial};
 use crate::audit::Comparison;
 use crate::engine;
-use crate::engine::answer::{Answer, Failure, Loaded};
-use crate::engine::loader::{Cancel, Loader};
+use crate::engine::interfaces::answer::{Answer, Failure, Loaded};
+use crate::engine::interfaces::loader::{Cancel, Loader};
 use crate::entry::Unfinished;
 use crate::entry::cached::Source;
 

@@ -21,8 +21,9 @@ use crate::audit::{Auditor, Origin, Repetition, Replay, Rerun, process};
 use crate::base::sync::worker::only_thread_of_runtime;
 use crate::base::sync::{Arc, block_on};
 use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::context::frame;
 use crate::engine::{AuditScope, Purpose};
-use crate::engine::{Engine, Frame, TaskScope, frame};
+use crate::engine::{Engine, Frame, TaskScope};
 use crate::entry::load_policy::Decision;
 use crate::entry::validity::next_id;
 

@@ -6,8 +6,10 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
-use crate::codegen::locate::{Located, Missed, bypass_key, missed, ops_of, reach, refreshed, warn_of, with};
-use crate::codegen::lookup::{decline, declined_has_key};
+use crate::codegen::reads::locate::{
+    Located, Missed, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
+};
+use crate::codegen::reads::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;

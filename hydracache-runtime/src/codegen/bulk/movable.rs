@@ -5,7 +5,7 @@ use std::any::Any;
 
 use super::forms::{BulkArgument, Form};
 use super::plan::count_query;
-use crate::codegen::loader_probe::{InPlace, Outlives};
+use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::return_type::Returned;
 use crate::functions::call_site::CallSite;
 use crate::load::batching::{MovableQuery, MovableSource, Reason};

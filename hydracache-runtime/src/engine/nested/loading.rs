@@ -1,9 +1,9 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
 use crate::base::sync::Arc;
-use crate::engine::claim::Claim;
-use crate::engine::frame::keep_private;
-use crate::engine::recursion::Recursions;
+use crate::engine::claims::claim::Claim;
+use crate::engine::claims::recursion::Recursions;
+use crate::engine::context::frame::keep_private;
 use crate::entry::Entry;
 use crate::key::version_of;
 use crate::nested::{Dependencies, name_prefix};

@@ -1,5 +1,17 @@
 //! Connects a cache to the tracking of [nested calls](crate::nested), whose rules are numbered there.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `loading.rs` | the loads of nested calls: what their loaders read, and what the loader around them learns of that |
+//! | `reading.rs` | rule 2: what a call inside a loader tracks |
+//! | `states.rs` | the *states* of a recursion: the values that it has loaded |
+//! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
+//! | `writing.rs` | rule 1: a change of a cache reaches the entries that were made of it |
+//! | `deadlock.rs` | would a wait for another load deadlock? |
+//! | `cycles.rs` | loads that need their own key without end |
 
+pub(super) mod cycles;
+pub(super) mod deadlock;
 mod loading;
 mod reading;
 mod states;

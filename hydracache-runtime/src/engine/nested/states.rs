@@ -8,8 +8,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::base::sync::Arc;
-use crate::engine::claim::Claim;
-use crate::engine::recursion::{Recursions, States};
+use crate::engine::claims::claim::Claim;
+use crate::engine::claims::recursion::{Recursions, States};
 use crate::engine::{Engine, untracked_sync};
 use crate::entry::{Depth, Entry};
 use crate::key::tag::TagVersion;

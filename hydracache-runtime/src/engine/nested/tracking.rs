@@ -4,7 +4,7 @@ use std::future::{Future, IntoFuture, poll_fn};
 use std::pin::pin;
 
 use crate::base::sync::Arc;
-use crate::engine::frame::Frame;
+use crate::engine::context::frame::Frame;
 use crate::nested::Reads;
 
 /// Awaits cached calls that the loader around them does not depend on: their invalidation does not reach its

@@ -4,7 +4,7 @@ use std::sync::atomic::{Ordering, fence};
 
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::Engine;
-use crate::engine::frame::{parent, reads_so_far};
+use crate::engine::context::frame::{parent, reads_so_far};
 use crate::key::without_version;
 use crate::nested::{Dependent as _, Written};
 

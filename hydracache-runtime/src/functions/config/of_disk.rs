@@ -12,7 +12,7 @@ pub(super) fn changed(
     problems: &mut Vec<String>,
 ) -> Option<LocalBuilder> {
     use super::value::Value;
-    use crate::sharing::tier::DiskTier;
+    use crate::sharing::tier_storage::DiskTier;
 
     let disk = builder.own_tier().and_then(|tier| (tier as &dyn std::any::Any).downcast_ref::<DiskTier>());
     let changed = match (disk, key) {

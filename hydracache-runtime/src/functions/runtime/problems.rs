@@ -9,7 +9,7 @@ use super::Runtime;
 use crate::event::Counters;
 use crate::observe::without_secrets;
 use crate::problem::{Harm, OF_PROCESS, Problem, Problems};
-use crate::sharing::second_tier::{tier_limitations, tier_problems};
+use crate::sharing::tier_protocol::{tier_limitations, tier_problems};
 
 impl Runtime {
     /// The lasting mistakes that the cache has noticed so far, each with its fix. Usually empty.

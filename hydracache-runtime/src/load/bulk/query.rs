@@ -4,9 +4,9 @@ use std::task::{Context, Poll, ready};
 
 use super::BulkOptions;
 use crate::base::sync::Arc;
-use crate::engine::answer::ByPosition;
 use crate::engine::flights::Cancellation;
-use crate::engine::loader::BulkLoader;
+use crate::engine::interfaces::answer::ByPosition;
+use crate::engine::interfaces::loader::BulkLoader;
 use crate::engine::{Claim, cycle};
 use crate::entry::validity::ReadStamp;
 use crate::event::Count;

@@ -8,7 +8,7 @@ use super::{Leader, Taken};
 use crate::base::sync::{Arc, Handle};
 use crate::engine::Check;
 use crate::engine::flights::Cancellation;
-use crate::engine::loader::{Body, Cancel, Loader};
+use crate::engine::interfaces::loader::{Body, Cancel, Loader};
 use crate::engine::{Elsewhere, Refreshing};
 use crate::entry::Entry;
 use crate::load::limits::{Limits, Stopped};

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use crate::base::sync::block_on;
 use crate::base::time::clock::SystemClock;
 use crate::lease::{Marker, NearCopies};
-use crate::sharing::tier::{Tier, TierRead};
+use crate::sharing::tier_storage::{Tier, TierRead};
 
 /// Creates a connection.
 pub type Make<'a> = &'a dyn Fn() -> Arc<dyn Tier>;

@@ -1,0 +1,206 @@
+//! Annotated functions with a connection that may be in a transaction.
+//!
+//! What a read sees there may never be committed, so it bypasses the cache. What a write changes there is not
+//! visible before the commit, so a concurrent read would cache the old row again after an invalidation.
+
+use std::fmt;
+use std::panic::Location;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::connection_types::ConnectionType;
+use crate::cache::commit_list::CommitList;
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::engine::InDoubtWrite;
+use crate::engine::context::frame;
+use crate::functions::runtime::with_problems;
+use crate::functions::test_failure;
+use crate::problem::{ProblemKind, report};
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::codegen::transaction";
+
+/// The state of an argument that may be a connection.
+#[derive(Debug)]
+pub enum TransactionState {
+    /// A connection outside a transaction.
+    Closed,
+    /// In a transaction whose end nobody reports.
+    Open,
+    /// A connection that reports its transactions, with its phase when it was asked.
+    Watched(TransactionWatch, u64),
+    /// In the transaction around a test, which is never committed.
+    OfTest,
+    /// The argument has this type, of which nothing is known.
+    Unknown(&'static str),
+    /// The argument is itself a transaction, which the function cannot end.
+    Transaction,
+    /// A connection of this type, which cannot tell.
+    Undecided(&'static str),
+    /// The argument has nothing to do with a database.
+    NoConnection,
+}
+
+impl TransactionState {
+    /// For a `&mut` of a type that no feature knows.
+    pub fn of_unknown(name: &'static str) -> Self {
+        let is_transaction = ConnectionType::of(name) == ConnectionType::Transaction;
+        // The function may take a transaction out of an `Option`, and commit it.
+        if is_transaction && !name.starts_with("core::") { Self::Transaction } else { Self::Unknown(name) }
+    }
+
+    /// Whether a read on the connection may use the cache.
+    #[inline]
+    pub fn is_closed(&self) -> bool {
+        !self.may_be_in_transaction() && !matches!(self, Self::Unknown(_))
+    }
+
+    #[inline]
+    pub(in crate::codegen) fn may_be_in_transaction(&self) -> bool {
+        match self {
+            Self::Open | Self::OfTest | Self::Transaction | Self::Undecided(_) => true,
+            Self::Watched(_, phase) => is_open(*phase),
+            Self::Closed | Self::Unknown(_) | Self::NoConnection => false,
+        }
+    }
+
+    /// Warns once about a connection of a driver whose feature is missing.
+    pub(in crate::codegen) fn warn_if_unknown(&self, place: &'static Location<'static>) {
+        let features = [("diesel_async::", "diesel-async"), ("diesel::", "diesel"), ("sqlx_", "sqlx")];
+        if let Self::Unknown(name) = self
+            && name.contains("Connection")
+            && let Some((_, feature)) = features.iter().find(|(path, _)| name.contains(path))
+        {
+            let why = format_args!(
+                "needs the feature `{feature}` of `hydracache` to tell whether its `{name}` is in a transaction"
+            );
+            report_write(ProblemKind::UnknownConnection, place, why);
+        }
+    }
+}
+
+/// The transactions of one connection, as its driver reports them.
+#[derive(Debug, Clone, Default)]
+pub struct TransactionWatch {
+    invalidations: CommitList,
+    /// Incremented when a transaction starts or finishes, so odd inside one.
+    phase: Arc<AtomicU64>,
+}
+
+impl TransactionWatch {
+    /// What the writes in the open transaction invalidate.
+    pub fn invalidations(&self) -> &CommitList {
+        &self.invalidations
+    }
+
+    /// Records that the outermost transaction starts or has finished.
+    pub fn set_open(&self, open: bool) {
+        if is_open(self.phase()) != open {
+            self.phase.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// The state of the connection now.
+    pub fn state(&self) -> TransactionState {
+        TransactionState::Watched(self.clone(), self.phase())
+    }
+
+    fn phase(&self) -> u64 {
+        // The phase is changed and read only with exclusive access to the connection.
+        self.phase.load(Ordering::Relaxed)
+    }
+}
+
+#[inline]
+fn is_open(phase: u64) -> bool {
+    phase % 2 == 1
+}
+
+/// The connections of a write.
+#[derive(Debug, Default)]
+pub(in crate::codegen) struct Connections {
+    watched: Vec<(TransactionWatch, u64)>,
+    is_any_open: bool,
+    /// The same for arguments that are not asked again.
+    has_transaction: bool,
+    /// The type of a connection that cannot tell.
+    undecided: Option<&'static str>,
+    /// The write may be visible before the commits of `watched`.
+    is_any_other: bool,
+}
+
+impl Connections {
+    pub(in crate::codegen) fn add(&mut self, state: TransactionState, place: &'static Location<'static>) {
+        match state {
+            TransactionState::Closed | TransactionState::OfTest => self.is_any_other = true,
+            TransactionState::Open => (self.is_any_open, self.is_any_other) = (true, true),
+            TransactionState::Watched(watch, phase) => self.watched.push((watch, phase)),
+            TransactionState::Transaction => (self.has_transaction, self.is_any_other) = (true, true),
+            TransactionState::Undecided(name) => (self.undecided, self.is_any_other) = (Some(name), true),
+            TransactionState::Unknown(_) | TransactionState::NoConnection => state.warn_if_unknown(place),
+        }
+    }
+
+    /// The body has returned, and all connections will be added again.
+    pub(in crate::codegen) fn ask_again(&mut self) {
+        self.is_any_open = false;
+    }
+
+    /// Returns the invalidations that follow the write at once. The others are left to the commit.
+    pub(in crate::codegen) fn due_now(
+        &self,
+        all: Vec<PendingInvalidation>,
+        place: &'static Location<'static>,
+    ) -> Vec<PendingInvalidation> {
+        for pending in &all {
+            self.schedule(pending, place);
+        }
+        if self.may_be_visible() { all } else { Vec::new() }
+    }
+
+    /// Arranges the later invalidation that an open transaction needs.
+    fn schedule(&self, pending: &PendingInvalidation, place: &'static Location<'static>) {
+        for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
+            watch.invalidations.add_pending(pending.clone(), place);
+        }
+        let is_repeated =
+            || pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true));
+        if (self.is_any_open || self.has_transaction) && !is_repeated() {
+            pending.mark_in_doubt(InDoubtWrite::Abandoned);
+            report_open_transaction(place);
+        } else if let Some(name) = self.undecided.filter(|_| !is_repeated()) {
+            // Most such connections are in no transaction, so caching goes on.
+            pending.mark_in_doubt(InDoubtWrite::Failed);
+            let why = format_args!("cannot tell whether its `{name}` is in a transaction");
+            report_write(ProblemKind::UndecidedWrite, place, why);
+        }
+    }
+
+    /// A write is invisible only if it ran entirely in transactions that are still open.
+    fn may_be_visible(&self) -> bool {
+        let is_in_one = |(watch, phase): &(TransactionWatch, u64)| is_open(*phase) && watch.phase() == *phase;
+        self.is_any_other || self.watched.is_empty() || !self.watched.iter().all(is_in_one)
+    }
+}
+
+#[cold]
+fn report_open_transaction(place: &'static Location<'static>) {
+    let message = format!(
+        "the write at {place} has returned inside an open transaction, so a read could cache the old rows again before \
+         the commit; with Diesel, install `hydracache::connection::CommitHook`; with any driver, use `at = commit(tx)`, or put \
+         `#[invalidates]` with the same targets on the function that commits"
+    );
+    test_failure::report(&message);
+    report_write(
+        ProblemKind::OpenTransaction,
+        place,
+        format_args!("has returned inside an open transaction"),
+    );
+}
+
+#[cold]
+fn report_write(kind: ProblemKind, place: &Location<'_>, why: fmt::Arguments<'_>) {
+    with_problems(
+        |all| report!(target: LOG_TARGET, all, kind, &place.to_string(), "the write at {place} {why}"),
+    );
+}

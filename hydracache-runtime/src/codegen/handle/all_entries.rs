@@ -1,0 +1,60 @@
+//! Operations on all entries of an annotated function.
+
+use crate::base::sync::Arc;
+use crate::cache::HydraCache;
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::codegen::reads::locate::{no_cache, with};
+use crate::engine::Initiator;
+use crate::event::CacheStats;
+use crate::functions::call_site::CallSite;
+use crate::functions::runtime::with_function;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+
+/// Invalidates all entries of a function in constant time, those of all its generic types included.
+#[track_caller]
+pub fn clear(site: &'static CallSite, cache: Option<&HydraCache>) -> WriteReceipt {
+    let by = Initiator::here();
+    with(site, cache, |function| match function {
+        Some(function) => function.engine.clear(site.escaped_namespace(), by),
+        None => WriteReceipt::new(Err(no_cache(site))),
+    })
+}
+
+/// The invalidation of all entries of a function.
+pub fn pending_all(site: &'static CallSite, cache: Option<&HydraCache>) -> PendingInvalidation {
+    pending_of(site, cache, || CacheInvalidation::Namespace(site.escaped_namespace().to_owned()))
+}
+
+/// Gives `pending_all` to the handles that do not choose their cache by an expression.
+pub trait AllEntries: Sized {
+    /// The invalidation of all entries of the function.
+    fn pending_all(self, site: &'static CallSite) -> PendingInvalidation {
+        pending_all(site, None)
+    }
+}
+
+impl<H> AllEntries for H {}
+
+/// An invalidation in the cache of a function.
+pub(in crate::codegen) fn pending_of(
+    site: &'static CallSite,
+    cache: Option<&HydraCache>,
+    what: impl FnOnce() -> CacheInvalidation,
+) -> PendingInvalidation {
+    with(site, cache, |function| {
+        let pending = function.map(|function| (Arc::clone(function.engine), what()));
+        PendingInvalidation::new(pending.ok_or_else(|| no_cache(site)))
+    })
+}
+
+/// The counters of a function in the current runtime.
+pub fn stats(site: &'static CallSite) -> CacheStats {
+    let mut stats = CacheStats::default();
+    with_function(site, |state| {
+        if let Some(state) = state {
+            state.counters().add_to(&mut stats);
+        }
+    });
+    stats
+}

@@ -1,0 +1,198 @@
+//! One entry of an annotated function: `key`, `peek`, `find`, `put`, `invalidate` and `expire` of its handle,
+//! and what `#[invalidates]` and `#[cache_put]` do with it.
+
+use futures_util::future::BoxFuture;
+
+use super::all_entries::pending_of;
+use crate::audit::open_intent;
+use crate::base::sync::{Arc, block_on};
+use crate::cache::HydraCache;
+use crate::cache::key_ops::KeyOps;
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::codegen::function::{Values, ops_of_site};
+use crate::codegen::reads::locate::{announce_stale_window, no_cache, with};
+use crate::codegen::writes::cache_put::CachePutGuard;
+use crate::codegen::writes::invalidates::Guard;
+use crate::codegen::{CachedFn, Description, Entries, ValueOf};
+use crate::engine::Initiator;
+use crate::entry::options::CacheOptions;
+use crate::functions::call_site::CallSite;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::key::{CacheKey, CallKey, Key, KeyBuf, OwnedKey, Through};
+
+/// The future of [`EntryRef::find`].
+pub type Finding<V> = BoxFuture<'static, Option<V>>;
+
+/// The entry of one call of an annotated function.
+#[derive(Debug)]
+pub struct EntryRef<F> {
+    function: F,
+    cache: Option<HydraCache>,
+    key: OwnedKey,
+    /// The tag that the key shares with its case variants. Each change of the entry invalidates it.
+    case_variants: Option<Box<str>>,
+    /// The key has the type of a transaction or a connection, while reads have that of the pool. So a change
+    /// concerns all entries of the function.
+    means_all: bool,
+    /// `when` or `enabled` forbids to store the value.
+    declined: bool,
+}
+
+impl<F: CachedFn> Entries<'_, F> {
+    /// The entry of a call.
+    pub fn at<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> EntryRef<F> {
+        let stem = &self.function.describe().values.site.stem;
+        let mut written = stem.begin_key();
+        loop {
+            write_key(of_key, &mut written);
+            if !written.lacks_text() {
+                break;
+            }
+        }
+        let key = CallKey::new(&written, stem);
+        EntryRef {
+            function: self.function,
+            cache: self.cache.cloned(),
+            key: key.as_key().to_owned(),
+            case_variants: key.tag_of_case_variants(),
+            means_all: key.through() != Through::Pool,
+            declined: false,
+        }
+    }
+}
+
+impl<F: CachedFn> EntryRef<F> {
+    /// The entry for a call that may store a value only if `holds` is true.
+    #[must_use]
+    pub fn when(self, holds: bool) -> Self {
+        Self { declined: !holds, ..self }
+    }
+
+    /// The key.
+    pub fn key(self) -> CacheKey {
+        CacheKey::from_text(self.key.as_str())
+    }
+
+    /// The cached value. Does not load, and does not count as a use. A value that cannot be read is `None`.
+    pub fn peek(self) -> Option<ValueOf<F>> {
+        let Description { values, format, .. } = self.function.describe();
+        let peek = |ops: &KeyOps<'_>| ops.peek(self.key.as_str(), &format).ok().flatten();
+        with(values.site, self.cache.as_ref(), |function| peek(&function?.ops()))
+    }
+
+    /// As [`peek`](Self::peek), and then asks the second tier.
+    pub fn find(self) -> Finding<ValueOf<F>> {
+        let Description { values: values @ Values { site, .. }, format, .. } = self.function.describe();
+        let engine = with(site, self.cache.as_ref(), |function| {
+            Some(Arc::clone(function.filter(|function| !function.state.is_bypassed())?.engine))
+        });
+        let key = self.key;
+        let finder = engine.as_ref().is_some_and(|engine| engine.uses_second_tier()).then(|| values.finder());
+        Box::pin(async move {
+            let ops = ops_of_site(engine.as_ref()?, site);
+            match ops.peek(key.as_str(), &format).ok()? {
+                None => Some(
+                    Box::pin(ops.find_in_tier(key.as_str(), format.erased, finder?)).await.ok()??.cloned(),
+                ),
+                found => found,
+            }
+        })
+    }
+
+    /// The same for a blocking function.
+    pub fn find_blocking(self) -> Option<ValueOf<F>> {
+        block_on(self.find())
+    }
+
+    /// Stores a value as the result of the call.
+    pub fn put(self, mut options: CacheOptions, value: ValueOf<F>) -> WriteReceipt {
+        let Description { values, format, .. } = self.function.describe();
+        self.announce_stale_window();
+        if let Some(tag) = self.case_variants.as_deref() {
+            options = options.tag(tag);
+        }
+        let options = values.with_value(options, &value);
+        let options = options.filter(|_| !self.declined && !self.means_all);
+        self.write(|ops, key| match options {
+            Some(options) => ops.put(key, value, &format, &options),
+            // The new value must not be stored, but it makes the stored one outdated.
+            None => ops.remove(key, Initiator::Caller).map(|_| ()),
+        })
+    }
+
+    /// Removes the entry.
+    #[track_caller]
+    pub fn invalidate(self) -> WriteReceipt<bool> {
+        let by = Initiator::here();
+        self.end(|ops, key| ops.remove(key, by))
+    }
+
+    /// Expires the entry.
+    #[track_caller]
+    pub fn expire(self) -> WriteReceipt<bool> {
+        let by = Initiator::here();
+        self.end(|ops, key| ops.expire(key, by))
+    }
+
+    /// As [`write`](Self::write), for work that returns whether there was an entry.
+    fn end(self, work: impl FnOnce(&KeyOps<'_>, Key<'_>) -> WriteReceipt<bool>) -> WriteReceipt<bool> {
+        // The tag of the case variants invalidates this entry too, before `work` can find it.
+        let existed = self.case_variants.is_some()
+            && with(self.site(), self.cache.as_ref(), |function| {
+                function.is_some_and(|it| it.ops().contains(self.key.as_str()))
+            });
+        self.write(work).map(|found| found || existed)
+    }
+
+    /// The other entries that each change of this one invalidates.
+    fn others(&self) -> Option<CacheInvalidation> {
+        if self.means_all {
+            return Some(CacheInvalidation::Namespace(self.site().escaped_namespace().to_owned()));
+        }
+        self.case_variants.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
+    }
+
+    fn write<T>(self, work: impl FnOnce(&KeyOps<'_>, Key<'_>) -> WriteReceipt<T>) -> WriteReceipt<T> {
+        let site = self.site();
+        with(site, self.cache.as_ref(), |function| match function {
+            Some(function) => {
+                if let Some(others) = self.others() {
+                    function.engine.invalidate_and_publish(&others, Initiator::Caller).fire();
+                }
+                work(&function.ops(), self.key.as_key())
+            }
+            None => WriteReceipt::new(Err(no_cache(site))),
+        })
+    }
+
+    /// The invalidation of the entry, to be applied later.
+    pub fn pending(self) -> PendingInvalidation {
+        let own = || CacheInvalidation::Key(self.key.as_str().to_owned());
+        pending_of(self.site(), self.cache.as_ref(), own).and(self.others())
+    }
+
+    /// Opens a write intent. Call it before the source is written.
+    pub fn writing(self, options: CacheOptions) -> CachePutGuard<ValueOf<F>> {
+        let Description { values, format, .. } = self.function.describe();
+        self.announce_stale_window();
+        let of = with(values.site, self.cache.as_ref(), |located| {
+            let located = located.ok_or_else(|| no_cache(values.site))?;
+            let key = located.ops().owned_key(self.key.as_str())?;
+            Ok((Arc::clone(located.engine), Some(open_intent(located.engine, key))))
+        });
+        let instead = (self.others().is_some() || self.declined).then(|| Guard::new([self.pending()]));
+        CachePutGuard::new(of, (values, format), options, instead)
+    }
+
+    /// The runtime has done that at its start, unless the cache is an expression.
+    fn announce_stale_window(&self) {
+        if let Some(cache) = &self.cache {
+            announce_stale_window(self.site(), cache);
+        }
+    }
+
+    fn site(&self) -> &'static CallSite {
+        self.function.describe().values.site
+    }
+}

@@ -1,0 +1,164 @@
+//! Loaders that are called by name: runs them, and writes the value as bytes.
+
+use std::any::type_name;
+use std::error::Error as StdError;
+use std::future::Future;
+use std::panic::resume_unwind;
+
+use serde::Serialize;
+use tokio::runtime::Handle;
+
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
+use crate::codegen::Returned;
+use crate::codegen::reads::request::{Report, with_origin, with_origin_blocking};
+use crate::engine::context::frame::with_reads;
+use crate::engine::{Engine, Frame, TaskScope, tracked_in};
+use crate::entry::encoding::{self, PostcardCodec};
+use crate::functions::call_site::CallSite;
+use crate::functions::for_peers::report_problem;
+use crate::functions::loader::{Loading, encode, not_provided};
+use crate::functions::runtime::Runtime;
+use crate::functions::runtime::with_function;
+use crate::load::error_sharing::ErrorProbe;
+use crate::nested::Reads;
+use crate::problem::ProblemKind;
+use crate::sharing::cluster::PeerValue;
+use crate::sharing::dependencies::dependencies_for_peer;
+
+/// An instance from `RuntimeBuilder::provide`.
+pub fn provided_instance<T: ?Sized + Send + Sync + 'static>(
+    site: &CallSite,
+    runtime: &Runtime,
+) -> CacheResult<Arc<T>> {
+    let missing = || Error::new(ErrorKind::Configuration, not_provided(site, type_name::<T>()));
+    runtime.provided::<T>().ok_or_else(missing)
+}
+
+/// A load that runs `call` and serializes its result.
+pub fn begin_load<R>(
+    site: &'static CallSite,
+    call: impl Future<Output = R::Output> + Send + 'static,
+    tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
+) -> Loading
+where
+    R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
+{
+    Box::pin(async move {
+        let asked = Asked::of(site);
+        let (output, report) = tracked_in(asked.reads.clone(), with_origin(site, call)).await;
+        finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
+    })
+}
+
+/// Like [`begin_load`], for a blocking function. Runs on tokio's blocking threads if there is a runtime.
+pub fn begin_blocking_load<R>(
+    site: &'static CallSite,
+    call: impl FnOnce() -> R::Output + Send + 'static,
+    tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
+) -> Loading
+where
+    R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
+{
+    let load = move |asked: Asked| {
+        let (output, report) =
+            Frame::current().tracking_in(asked.reads.as_ref()).enter(|| with_origin_blocking(site, call));
+        finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
+    };
+    Box::pin(async move {
+        let asked = Asked::of(site);
+        let load = move || load(asked);
+        let Ok(threads) = Handle::try_current() else { return load() };
+        let scope = TaskScope::current();
+        match threads.spawn_blocking(move || scope.enter(load)).await {
+            Ok(loaded) => loaded,
+            Err(error) => match error.try_into_panic() {
+                Ok(panic) => resume_unwind(panic),
+                Err(error) => Err(Error::Backend(format!("the tokio runtime is shutting down: {error}"))),
+            },
+        }
+    })
+}
+
+/// Who learns what a call by name has read: another node, or the loader around the call.
+struct Asked {
+    reads: Option<Arc<Reads>>,
+    by_peer_of: Option<Arc<Engine>>,
+    is_for_peer: bool,
+}
+
+impl Asked {
+    fn of(site: &'static CallSite) -> Self {
+        let around = with_reads(Arc::clone);
+        let is_peer = around.is_none() && TaskScope::answers_peer();
+        let by_peer_of =
+            with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref().filter(|_| is_peer)?.engine)));
+        Self {
+            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table())).or(around),
+            by_peer_of,
+            is_for_peer: is_peer,
+        }
+    }
+
+    fn answer<V>(self, site: &'static CallSite, value: &V, report: Report) -> CacheResult<PeerValue>
+    where
+        V: Serialize + Send + Sync + 'static,
+    {
+        let bytes = if self.is_for_peer {
+            encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version())
+                .inspect_err(|error| report_problem(site, ProblemKind::NotEncoded, error))?
+        } else {
+            encode(site.name(), "the value", value)?
+        };
+        let sent = self
+            .by_peer_of
+            .zip(self.reads)
+            .map(|(engine, reads)| dependencies_for_peer(&engine, site.escaped_namespace(), &reads));
+        let value = PeerValue::new(bytes, report.key.unwrap_or_default(), report.origin().age);
+        Ok(value.with_dependencies(sent.unwrap_or_default()))
+    }
+}
+
+fn finish<R: Returned>(
+    site: &CallSite,
+    output: R::Output,
+    tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
+) -> CacheResult<R::Value> {
+    R::split(output).map_err(|error| Error::load(site.name(), tell(error)))
+}
+
+/// Selected if `E` converts into a boxed error.
+pub trait TellSource<E> {
+    /// The error itself.
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync>;
+}
+
+impl<E: Into<Box<dyn StdError + Send + Sync>>> TellSource<E> for &&ErrorProbe<E> {
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync> {
+        E::into
+    }
+}
+
+/// Selected if `E` implements `Display`.
+pub trait TellText<E> {
+    /// The error message.
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync>;
+}
+
+impl<E: std::fmt::Display> TellText<E> for &ErrorProbe<E> {
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync> {
+        |error| error.to_string().into()
+    }
+}
+
+/// Selected for all other errors.
+pub trait TellNothing<E> {
+    /// A fixed message.
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync>;
+}
+
+impl<E> TellNothing<E> for ErrorProbe<E> {
+    fn tell(&self) -> fn(E) -> Box<dyn StdError + Send + Sync> {
+        |_| format!("an error of type `{}`, which has no text", type_name::<E>()).into()
+    }
+}

@@ -1,0 +1,17 @@
+//! Finds out at compile time which traits the types of the user have.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `value_probe.rs` | finds out at compile time what the value of a function can do |
+//! | `loader_probe.rs` | finds out whether the loader of a call can outlive the call |
+//! | `audit.rs` | what generated code tells the audit: how to compare values, and whether the body can run twice |
+//! | `audit_arguments.rs` | what generated code tells the audit about the arguments of a call that missed, or that is checked |
+//! | `captures.rs` | copies of the arguments of a call: for closures of the value, and for a key in the background |
+//! | `placeholder.rs` | compares the placeholders of tags with what `format!` would write |
+
+pub(super) mod audit;
+pub(super) mod audit_arguments;
+pub(super) mod captures;
+pub(super) mod loader_probe;
+pub(super) mod placeholder;
+pub(super) mod value_probe;

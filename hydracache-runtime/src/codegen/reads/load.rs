@@ -1,0 +1,266 @@
+//! The load of an annotated function after a miss: adoptable, in the task of the caller, or blocking.
+
+use std::marker::PhantomData;
+
+use super::locate::{Missed, ops_of};
+use super::request::Request;
+use super::sent_arguments::ArgumentsToSend;
+use crate::audit::{Arguments, AuditArguments, before_body};
+use crate::base::error::Error;
+use crate::codegen::function::Values;
+use crate::codegen::probing::audit::{Again, Once, Runs};
+use crate::codegen::probing::audit_arguments::AuditedCall;
+use crate::codegen::probing::loader_probe::{InPlace, Outlives};
+use crate::codegen::{CachedFn, Description, OutputOf, Returned};
+use crate::engine::{Claim, LoadMode};
+use crate::entry::options::CacheOptions;
+use crate::functions::call_site::CallSite;
+use crate::key::Key;
+use crate::key::KeyBuf;
+use crate::key::tag::Tag;
+use crate::load::driver::{Closure, Driver, Returns};
+use crate::load::value_hook::ValueHook;
+use crate::load::{self, Bypass, Bypassed, Call, Execution, Run};
+use crate::problem::ProblemKind;
+
+/// A call that must load.
+pub struct Load<F, R = Once> {
+    pub(in crate::codegen) function: F,
+    pub(in crate::codegen) pending: Pending,
+    runs: PhantomData<R>,
+}
+
+impl<F> Load<F> {
+    #[inline]
+    pub(in crate::codegen) fn new(function: F, pending: Pending) -> Self {
+        Self { function, pending, runs: PhantomData }
+    }
+
+    /// Lets the audit run the body twice.
+    #[inline]
+    pub fn again(self) -> Load<F, Again> {
+        Load { function: self.function, pending: self.pending, runs: PhantomData }
+    }
+}
+
+impl<F, R> std::fmt::Debug for Load<F, R> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Load").field("miss", &self.pending.miss).finish_non_exhaustive()
+    }
+}
+
+impl<F: CachedFn, R> Load<F, R> {
+    /// Lets the owner of the key run the function, if that is another node of the cluster. `write` adds the
+    /// arguments that are part of the key.
+    #[inline]
+    #[must_use]
+    pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
+        let Pending { values, miss, request } = &mut self.pending;
+        // A refresh wants a new value.
+        if let Some(missed) = miss.as_mut().ok().filter(|_| *request != Some(Request::Refresh)) {
+            Request::report_key(*request, missed.claim.key.as_key());
+            missed.find_owner(values.site, write);
+        }
+        self
+    }
+
+    /// Lets `describe` tell the audit about the arguments, if the cache has one.
+    #[inline]
+    #[must_use]
+    pub fn audited(mut self, describe: impl FnOnce(&mut AuditedCall)) -> Self {
+        if let Some(call) = &mut self.pending.audited_call() {
+            describe(call);
+            self.pending.keep_arguments(call);
+        }
+        self
+    }
+
+    /// For a key that may read a task-local. `write_key` writes it again before the load continues in the
+    /// background. The load is cancelled if that gives another key.
+    #[must_use]
+    pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {
+        if let Ok(miss) = &mut self.pending.miss {
+            miss.keyed_by(write_key);
+        }
+        self
+    }
+
+    /// Loads in the task of the caller. The load is cancelled with it.
+    #[inline]
+    pub fn run<L: FnOnce() -> Fut, Fut>(
+        self,
+        options: CacheOptions,
+        loader: L,
+    ) -> impl Future<Output = OutputOf<F>>
+    where
+        R: Runs<L>,
+        Fut: Future<Output = OutputOf<F>>,
+    {
+        let returns = returns(self.function.describe(), self.pending.request);
+        Driver::in_place(
+            self.pending.begin(options, Execution::InPlace),
+            Closure::new(loader, R::COPY),
+            returns,
+        )
+    }
+
+    /// Loads on the calling thread, or waits there for another caller that loads the same key.
+    #[inline(never)]
+    pub fn run_blocking<L: FnOnce() -> OutputOf<F>>(self, options: CacheOptions, loader: L) -> OutputOf<F>
+    where
+        R: Runs<L>,
+    {
+        let returns = returns(self.function.describe(), self.pending.request);
+        returns
+            .block(&mut self.pending.begin(options, Execution::Blocking), &mut Closure::new(loader, R::COPY))
+    }
+}
+
+impl Outlives {
+    /// Loads. The load continues if the caller is dropped.
+    #[inline]
+    pub fn run<F, R: Runs<L>, L: FnOnce() -> Fut, Fut>(
+        self,
+        load: Load<F, R>,
+        options: CacheOptions,
+        loader: L,
+    ) -> impl Future<Output = OutputOf<F>>
+    where
+        F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
+        Fut: Future<Output = OutputOf<F>> + Send + 'static,
+    {
+        let returns = returns(load.function.describe(), load.pending.request);
+        Driver::adoptable(
+            load.pending.begin(options, Execution::Adoptable),
+            Closure::new(loader, R::COPY),
+            returns,
+        )
+    }
+}
+
+impl InPlace {
+    /// Loads in the task of the caller.
+    pub fn run<F, L: FnOnce() -> Fut, Fut>(
+        self,
+        load: Load<F, impl Runs<L>>,
+        options: CacheOptions,
+        loader: L,
+    ) -> impl Future<Output = OutputOf<F>>
+    where
+        F: CachedFn,
+        Fut: Future<Output = OutputOf<F>>,
+    {
+        load.run(options, loader)
+    }
+}
+
+#[inline]
+pub(in crate::codegen) fn returns<R: Returned>(
+    description: Description<R>,
+    request: Option<Request>,
+) -> Returns<R::Output, R::Value, R::Error, R::Output> {
+    let (format, errors) = (description.format, description.error_cloner);
+    Returns { split: split::<R>, join: R::join, format, errors, report: Request::reporter(request) }
+}
+
+fn split<R: Returned>(_key: Key<'_>, output: R::Output) -> Result<R::Value, R::Error> {
+    R::split(output)
+}
+
+/// A [`Load`] without the types of its function.
+pub(in crate::codegen) struct Pending {
+    pub(in crate::codegen) values: Values,
+    pub(in crate::codegen) miss: Missed,
+    pub(in crate::codegen) request: Option<Request>,
+}
+
+impl Pending {
+    #[inline]
+    fn audited_call(&self) -> Option<AuditedCall> {
+        self.miss.as_ref().ok()?.audited_call(self.values.site)
+    }
+
+    fn keep_arguments(&mut self, call: &mut AuditedCall) {
+        if let Ok(miss) = &mut self.miss {
+            miss.extras().told =
+                Some(AuditArguments::for_call(self.values.compare, std::mem::take(&mut call.arguments)));
+        }
+    }
+
+    fn begin(self, mut options: CacheOptions, execution: Execution) -> Run {
+        let mode =
+            if self.request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared };
+        match self.values.call(self.miss, &mut options, mode) {
+            Ok(call) => Run::miss(call, execution),
+            Err(bypassed) => Run::bypass(bypassed, execution),
+        }
+    }
+}
+
+impl Values {
+    /// The load of a key that was missed. `Err` if the call bypasses the cache.
+    #[inline]
+    pub(in crate::codegen) fn call(
+        &self,
+        miss: Missed,
+        options: &mut CacheOptions,
+        mode: LoadMode,
+    ) -> Result<Call, Bypassed> {
+        before_body(self.site);
+        let mut miss = match miss {
+            Ok(miss) => miss,
+            Err(None) => return Err(Bypassed(None)),
+            Err(bypass) => {
+                self.configure(options);
+                return Err(self.bypassed(bypass, options));
+            }
+        };
+        if let Some(tag) = miss.case_variants() {
+            options.tags.push(Tag::from(tag));
+        }
+        let (policy, Self { site, format, compare, .. }) = (self.configure(options), *self);
+        if compare.is_some() && miss.claim.engine.checker().is_some() {
+            miss.extras().told.get_or_insert_with(|| AuditArguments::for_call(compare, Arguments::default()));
+        }
+        if !format.may_be_encoded() && !site.says_memory_only() && miss.claim.engine.uses_second_tier() {
+            miss.claim.report_problem(
+                ProblemKind::NoSerde,
+                &format_args!(
+                    "`{}` does not implement `Serialize` and `DeserializeOwned`",
+                    format.type_name()
+                ),
+            );
+        }
+        let (version, value_hook) = (site.version(), self.value_hook(options));
+        let request = load::Request { function: Some(site), version, format, value_hook, mode };
+        Call::new(miss, (options, &[]), &policy, request)
+            .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), options))
+    }
+
+    #[cold]
+    fn bypassed(&self, mut bypass: Option<Box<Bypass>>, options: &CacheOptions) -> Bypassed {
+        let hook = self.value_hook(options);
+        if let Some(bypass) = &mut bypass {
+            bypass.add_options(
+                options,
+                self.site.has_tags_of_value() || hook.as_ref().is_some_and(ValueHook::adds_tags),
+            );
+        }
+        Bypassed(bypass.map(|bypass| (bypass, hook)))
+    }
+}
+
+/// A call whose options are invalid runs without the cache.
+#[cold]
+fn bypass_invalid(
+    site: &'static CallSite,
+    claim: &Claim,
+    mode: LoadMode,
+    error: &Error,
+) -> Option<Box<Bypass>> {
+    let ops = ops_of(claim, site);
+    ops.report_problem(ProblemKind::InvalidCall, error);
+    let key = Some(claim.key.as_str());
+    let bypass = Bypass::begin(&ops, key, None);
+    if mode == LoadMode::ForceReload { Some(Bypass::of_refresh(bypass, &ops, key)) } else { bypass }
+}

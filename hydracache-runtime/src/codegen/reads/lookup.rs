@@ -1,0 +1,252 @@
+//! The look-up of an annotated function in the store: the first two steps of `load/mod.rs`.
+
+use std::time::Duration;
+
+use super::hot_cache::offer;
+use super::load::Pending;
+use super::locate::{Located, Missed, bypass, bypass_refresh, missed, reach, refreshed, with};
+use super::refresh::Due;
+use super::request::Request;
+use crate::base::sync::Arc;
+use crate::cache::HydraCache;
+use crate::codegen::function::Values;
+use crate::codegen::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Returned};
+use crate::engine::interfaces::loader::ErrorSlot;
+use crate::entry::Entry;
+use crate::entry::cached::{Origin, Source};
+use crate::functions::call_site::CallSite;
+use crate::key::{CallKey, KeyBuf, KeyRef};
+use crate::load::driver::result_of;
+use crate::load::error_sharing::Slot;
+use crate::load::{self, Bypass, Failure, Loaded, ReadAction, decide, look_up};
+
+/// The result of a look-up.
+#[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
+pub enum Lookup<F: CachedFn> {
+    /// A fresh value, in the return type of the function.
+    Hit(OutputOf<F>),
+    /// No fresh value: the call must load it.
+    Miss(Load<F>),
+}
+
+/// The result of a look-up with refresh windows.
+#[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
+pub enum LookupInWindows<F: CachedFn> {
+    /// A value, which may be stale, or a cached error.
+    Hit(OutputOf<F>),
+    /// A value that must be refreshed in the background.
+    HitAndRefresh(OutputOf<F>, Refresh<F>),
+    /// Nothing that can be returned: the call must load the value.
+    Miss(Load<F>),
+}
+
+/// Both results. The look-up builds the one that its caller wants, because a conversion would copy the value.
+trait Answer<F: CachedFn> {
+    /// Whether the load policy of the function decides what a hit is.
+    const WINDOWS: bool;
+
+    fn hit(found: OutputOf<F>, function: F, due: Option<Box<Due>>) -> Self;
+
+    fn miss(load: Load<F>) -> Self;
+}
+
+impl<F: CachedFn> Answer<F> for Lookup<F> {
+    const WINDOWS: bool = false;
+
+    fn hit(found: OutputOf<F>, _: F, _: Option<Box<Due>>) -> Self {
+        Self::Hit(found)
+    }
+
+    fn miss(load: Load<F>) -> Self {
+        Self::Miss(load)
+    }
+}
+
+impl<F: CachedFn> Answer<F> for LookupInWindows<F> {
+    const WINDOWS: bool = true;
+
+    fn hit(found: OutputOf<F>, function: F, due: Option<Box<Due>>) -> Self {
+        match due {
+            None => Self::Hit(found),
+            Some(due) => Self::HitAndRefresh(found, Refresh { function, due }),
+        }
+    }
+
+    fn miss(load: Load<F>) -> Self {
+        Self::Miss(load)
+    }
+}
+
+impl<F: CachedFn> Entries<'_, F> {
+    /// Looks up the value of a call in the thread-local cache and in the store. `write_key` writes its key
+    /// from `of_key`, for each of them.
+    #[inline]
+    pub fn look<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf) + Copy, of_key: K) -> Lookup<F> {
+        match self.look_in_hot_cache(|key| write_key(of_key, key)) {
+            Some(found) => Lookup::Hit(found),
+            None => self.look_in_store(write_key, of_key),
+        }
+    }
+
+    /// Like [`look`](Self::look), with refresh windows. Async functions refresh only inside a tokio runtime;
+    /// blocking ones always can.
+    #[inline]
+    pub fn look_in_windows<K: Copy>(
+        self,
+        write_key: impl Fn(K, &mut KeyBuf) + Copy,
+        of_key: K,
+    ) -> LookupInWindows<F> {
+        let found = self.look_in_hot_cache_and_windows(|key| write_key(of_key, key));
+        found.map_or_else(|| self.find(write_key, of_key), LookupInWindows::Hit)
+    }
+
+    /// Looks up the value of a call in the store.
+    #[inline]
+    pub fn look_in_store<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> Lookup<F> {
+        self.find(write_key, of_key)
+    }
+
+    /// Like [`look_in_store`](Self::look_in_store), with refresh windows.
+    #[inline]
+    pub fn look_in_store_and_windows<K: Copy>(
+        self,
+        write_key: impl Fn(K, &mut KeyBuf),
+        of_key: K,
+    ) -> LookupInWindows<F> {
+        self.find(write_key, of_key)
+    }
+
+    /// Not inlined, so that a thread-local hit stays short.
+    #[inline(never)]
+    fn find<K: Copy, A: Answer<F>>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> A {
+        let Self { function, cache, declined } = self;
+        let Description { values, error_cloner, .. } = function.describe();
+        let search = Search::new(values, cache, declined, A::WINDOWS, F::Returned::SHOWS_ORIGIN);
+        let (mut key, mut error) = (values.site.stem.begin_key(), Slot::new(&error_cloner));
+        let mut lacks_key = search.has_key;
+        while lacks_key {
+            write_key(of_key, &mut key);
+            lacks_key = key.lacks_text();
+        }
+        match search.run(&key, &mut error) {
+            Found::Miss(pending) => A::miss(Load::new(function, pending)),
+            Found::Hit(answer, origin, due) => {
+                A::hit(F::Returned::join(result_of(&answer, &mut None, &mut error), origin), function, due)
+            }
+        }
+    }
+}
+
+/// A look-up in the store, without the types of the function.
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a call")]
+struct Search<'c> {
+    values: Values,
+    cache: Option<&'c HydraCache>,
+    request: Option<Request>,
+    /// Whether `when` or `enabled` is false for the call.
+    declined: bool,
+    /// Whether the load policy of the function decides what a hit is.
+    in_windows: bool,
+    needs_age: bool,
+    /// Whether the caller must write the key.
+    has_key: bool,
+}
+
+enum Found {
+    /// A value or a cached error.
+    Hit(load::Answer, Origin, Option<Box<Due>>),
+    Miss(Pending),
+}
+
+impl<'c> Search<'c> {
+    #[inline]
+    fn new(
+        values: Values,
+        cache: Option<&'c HydraCache>,
+        declined: bool,
+        in_windows: bool,
+        shows_age: bool,
+    ) -> Self {
+        let request = Request::take(values.site);
+        let (needs_age, has_key) = (
+            shows_age || request.is_some(),
+            !declined || declined_has_key(values.site, request == Some(Request::Refresh)),
+        );
+        Self { values, cache, request, declined, in_windows, needs_age, has_key }
+    }
+
+    fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
+        let site = self.values.site;
+        let written = &CallKey::new(written, &site.stem);
+        let is_refresh = self.request == Some(Request::Refresh);
+        if self.declined {
+            return self.miss(decline(site, self.cache, self.has_key.then_some(written), is_refresh));
+        }
+        if is_refresh {
+            return self.miss(refreshed(site, self.cache, written));
+        }
+        with(site, self.cache, |located| match reach(site, located, written) {
+            Err(bypass) => self.miss(Err(bypass)),
+            Ok((located, key)) => self.ask_store(&located, key, written, error),
+        })
+    }
+
+    #[inline]
+    fn ask_store(
+        &self,
+        located: &Located<'_>,
+        key: KeyRef<'_>,
+        written: &CallKey<'_>,
+        error: &mut dyn ErrorSlot,
+    ) -> Found {
+        let values = &self.values;
+        let (ops, policy) = (located.ops(), self.in_windows.then(|| located.state.load_policy(values.site)));
+        let origin = |entry: &Entry, source| {
+            let origin = Origin { source, age: if self.needs_age { ops.age(entry) } else { Duration::ZERO } };
+            Request::report_hit(self.request, key.as_key(), origin);
+            origin
+        };
+        let lookup = look_up(&ops, key, policy);
+        let missed = || missed(located, key, written, lookup.absent_since());
+        let background = || values.may_refresh();
+        match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
+            ReadAction::Value { entry, source, refreshes } => {
+                offer(located, key, written, entry, values);
+                let due = refreshes
+                    .then(|| Box::new(Due { values: *values, miss: missed(), entry: Arc::clone(entry) }));
+                let origin = origin(entry, source);
+                Found::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due)
+            }
+            ReadAction::Error(shared, entry) if error.receive(&shared) => {
+                ops.hit(key, entry);
+                Found::Hit(Err(Failure::Loader), origin(entry, Source::Hit), None)
+            }
+            ReadAction::Check(entry) => self.miss(Ok(missed().checking(entry))),
+            ReadAction::Error(..) | ReadAction::Rejected(_) | ReadAction::Load => self.miss(Ok(missed())),
+        }
+    }
+
+    #[inline]
+    fn miss(&self, miss: Missed) -> Found {
+        Found::Miss(Pending { values: self.values, miss, request: self.request })
+    }
+}
+
+/// Whether a call for which `when` or `enabled` is false must still write its key: to invalidate it, or for
+/// the loader around the call.
+pub(in crate::codegen) fn declined_has_key(site: &CallSite, is_refresh: bool) -> bool {
+    (is_refresh || Bypass::is_needed()) && !site.has_guarded_key()
+}
+
+/// A call that bypasses the cache, because `when` or `enabled` is false, or because it is in a transaction.
+#[cold]
+pub(in crate::codegen) fn decline(
+    site: &'static CallSite,
+    cache: Option<&HydraCache>,
+    key: Option<&CallKey<'_>>,
+    is_refresh: bool,
+) -> Missed {
+    // Without conditions the cause is a transaction, whose reads say nothing about the cached value.
+    let begin = if is_refresh && site.has_conditions() { bypass_refresh } else { bypass };
+    Err(with(site, cache, |function| begin(&function?, key)))
+}

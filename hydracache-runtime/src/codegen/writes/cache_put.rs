@@ -1,0 +1,228 @@
+//! `#[cache_put]`: stores the result of a write.
+
+use std::mem;
+use std::panic::Location;
+
+use futures_util::future::BoxFuture;
+
+use super::invalidates::Guard;
+use super::published::Published;
+use super::stack::{Part, Stack};
+use super::write_body::WriteTargets;
+use crate::audit::process;
+use crate::base::error::CacheResult;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::codegen::connection::transaction::{TransactionState, TransactionWatch};
+use crate::codegen::function::{Values, ops_of_site};
+use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite, WrittenValue};
+use crate::entry::options::CacheOptions;
+use crate::entry::value::ValueFormat;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::key::StoreKey;
+use crate::key::tag::EntryTags;
+use crate::sharing::tier_protocol::before_write;
+
+/// What a write needs from the second tier to share its result.
+#[derive(Clone)]
+struct InTier {
+    engine: Arc<Engine>,
+    key: StoreKey,
+    values: Values,
+    /// Those that are known before the write.
+    tags: EntryTags,
+    answer: Arc<PlainMutex<Option<RemoteWrite>>>,
+}
+
+impl InTier {
+    /// `None` without a second tier.
+    fn new(engine: &Arc<Engine>, intent: &Intent, values: Values, options: &CacheOptions) -> Option<Self> {
+        let mut options = engine.uses_second_tier().then(|| options.clone())?;
+        values.configure(&mut options);
+        let tags = ops_of_site(engine, values.site).spec(intent.key.as_str(), &options).ok()?.tags;
+        Some(Self {
+            engine: Arc::clone(engine),
+            key: intent.key.clone(),
+            values,
+            tags,
+            answer: Arc::default(),
+        })
+    }
+
+    fn ask(&self) -> BoxFuture<'static, ()> {
+        let Self { engine, key, values, tags, answer } = self.clone();
+        Box::pin(async move {
+            let fingerprint = values.format.fingerprint(values.site.version());
+            let write =
+                before_write(&engine, (key.as_str(), &tags), fingerprint, values.may_add_tags()).await;
+            *answer.lock() = write;
+        })
+    }
+
+    /// The answer, and the number of tags that it covers.
+    fn take(self) -> Option<(RemoteWrite, usize)> {
+        let write = self.answer.lock().take()?;
+        Some((write, self.tags.count()))
+    }
+}
+
+impl std::fmt::Debug for InTier {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("InTier").finish_non_exhaustive()
+    }
+}
+
+/// A write whose result will be cached. If it is dropped without a result, the key is removed.
+#[derive(Debug)]
+#[must_use = "an entry whose write has no outcome is taken out"]
+pub struct CachePutGuard<V> {
+    of: CacheResult<(Arc<Engine>, Option<Intent>)>,
+    values: Values,
+    format: ValueFormat<V>,
+    options: CacheOptions,
+    /// Invalidates instead of storing. Case variants of the key may or may not be the same row, and a value
+    /// that was written in a transaction may never be committed.
+    instead: Option<Guard>,
+    /// The connections that would report a transaction which the write begins.
+    watched: Vec<TransactionWatch>,
+    /// What the second tier has said before the body ran.
+    in_tier: Option<InTier>,
+    stack: Stack,
+}
+
+impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
+    pub(in crate::codegen) fn new(
+        of: CacheResult<(Arc<Engine>, Option<Intent>)>,
+        (values, format): (Values, ValueFormat<V>),
+        options: CacheOptions,
+        instead: Option<Guard>,
+    ) -> Self {
+        let in_tier = of
+            .as_ref()
+            .ok()
+            .and_then(|(engine, intent)| InTier::new(engine, intent.as_ref()?, values, &options));
+        Self { of, values, format, options, instead, watched: Vec::new(), in_tier, stack: Stack::default() }
+    }
+
+    /// For a function with several write attributes.
+    pub fn stacked(mut self, has_inner: bool, has_outer: bool) -> Self {
+        self.stack = Stack::new(has_inner, has_outer);
+        self
+    }
+
+    /// Adds an argument of the write that may be a connection.
+    #[track_caller]
+    pub fn on(mut self, connection: TransactionState) -> Self {
+        if self.instead.is_none()
+            && connection.may_be_in_transaction()
+            && let Ok((engine, Some(intent))) = &self.of
+        {
+            let key = CacheInvalidation::Key(intent.key.as_str().to_owned());
+            self.instead = Some(Guard::new([PendingInvalidation::new(Ok((Arc::clone(engine), key)))]));
+        }
+        match (&mut self.instead, connection) {
+            (Some(guard), connection) => guard.connections.add(connection, Location::caller()),
+            (None, TransactionState::Watched(watch, _)) => self.watched.push(watch),
+            (None, connection) => connection.warn_if_unknown(Location::caller()),
+        }
+        self
+    }
+
+    /// The body has returned. Each connection follows again with `on`.
+    pub fn again(mut self) -> Self {
+        self.instead = self.instead.take().map(Guard::again);
+        self
+    }
+
+    /// Removes the key after an error.
+    pub fn fail(mut self) -> Published {
+        Published(self.give_up(InDoubtWrite::Failed))
+    }
+
+    /// Stores the written value. If there was another write in between, removes the key instead.
+    #[track_caller]
+    pub fn put(mut self, value: V) -> Published {
+        for watch in mem::take(&mut self.watched) {
+            self = self.on(watch.state());
+        }
+        let (engine, intent) = match &mut self.of {
+            Err(error) => return Published(self.stack.finish(None).refused(error.clone())),
+            Ok((engine, intent)) => (Arc::clone(engine), intent),
+        };
+        if let Some(mut all) = self.instead.take() {
+            intent.take().inspect(|intent| engine.cancel_intent(intent));
+            return Published(self.stack.finish(Some(all.take_part())));
+        }
+        // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
+        // key.
+        let options = self.values.with_value(mem::take(&mut self.options), &value);
+        let ops = ops_of_site(&engine, self.values.site);
+        let stored = intent.as_ref().zip(options);
+        let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
+        let entry = stored
+            .map(|(intent, options)| ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())));
+        let (entry, local) = match entry.transpose() {
+            Ok(entry) => (entry, Ok(())),
+            Err(error) => (None, Err(error)),
+        };
+        let in_tier = in_tier.map(|(write, _)| write);
+        let value = intent
+            .take()
+            .map(|intent| Part::Value(Box::new(WrittenValue { engine, intent, entry, in_tier })));
+        Published(WriteReceipt::new(local).and(self.stack.finish(value)))
+    }
+}
+
+impl<V> CachePutGuard<V> {
+    /// Its key.
+    #[track_caller]
+    pub fn targets(&self) -> WriteTargets {
+        process::record_write(Location::caller());
+        let targets = if let Some(all) = &self.instead {
+            all.targets(&[], &[])
+        } else {
+            let intent = self.of.as_ref().ok().and_then(|(_, intent)| intent.as_ref());
+            let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
+            WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
+        };
+        self.stack.show_in(&targets.write());
+        targets
+    }
+
+    fn give_up(&mut self, doubt: InDoubtWrite) -> WriteReceipt {
+        give_up(self.of.as_mut().ok(), self.instead.take(), &mut self.stack, doubt)
+    }
+}
+
+/// Removes the key of a write that may still happen.
+fn give_up(
+    of: Option<&mut (Arc<Engine>, Option<Intent>)>,
+    instead: Option<Guard>,
+    stack: &mut Stack,
+    doubt: InDoubtWrite,
+) -> WriteReceipt {
+    let mut parts = Vec::new();
+    if let Some((engine, intent)) = of
+        && let Some(intent) = intent.take()
+    {
+        engine.mark_in_doubt(&CacheInvalidation::Key(intent.key.as_str().to_owned()), doubt);
+        parts.push(Part::Value(Box::new(WrittenValue {
+            engine: Arc::clone(engine),
+            intent,
+            entry: None,
+            in_tier: None,
+        })));
+    }
+    if let Some(mut guard) = instead {
+        guard.mark_in_doubt(doubt);
+        parts.push(guard.take_part());
+    }
+    stack.finish(parts)
+}
+
+impl<V> Drop for CachePutGuard<V> {
+    fn drop(&mut self) {
+        self.give_up(InDoubtWrite::of_drop()).fire();
+    }
+}

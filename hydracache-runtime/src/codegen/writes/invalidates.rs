@@ -1,0 +1,147 @@
+//! `#[invalidates]`: invalidates entries after a write.
+
+use std::mem;
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+
+use super::published::Published;
+use super::stack::{Part, Stack};
+use super::write_body::WriteTargets;
+use crate::audit::OpenWrite;
+use crate::base::error::{Error, ErrorKind};
+use crate::base::sync::Arc;
+use crate::cache::HydraCache;
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::codegen::connection::transaction::{Connections, TransactionState};
+use crate::engine::InDoubtWrite;
+use crate::functions::call_site::{CacheChoice, CallSite};
+use crate::functions::runtime::Runtime;
+use crate::invalidation::receipt::WriteReceipt;
+use crate::key::tag::Tag;
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::codegen::write";
+
+/// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
+/// time for each, and no cache with functions that have such a tag is missed.
+pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -> PendingInvalidation {
+    let runtime = Runtime::current();
+    match (cache, choice) {
+        (Some(cache), _) => PendingInvalidation::of_tag(tag, &mut [cache].into_iter(), None),
+        (None, CacheChoice::Named(name)) => match runtime.cache(name) {
+            Some(cache) => PendingInvalidation::of_tag(tag, &mut [cache].into_iter(), None),
+            None => PendingInvalidation::new(Err(Error::new(
+                ErrorKind::Configuration,
+                format!(
+                    "the tag `{}` is invalidated in the cache `{name}`, which the current runtime does not have; add \
+                     `.named(\"{name}\", cache)`",
+                    tag.as_str()
+                ),
+            ))),
+        },
+        (None, _) => PendingInvalidation::of_tag(tag, &mut runtime.caches(), runtime.expression_caches()),
+    }
+}
+
+/// Invalidates after a write. If the guard is dropped without an outcome, it invalidates too, because the
+/// function may have written before it panicked.
+#[derive(Debug)]
+#[must_use = "it invalidates when it is dropped"]
+pub struct Guard {
+    pending: Vec<PendingInvalidation>,
+    pub(in crate::codegen) connections: Connections,
+    /// The attribute, for operators.
+    place: &'static Location<'static>,
+    open: OpenWrite,
+    stack: Stack,
+}
+
+impl Guard {
+    /// A guard with the invalidations that are known before the write.
+    #[track_caller]
+    pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
+        let (pending, place) = (Vec::from_iter(pending), Location::caller());
+        let open = PendingInvalidation::open(&pending, place);
+        Self { pending, connections: Connections::default(), place, open, stack: Stack::default() }
+    }
+
+    /// For a function with several write attributes.
+    pub fn stacked(mut self, has_inner: bool, has_outer: bool) -> Self {
+        self.stack = Stack::new(has_inner, has_outer);
+        self
+    }
+
+    /// Adds an argument of the write that may be a connection.
+    pub fn on(mut self, connection: TransactionState) -> Self {
+        self.connections.add(connection, self.place);
+        self
+    }
+
+    /// The body has returned. Each connection follows again with `on`.
+    pub fn again(mut self) -> Self {
+        self.connections.ask_again();
+        self
+    }
+
+    /// Its targets, with the functions and the starts of the tags that depend on the result.
+    pub fn targets(&self, functions: &[&'static CallSite], tags: &[&'static str]) -> WriteTargets {
+        let targets =
+            WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags);
+        if !(functions.is_empty() && tags.is_empty()) {
+            let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
+            self.open.add(|| (targets.write(), caches()));
+        }
+        self.stack.show_in(&targets.write());
+        targets
+    }
+
+    /// The write did not happen: invalidates nothing.
+    pub fn defuse(mut self) {
+        self.pending.clear();
+    }
+
+    /// The same if inner attributes may have invalidations to wait for.
+    pub fn skip(mut self) -> Published {
+        self.pending.clear();
+        self.apply([])
+    }
+
+    /// Invalidates after an error, and again later: it may be a timeout of a write that continues.
+    pub fn fail(self) -> Published {
+        self.mark_in_doubt(InDoubtWrite::Failed);
+        self.apply([])
+    }
+
+    /// Invalidates after the write, with the invalidations that are known only now. The result waits for
+    /// other processes.
+    pub fn apply(mut self, more: impl IntoIterator<Item = PendingInvalidation>) -> Published {
+        self.pending.extend(more);
+        Published(self.finish())
+    }
+
+    pub(in crate::codegen) fn mark_in_doubt(&self, doubt: InDoubtWrite) {
+        self.pending.iter().for_each(|pending| pending.mark_in_doubt(doubt));
+    }
+
+    pub(in crate::codegen) fn take_part(&mut self) -> Part {
+        let all = self.connections.due_now(mem::take(&mut self.pending), self.place);
+        Part::Invalidations { all, place: self.place, _open: mem::take(&mut self.open) }
+    }
+
+    fn finish(&mut self) -> WriteReceipt {
+        let part = self.take_part();
+        self.stack.finish(Some(part))
+    }
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        if self.pending.is_empty() {
+            return;
+        }
+        self.mark_in_doubt(InDoubtWrite::of_drop());
+        let invalidate = || self.finish().fire();
+        if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
+            tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
+        }
+    }
+}

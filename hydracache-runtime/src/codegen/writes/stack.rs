@@ -1,0 +1,100 @@
+//! The write attributes of one function are one write.
+//!
+//! Each attribute wraps those above it. An inner one finds the stack of the outermost one in its frame, and
+//! leaves its part there. The outermost one then applies all parts together.
+
+use std::mem;
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+
+use crate::audit::OpenWrite;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::engine::context::frame;
+use crate::engine::{Write, WrittenValue, write_with_values};
+use crate::invalidation::receipt::WriteReceipt;
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::codegen::stack";
+
+/// What one attribute does after the body.
+pub(in crate::codegen) enum Part {
+    Invalidations { all: Vec<PendingInvalidation>, place: &'static Location<'static>, _open: OpenWrite },
+    Value(Box<WrittenValue>),
+}
+
+/// `None` once they were applied.
+type Parts = PlainMutex<Option<Vec<Part>>>;
+
+/// The place of one attribute among those of its function. The default is that of the only one.
+#[derive(Default)]
+pub(in crate::codegen) struct Stack {
+    parts: Option<Arc<Parts>>,
+    is_outermost: bool,
+    has_inner: bool,
+}
+
+impl Stack {
+    /// An attribute that finds no outer one in its frame acts by itself: another macro between the two may
+    /// have moved it to another task.
+    pub(in crate::codegen) fn new(has_inner: bool, has_outer: bool) -> Self {
+        let in_frame =
+            || frame::with_writes(|writes| writes.innermost()?.stack.lock().clone()?.downcast().ok())?;
+        let outer = has_outer.then(in_frame).flatten();
+        let new = || Arc::new(PlainMutex::new(Some(Vec::new())));
+        Self { is_outermost: outer.is_none(), parts: outer.or_else(|| has_inner.then(new)), has_inner }
+    }
+
+    /// Lets the next inner attribute find the stack.
+    pub(in crate::codegen) fn show_in(&self, write: &Write) {
+        if let Some(parts) = self.parts.as_ref().filter(|_| self.has_inner) {
+            *write.stack.lock() = Some(Arc::clone(parts) as _);
+        }
+    }
+
+    /// Ends this attribute. The receipt of an inner one is empty.
+    pub(in crate::codegen) fn finish(&mut self, own: impl IntoIterator<Item = Part>) -> WriteReceipt {
+        let mut all = Vec::new();
+        if let Some(parts) = self.parts.take() {
+            let mut parts = parts.lock();
+            if let Some(parts) = parts.as_mut().filter(|_| !self.is_outermost) {
+                parts.extend(own);
+                return WriteReceipt::new(Ok(()));
+            }
+            all = parts.take().unwrap_or_default();
+        }
+        all.extend(own);
+        apply(all)
+    }
+}
+
+fn apply(mut parts: Vec<Part>) -> WriteReceipt {
+    let mut values = Vec::new();
+    for part in mem::take(&mut parts) {
+        match part {
+            Part::Value(value) => values.push(*value),
+            Part::Invalidations { .. } => parts.push(part),
+        }
+    }
+    let invalidations = parts.iter().filter_map(|part| match part {
+        Part::Invalidations { all, place, .. } => Some((&all[..], *place)),
+        Part::Value(_) => None,
+    });
+    PendingInvalidation::apply(&invalidations.collect::<Vec<_>>(), &mut |targets| {
+        write_with_values(targets, mem::take(&mut values))
+    })
+}
+
+impl Drop for Stack {
+    /// The parts of inner attributes count even if the outermost one has nothing to do.
+    fn drop(&mut self) {
+        if self.parts.is_some() && catch_unwind(AssertUnwindSafe(|| self.finish(None).fire())).is_err() {
+            tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
+        }
+    }
+}
+
+impl std::fmt::Debug for Stack {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Stack").field("is_outermost", &self.is_outermost).finish_non_exhaustive()
+    }
+}

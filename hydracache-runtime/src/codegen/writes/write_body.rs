@@ -1,0 +1,103 @@
+//! The body of `#[invalidates]` and `#[cache_put]`. Its cached calls know what the write outdates.
+
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use futures_util::future::BoxFuture;
+
+use crate::base::sync::{Arc, PlainMutex, block_on};
+use crate::codegen::{CallSite, Confirmations};
+use crate::engine::{Frame, Target, Write};
+use crate::invalidation::CacheInvalidation;
+use crate::key::without_version;
+
+/// What a write is going to invalidate.
+pub struct WriteTargets {
+    write: Arc<Write>,
+    /// It must have ended before the body runs. The lock keeps the future of a write `Sync`.
+    first: Option<PlainMutex<BoxFuture<'static, ()>>>,
+}
+
+impl std::fmt::Debug for WriteTargets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.write.fmt(f)
+    }
+}
+
+impl WriteTargets {
+    /// Of targets that depend on the result, only their `functions` and the starts of `tags` are
+    /// known.
+    pub(in crate::codegen) fn new<'a>(
+        known: impl Iterator<Item = &'a CacheInvalidation>,
+        functions: &[&'static CallSite],
+        tags: &[&'static str],
+    ) -> Self {
+        let keys = |start| Target::Keys(without_version(start).into());
+        let known = known.flat_map(Target::all_of);
+        let late = functions.iter().map(|site| keys(site.escaped_namespace()));
+        Self {
+            write: Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))),
+            first: None,
+        }
+    }
+
+    pub(in crate::codegen) fn after(mut self, first: Option<BoxFuture<'static, ()>>) -> Self {
+        self.first = first.map(PlainMutex::new);
+        self
+    }
+
+    fn block_on_first(&mut self) {
+        self.first.take().into_iter().for_each(|first| block_on(&mut *first.lock()));
+    }
+
+    fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(first) = &mut self.first {
+            ready!(first.lock().as_mut().poll(context));
+            self.first = None;
+        }
+        Poll::Ready(())
+    }
+
+    pub(in crate::codegen) fn write(&self) -> Arc<Write> {
+        Arc::clone(&self.write)
+    }
+
+    /// Call it before the body runs.
+    pub fn confirmations(&self) -> Confirmations {
+        Confirmations(self.write())
+    }
+
+    /// Runs a blocking body.
+    pub fn run<R>(mut self, body: impl FnOnce() -> R) -> R {
+        self.block_on_first();
+        Frame::current().for_write(&self.write).enter(body)
+    }
+
+    /// Wraps an async body.
+    pub fn around<F: Future>(self, body: F) -> WriteBody<F> {
+        WriteBody { targets: self, body: Box::pin(body) }
+    }
+}
+
+impl Drop for WriteTargets {
+    fn drop(&mut self) {
+        self.write.finish();
+    }
+}
+
+/// An async body.
+#[derive(Debug)]
+pub struct WriteBody<F> {
+    targets: WriteTargets,
+    body: Pin<Box<F>>,
+}
+
+impl<F: Future> Future for WriteBody<F> {
+    type Output = F::Output;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
+        let Self { targets, body } = self.get_mut();
+        ready!(targets.poll_first(context));
+        Frame::current().for_write(&targets.write).enter(|| body.as_mut().poll(context))
+    }
+}

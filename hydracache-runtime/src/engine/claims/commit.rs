@@ -1,0 +1,151 @@
+//! Completing a claim: its entry is stored if that is still allowed, and its waiters are woken.
+
+use super::claim::Claim;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, Ordering};
+use crate::engine::flights::{FlightResult, Outcome};
+use crate::engine::key_lock::lock;
+use crate::engine::{Change, Fact};
+use crate::entry::validity::ReadStamp;
+use crate::entry::{Entry, StoredBy};
+use crate::memory::store::Displaced;
+
+/// Completes a claim. Call [`store`](Self::store), then [`notify`](Self::notify).
+pub(crate) struct Completion<'a> {
+    claim: &'a Arc<Claim>,
+    /// `None` after the waiters were woken.
+    result: Option<FlightResult>,
+    /// Another load of the key, whose waiters can take the stored value.
+    concurrent_load: Option<Arc<Claim>>,
+    displaced: Displaced,
+}
+
+impl<'a> Completion<'a> {
+    #[inline]
+    pub(crate) fn new(claim: &'a Arc<Claim>, result: FlightResult) -> Self {
+        Self { claim, result: Some(result), concurrent_load: None, displaced: Displaced::default() }
+    }
+
+    /// Gives up the claim, and changes the store. Returns whether an entry was stored. It is not if:
+    ///
+    /// - The key was written, or a later load has answered, since the load began.
+    /// - The entry is already invalid, because one of its tags was invalidated since the load began. Nobody
+    ///   could read it, but it could displace a valid entry. Or an abandoned write may still change its
+    ///   value.
+    /// - The store holds a valid entry that was read from the source later.
+    ///
+    /// `is_answer`: the outcome is newer than the stored value and than those of earlier loads, as an outage
+    /// is not. Without an entry that may be stored, the stored value is then removed.
+    pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, is_answer: bool, by: StoredBy) -> bool {
+        let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
+        let has_value = matches!(self.result, Some(FlightResult::Done(Outcome::Value, _)));
+        let mut absence = self.result.as_ref().and_then(|result| result.absence(entry.is_some()));
+        if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
+            self.result = None;
+        }
+        // Dropped after the lock: it may be the last reference.
+        let successor = claim.successor();
+        let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
+            if is_answer && (entry.is_none() || !has_value) {
+                shard.record_load(key);
+                engine.take_out_older(shard, key, claim.read_stamp, displaced);
+            }
+            let mut allowed = false;
+            let freed = shard.leave(key, |slot| {
+                allowed = slot.allows(claim.epoch, claim.id());
+                if is_answer {
+                    slot.record_answer(claim.id());
+                }
+                claim.has_left.store(true, Ordering::Relaxed);
+                slot.current.take_if(|current| Arc::ptr_eq(current, claim));
+                if slot.current.is_none() {
+                    slot.current =
+                        successor.as_ref().filter(|slow| !slow.has_left.load(Ordering::Relaxed)).cloned();
+                }
+            });
+            let Some(entry) = entry else { return false };
+            if !claim.is_still_absent() && engine.is_superseded(key, entry, displaced) {
+                // The key holds a later value.
+                (allowed, absence) = (false, None);
+            }
+            if !(allowed || planted(PlantedBug::NoFence)) || !engine.may_store(key, entry) {
+                return false;
+            }
+            let owned = freed.unwrap_or_else(|| {
+                shard.record_load(key);
+                self.concurrent_load = shard.slot(key).and_then(|slot| slot.current.clone());
+                claim.key.clone()
+            });
+            entry.record_stored_by(by);
+            let change = if by == StoredBy::Refresh { Change::REFRESHED } else { Change::STORED };
+            engine.store_key(owned, Arc::clone(entry), change, displaced);
+            claim.pin_state(entry, displaced);
+            true
+        });
+        if let Some(reason) = absence.filter(|_| !stored) {
+            engine.tell(&Fact::NotStored { key, reason });
+        }
+        stored
+    }
+
+    /// Nobody can join the load any more, so a claim without a flight stays without one.
+    #[allow(clippy::inline_always, reason = "each miss calls it")]
+    #[inline(always)]
+    fn wake_waiters(&mut self) {
+        if let (Some(result), Some(flight)) = (self.result.take(), self.claim.flight.get()) {
+            flight.finish(result);
+        }
+        if let Some(concurrent_load) =
+            self.concurrent_load.take().filter(|_| !planted(PlantedBug::SilentConcurrentLoad))
+        {
+            concurrent_load.wake_waiters();
+        }
+    }
+
+    /// Wakes the waiters, and counts the evictions. The displaced values are dropped with `self`, so no
+    /// waiter waits for their destructors.
+    #[allow(clippy::inline_always, reason = "each miss calls it")]
+    #[inline(always)]
+    pub(crate) fn notify(&mut self) {
+        self.wake_waiters();
+        self.claim.engine.record_evictions(&mut self.displaced);
+        self.claim.engine.reclaim(self.claim.key.as_ref(), &self.displaced);
+        self.claim.end_recursion();
+    }
+}
+
+impl Claim {
+    /// The read stamp of a value that the load of this claim is going to replace.
+    pub(crate) fn stamp_of_older_value(&self) -> ReadStamp {
+        ReadStamp { reading: self.id().saturating_sub(1), ..self.read_stamp }
+    }
+
+    /// Stores such a value by the rules of [`Completion::store`], but keeps the claim. Returns whether it was
+    /// stored.
+    pub(crate) fn store_older_value(&self, entry: &Arc<Entry>) -> bool {
+        let (engine, key) = (&self.engine, self.key.as_ref());
+        let stored = engine.locked(key, |shard, displaced| {
+            let is_allowed = shard.slot(key).is_some_and(|slot| slot.allows(self.epoch, self.id()))
+                && !engine.is_superseded(key, entry, displaced)
+                && engine.may_store(key, entry);
+            if is_allowed {
+                shard.record_load(key);
+                entry.record_stored_by(StoredBy::Load);
+                engine.store_key(self.key.clone(), Arc::clone(entry), Change::STORED, displaced);
+            }
+            is_allowed
+        });
+        self.wake_waiters();
+        stored
+    }
+}
+
+impl Drop for Completion<'_> {
+    /// For a store that panics.
+    #[inline]
+    fn drop(&mut self) {
+        if self.result.is_some() {
+            self.wake_waiters();
+        }
+    }
+}

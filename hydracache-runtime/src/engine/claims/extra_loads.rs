@@ -1,0 +1,225 @@
+//! Extra loads: those that no caller would run without the cache. Each function has one small budget for
+//! them, so that a slow source does not get more work because it is slow. `event/budget.rs` counts them.
+//!
+//! | extra load | without a permit |
+//! |---|---|
+//! | a background refresh | It waits in a queue, once for each value. It has no claim yet, so no miss waits for it. |
+//! | a load that goes on after its soft timeout | It counts anyway. Further callers get their stale value at once, and queue a refresh. |
+//! | a hedged load | Its caller goes on waiting, at most until its wait timeout. |
+//! | the own query of a member of a slow batch | The same. |
+
+use std::sync::Weak;
+use std::time::Duration;
+
+use super::hedging::{LEAST, much_longer_than};
+use crate::base::sync::Arc;
+use crate::base::time::clock::{Tick, nanos};
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::{Claim, Engine};
+use crate::entry::Entry;
+use crate::event::{Budget, Count, ExtraLoad, MAX_QUEUED, Permit};
+use crate::problem::ProblemKind;
+
+/// How often a call that waits for a permit asks again without being woken.
+pub(crate) const ASK_FOR_PERMIT_EVERY: Duration = Duration::from_millis(250);
+
+/// A shorter wait in the queue is never reported.
+const HARMLESS_WAIT: Duration = Duration::from_secs(1);
+
+/// One refresh of some entries, from the hit that asks for it to its end.
+pub(crate) struct Refreshing {
+    /// Weak, so that a queue keeps no removed value alive.
+    entries: Vec<Weak<Entry>>,
+    kind: ExtraLoad,
+    permit: Option<Permit>,
+    /// While it has not got its permit.
+    wait: Option<Wait>,
+}
+
+struct Wait {
+    /// Stands for the function and its cache. It never begins.
+    claim: Arc<Claim>,
+    since: Tick,
+    /// After that, callers have noticed the wait: a value has missed a whole refresh, or is no longer served.
+    harmless_until: Tick,
+}
+
+impl Refreshing {
+    fn new(entries: &[Arc<Entry>], kind: ExtraLoad, permit: Option<Permit>, wait: Option<Wait>) -> Self {
+        for entry in entries {
+            entry.refreshes().add(wait.is_some());
+        }
+        Self { entries: entries.iter().map(Arc::downgrade).collect(), kind, permit, wait }
+    }
+
+    pub(crate) fn must_wait(&self) -> bool {
+        self.wait.is_some()
+    }
+
+    /// Those that still exist.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = Arc<Entry>> {
+        self.entries.iter().filter_map(Weak::upgrade)
+    }
+
+    /// Calls `start` when the refresh has its permit: now, or later on any thread. `start` must not block.
+    pub(crate) fn when_permitted(mut self, start: Box<dyn FnOnce(Self) + Send>) {
+        let Some(claim) = self.wait.as_ref().map(|wait| Arc::clone(&wait.claim)) else { return start(self) };
+        let kind = self.kind;
+        let permitted = move |permit| {
+            self.end_wait(permit);
+            start(self);
+        };
+        claim.count(Count::DeferredLoad);
+        claim.budget().queue(kind, claim.engine.config.max_extra_loads, Box::new(permitted));
+    }
+
+    fn end_wait(&mut self, permit: Permit) {
+        let Some(Wait { claim, since, harmless_until }) = self.wait.take() else { return };
+        self.entries().for_each(|entry| entry.refreshes().start());
+        self.permit = Some(claim.timed(permit));
+        let now = claim.engine.now();
+        if self.kind == ExtraLoad::Refresh && now > harmless_until {
+            let why = format_args!("a refresh has waited {:.0?} for its turn", now.since(since));
+            claim.report_problem(ProblemKind::ExtraLoads, &why);
+        }
+    }
+
+    /// For a refresh that joins a query with a permit of its own.
+    pub(crate) fn release_permit(&mut self) {
+        self.permit = None;
+    }
+}
+
+impl Drop for Refreshing {
+    fn drop(&mut self) {
+        let has_hung = self.permit.as_ref().is_some_and(Permit::is_overdue);
+        for entry in self.entries() {
+            entry.refreshes().end(self.must_wait(), entry.times().pause.failed, has_hung);
+        }
+    }
+}
+
+/// What one more refresh of an entry would be.
+fn kind_of_refresh(entry: &Entry) -> ExtraLoad {
+    match entry.refreshes() {
+        all if all.is_running() => ExtraLoad::Hedge,
+        all if all.keep_failing() => ExtraLoad::Retry,
+        _ => ExtraLoad::Refresh,
+    }
+}
+
+impl Claim {
+    /// `None` if the entries have their refresh already, or are left to later hits.
+    pub(crate) fn ask_to_refresh(&self, entries: &[Arc<Entry>]) -> Option<Refreshing> {
+        let wanting = entries.iter().filter(|entry| entry.refreshes().allow_another());
+        let kind = wanting.map(|entry| kind_of_refresh(entry)).min()?;
+        if let Some(permit) = self.try_permit(kind) {
+            return Some(Refreshing::new(entries, kind, Some(self.timed(permit)), None));
+        }
+        if kind == ExtraLoad::Hedge {
+            return None;
+        }
+        if self.budget().is_queue_full(kind) {
+            self.count(Count::DeferredLoad);
+            self.report_problem(
+                ProblemKind::ExtraLoads,
+                &format_args!("{MAX_QUEUED} refreshes were waiting"),
+            );
+            return None;
+        }
+        Some(Refreshing::new(entries, kind, None, Some(self.wait_of(&entries[0]))))
+    }
+
+    fn wait_of(&self, entry: &Entry) -> Wait {
+        let since = self.engine.now();
+        let after_one_life = since.plus(entry.fresh_until().nanos_since(entry.created));
+        let noticed_at = after_one_life.min(entry.end(self.policy.keep()));
+        Wait {
+            claim: self.for_refresh(),
+            since,
+            harmless_until: noticed_at.max(since.plus(nanos(HARMLESS_WAIT))),
+        }
+    }
+
+    /// For a load that goes on after its caller has left with the value of `stale`.
+    pub(crate) fn outlast_soft_timeout(&self, stale: &Arc<Entry>) -> Refreshing {
+        let kind = kind_of_refresh(stale);
+        let permit = self.timed(self.budget().take_after_soft_timeout(kind));
+        Refreshing::new(std::slice::from_ref(stale), kind, Some(permit), None)
+    }
+
+    /// Whether a call returns `stale` without waiting for its soft timeout, and leaves the load to the queue.
+    pub(crate) fn skips_soft_timeout(&self, stale: &Entry) -> bool {
+        self.policy.soft_timeout != 0
+            && self.budget().is_congested(kind_of_refresh(stale), self.engine.config.max_extra_loads)
+    }
+
+    /// Runs no user code, so it may be called under the lock of a key. Pass the permit to
+    /// [`timed`](Self::timed) afterwards.
+    pub(in crate::engine) fn try_permit(&self, kind: ExtraLoad) -> Option<Permit> {
+        self.budget().take(kind, self.engine.config.max_extra_loads)
+    }
+
+    pub(in crate::engine) fn may_hedge(&self) -> bool {
+        self.budget().has_room(ExtraLoad::Hedge, self.engine.config.max_extra_loads)
+    }
+
+    /// Lets the permit of a load that starts now become overdue.
+    pub(crate) fn timed(&self, permit: Permit) -> Permit {
+        let delay = self.usual_time().map_or(self.policy.wait_timeout, much_longer_than);
+        permit.overdue_at(&*self.engine.config.clock, self.engine.now().plus(delay))
+    }
+
+    /// Call it when the source has returned a value after `took` nanoseconds.
+    #[inline]
+    pub(in crate::engine) fn record_answer(&self, took: u64) {
+        #[cold]
+        fn record(claim: &Claim, took: u64) {
+            if claim.usual_time().is_none_or(|usual| took <= usual.max(LEAST)) {
+                claim.budget().record_answer(took < claim.policy.soft_timeout);
+            }
+        }
+        if self.budget().is_in_use() {
+            record(self, took);
+        }
+    }
+
+    /// For a caller that gets no permit to hedge.
+    #[cold]
+    pub(crate) fn report_deferred(&self) {
+        self.count(Count::DeferredLoad);
+        let why = format_args!("{} were running already", self.engine.config.max_extra_loads);
+        self.report_problem(ProblemKind::ExtraLoads, &why);
+    }
+
+    #[inline]
+    fn budget(&self) -> &Arc<Budget> {
+        self.engine.budget(Some(self))
+    }
+}
+
+impl Engine {
+    /// Loads without a function share one budget.
+    #[inline]
+    fn budget<'a>(&'a self, of: Option<&'a Claim>) -> &'a Arc<Budget> {
+        &of.and_then(|claim| claim.counters.as_deref()).unwrap_or(&self.tally.direct).budget
+    }
+
+    /// Waits for the permit of a merged query. A call that bypasses the cache has no claim.
+    pub(crate) async fn next_permit(&self, kind: ExtraLoad, claim: Option<&Claim>) -> Permit {
+        let mut uncounted = claim;
+        loop {
+            let released = self.budget(claim).listen();
+            if let Some(permit) = self.budget(claim).take(kind, self.config.max_extra_loads) {
+                return if let Some(claim) = claim { claim.timed(permit) } else { permit };
+            }
+            match uncounted.take() {
+                Some(claim) if kind == ExtraLoad::Hedge => claim.report_deferred(),
+                Some(claim) => claim.count(Count::DeferredLoad),
+                None => {}
+            }
+            // A call that is no longer polled may have got the wake-up.
+            first_of(released, system_sleep(ASK_FOR_PERMIT_EVERY)).await;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! What the claims of a recursion share. `nested/states.rs` has the rules.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+use foldhash::HashSet;
+
+use crate::base::sync::{Arc, PlainMutex};
+use crate::entry::Entry;
+use crate::key::tag::TagVersion;
+use crate::memory::Pins;
+use crate::nested::Dependencies;
+
+pub(in crate::engine) type Recursions = crate::nested::Recursions<Arc<Entry>, States>;
+
+/// What the loads of one function in one recursion share.
+#[derive(Default)]
+pub(in crate::engine) struct States {
+    pub(in crate::engine) count: AtomicU64,
+    /// In the unit of their limit.
+    pub(in crate::engine) weight: AtomicU64,
+    /// The bytes of the last value that was measured.
+    pub(in crate::engine) value_bytes: AtomicU64,
+    pub(in crate::engine) reuse: Reuse,
+    pub(in crate::engine) pins: PlainMutex<Option<Pins>>,
+    /// Loads that have lost their caller may go on, but pin nothing.
+    pub(in crate::engine) has_ended: AtomicBool,
+    /// The version of all keys of the function, once the recursion is large.
+    pub(in crate::engine) all_keys: OnceLock<Arc<TagVersion>>,
+    /// From then on most states have the same dependencies: these.
+    pub(in crate::engine) usual: PlainMutex<Option<Arc<Dependencies>>>,
+}
+
+impl States {
+    #[inline(never)]
+    pub(in crate::engine) fn end(&self) {
+        self.has_ended.store(true, Relaxed);
+        let _dropped_after_the_lock = self.pins.lock().take();
+    }
+}
+
+/// About as many keys as a recursion keeps of small states.
+const MAX_REMEMBERED: usize = 3_000_000;
+
+/// Finds out whether a recursion of large values needs any of them twice. A walk over a tree does not.
+#[derive(Default)]
+pub(in crate::engine) struct Reuse {
+    has_large_values: AtomicBool,
+    is_seen: AtomicBool,
+    /// The hashes of the keys that were loaded while that was in doubt.
+    loaded: PlainMutex<HashSet<u64>>,
+}
+
+impl Reuse {
+    /// Whether the states are large, and none was needed twice so far.
+    #[inline]
+    pub(in crate::engine) fn is_in_doubt(&self) -> bool {
+        self.has_large_values.load(Relaxed) && !self.is_seen.load(Relaxed)
+    }
+
+    pub(in crate::engine) fn record_large_value(&self) {
+        self.has_large_values.store(true, Relaxed);
+    }
+
+    pub(in crate::engine) fn record_hit(&self) {
+        self.is_seen.store(true, Relaxed);
+    }
+
+    pub(in crate::engine) fn record_load(&self, key_hash: u64) {
+        let mut loaded = self.loaded.lock();
+        if loaded.len() == MAX_REMEMBERED {
+            loaded.clear();
+        }
+        if !loaded.insert(key_hash) {
+            self.record_hit();
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! Single-flight: concurrent callers of one key share one load.
+//!
+//! [`Engine::claim`] begins the load of a key that nobody else wants. [`Engine::begin`] decides all other
+//! cases.
+
+use std::mem;
+
+use super::claim::Claim;
+use super::commit::Completion;
+use super::hedging::HedgeDelay;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::engine::flights::FlightResult;
+use crate::engine::key_lock::lock;
+use crate::engine::{Engine, ReadStamp, Shard, Slot, next_id};
+use crate::entry::{Entry, StoredBy};
+use crate::event::{ExtraLoad, Permit};
+use crate::memory::store::Displaced;
+
+/// How a call joins or begins a load.
+#[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a call")]
+pub(crate) struct FlightRequest {
+    /// Whether the caller may wait for another load.
+    pub(crate) joins: bool,
+    /// Whether it waits for the end of a load whose outcome it cannot use (`hedge = false`).
+    pub(crate) queues: bool,
+    /// Join only a load that began at this sequence number or later.
+    pub(crate) since: u64,
+    pub(crate) mode: LoadMode,
+    /// An entry of the store that the caller does not accept.
+    pub(crate) rejected: Option<Arc<Entry>>,
+    /// A claim that the caller does not join again, because it has waited for it long enough.
+    pub(crate) timed_out: Option<Arc<Claim>>,
+    pub(crate) hedge_delay: HedgeDelay,
+    /// A hedged load needs no permit, because the key is added to a query that runs anyway.
+    pub(crate) is_paid_for: bool,
+    /// The caller answers another node of the cluster. It does not join a load that asks other nodes, because
+    /// that node may be waiting for this answer.
+    pub(crate) answers_peer: bool,
+    /// For a refresh that has waited: its read stamp. It begins only while the store holds `rejected`.
+    pub(crate) late_stamp: Option<u64>,
+}
+
+/// Whether a load is shared with other callers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LoadMode {
+    /// Join a claim, or take a value that was stored meanwhile. Otherwise start a load that others may join.
+    Shared,
+    /// Take a value that was stored meanwhile. Otherwise start a load beside those of other callers, however
+    /// many there are. Others may join it. For callers that have waited long enough, and for those with a
+    /// database connection of their own, because another load may be waiting for just this connection.
+    WithoutWaiting,
+    /// Always start a new load. Others may join it.
+    ForceReload,
+    /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of
+    /// the key.
+    FromSource,
+    /// The same for a value that the write around the call outdates. Its outcome is private.
+    InWrite,
+    /// Always start a new load. Nobody joins it.
+    Unshared,
+}
+
+impl LoadMode {
+    /// Whether the value must come from the source.
+    pub(crate) fn reloads(self) -> bool {
+        matches!(self, Self::ForceReload | Self::FromSource | Self::InWrite)
+    }
+}
+
+/// The result of [`Engine::begin`].
+#[derive(Debug)]
+pub(crate) enum FlightStart {
+    /// A value was stored since the caller's look-up.
+    Found(Arc<Entry>),
+    /// The key is being loaded. The caller waits.
+    Joined(Arc<Claim>),
+    /// The same for a load whose outcome the caller cannot use.
+    Queued(Arc<Claim>),
+    /// The caller is the leader of its own claim. It must complete it with an [`Completion`]. A hedged load
+    /// has a permit.
+    Leads(Option<Permit>),
+}
+
+/// Releases a started claim if its call panics before it becomes the leader, as when it drops a displaced
+/// value.
+struct WithoutLeader<'a>(&'a Arc<Claim>);
+
+impl Drop for WithoutLeader<'_> {
+    fn drop(&mut self) {
+        Completion::new(self.0, FlightResult::Abandoned).store(None, false, StoredBy::Load);
+    }
+}
+
+impl Claim {
+    /// Begins the claim in the present epoch of its key, and takes the read stamp.
+    fn begin(&mut self, slot: &Slot, now: Tick, is_hedge: bool) {
+        self.read_stamp = ReadStamp { stamp: self.engine.validity.seq(), reading: next_id(), at: now };
+        self.epoch = slot.epoch;
+        self.concurrent_loads = slot.loads() - 1;
+        self.is_hedge = is_hedge;
+    }
+}
+
+impl Engine {
+    /// Begins `own` if nobody loads or writes its key, and nothing was stored since its look-up.
+    pub(crate) fn claim(&self, own: &Arc<Claim>) -> bool {
+        let mut shard = self.flights.shard(own.key.as_ref()).lock();
+        (own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite))
+            && shard.claim(&own.key, own.read_stamp.stamp, own)
+    }
+
+    /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
+    ///
+    /// # Panics
+    ///
+    /// If `own` has begun before.
+    pub(crate) fn begin(&self, own: &mut Arc<Claim>, request: &FlightRequest) -> FlightStart {
+        let now = self.now();
+        let (mut surplus, mut displaced) = (None, Displaced::default());
+        // Dropped after the lock, because that wakes a task.
+        let mut permit = None;
+        let start = lock(self.flights.shard(own.key.as_ref()), &mut displaced, |shard, displaced| {
+            if let Some(entry) = request.rejected.as_ref().filter(|_| request.late_stamp.is_some())
+                && !self.still_holds(own, entry, displaced)
+            {
+                return FlightStart::Found(Arc::clone(entry));
+            }
+            if request.joins
+                && let Some(claim) = self.joinable(shard, own, request, now, &mut permit)
+            {
+                // Under the lock, so that the leader finds the flight when it completes its claim.
+                claim.flight();
+                return FlightStart::Joined(claim);
+            }
+            if let LoadMode::Shared | LoadMode::WithoutWaiting = request.mode
+                && let Some(entry) = self.just_stored(own, request, now, displaced)
+            {
+                return FlightStart::Found(entry);
+            }
+            if request.queues
+                && let Some(running) = shard.slot(own.key.as_ref()).and_then(|slot| slot.current.as_ref())
+                && now < running.overdue_at(request.hedge_delay)
+                && !(running.asks_owner && request.answers_peer)
+            {
+                running.flight();
+                return FlightStart::Queued(Arc::clone(running));
+            }
+            let slot = shard.enter(&own.key, own.read_stamp.stamp);
+            let overdue = slot.overdue(now, request.hedge_delay);
+            let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
+            if let Some(overdue) = &overdue {
+                let _ = claim.rare_or_new().overdue.set(overdue.oldest_beside());
+            }
+            let overdue = overdue.filter(|_| request.mode == LoadMode::Shared);
+            claim.begin(slot, now, overdue.is_some());
+            claim.read_stamp.stamp = request.late_stamp.unwrap_or(claim.read_stamp.stamp);
+            surplus = overdue.filter(|_| slot.is_crowded());
+            // A load that everybody may join stays current beside one inside a write.
+            let yields = own.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
+            if request.mode != LoadMode::Unshared && !yields {
+                slot.current = Some(Arc::clone(own));
+            }
+            FlightStart::Leads(permit.take())
+        });
+        let without_leader = matches!(start, FlightStart::Leads(_)).then(|| WithoutLeader(own));
+        self.release(displaced);
+        mem::forget(without_leader);
+        if let Some(surplus) = surplus {
+            surplus.cancel();
+        }
+        start
+    }
+
+    fn still_holds(&self, own: &Claim, entry: &Arc<Entry>, displaced: &mut Displaced) -> bool {
+        let Some(stored) = self.memory.peek(own.key.as_ref()) else { return false };
+        let is_same = Arc::ptr_eq(&stored, entry);
+        displaced.take(stored);
+        is_same
+            && !entry.refreshes().was_expired_after(own.read_stamp.stamp)
+            && self.validity.is_valid(entry)
+            && self.validity.hold_for(&own.tags, entry)
+    }
+
+    /// The current claim of the key, unless its value would be too old for this caller, or the caller hedges.
+    ///
+    /// Both the tags of the claim and those of `own` are checked, because callers of one key may declare
+    /// different tags.
+    fn joinable(
+        &self,
+        shard: &mut Shard,
+        own: &Claim,
+        request: &FlightRequest,
+        now: Tick,
+        permit: &mut Option<Permit>,
+    ) -> Option<Arc<Claim>> {
+        let slot = shard.slot(own.key.as_ref())?;
+        let claim = slot.current.as_ref()?;
+        let is_recent = slot.allows(claim.epoch, claim.id())
+            && claim.read_stamp.stamp >= request.since
+            && self.validity.hold_since(&claim.tags, claim.read_stamp.stamp)
+            && self.validity.hold_since(&own.tags, claim.read_stamp.stamp);
+        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
+        let joinable = (is_recent || own.shares_recursion_with(claim))
+            && claim.type_id == own.type_id
+            && !(claim.asks_owner && request.answers_peer)
+            && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared));
+        let is_awaited = (!has_left
+            || (claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)))
+            && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
+        let mut may_hedge = || {
+            request.is_paid_for || claim.is_unattended() || {
+                *permit = own.try_permit(ExtraLoad::Hedge);
+                permit.is_some()
+            }
+        };
+        (joinable && (is_awaited || !may_hedge())).then(|| Arc::clone(claim))
+    }
+
+    /// The value that a concurrent load has stored, for a caller that waits for another one.
+    pub(crate) fn stored_by_concurrent_load(
+        &self,
+        own: &Claim,
+        request: &FlightRequest,
+    ) -> Option<Arc<Entry>> {
+        let now = self.now();
+        self.locked(own.key.as_ref(), |_, displaced| self.just_stored(own, request, now, displaced))
+    }
+
+    /// Whether a call that has missed may take an entry after all. Its own tags and namespace count too,
+    /// because an entry that was stored under its raw key lacks them.
+    pub(crate) fn serves(&self, own: &Claim, entry: &Entry, now: Tick) -> bool {
+        self.is_usable(entry, || now) && self.validity.hold_for(&own.tags, entry)
+    }
+
+    /// The value that another load stored between the caller's look-up and this call.
+    fn just_stored(
+        &self,
+        own: &Claim,
+        request: &FlightRequest,
+        now: Tick,
+        displaced: &mut Displaced,
+    ) -> Option<Arc<Entry>> {
+        let entry = self.memory.peek(own.key.as_ref())?;
+        let rejected = request.rejected.as_ref().is_some_and(|rejected| Arc::ptr_eq(rejected, &entry));
+        if !rejected && self.serves(own, &entry, now) {
+            return Some(entry);
+        }
+        // This may be the last reference, if the entry is evicted right now. It must not be dropped under the
+        // lock.
+        displaced.take(entry);
+        None
+    }
+}

@@ -1,0 +1,262 @@
+//! The sweeper: removes expired and invalidated entries, so that their memory is freed even if nobody reads
+//! them.
+//!
+//! One thread serves all caches of the process and holds them weakly. It only visits caches in which an entry
+//! may have died. To limit its cost it locks one key at a time, and pauses after each pass for twenty times
+//! as long as the pass took, unless the record of invalidated tags is full. Until an entry is removed, the
+//! capacity of the cache bounds its memory.
+//!
+//! Reads do not remove dead entries, because that would need the lock of the key. Writes take bounded
+//! steps: when they fill a store (`memory/sampling.rs`), and when tags pile up (`tag_pass.rs`).
+//!
+//! Removed values are dropped on this thread, and so is a cache whose last handle is dropped during a pass.
+
+use std::panic::AssertUnwindSafe;
+use std::sync::Weak;
+use std::sync::atomic::AtomicU32;
+use std::time::{Duration, Instant};
+use std::{panic, thread};
+
+use super::tag_pass::TagPass;
+use crate::base::sync::fork::process_id;
+use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::base::time::suspend;
+use crate::engine::Engine;
+use crate::key::tag::StaleWindow;
+use crate::key::{KeyRef, StoreKey};
+use crate::memory::store::Displaced;
+use crate::problem::ProblemKind;
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::engine::sweeper";
+
+/// How often the thread checks for work.
+const TICK: Duration = Duration::from_millis(200);
+
+/// What the sweeper needs to know about a cache.
+#[derive(Debug)]
+pub(in crate::engine) struct State {
+    /// Something was invalidated since the last pass.
+    dead: AtomicBool,
+    /// When the next entry expires. May be too early if that entry was removed; then a pass finds nothing.
+    first_end: AtomicU64,
+    paused_until: PlainMutex<Instant>,
+    /// The next pass does not wait for the end of the pause.
+    is_urgent: std::sync::atomic::AtomicBool,
+    /// The pass that writers share while the sweeper is behind.
+    pub(in crate::engine) shared_pass: PlainMutex<Option<TagPass>>,
+    /// That of entries without a namespace. See [`Engine::kept_until`].
+    pub(in crate::engine) stale_window: StaleWindow,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        Self {
+            dead: AtomicBool::new(false),
+            first_end: AtomicU64::new(Tick::NEVER.raw()),
+            paused_until: PlainMutex::new(Instant::now()),
+            is_urgent: false.into(),
+            shared_pass: PlainMutex::default(),
+            stale_window: StaleWindow::default(),
+        }
+    }
+}
+
+impl State {
+    pub(in crate::engine) fn record_dead(&self) {
+        continue_after_fork();
+        self.dead.store(true, Ordering::Release);
+    }
+
+    /// Asks for a pass now.
+    pub(in crate::engine) fn hurry(&self) {
+        if !self.is_urgent.swap(true, Ordering::AcqRel) {
+            THREAD.lock().as_ref().inspect(|thread| thread.unpark());
+        }
+    }
+
+    /// Records when an entry expires. Loads the value before writing it, so that concurrent writers rarely
+    /// compete for the cache line.
+    pub(in crate::engine) fn record_expiring(&self, end: Tick) {
+        continue_after_fork();
+        if end.raw() < self.first_end.load(Ordering::Relaxed) {
+            self.first_end.fetch_min(end.raw(), Ordering::Release);
+        }
+    }
+
+    fn is_due(&self, now: impl FnOnce() -> Tick) -> bool {
+        if self.dead.load(Ordering::Relaxed) {
+            return true;
+        }
+        let first_end = Tick::from_raw(self.first_end.load(Ordering::Relaxed));
+        first_end != Tick::NEVER && first_end <= now()
+    }
+}
+
+impl Engine {
+    /// Removes all dead entries and unused versions. Returns the number of removed entries. O(entries +
+    /// tags).
+    pub(crate) fn sweep(&self) -> u64 {
+        self.expire_in_doubt_writes();
+        // Reset before the pass: what dies during the pass is found by the next one.
+        self.sweep.dead.swap(false, Ordering::AcqRel);
+        self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
+        let now = self.now();
+        let mut removed = 0;
+        TagPass::begin(self).finish(self, &mut |key, entry| {
+            if self.is_kept(entry, now) {
+                self.sweep.record_expiring(self.kept_until(entry));
+            } else {
+                let owned: StoreKey = key.to_owned();
+                removed += u64::from(self.remove_expired(owned.as_ref(), entry));
+            }
+        });
+        let mut displaced = Displaced::default();
+        self.memory.common().collect(&mut displaced);
+        self.release(displaced);
+        drop(self.memory.hot_caches.take_removed());
+        self.validity.prune();
+        if let Some(version_table) = self.version_table.get() {
+            version_table.prune();
+        }
+        removed
+    }
+
+    /// After a write of `key`: removes some invalidated entries if its store is full. Call it without a lock.
+    #[inline]
+    pub(in crate::engine) fn reclaim(&self, key: KeyRef<'_>, displaced: &Displaced) {
+        if displaced.is_full && self.validity.has_invalidated() {
+            self.remove_some_invalid(key);
+        }
+    }
+
+    #[inline(never)]
+    fn remove_some_invalid(&self, key: KeyRef<'_>) {
+        self.memory.reclaim(key, self.validity.checkpoint(), &|found| {
+            !self.validity.is_valid(&found.entry)
+                && self.remove_expired(found.key(&mut String::new()), &found.entry)
+        });
+    }
+}
+
+/// All caches of the process.
+static CACHES: PlainMutex<Vec<Weak<Engine>>> = PlainMutex::new(Vec::new());
+
+/// The process in which the thread runs, or 0. Changed under the lock of [`CACHES`].
+static RUNS_IN: AtomicU32 = AtomicU32::new(0);
+
+/// The thread, for those who wake it.
+static THREAD: PlainMutex<Option<thread::Thread>> = PlainMutex::new(None);
+
+/// The process in which the caches were built or last used, or 0.
+static USED_IN: AtomicU32 = AtomicU32::new(0);
+
+/// All caches of the process, the oldest first.
+pub(crate) fn all_engines() -> impl Iterator<Item = Arc<Engine>> {
+    let caches = CACHES.lock().clone();
+    caches.into_iter().filter_map(|engine| engine.upgrade())
+}
+
+/// Registers a cache, and starts the thread after its standby.
+pub(in crate::engine) fn watch(engine: &Arc<Engine>) {
+    if cfg!(hydracache_shuttle) {
+        // Model tests call `sweep` themselves. shuttle cannot schedule a thread of `std`.
+        return;
+    }
+    continue_after_fork();
+    CACHES.lock().push(Arc::downgrade(engine));
+    USED_IN.store(process_id(), Ordering::Relaxed);
+    engine.config.standby.afterwards(start);
+}
+
+fn start() {
+    let _caches = CACHES.lock();
+    if RUNS_IN.swap(process_id(), Ordering::Relaxed) == process_id() {
+        return;
+    }
+    if let Err(error) = thread::Builder::new().name("hydracache-sweeper".into()).spawn(run) {
+        RUNS_IN.store(0, Ordering::Relaxed);
+        tracing::warn!(target: LOG_TARGET, %error, "the sweeper thread could not be started; dead entries stay until they are evicted");
+    }
+}
+
+/// In the child of a `fork`: starts the thread again, and switches off the caches whose connections stayed in
+/// the parent.
+#[inline]
+fn continue_after_fork() {
+    if ![0, process_id()].contains(&USED_IN.load(Ordering::Relaxed)) {
+        restart_after_fork();
+    }
+}
+
+#[cold]
+fn restart_after_fork() {
+    let inherited = all_engines();
+    if USED_IN.swap(process_id(), Ordering::Relaxed) != process_id() {
+        start();
+        for engine in inherited.filter(|engine| engine.has_bus()) {
+            engine.switch_off();
+            let why = "its bus or second tier does not survive a fork";
+            if let Some(problem) = engine.problems().add(ProblemKind::Forked, "", &why) {
+                tracing::error!(target: LOG_TARGET, cache = engine.config.name, "{problem}");
+            }
+        }
+    }
+}
+
+fn run() {
+    *THREAD.lock() = Some(thread::current());
+    loop {
+        thread::park_timeout(TICK);
+        suspend::measure();
+        {
+            let mut caches = CACHES.lock();
+            caches.retain(|engine| engine.strong_count() > 0);
+            if caches.is_empty() {
+                return RUNS_IN.store(0, Ordering::Relaxed);
+            }
+        }
+        for engine in all_engines() {
+            // A store or a clock of the user may panic. The thread must survive that, because it serves other
+            // caches too.
+            if panic::catch_unwind(AssertUnwindSafe(|| visit(engine))).is_err() {
+                tracing::error!(target: LOG_TARGET, "the removal of expired values panicked");
+            }
+        }
+    }
+}
+
+/// Sweeps one cache if entries may have died and its pause is over.
+fn visit(engine: Arc<Engine>) {
+    engine.expire_in_doubt_writes();
+    engine.remote().inspect(|remote| remote.tick());
+    engine.checker().inspect(|checker| checker.tick(&engine));
+    drop(engine.memory.hot_caches.take_removed());
+    let (state, began) = (&engine.sweep, Instant::now());
+    let is_urgent = state.is_urgent.swap(false, Ordering::AcqRel) && engine.validity.tags.is_full();
+    if is_urgent || (state.is_due(|| engine.now()) && *state.paused_until.lock() <= began) {
+        engine.sweep();
+        *state.paused_until.lock() = Instant::now() + 20 * began.elapsed();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pass_is_due_after_an_invalidation_or_when_the_first_entry_has_expired() {
+        let state = State::default();
+        let at = |raw| move || Tick::from_raw(raw);
+        assert!(!state.is_due(|| unreachable!("without expiring entries the clock is not read")));
+        state.record_expiring(Tick::from_raw(50));
+        state.record_expiring(Tick::from_raw(90));
+        state.record_expiring(Tick::NEVER);
+        assert!(!state.is_due(at(49)));
+        assert!(state.is_due(at(50)));
+        let state = State::default();
+        state.record_dead();
+        assert!(state.is_due(at(0)));
+    }
+}

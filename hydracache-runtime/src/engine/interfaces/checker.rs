@@ -1,0 +1,112 @@
+//! All that the core knows of the audit. `audit/` implements it.
+
+use std::any::Any;
+use std::sync::OnceLock;
+use std::task::{Context, Poll};
+
+use super::answer::{Answer, ByPosition, Failure};
+use super::loader::{BulkLoader, Cancel, Loader};
+use crate::base::sync::Arc;
+use crate::engine::{Claim, Engine, Function, Initiator, Scope};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
+use crate::key::Key;
+use crate::key::KeyRef;
+
+/// Runs the loader for some answers that a cache has, and compares. No method is called under a lock of the
+/// engine.
+pub(crate) trait Checker: Any + Send + Sync {
+    /// Whether each call runs its loader, and returns that result.
+    fn is_dry_run(&self) -> bool;
+
+    fn is_test(&self) -> bool;
+
+    /// Whether the next hit may be checked.
+    fn is_due(&self) -> bool;
+
+    /// Whether to check this answer.
+    fn wants(&self, engine: &Engine, function: Option<&dyn Function>, key: KeyRef<'_>, entry: &Entry)
+    -> bool;
+
+    fn check(&self, answer: Checked) -> Box<dyn Check>;
+
+    /// For keys of a bulk call, by their positions. There is at least one.
+    fn check_many(&self, answers: Vec<(usize, Checked)>) -> Box<dyn BulkCheck>;
+
+    /// A load has stored its entry.
+    fn loaded(&self, answer: &Checked);
+
+    /// The sweeper calls it several times a second.
+    fn tick(&self, engine: &Engine);
+}
+
+/// What a caller tells the audit, such as its arguments.
+pub(crate) type AuditArguments = Arc<dyn Any + Send + Sync>;
+
+/// An answer, and the call that gets it.
+pub(crate) struct Checked {
+    pub(crate) claim: Arc<Claim>,
+    pub(crate) entry: Arc<Entry>,
+    pub(crate) source: Source,
+    pub(crate) function: Option<&'static dyn Function>,
+    pub(crate) told: Option<AuditArguments>,
+}
+
+/// A check on its way. It returns the cached value, or in a dry run the result of the loader.
+pub(crate) trait Check: Send {
+    fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer>;
+
+    /// Drops the future of the loader.
+    fn cancel(&mut self, body: &mut dyn Cancel);
+}
+
+/// The same for a bulk call.
+pub(crate) trait BulkCheck: Send {
+    fn poll(
+        &mut self,
+        loader: &mut dyn BulkLoader,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<ByPosition, Failure>>;
+
+    fn cancel(&mut self, body: &mut dyn Cancel);
+}
+
+impl Checked {
+    pub(crate) fn check(self) -> Box<dyn Check> {
+        Arc::clone(&self.claim.engine).checker().expect(HAS_CHECKER).check(self)
+    }
+
+    /// There must be an answer.
+    pub(crate) fn check_many(answers: Vec<(usize, Self)>) -> Box<dyn BulkCheck> {
+        Arc::clone(&answers[0].1.claim.engine).checker().expect(HAS_CHECKER).check_many(answers)
+    }
+}
+
+const HAS_CHECKER: &str = "only a cache with an audit checks answers";
+
+/// Hears of a change of any cache, because an audited entry may depend on other caches.
+pub(crate) type OnChange = fn(&Engine, Scope, &str, Initiator<'_>);
+
+/// Set with the first audit of the process.
+static ON_CHANGE: OnceLock<OnChange> = OnceLock::new();
+
+impl Engine {
+    /// Only the first call has an effect. Returns whether the cache has got this checker.
+    pub(crate) fn set_checker(&self, checker: Option<Box<dyn Checker>>, on_change: OnChange) -> bool {
+        checker.as_ref().inspect(|_| _ = ON_CHANGE.set(on_change));
+        self.checker.set(checker).is_ok() && self.checker().is_some()
+    }
+
+    #[inline]
+    pub(crate) fn checker(&self) -> Option<&dyn Checker> {
+        self.checker.get()?.as_deref()
+    }
+
+    /// Tells the audits of a change of this cache. Call it after the change.
+    #[inline]
+    pub(crate) fn tell_checkers(&self, scope: Scope, target: Key<'_>, by: Initiator<'_>) {
+        if let Some(on_change) = ON_CHANGE.get() {
+            on_change(self, scope, target.as_str(), by);
+        }
+    }
+}

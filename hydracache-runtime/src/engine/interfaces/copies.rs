@@ -1,0 +1,79 @@
+//! A cache whose entries are copies of the values of a second tier. Writes and new entries read this, so it
+//! is not behind [`Remote`](crate::engine::Remote).
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use crate::base::sync::{Arc, AtomicU64};
+use crate::base::time::clock::nanos;
+use crate::engine::{Engine, ReadStamp};
+use crate::key::{Key, may_be_of_function};
+use crate::lease::{CopyUse, Near, SeenMarkers};
+
+#[derive(Debug)]
+pub(crate) struct Copies {
+    /// How long a copy may be used without a sign of life from the tier.
+    pub(crate) lease: Duration,
+    /// Invalidations that have begun in memory and are not in the queue of the tier yet.
+    pub(crate) unqueued: AtomicU64,
+    /// The sequence number of the latest `catch_up`.
+    pub(crate) caught_up: Arc<std::sync::atomic::AtomicU64>,
+    /// Such entries lack the namespace of the function, so only a search finds them.
+    pub(crate) has_raw_keys_of_functions: OnceLock<()>,
+}
+
+impl Engine {
+    /// Only the builder calls it.
+    pub(crate) fn hold_copies(&self, lease: Duration) -> &Arc<Copies> {
+        self.copies.get_or_init(|| {
+            Arc::new(Copies {
+                lease,
+                unqueued: AtomicU64::new(0),
+                caught_up: Arc::default(),
+                has_raw_keys_of_functions: OnceLock::new(),
+            })
+        })
+    }
+
+    /// Whether the cache has a second tier and is not switched off.
+    #[inline]
+    pub(crate) fn uses_second_tier(&self) -> bool {
+        self.copies.get().is_some() && !self.validity.is_off()
+    }
+
+    /// Also if the cache is switched off.
+    #[inline]
+    pub(crate) fn has_second_tier(&self) -> bool {
+        self.copies.get().is_some()
+    }
+
+    /// Call it for each key that is used without a namespace.
+    #[inline]
+    pub(crate) fn note_raw_key(&self, key: Key<'_>) {
+        if let Some(copies) = self.copies.get()
+            && may_be_of_function(key.as_str())
+        {
+            copies.has_raw_keys_of_functions.get_or_init(|| ());
+        }
+    }
+
+    /// Until when an entry may be used without asking the second tier. `None` without a second tier.
+    #[inline]
+    pub(crate) fn near(
+        &self,
+        read_stamp: ReadStamp,
+        copy_use: &CopyUse,
+        markers: Option<SeenMarkers>,
+    ) -> Option<Arc<Near>> {
+        let copies = self.copies.get()?;
+        let length = if let CopyUse::NotYet = copy_use { 0 } else { nanos(copies.lease) };
+        let mut near = Near::new(read_stamp.at.plus(length), read_stamp.stamp, &copies.caught_up);
+        if let CopyUse::Leased(lease) = copy_use {
+            near.begin_lease(lease.end());
+        }
+        if let Some(markers) = markers {
+            near.markers = markers.into();
+        }
+        Some(Arc::new(near))
+    }
+}

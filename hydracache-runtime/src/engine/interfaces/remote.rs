@@ -1,0 +1,177 @@
+//! All that the core knows of other processes: a second tier, a bus and a cluster. `sharing/` implements it.
+//!
+//! A program that connects no cache has no implementation, so the linker drops that code.
+
+use std::any::Any;
+
+use futures_util::future::BoxFuture;
+
+use crate::base::sync::Arc;
+use crate::engine::{Claim, Engine, EntrySpec, Life, Writes};
+use crate::entry::cached::Source;
+use crate::entry::value::Format;
+use crate::entry::{Entry, Unfinished};
+use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::lease::{CopyUse, SeenMarkers};
+
+/// The other processes of a cache. No method is called under a lock of the engine.
+pub(crate) trait Remote: Any + Send + Sync {
+    /// Looks for the value of a load that has claimed its key in this process.
+    fn find(&self, wanted: Wanted) -> BoxFuture<'static, Elsewhere>;
+
+    /// Publishes an invalidation that was applied here. `None` if nobody would get it.
+    fn publish(&self, engine: &Engine, what: CacheInvalidation) -> Option<Ticket>;
+
+    /// For the latest invalidation that is not published yet.
+    fn last_ticket(&self) -> Option<Ticket>;
+
+    /// `None` if nothing is published.
+    fn backlog(&self) -> Option<Backlog>;
+
+    /// Tells the cache its name in a runtime, which is empty for the default cache, and all caches there.
+    fn enter_runtime(&self, engine: &Engine, name: &str, all: &mut dyn Iterator<Item = &Engine>);
+
+    /// The sweeper calls it several times a second.
+    fn tick(&self);
+}
+
+/// Numbers of invalidations.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Backlog {
+    /// Not published yet.
+    pub(crate) waiting: u64,
+    /// Published as a part of a flush.
+    pub(crate) replaced: u64,
+    /// Callers that got `NotConfirmed`.
+    pub(crate) unconfirmed: u64,
+}
+
+/// The value that a load wants.
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a load")]
+pub(crate) struct Wanted {
+    pub(crate) claim: Arc<Claim>,
+    pub(crate) format: &'static Format,
+    /// The writes that had not invalidated all their targets when the load began.
+    pub(crate) writes: Writes,
+    /// In a background refresh: the entry that callers get meanwhile.
+    pub(crate) refreshes: Option<Arc<Entry>>,
+    /// A value of the second tier that was not fresh enough for this call.
+    pub(crate) outdated: Option<Arc<Entry>>,
+    /// What the caller has prepared for the owner of the key.
+    pub(crate) at_owner: Option<Box<dyn Any + Send + Sync>>,
+    /// The `ValueHook` of the call, which belongs to a higher layer.
+    pub(crate) value_hook: Option<Box<dyn Any + Send + Sync>>,
+    pub(crate) has_tags_of_value: bool,
+    /// The caller wants a new value.
+    pub(crate) reloads: bool,
+    /// Its value outdates all others of the key: it is a `refresh`.
+    pub(crate) overwrites: bool,
+    pub(crate) may_add_tags: bool,
+    pub(crate) may_wait: bool,
+    /// The load serves no other key.
+    pub(crate) is_alone: bool,
+    /// The loader reads nothing before its future is polled.
+    pub(crate) is_lazy: bool,
+}
+
+/// The result of [`Remote::find`].
+pub(crate) enum Elsewhere {
+    /// This process has a valid entry after all.
+    InMemory(Arc<Entry>),
+    Found(Unfinished, RemoteValue),
+    /// The loader must run.
+    Missing(Option<Box<RemoteWrite>>),
+}
+
+/// Where a value of another process is from.
+pub(crate) struct RemoteValue {
+    pub(crate) source: Source,
+    pub(crate) life: Life,
+    /// Limits the use of its entry, and tracks what it was made of.
+    pub(crate) limit: Box<Limit>,
+    /// Identifies its record in the second tier.
+    pub(crate) record: Option<u64>,
+    /// The `EntryOverrides` of the value, if the hook of the call has run already.
+    pub(crate) overrides: Option<Box<dyn Any + Send>>,
+}
+
+/// The `bool` says whether the value is the outcome of the load. Otherwise the loader will still run.
+type Limit = dyn FnOnce(&Claim, &mut EntrySpec, bool) + Send;
+
+/// What a second tier allows a load whose value it does not have.
+#[derive(Default)]
+pub(crate) struct RemoteWrite {
+    /// `None` if the value must not be stored there.
+    pub(crate) target: Option<Box<dyn TierWritePermit>>,
+    /// How the copy in memory may be used if the value adds no tags.
+    pub(crate) copy_use: CopyUse,
+    /// The markers before the load, if the tier has answered.
+    pub(crate) seen: Option<SeenMarkers>,
+    /// Something was invalidated after the read stamp, but before the loader can have read its source.
+    pub(crate) began_late: bool,
+    /// The write changes the marker of its key, see [`TierWritePermit::overwrite`].
+    pub(crate) overwrites: bool,
+    /// Keeps the stale copy of the key verified during the load.
+    pub(crate) confirms: Option<Box<dyn Send + Sync>>,
+}
+
+/// The right to store the value of one load for other processes. Dropping it lets them load.
+pub(crate) trait TierWritePermit: Send + Sync {
+    /// Whether [`store`](Self::store) stores the entry. Encodes its value, and keeps the bytes.
+    fn takes(&self, engine: &Engine, entry: &Entry) -> bool;
+
+    fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
+
+    /// The write of the value also invalidates these targets. Call it before it applies them.
+    fn join_write(&mut self, targets: &[&CacheInvalidation]);
+
+    /// Call it just before the key is published, and then [`overwrite`](Self::overwrite).
+    fn expect_overwrite(&mut self);
+
+    /// Stores the value if no other write of the key has overlapped. `claim` is that of its load.
+    fn overwrite(
+        self: Box<Self>,
+        engine: &Arc<Engine>,
+        claim: Option<&Claim>,
+        entry: Arc<Entry>,
+        copy_use: CopyUse,
+        published: Option<Ticket>,
+    );
+
+    /// Removes what the tier holds: the load has shown that there is no value to cache.
+    fn refuse(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse);
+}
+
+impl RemoteWrite {
+    /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
+    /// known before the load. The tier does not report their changes until [`TierWritePermit::store`] has
+    /// read their markers, unless it reports all changes.
+    pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
+        let adds_tags = adds_tags && !self.seen.as_ref().is_some_and(SeenMarkers::is_unread);
+        match &self.copy_use {
+            CopyUse::Leased(_) if adds_tags => (CopyUse::NotYet, None),
+            copy_use => (copy_use.clone(), self.seen.clone().filter(|_| !adds_tags && !self.overwrites)),
+        }
+    }
+}
+
+impl Engine {
+    #[inline]
+    pub(crate) fn remote(&self) -> Option<&dyn Remote> {
+        self.remote.get().map(|remote| &**remote)
+    }
+
+    /// Only the first call creates it.
+    pub(crate) fn connect(&self, remote: impl FnOnce() -> Arc<dyn Remote>) -> &dyn Remote {
+        &**self.remote.get_or_init(remote)
+    }
+
+    /// `None` if the cache exchanges no invalidations with others.
+    pub(crate) fn backlog(&self) -> Option<Backlog> {
+        self.remote()?.backlog()
+    }
+
+    pub(crate) fn has_bus(&self) -> bool {
+        self.backlog().is_some()
+    }
+}

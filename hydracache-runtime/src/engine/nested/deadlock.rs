@@ -1,0 +1,116 @@
+//! Would a wait for another load deadlock?
+//!
+//! A loader waits for the loads that it leads, which name it as their parent, and for those that it has
+//! joined, which are the [`Edge`]s. It may also wait for its `tracked` tasks. A call whose edge would close a
+//! cycle does not wait. It loads the key once more. That is no error: a bulk load makes a caller wait for
+//! rows that it does not need. `cycles.rs` finds the cycles in the data.
+//!
+//! Each load has a *rank*, and waits only for loads whose rank is at least its own. It begins as the id,
+//! since a load is younger than its parent, and new edges lower it. So a search skips all loads below the
+//! rank of its target, such as the thousands of members of a batch whose query makes the call.
+//!
+//! Limit: a load that waits for itself through a task that is not `tracked` waits until the wait timeout.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Weak;
+
+use foldhash::fast::RandomState;
+
+use crate::base::sync::{Arc, Ordering, PlainMutex};
+use crate::engine::claims::claim::Claim;
+use crate::engine::context::frame::{parent, spawner};
+
+static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: BTreeMap::new(), added: 0 });
+
+struct Graph {
+    /// The loaders that have joined a claim, by the id of its loader and a running number.
+    edges: BTreeMap<(u64, u64), Weak<Claim>>,
+    added: u64,
+}
+
+/// A loader waits for a claim that it has joined. Dropping it removes the edge.
+#[derive(Debug)]
+pub(crate) struct Edge {
+    key: (u64, u64),
+}
+
+/// The loader would wait for itself.
+#[derive(Debug)]
+pub(crate) struct WouldDeadlock;
+
+impl Edge {
+    /// The edge from the calling loader to a claim that it joins. `None` outside a loader.
+    pub(crate) fn join(claim: &Claim) -> Result<Option<Self>, WouldDeadlock> {
+        let Some(caller) = parent().or_else(|| spawner()?.upgrade()) else { return Ok(None) };
+        // Dropped after the lock: the last reference to a claim may be the last one to its cache, whose
+        // values run user code when they are dropped.
+        let (mut waiting, loader);
+        waiting = vec![Arc::clone(&caller)];
+        let mut graph = GRAPH.lock();
+        loader = claim.loader.get().and_then(Weak::upgrade);
+        let target = loader.as_deref().unwrap_or(claim);
+        if graph.includes(target, &mut waiting) {
+            return Err(WouldDeadlock);
+        }
+        // Below the target, so that the next edge to it needs no search.
+        let rank = target.rank().saturating_sub(1);
+        for load in &waiting {
+            load.lowered_rank.fetch_min(rank, Ordering::Relaxed);
+        }
+        graph.added += 1;
+        let key = (target.id(), graph.added);
+        graph.edges.insert(key, Arc::downgrade(&caller));
+        Ok(Some(Self { key }))
+    }
+}
+
+impl Claim {
+    /// Whoever joins one of `others` from now on waits for this claim. So a search need not look at each key
+    /// of a bulk load.
+    pub(in crate::engine) fn stand_for(self: &Arc<Self>, others: &[Arc<Self>]) {
+        let graph = GRAPH.lock();
+        for other in others {
+            other.loader.get_or_init(|| Arc::downgrade(self));
+        }
+        let joined = others.iter().map(|other| other.id()).filter(|id| graph.joiners(*id).next().is_some());
+        let _ = self.rare_or_new().joined_early.set(joined.collect());
+    }
+
+    /// Call it under the lock of the graph.
+    fn rank(&self) -> u64 {
+        self.id().min(self.lowered_rank.load(Ordering::Relaxed))
+    }
+}
+
+impl Drop for Edge {
+    fn drop(&mut self) {
+        GRAPH.lock().edges.remove(&self.key);
+    }
+}
+
+impl Graph {
+    /// Adds the loaders that wait for those in `waiting`, down to the rank of `wanted`. Returns whether that
+    /// is one of them.
+    fn includes(&self, wanted: &Claim, waiting: &mut Vec<Arc<Claim>>) -> bool {
+        let (mut seen, mut next) = (HashSet::with_hasher(RandomState::default()), 0);
+        while let Some(loader) = waiting.get(next).cloned() {
+            next += 1;
+            if loader.rank() < wanted.rank() || !seen.insert(loader.id()) {
+                continue;
+            }
+            waiting.extend(loader.waiting_load());
+            if loader.id() == wanted.id() {
+                return true;
+            }
+            let joined_early = loader.rare().and_then(|rare| rare.joined_early.get()).into_iter().flatten();
+            for id in joined_early.copied().chain([loader.id()]) {
+                waiting.extend(self.joiners(id).filter_map(Weak::upgrade));
+            }
+        }
+        false
+    }
+
+    fn joiners(&self, id: u64) -> impl Iterator<Item = &Weak<Claim>> {
+        self.edges.range((id, 0)..(id + 1, 0)).map(|(_, joiner)| joiner)
+    }
+}

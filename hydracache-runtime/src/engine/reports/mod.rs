@@ -1,0 +1,11 @@
+//! What the engine tells those who watch it.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `observation.rs` | what the core tells those who watch it: event subscribers, the profiles of functions, and an `Observer` |
+//! | `inspection.rs` | what observers read: entries, their sizes, and running loads |
+//! | `stats.rs` | counters, diagnostics and event subscriptions of a cache |
+
+pub(super) mod inspection;
+pub(super) mod observation;
+pub(super) mod stats;

@@ -1,0 +1,97 @@
+//! A write of a key reaches its entries in all time zones and of all types, see `key/zones.rs`.
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
+use crate::engine::{Engine, Initiator};
+use crate::entry::Entry;
+use crate::invalidation::CacheInvalidation;
+use crate::key::Key;
+use crate::key::tag::EntryTags;
+use crate::key::without_version;
+use crate::key::zones::{TAG, may_have_marks, without_zones};
+
+/// Invalidating a tag makes all entries check their tags again. A cache that has only seen UTC is spared
+/// that.
+#[derive(Debug, Default)]
+pub(in crate::engine) struct Zones {
+    are_in_use: AtomicBool,
+    /// Writes with a higher sequence number have seen that they are in use. 0 before.
+    since: AtomicU64,
+}
+
+impl Zones {
+    /// Whether a write that invalidated no tag may have come after the read of this entry, as with a fill.
+    #[inline]
+    pub(in crate::engine) fn may_have_missed(&self, entry: &Entry) -> bool {
+        !planted(PlantedBug::ZonedFillMissesWrite)
+            && entry.stamp < self.since.load(Ordering::Acquire)
+            && entry.tags.names().any(|tag| tag.starts_with(TAG))
+    }
+}
+
+impl Engine {
+    /// Gives the entry of a key with time zones the tag of its instants. A load calls it before it takes its
+    /// read stamp.
+    #[inline]
+    pub(crate) fn add_zone_tag(&self, key: Key<'_>, tags: &mut EntryTags) {
+        if key.without_marks().is_some() {
+            self.use_zones();
+            // The limit on tags has room for it.
+            let _ = tags.add(&[tag_of_instants(key.as_str()).into()]);
+        }
+    }
+
+    fn use_zones(&self) {
+        let Zones { are_in_use, since } = &self.zones;
+        if since.load(Ordering::Acquire) == 0 {
+            are_in_use.store(true, Ordering::Relaxed);
+            // Both sides take a number. So a write either has a lower one, or sees the flag.
+            let _ =
+                since.compare_exchange(0, self.validity.next_seq() - 1, Ordering::AcqRel, Ordering::Acquire);
+        }
+    }
+
+    fn uses_zones(&self) -> bool {
+        self.validity.next_seq();
+        self.zones.are_in_use.load(Ordering::Relaxed)
+    }
+
+    /// Removes the entry of a key in UTC if the key has time zones, and invalidates its entries in all other
+    /// zones. That includes its own.
+    pub(crate) fn remove_other_zones(&self, key: Key<'_>, by: Initiator<'_>) {
+        let in_utc = key.without_marks();
+        if let Some(in_utc) = &in_utc {
+            self.remove_one(self.key(in_utc), by);
+            self.remove_other_versions(in_utc.into(), by);
+        }
+        if self.uses_zones() && may_have_marks(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
+            self.end_tag(&tag_of_instants(key.as_str()));
+        }
+    }
+
+    /// Call it before a `refresh`, whose load replaces the entry of only one zone or type.
+    #[cold]
+    pub(crate) fn end_other_variants(&self, key: &str) {
+        if without_zones(key).len() < key.len() {
+            // Also in a second tier, from which the old values would return.
+            self.invalidate_and_publish(&CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
+        } else {
+            self.remove_other_zones(key.into(), Initiator::Caller);
+        }
+    }
+
+    /// The same for a key with `IgnoreCase`, whose case variants share this tag.
+    #[cold]
+    pub(crate) fn end_case_variants(&self, tag: Option<&str>) {
+        if let Some(tag) = tag {
+            self.invalidate_and_publish(&CacheInvalidation::Tag(tag.to_owned()), Initiator::Caller).fire();
+        }
+    }
+}
+
+/// The tag that the stored form of a key shares with its other zones, in all versions.
+fn tag_of_instants(key: &str) -> String {
+    format!("{TAG}{:016x}", xxh3_64(without_version(key).as_bytes()))
+}

@@ -1,0 +1,244 @@
+//! Claims: one process does a piece of work for all, and the others wait while that process lives.
+//!
+//! The holder renews the time to live of its claim. So the time that is left shows when it last did, without
+//! a clock that processes share. A claim outlives a pause of its holder, unless somebody has taken it over.
+//!
+//! The claims of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead:
+//! one claim that their process renews for all of them.
+
+use std::sync::Weak;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::task::AbortHandle;
+
+use super::SecondTier;
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::system_sleep;
+use crate::lease::random_number;
+use crate::sharing::tier_storage::{Claim, Record, Token};
+
+/// The time to live of a claim. Earlier releases have the same, and never renew it.
+const CLAIM_TTL: Duration = Duration::from_secs(10);
+
+/// The same for a claim with a heartbeat. After that, other processes no longer wait for its load.
+const LONG_CLAIM_TTL: Duration = Duration::from_mins(30);
+
+const RENEW_EVERY: Duration = Duration::from_millis(250);
+
+/// A claim that was not renewed for this long can be taken over.
+const DEAD_AFTER: Duration = Duration::from_secs(1);
+
+/// How often a process tries to claim. Usually the second attempt finds the claim of the process that was
+/// faster. But the name can also hold something that the tier never replaces.
+pub(super) const CLAIM_ATTEMPTS: u32 = 4;
+
+/// A process waits for at most this many claims. Otherwise the loads of a source that always fails would run
+/// one after the other.
+const MAX_WAITS: usize = 2;
+
+const FIRST_PAUSE: Duration = Duration::from_millis(1);
+const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+
+/// In a long wait, a pause may also be this fraction of the time so far.
+const PAUSES_PER_WAIT: u32 = 32;
+
+/// Whether a claim with this time to live was written a moment ago.
+fn is_recent(remaining: Duration, ttl: Duration) -> bool {
+    remaining.saturating_add(DEAD_AFTER) > ttl
+}
+
+/// A task of the tier that ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Task(pub(super) AbortHandle);
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Keeps claims alive until it is dropped.
+#[derive(Debug)]
+pub(super) struct Renewal {
+    /// Set if the claims name a heartbeat.
+    heartbeat: Option<u64>,
+    _task: Task,
+}
+
+/// A claim of this process. Dropping it gives it back.
+#[derive(Debug)]
+pub(super) struct HeldClaim {
+    tier: Arc<SecondTier>,
+    name: String,
+    /// `None` after another record has replaced the claim.
+    token: Option<Token>,
+    renewal: Option<Arc<Renewal>>,
+}
+
+impl HeldClaim {
+    pub(super) fn token(&self) -> Option<&Token> {
+        self.token.as_ref()
+    }
+
+    /// Records that the record with this token is gone.
+    pub(super) fn replaced(&mut self, token: &Token) {
+        self.token.take_if(|own| own == token);
+    }
+}
+
+impl Drop for HeldClaim {
+    fn drop(&mut self) {
+        self.renewal = None;
+        let Some(token) = self.token.take() else { return };
+        let (tier, name) = (Arc::clone(&self.tier), std::mem::take(&mut self.name));
+        self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
+    }
+}
+
+/// The wait of one caller for claims of other processes.
+pub(super) struct Wait<'a> {
+    /// How long it may take. Asked at the first pause.
+    timeout: &'a (dyn Fn() -> Duration + Sync),
+    /// When the wait began, and its limit.
+    begun: Option<(Tick, Duration)>,
+    pause: Duration,
+    claims: Vec<Token>,
+}
+
+impl<'a> Wait<'a> {
+    pub(super) fn new(timeout: &'a (dyn Fn() -> Duration + Sync)) -> Self {
+        Self { timeout, begun: None, pause: FIRST_PAUSE, claims: Vec::new() }
+    }
+
+    /// How long the caller has waited.
+    pub(super) fn so_far(&self, tier: &SecondTier) -> Duration {
+        self.begun.map_or(Duration::ZERO, |(since, _)| Tick::of(&tier.clock).since(since))
+    }
+
+    /// Pauses before the next look at a claim. Returns `false` at once if the caller has waited enough.
+    pub(super) async fn pause(&mut self, tier: &SecondTier, claim: &Token) -> bool {
+        let waited = self.so_far(tier);
+        let (_, limit) = *self.begun.get_or_insert_with(|| (Tick::of(&tier.clock), (self.timeout)()));
+        if !self.claims.contains(claim) {
+            self.claims.push(claim.clone());
+        }
+        if waited >= limit || self.claims.len() > MAX_WAITS {
+            return false;
+        }
+        system_sleep(self.pause).await;
+        self.pause = (2 * self.pause).min(LONGEST_PAUSE.max(waited / PAUSES_PER_WAIT)).min(RENEW_EVERY);
+        true
+    }
+}
+
+impl SecondTier {
+    /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
+    /// `is_alone`: its load serves no other key.
+    pub(super) async fn claim(
+        self: &Arc<Self>,
+        (name, replaces): (&str, &Token),
+        mut claim: Claim,
+        is_alone: bool,
+    ) -> CacheResult<Option<HeldClaim>> {
+        let shared = (!is_alone).then(|| self.heartbeat());
+        claim.heartbeat = shared.as_ref().and_then(|renewal| renewal.heartbeat);
+        let (record, ttl) = (claim.write(), if is_alone { CLAIM_TTL } else { LONG_CLAIM_TTL });
+        if !self.replace(name, replaces, Some((record.clone(), ttl))).await? {
+            return Ok(None);
+        }
+        let token = Some(Token::of(&record));
+        let renewal =
+            shared.unwrap_or_else(|| self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)));
+        Ok(Some(HeldClaim { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
+    }
+
+    /// Whether the holder of a claim with this remaining time to live still runs.
+    pub(super) async fn is_alive(&self, claim: Claim, remaining: Duration) -> bool {
+        let Some(heartbeat) = claim.heartbeat else { return is_recent(remaining, CLAIM_TTL) };
+        if is_recent(remaining, LONG_CLAIM_TTL) {
+            return true;
+        }
+        let read = self.call(self.config.tier.read(Some(&self.names.heartbeat(heartbeat)), &[])).await;
+        read.ok().and_then(|read| read.value).is_some_and(|(_, remaining)| is_recent(remaining, CLAIM_TTL))
+    }
+
+    /// The heartbeat of this process. It runs while a claim has it.
+    fn heartbeat(self: &Arc<Self>) -> Arc<Renewal> {
+        let mut current = self.heartbeat.lock();
+        Weak::upgrade(&current).unwrap_or_else(|| {
+            let id = random_number();
+            let renewal = self.renew_with(Some(id), Arc::clone(self).beat(self.names.heartbeat(id)));
+            *current = Arc::downgrade(&renewal);
+            renewal
+        })
+    }
+
+    fn renew_with(
+        &self,
+        heartbeat: Option<u64>,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) -> Arc<Renewal> {
+        Arc::new(Renewal { heartbeat, _task: Task(self.worker().spawn(task).abort_handle()) })
+    }
+
+    /// A quick load ends before the first write. Nobody else writes this name, but the tier may lose it.
+    async fn beat(self: Arc<Self>, name: String) {
+        let record = Claim::new(&[]).write();
+        loop {
+            system_sleep(RENEW_EVERY).await;
+            let new = || Some((record.clone(), CLAIM_TTL));
+            if let Ok(false) = self.replace(&name, &Token::of(&record), new()).await {
+                let _ = self.replace(&name, &Token::ABSENT, new()).await;
+            }
+        }
+    }
+
+    async fn renew(self: Arc<Self>, name: String, record: Bytes) {
+        let token = Token::of(&record);
+        loop {
+            system_sleep(RENEW_EVERY).await;
+            if let Ok(false) = self.replace(&name, &token, Some((record.clone(), CLAIM_TTL))).await {
+                return;
+            }
+        }
+    }
+
+    /// Waits for the right to renew a record that stays in use meanwhile. Read the record again afterwards:
+    /// the last holder may have done the work. `None` if the caller must go on without the right.
+    pub(super) async fn claim_beside(
+        self: &Arc<Self>,
+        record: &str,
+        wait: &mut Wait<'_>,
+        is_alone: bool,
+    ) -> Option<HeldClaim> {
+        let (name, mut attempts) = (self.names.claim_beside(record), 0);
+        while attempts < CLAIM_ATTEMPTS {
+            let present = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value;
+            let token = Token::of_present(present.as_ref());
+            if let Some((stored, remaining)) = present
+                && let Some(Record::Claim(claim)) = Record::read(&stored)
+                && self.is_alive(claim, remaining).await
+            {
+                wait.pause(self, &token).await.then_some(())?;
+            } else if let Some(held) = self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
+                return Some(held);
+            } else {
+                attempts += 1;
+            }
+        }
+        None
+    }
+
+    /// Replaces or removes the record with this token. Returns whether it was still there.
+    pub(super) async fn replace(
+        &self,
+        name: &str,
+        replaces: &Token,
+        new: Option<(Bytes, Duration)>,
+    ) -> CacheResult<bool> {
+        self.call(self.config.tier.replace(name, replaces.as_bytes(), new)).await
+    }
+}

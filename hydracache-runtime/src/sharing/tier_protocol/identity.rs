@@ -1,0 +1,123 @@
+//! The rule: **a process takes a stored value only if its own definition would have stored it, with at least
+//! these tags.** Loads, `find` and `get` all ask here.
+//!
+//! 1. The record says which bodies have made the value. Its *note* adds the cache and the [`Terms`].
+//! 2. The reader applies its own `unless`, `none` and tags to the decoded value.
+//!
+//! A record of an earlier release has no note, and may lack markers that this release adds by itself, such as
+//! those of entities. It is used as long as the tier knows of no change of them.
+
+use foldhash::HashSet;
+
+use super::SecondTier;
+use super::found::FoundInTier;
+use crate::base::error::Error;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::engine::{Engine, EntrySettings};
+use crate::entry::Unfinished;
+use crate::entry::encoding::note;
+use crate::entry::value::Format;
+use crate::key::Definition;
+use crate::key::definitions::Declared;
+use crate::key::tag::EntryTags;
+use crate::load::value_hook::{EntryOverrides, ValueHook};
+use crate::nested::Name;
+use crate::sharing::terms::{self, Terms};
+use crate::sharing::tier_storage::Value;
+
+/// Step 2. Returns the tags that the record needs, or `None` if the reader refuses its value.
+pub(super) type Takes<'a> = &'a mut (dyn FnMut(&FoundInTier) -> Option<EntryTags> + Send);
+
+/// A decoded value, and what the hook of its reader says about it.
+pub(crate) type Taken = (Unfinished, Option<EntryOverrides>);
+
+/// A reader that knows the type of the value.
+pub(crate) struct Taker<'a> {
+    pub(crate) format: &'a Format,
+    pub(crate) settings: EntrySettings,
+    pub(crate) hook: Option<&'a ValueHook>,
+    /// A value that is not `None` would bring tags.
+    pub(crate) expects_tags: bool,
+    pub(crate) on_unreadable: &'a (dyn Fn(&Error) + Sync),
+}
+
+impl Taker<'_> {
+    /// See [`Takes`]. It leaves the value in `taken`.
+    pub(crate) fn take(
+        &self,
+        (tier, engine): (&SecondTier, &Engine),
+        found: &FoundInTier,
+        taken: &mut Option<Taken>,
+    ) -> Option<EntryTags> {
+        let decoded = self.format.decode(&found.payload, engine.codec(), self.settings.version);
+        let value = decoded.inspect_err(self.on_unreadable).inspect_err(|_| tier.record_unreadable()).ok()?;
+        let overrides = self.hook.map(|hook| hook.call(value.value()));
+        let (_, Some(overrides)) = taken.insert((value, overrides)) else {
+            return Some(EntryTags::default());
+        };
+        overrides.allow_for_age(found.life);
+        overrides.tags_of_record(self.settings.absent, self.expects_tags)
+    }
+}
+
+impl SecondTier {
+    /// The note for a value in `namespace` whose loader has read `inner`.
+    pub(super) fn note(&self, namespace: &str, inner: &[Name]) -> Vec<u8> {
+        let mut note = self.role().label.to_le_bytes().to_vec();
+        Terms::new(self.cache, namespace, inner).write(&mut note);
+        note
+    }
+
+    /// Step 1. `namespace` is that of a reader that can load the value.
+    pub(super) fn is_own(&self, value: &Value, key: &str, namespace: &str) -> bool {
+        let definitions = value.history.as_ref().map_or(&[][..], |history| &history.definitions);
+        let note = note::of(&value.payload).and_then(<[u8]>::split_first_chunk);
+        let has_terms = if let Some((_, terms)) = note {
+            Terms::read(terms).suffice(self.cache)
+        } else {
+            let functions = definitions.iter().flat_map(|one| Declared::all(one.function));
+            functions
+                .map(|function| function.namespace)
+                .chain([key])
+                .all(|it| terms::are_optional(self.cache, it))
+        };
+        has_terms
+            && has_bodies(namespace, definitions)
+            && self.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))
+    }
+
+    /// Step 2, for a valid value.
+    pub(super) async fn accept(&self, mut found: FoundInTier, takes: Takes<'_>) -> Option<FoundInTier> {
+        let tags = takes(&found)?;
+        let missing = self.missing_markers(&found, &tags);
+        if missing.is_empty() || planted(PlantedBug::NoMarkerCheck) {
+            return Some(found);
+        }
+        note::of(&found.payload).is_none().then_some(())?;
+        let read = self.create(&missing).await.ok()?;
+        for (name, marker) in missing.into_iter().zip(read.markers) {
+            found.markers.push((name, marker.filter(|marker| !marker.is_change())?));
+        }
+        found.copy_use = found.copy_use.and(read.lease.as_ref());
+        Some(found)
+    }
+
+    fn missing_markers(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
+        let mut needed: Vec<_> = tags.names().map(|tag| self.names.tag(tag)).collect();
+        if note::of(&found.payload).is_none() {
+            needed.extend(found.markers.iter().filter_map(|(name, _)| self.names.portable(name)));
+        }
+        if !needed.is_empty() {
+            let present: HashSet<&String> = found.markers.iter().map(|(name, _)| name).collect();
+            needed.retain(|name| !present.contains(name));
+        }
+        needed
+    }
+}
+
+/// A function that no longer calls an inner function has changed. A program that only reads the value need
+/// not have its functions.
+fn has_bodies(namespace: &str, definitions: &[Definition]) -> bool {
+    let is_function = Declared::of(namespace).is_some();
+    definitions.iter().filter(|one| is_function || one.is_of_known_function()).all(|one| one.is_current())
+}

@@ -1,0 +1,172 @@
+//! Invalidations to and from the tier.
+//!
+//! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them,
+//! callers can wait for that, and if too many wait, one change of everything replaces them. See
+//! `bus_worker/`.
+//!
+//! A local tier gets them at once, on the thread of the caller. Only its sync takes the queue, and an
+//! invalidation that has failed.
+
+use std::future::pending;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::OnceLock;
+
+use async_trait::async_trait;
+
+use super::absences::Absences;
+use super::late_tags::LateMarkers;
+use super::overwrite::Overwrites;
+use super::{SecondTier, TierConfig};
+use crate::base::error::{CacheResult, Error};
+use crate::base::sync::{Arc, AtomicU64, PlainMutex, block_on};
+use crate::base::time::clock::{SystemClock, Tick};
+use crate::engine::{Engine, Frame, Initiator};
+use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
+use crate::lease::NearCopies;
+use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
+use crate::sharing::bus_worker::join_tier_bus;
+use crate::sharing::tier_storage::{Counts, Names};
+use crate::sharing::{Sharing, unsent};
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::sharing::second_tier::invalidations";
+
+/// The publisher of events about invalidations in other processes.
+pub(super) const TIER: &str = "second tier";
+
+/// Connects the cache to its second tier and starts the thread that sends invalidations.
+pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), Error> {
+    engine.version_table().keep_exact_names();
+    let names = Names::new(&engine.config().name);
+    let near = near_copies(engine, &config);
+    join_tier_bus(engine, |worker| {
+        let tier = Arc::new(SecondTier {
+            names,
+            codec: engine.codec().id(),
+            cache: engine.id(),
+            role: OnceLock::new(),
+            first_types: OnceLock::new(),
+            copies: Arc::clone(engine.hold_copies(config.near_lease)),
+            config,
+            clock: SystemClock::new(),
+            breaker: PlainMutex::default(),
+            last_error: PlainMutex::default(),
+            counts: Counts::default(),
+            pauses: AtomicU64::new(0),
+            near: near.clone(),
+            worker,
+            overwrites: Overwrites::default(),
+            absences: Absences::default(),
+            late_markers: LateMarkers::default(),
+            large_writes: PlainMutex::default(),
+            listed_types: PlainMutex::default(),
+            refreshed: PlainMutex::default(),
+            heartbeat: PlainMutex::default(),
+            unsent: Arc::clone(unsent(engine)),
+        });
+        let _ = Sharing::start(engine).tier.set(Arc::clone(&tier));
+        Arc::new(Publisher(tier))
+    })?;
+    Sharing::start(engine).tier.get().expect("it was just set").config.tier.start(near)
+}
+
+fn near_copies(engine: &Arc<Engine>, config: &TierConfig) -> NearCopies {
+    let weak = Arc::downgrade(engine);
+    let report = move |marker: Option<&str>| {
+        let Some(engine) = weak.upgrade() else { return };
+        // Dropping a value is user code and may panic. The tier must go on.
+        let reported = catch_unwind(AssertUnwindSafe(|| Frame::empty().enter(|| on_report(&engine, marker))));
+        if reported.is_err() {
+            tracing::error!(
+                target: LOG_TARGET,
+                "a cached value panicked when it was dropped after an invalidation from the second tier"
+            );
+        }
+    };
+    NearCopies::new(Arc::clone(&engine.config().clock), config.near_lease, Arc::new(report))
+        .with_standby(&engine.config().standby)
+}
+
+/// Invalidates what depends on a marker of the tier that has changed.
+fn on_report(engine: &Engine, marker: Option<&str>) {
+    let by = Initiator::Node(TIER);
+    let Some(marker) = marker else { return engine.flush(by) };
+    let Some(tier) = Sharing::of(engine).and_then(|sharing| sharing.tier.get()) else { return };
+    let ended = if tier.names.is_epoch(marker) {
+        tier.absences.invalidations()
+    } else {
+        tier.names.invalidations_of(marker)
+    };
+    for what in ended {
+        let what = match what {
+            // A prefix would search the whole memory.
+            CacheInvalidation::Prefix(function)
+                if Names::is_lasting(marker) && tier.copies.has_raw_keys_of_functions.get().is_none() =>
+            {
+                CacheInvalidation::Namespace(function)
+            }
+            what => what,
+        };
+        if let Err(error) = engine.invalidate_locally(&what, by) {
+            tracing::debug!(target: LOG_TARGET, %error, "ignored a change in the second tier whose key or tag is too long");
+        }
+    }
+}
+
+impl SecondTier {
+    /// Changes the markers before it returns, if the tier is local. Returns whether it has.
+    pub(in crate::sharing) fn change_now(&self, what: &CacheInvalidation) -> bool {
+        self.count_for_overwrites(what);
+        self.note_large_write(what);
+        self.config.tier.is_local() && block_on(self.change(what)).is_ok()
+    }
+
+    async fn change(&self, what: &CacheInvalidation) -> CacheResult<()> {
+        let mut markers = self.names.of_invalidation(what);
+        if markers.is_empty() {
+            return Ok(());
+        }
+        let unchanged = self.change_large_writes().await;
+        self.keep_expired(what, &mut markers).await;
+        // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
+        let changed =
+            self.observe(Tick::of(&self.clock), self.change_markers(markers, self.config.marker_ttl())).await;
+        if changed.is_err() {
+            self.large_writes.lock().extend(unchanged);
+        }
+        changed
+    }
+}
+
+/// Changes the markers of the tier.
+#[derive(Debug)]
+struct Publisher(Arc<SecondTier>);
+
+#[async_trait]
+impl CacheInvalidationBus for Publisher {
+    async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
+        if *message.invalidation() == CacheInvalidation::Position {
+            return Ok(());
+        }
+        self.0.change(message.invalidation()).await?;
+        self.0.config.tier.sync().await
+    }
+
+    fn max_batch_bytes(&self) -> Option<usize> {
+        Some(crate::sharing::bus::BATCH_BYTES)
+    }
+
+    fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {
+        Box::new(Silent)
+    }
+}
+
+/// Receives nothing: the tier reports changes through [`NearCopies`].
+struct Silent;
+
+#[async_trait]
+impl CacheInvalidationReceiver for Silent {
+    async fn recv(&mut self) -> CacheInvalidationReceive {
+        pending().await
+    }
+}

@@ -1,0 +1,330 @@
+//! Reads: a valid value of the tier, or the claim to load the key for all processes.
+
+use std::time::Duration;
+
+use super::claims::{CLAIM_ATTEMPTS, HeldClaim, Wait};
+use super::found::{FoundInTier, Outdated, Reader};
+use super::identity::Takes;
+use super::overwrite::Overwrite;
+use super::refresh_all::FirstUse;
+use super::store::Target;
+use super::types::Group;
+use super::{SecondTier, second_tier};
+use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
+use crate::engine::{Engine, RemoteWrite};
+use crate::key::tag::EntryTags;
+use crate::lease::{CopyUse, Marker, SeenMarkers};
+use crate::sharing::tier_storage::{Claim, Counts, Record, TierRead, Token};
+
+/// What to look for.
+#[derive(Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of a load")]
+pub(crate) struct TierLookup<'a> {
+    pub(crate) key: &'a str,
+    /// Identifies the type of the value and the version of its function. `None` for values that are kept in
+    /// memory only: the tier then only reports invalidations.
+    pub(crate) fingerprint: Option<u64>,
+    pub(crate) type_name: &'a str,
+    pub(crate) tags: &'a [&'a str],
+    /// The value can add tags.
+    pub(crate) may_add_tags: bool,
+    /// Even a value that is kept in memory needs its markers before the load, see `unread.rs`.
+    pub(crate) needs_markers: bool,
+    /// The caller wants a new value, whatever the tier has.
+    pub(crate) reloads: bool,
+    /// Its value outdates all others of the key, see `overwrite.rs`.
+    pub(crate) overwrites: bool,
+    /// The caller has a copy, and wants a newer value.
+    pub(crate) outdated: Option<Outdated>,
+    pub(crate) reader: Reader<'a>,
+    /// The load serves no other key.
+    pub(crate) is_alone: bool,
+    /// Called if two bodies of the function replace each other's values.
+    pub(crate) on_two_bodies: &'a (dyn Fn() + Sync),
+    /// How long the caller may wait for the loads of other processes.
+    pub(crate) wait_limit: &'a (dyn Fn() -> Duration + Sync),
+}
+
+/// What the name of a value holds for a caller.
+enum Present {
+    Value(FoundInTier),
+    /// The valid value that the caller has too. It stays in use until a new one replaces it.
+    SameValue,
+    /// The claim of a living process.
+    Claim,
+    /// A value that another body of the function has made, with the id of that body.
+    OtherBody(u64),
+    NothingOfUse,
+}
+
+/// The fields of a [`Target`] that a look-up has found out.
+struct Place {
+    name: Option<String>,
+    replaces: Token,
+    claims: Vec<HeldClaim>,
+    replaced_body: u64,
+    overwrite: Vec<Overwrite>,
+    first_use: Option<FirstUse>,
+}
+
+/// The result of a look-up.
+pub(crate) enum TierAnswer {
+    Found(FoundInTier),
+    /// The caller must load the value.
+    Load(RemoteWrite),
+}
+
+/// Step 1 of `overwrite.rs`, for a write whose result is going to be cached.
+pub(crate) async fn before_write(
+    engine: &Engine,
+    (key, tags): (&str, &EntryTags),
+    fingerprint: Option<u64>,
+    may_add_tags: bool,
+) -> Option<RemoteWrite> {
+    let tags: Vec<&str> = tags.names().collect();
+    let lookup = TierLookup {
+        key,
+        fingerprint,
+        type_name: "",
+        tags: &tags,
+        may_add_tags,
+        needs_markers: true,
+        reloads: true,
+        overwrites: true,
+        outdated: None,
+        reader: Reader::default(),
+        is_alone: true,
+        on_two_bodies: &|| (),
+        wait_limit: &|| Duration::ZERO,
+    };
+    match second_tier(engine)?.try_look(engine, lookup, &mut |_| None).await? {
+        TierAnswer::Load(write) => Some(write),
+        TierAnswer::Found(_) => None,
+    }
+}
+
+impl SecondTier {
+    /// Looks for a valid value. If there is none, claims the load, or waits for the process that has claimed
+    /// it. A value that the caller does not take is replaced by the load.
+    pub(crate) async fn look(
+        self: &Arc<Self>,
+        engine: &Engine,
+        lookup: TierLookup<'_>,
+        takes: Takes<'_>,
+    ) -> TierAnswer {
+        let answer = self.try_look(engine, lookup, takes).await;
+        if !matches!(answer, Some(TierAnswer::Found(_))) {
+            engine.config().standby.end();
+        }
+        answer.unwrap_or_else(|| TierAnswer::Load(RemoteWrite::default()))
+    }
+
+    /// `None` if the tier cannot be used.
+    async fn try_look(
+        self: &Arc<Self>,
+        engine: &Engine,
+        mut lookup: TierLookup<'_>,
+        takes: Takes<'_>,
+    ) -> Option<TierAnswer> {
+        let overwrite = if lookup.overwrites { Overwrite::begin(self, lookup.key) } else { Vec::new() };
+        if !self.is_up_to_date(engine).await {
+            return None;
+        }
+        if let Some(write) = self.without_markers(lookup) {
+            return Some(TierAnswer::Load(write));
+        }
+        let codec = engine.codec().id();
+        let name =
+            lookup.fingerprint.and_then(|fingerprint| self.name_of_value(fingerprint, codec, lookup.key));
+        let is_first_use = name.is_some() && !lookup.overwrites && self.must_refresh(lookup.key);
+        lookup.reloads |= is_first_use;
+        let markers = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
+        let (mut wait, mut claims) = (Wait::new(lookup.wait_limit), Vec::new());
+        let (mut attempts, mut has_turn, mut replaced_body) = (0, false, 0);
+        loop {
+            let read_at = engine.now();
+            let read = self.read(name.as_deref().filter(|_| !lookup.overwrites), &markers).await.ok()?;
+            let replaces = Token::of_present(read.value.as_ref());
+            let first_use = is_first_use.then(|| self.first_use(lookup.key, &read));
+            let mut present = self.examine((&read, read_at), &markers, lookup).await;
+            if name.is_some() && attempts == 0 && matches!(present, Present::NothingOfUse) {
+                present = self.examine_moved(engine, &markers, lookup).await.map_or(present, Present::Value);
+            }
+            // Without a claim of its own, the first load that returns replaces what is there.
+            let needs_claim = match present {
+                Present::Value(found) => {
+                    if let Some(found) = self.accept(found, takes).await {
+                        Counts::increment(&self.counts.hits);
+                        return Some(TierAnswer::Found(found));
+                    }
+                    true
+                }
+                Present::SameValue if !has_turn => {
+                    claims.extend(self.claim_beside(name.as_ref()?, &mut wait, lookup.is_alone).await);
+                    has_turn = true;
+                    continue;
+                }
+                Present::Claim if self.pause_for(&replaces, &mut wait).await => continue,
+                Present::SameValue | Present::Claim => false,
+                Present::OtherBody(id) => {
+                    replaced_body = id;
+                    true
+                }
+                Present::NothingOfUse => !lookup.reloads,
+            };
+            attempts += 1;
+            let claim_at = name.as_deref().filter(|_| needs_claim && attempts <= CLAIM_ATTEMPTS);
+            let read = self.complete(read, &markers, lookup).await?;
+            if let Some(name) = claim_at.filter(|_| !read.markers.contains(&None)) {
+                let claim = Claim::new(&read.markers[..markers.len()]);
+                let Some(held) = self.claim((name, &replaces), claim, lookup.is_alone).await.ok()? else {
+                    continue;
+                };
+                claims.push(held);
+            }
+            let replaces =
+                claims.last().filter(|_| claim_at.is_some()).and_then(HeldClaim::token).unwrap_or(&replaces);
+            Counts::increment(&self.counts.misses);
+            let place =
+                Place { name, replaces: replaces.clone(), claims, replaced_body, overwrite, first_use };
+            return Some(TierAnswer::Load(self.begin_load(place, &markers, read, lookup)));
+        }
+    }
+
+    async fn examine(
+        &self,
+        (read, read_at): (&TierRead, Tick),
+        markers: &[String],
+        lookup: TierLookup<'_>,
+    ) -> Present {
+        let Some((stored, remaining)) = &read.value else { return Present::NothingOfUse };
+        match Record::read(stored) {
+            None => self.record_unreadable(),
+            Some(_) if lookup.reloads => {}
+            Some(Record::Value(value)) => {
+                if let Some((id, has_replaced_ours)) =
+                    value.history.as_ref().and_then(|all| lookup.reader.other_body(all))
+                {
+                    has_replaced_ours.then(lookup.on_two_bodies);
+                    return Present::OtherBody(id);
+                }
+                if let Some(found) = self.valid(value, lookup.reader, (read, read_at), markers).await {
+                    let is_new = lookup.outdated.is_none_or(|own| own.is_renewed_by(&found));
+                    return if is_new { Present::Value(found) } else { Present::SameValue };
+                }
+            }
+            // A load that began before the latest invalidation is of no use to this caller.
+            Some(Record::Claim(claim)) => {
+                if claim.has(&read.markers) && self.is_alive(claim, *remaining).await {
+                    return Present::Claim;
+                }
+            }
+        }
+        Present::NothingOfUse
+    }
+
+    async fn examine_moved(
+        &self,
+        engine: &Engine,
+        markers: &[String],
+        lookup: TierLookup<'_>,
+    ) -> Option<FoundInTier> {
+        let of_type = (lookup.fingerprint.filter(|_| !lookup.reloads)?, lookup.type_name);
+        let found = self.find_moved(engine, of_type, lookup.reader, markers).await?;
+        lookup.outdated.is_none_or(|own| own.is_renewed_by(&found)).then_some(found)
+    }
+
+    /// As [`Wait::pause`], and counts the wait.
+    async fn pause_for(&self, claim: &Token, wait: &mut Wait<'_>) -> bool {
+        let is_first = wait.so_far(self).is_zero();
+        let has_paused = wait.pause(self, claim).await;
+        if is_first && has_paused {
+            Counts::increment(&self.counts.waits);
+        }
+        has_paused
+    }
+
+    /// The markers before a load, with missing ones created. The epochs follow, if the value may add tags.
+    async fn complete(&self, read: TierRead, markers: &[String], lookup: TierLookup<'_>) -> Option<TierRead> {
+        // The disk also records which names are in use, so that it can tell those of one slot apart.
+        if !self.config.tier.is_local() && !lookup.may_add_tags && !read.markers.contains(&None) {
+            return Some(read);
+        }
+        let mut names = markers.to_vec();
+        if lookup.may_add_tags {
+            names.extend(self.names.epochs());
+        }
+        self.create(&names).await.ok()
+    }
+
+    fn begin_load(
+        self: &Arc<Self>,
+        Place { name, replaces, claims, replaced_body, overwrite, first_use }: Place,
+        markers: &[String],
+        read: TierRead,
+        lookup: TierLookup<'_>,
+    ) -> RemoteWrite {
+        // A value that stays in memory needs the tier only for the markers of the tags that it adds.
+        if name.is_none() && !lookup.may_add_tags && overwrite.is_empty() {
+            let seen = Some(SeenMarkers::of_read(markers, &read.markers));
+            return RemoteWrite { copy_use: CopyUse::under(read.lease), seen, ..RemoteWrite::default() };
+        }
+        let Some(before) = read.markers.iter().copied().collect::<Option<Vec<Marker>>>() else {
+            // A marker was evicted at this moment. The value can be loaded, but is not even used from memory.
+            return RemoteWrite { copy_use: CopyUse::NotYet, ..RemoteWrite::default() };
+        };
+        let (before, epochs) = before.split_at(markers.len());
+        let markers = markers.iter().cloned().zip(before.iter().copied()).collect();
+        let overwrites = lookup.overwrites || first_use.is_some();
+        let group = Group::of(lookup.key);
+        let target = Target {
+            tier: Arc::clone(self),
+            name,
+            group,
+            moved: group.family(lookup.type_name).map(|family| (family, lookup.key.to_owned())),
+            markers,
+            before: self.late_markers.begin_load(epochs),
+            replaces,
+            claims,
+            replaced_body,
+            overwrite,
+            first_use,
+            lag: None,
+        };
+        let seen = Some(SeenMarkers::new(&target.markers));
+        RemoteWrite {
+            target: Some(Box::new(target)),
+            copy_use: CopyUse::under(read.lease),
+            seen,
+            overwrites,
+            ..RemoteWrite::default()
+        }
+    }
+
+    /// The valid and fresh value of a key, for a caller that will not load it. The name of the type is empty
+    /// if the caller knows none.
+    pub(crate) async fn find(
+        &self,
+        engine: &Engine,
+        key: &str,
+        of_type: (u64, &str),
+        takes: Takes<'_>,
+    ) -> Option<FoundInTier> {
+        // A follower that lags may not have applied its rows to the tier.
+        if !engine.may_answer() || !self.is_up_to_date(engine).await || self.must_refresh(key) {
+            return None;
+        }
+        let (reader, markers) =
+            (Reader { key, ..Reader::default() }, self.names.of_entry(key, std::iter::empty()));
+        let mut found = self.read_valid(engine, of_type.0, reader, &markers).await;
+        if found.is_none() {
+            found = self.find_moved(engine, of_type, reader, &markers).await;
+        }
+        if let Some(valid) = found {
+            found = self.accept(valid, takes).await;
+        }
+        Counts::increment(if found.is_some() { &self.counts.hits } else { &self.counts.misses });
+        found
+    }
+}

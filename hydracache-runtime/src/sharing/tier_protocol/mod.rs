@@ -1,0 +1,316 @@
+//! The second tier of a cache: the protocol between processes that share values.
+//!
+//! The main rule is that of the [engine](crate::engine), across processes: **a value is used only while the
+//! markers with which it was stored are the current ones**. A load reads the markers of its tags, its key and
+//! its namespace before it reads the source. An invalidation changes them. So a value that was read before an
+//! invalidation never counts as valid after it, however late it is stored, and whatever the server evicts.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `look.rs` | finds a valid value in the tier, or claims the load of the key |
+//! | `found.rs` | whether a record is valid for a reader, and how old its value is |
+//! | `identity.rs` | whether the reader's own definition would have stored it |
+//! | `moved.rs` | finds a value whose type was in another module |
+//! | `siblings.rs` | keeps the values of caches apart that differ only by their names in a runtime |
+//! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
+//! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
+//! | `late_tags.rs` | proves that the tags of a value were not invalidated during its load |
+//! | `absences.rs` | the marker of a `None` or an empty list of entities |
+//! | `overwrite.rs` | `refresh` and `#[cache_put]` outdate all other values of their key |
+//! | `put.rs` | stores the value of a `put` |
+//! | `record_of.rs` | what the record of an entry consists of |
+//! | `types.rs` | finds a value without knowing its type |
+//! | `inner.rs` | the markers of the values that a value was made of |
+//! | `unread.rs` | a `memory_only` value reads its markers only when a stored value needs them |
+//! | `large_writes.rs` | a write with many targets acts as one |
+//! | `expire.rs` | an expired value stays for its stale window |
+//! | `refresh_all.rs` | a cache that loads each of its keys once, whatever the tier has |
+//! | `invalidations.rs` | passes invalidations to the tier, and its reports to the memory |
+//! | `copies.rs` | compares copies in memory with the tier: one whose lease has expired, or all of them |
+//! | `checkpoint.rs` | lets followers of an outbox apply each row to the tier once |
+//!
+//! In memory, an entry is a copy that other processes cannot reach. It is used while its lease lasts, see
+//! `lease/near_copies.rs`.
+//!
+//! After an invalidation in this process, the tier is not read until it has accepted the invalidation.
+//! Otherwise the next read would bring the old value back. See [`SecondTier::is_up_to_date`].
+
+mod absences;
+mod checkpoint;
+mod claims;
+mod copies;
+mod expire;
+mod found;
+mod identity;
+mod inner;
+mod invalidations;
+mod large_writes;
+mod late_tags;
+mod look;
+mod moved;
+mod overwrite;
+mod put;
+mod record_of;
+mod refresh_all;
+mod siblings;
+mod store;
+mod types;
+mod unread;
+
+use std::error::Error as _;
+use std::fmt;
+use std::future::Future;
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+
+use super::bus_worker::Link;
+use super::unsent::Unsent;
+use super::{Sharing, link};
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
+use crate::base::time::clock::{SystemClock, Tick};
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::{Copies, Engine};
+use crate::key::is_private;
+use crate::key::overrides::Overrides;
+use crate::lease::NearCopies;
+use crate::problem::Problem;
+use crate::sharing::tier_storage::{Breaker, Counts, Names, Tier, TierStatus, Types};
+
+pub(crate) use checkpoint::checkpoint;
+pub use checkpoint::{Checkpoint, TierPause, Turn};
+pub(crate) use copies::catch_up;
+pub(crate) use found::FoundInTier;
+pub(super) use found::{Outdated, Reader};
+pub(crate) use identity::{Taken, Taker};
+pub(crate) use invalidations::join_tier;
+pub(crate) use look::before_write;
+pub(super) use look::{TierAnswer, TierLookup};
+pub(crate) use put::put_in_tier;
+
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::sharing::second_tier";
+
+/// How long markers live at least. The tier may keep those longer on which many values depend.
+const MARKER_TTL: Duration = Duration::from_secs(48 * 3600);
+
+/// The pauses of a read that waits for an invalidation in another thread. A local tier takes it in that time.
+const FIRST_PAUSE: Duration = Duration::from_micros(20);
+const LONGEST_PAUSE: Duration = Duration::from_millis(10);
+
+const PAUSED: &str = "a follower of the outbox is behind, so this process loads from the source until it has caught up; \
+    see `last_error` in the status of the follower";
+
+/// The settings of a cache with a second tier.
+#[derive(Debug, Clone)]
+pub(crate) struct TierConfig {
+    pub(crate) tier: Arc<dyn Tier>,
+    /// How long a call may take.
+    pub(crate) timeout: Duration,
+    /// How long a copy in memory may be used without a sign of life from the tier.
+    pub(crate) near_lease: Duration,
+    /// The size in bytes from which values are compressed.
+    pub(crate) compress_from: usize,
+    /// The longest time to live of a value, also for values without one.
+    pub(crate) max_ttl: Duration,
+    /// See `refresh_all.rs`.
+    pub(crate) refreshes_all: bool,
+}
+
+impl TierConfig {
+    /// A value expires with the first of its markers, which may be older than the value.
+    fn marker_ttl(&self) -> Duration {
+        MARKER_TTL.max(2 * self.max_ttl)
+    }
+}
+
+/// The second tier of one cache.
+pub(crate) struct SecondTier {
+    config: TierConfig,
+    names: Names,
+    /// The id of its engine.
+    cache: u64,
+    role: std::sync::OnceLock<siblings::Role>,
+    /// The list of types, as the first miss has read it.
+    first_types: std::sync::OnceLock<Types>,
+    /// Not the clock of the cache, which may stand still in tests.
+    clock: SystemClock,
+    breaker: PlainMutex<Breaker>,
+    last_error: PlainMutex<Option<Error>>,
+    counts: Counts,
+    copies: Arc<Copies>,
+    /// The number of [`TierPause`]s.
+    pauses: AtomicU64,
+    near: NearCopies,
+    /// The runtime of the thread that sends invalidations. It also stores loaded values.
+    worker: Handle,
+    unsent: Arc<Unsent>,
+    overwrites: overwrite::Overwrites,
+    /// The id of the codec of the cache.
+    codec: u8,
+    absences: absences::Absences,
+    late_markers: late_tags::LateMarkers,
+    large_writes: PlainMutex<Vec<String>>,
+    listed_types: PlainMutex<types::Listed>,
+    refreshed: PlainMutex<refresh_all::Refreshed>,
+    heartbeat: PlainMutex<std::sync::Weak<claims::Renewal>>,
+}
+
+impl fmt::Debug for SecondTier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SecondTier").field("config", &self.config).finish_non_exhaustive()
+    }
+}
+
+/// The second tier, if the cache has one and is not switched off.
+#[inline]
+pub(crate) fn second_tier(engine: &Engine) -> Option<&Arc<SecondTier>> {
+    engine.uses_second_tier().then(|| Sharing::of(engine)?.tier.get())?
+}
+
+pub(crate) fn tier_status(engine: &Engine) -> Option<TierStatus> {
+    let (tier, link) = (Sharing::of(engine)?.tier.get()?, link(engine)?);
+    let waiting = link.waiting();
+    let (is_open, openings) = {
+        let breaker = tier.breaker.lock();
+        (breaker.is_open(), breaker.openings())
+    };
+    let is_paused = tier.is_paused();
+    let available = !is_open && !is_paused && link.failure().is_none();
+    let last_error = tier.last_error.lock().as_ref().map(with_causes);
+    let mut status = tier.counts.status(&*tier.config.tier, available, waiting, last_error, openings);
+    status.limitations.extend(is_paused.then(|| PAUSED.to_owned()));
+    Some(status)
+}
+
+/// The tier as the builder or a setting has given it.
+#[cfg(feature = "disk")]
+pub(crate) fn tier_of(engine: &Engine) -> Option<&dyn Tier> {
+    Some(&*Sharing::of(engine)?.tier.get()?.config.tier)
+}
+
+pub(crate) fn tier_problems(engine: &Engine) -> Vec<Problem> {
+    let tier = Sharing::of(engine).and_then(|sharing| sharing.tier.get());
+    tier.map(|tier| tier.config.tier.problems()).unwrap_or_default()
+}
+
+/// What the tier cannot do, and its last error unless its problems say more.
+pub(crate) fn tier_limitations(engine: &Engine) -> Vec<String> {
+    let Some(tier) = Sharing::of(engine).and_then(|sharing| sharing.tier.get()) else { return Vec::new() };
+    let mut all = Vec::new();
+    if tier.config.tier.problems().is_empty() {
+        all.extend(tier.last_error.lock().as_ref().map(with_causes));
+    }
+    all.extend(tier.config.tier.limitations());
+    all
+}
+
+/// An error and its causes in one line.
+fn with_causes(error: &Error) -> String {
+    let (mut text, mut cause) = (error.to_string(), error.source());
+    while let Some(inner) = cause {
+        text = format!("{text}: {inner}");
+        cause = inner.source();
+    }
+    text
+}
+
+impl SecondTier {
+    fn worker(&self) -> &Handle {
+        self.near.end_standby();
+        &self.worker
+    }
+
+    /// Whether the tier has accepted all invalidations that this process knows of. Waits for those that are
+    /// on their way.
+    async fn is_up_to_date(&self, engine: &Engine) -> bool {
+        self.end_long_standby(engine);
+        if planted(PlantedBug::TierReadBeforeInvalidation) {
+            return true;
+        }
+        // In this order: an invalidation enters the queue before it leaves the count of the unqueued ones.
+        let up_to_date = !self.is_paused()
+            && self.all_are_queued().await
+            && match link(engine).filter(|link| link.has_unpublished()).and_then(Link::last_ticket) {
+                None => true,
+                Some(ticket) => {
+                    first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
+                }
+            };
+        if !up_to_date {
+            Counts::increment(&self.counts.skipped);
+        }
+        up_to_date
+    }
+
+    /// A run that outlasts its first lease needs it renewed, and the audit needs the sweeper.
+    fn end_long_standby(&self, engine: &Engine) {
+        let (standby, clock) = (&engine.config().standby, &engine.config().clock);
+        if standby.is_on() && (clock.now() >= self.config.near_lease || engine.checker().is_some()) {
+            standby.end();
+        }
+    }
+
+    /// Waits a moment for the invalidations that other threads are applying. Without the tier, a value would
+    /// be loaded again, and not be stored.
+    async fn all_are_queued(&self) -> bool {
+        let mut pause = FIRST_PAUSE;
+        while self.copies.unqueued.load(Ordering::Acquire) > 0 {
+            if pause > LONGEST_PAUSE || !self.config.tier.is_local() {
+                return false;
+            }
+            system_sleep(pause).await;
+            pause += pause / 2;
+        }
+        true
+    }
+
+    fn record_unreadable(&self) {
+        Counts::increment(&self.counts.unreadable);
+    }
+
+    /// Whether the value of a key must not leave this process, although it could be encoded.
+    fn stays_here(&self, key: &str) -> bool {
+        is_private(key) || Overrides::of_key(self.cache, key).memory_only
+    }
+
+    fn is_paused(&self) -> bool {
+        self.pauses.load(Ordering::Acquire) > 0
+    }
+
+    /// Creates the missing markers, and returns all of them.
+    /// Calls the tier, unless the circuit breaker is open. Cancels the call at the timeout.
+    async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+        let begin = Tick::of(&self.clock);
+        if !self.breaker.lock().lets_pass(begin) {
+            Counts::increment(&self.counts.skipped);
+            return Err(Error::Backend("the second tier is not asked for a while, because it has failed"));
+        }
+        self.observe(begin, call).await
+    }
+
+    /// As [`call`](Self::call), whatever the circuit breaker says.
+    async fn observe<T>(&self, begin: Tick, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+        let timeout = self.config.timeout;
+        let result = first_of(call, system_sleep(timeout)).await.unwrap_or_else(|| {
+            let message = format!("the second tier did not answer within {timeout:?}");
+            Err(Error::new(ErrorKind::Backend, message))
+        });
+        let now = Tick::of(&self.clock);
+        match &result {
+            Ok(_) => {
+                self.breaker.lock().succeeded();
+                self.counts.latency.add(now.nanos_since(begin));
+            }
+            Err(error) => {
+                self.breaker.lock().failed(now);
+                Counts::increment(&self.counts.failures);
+                tracing::debug!(target: LOG_TARGET, %error, "a call of the second tier failed");
+                *self.last_error.lock() = Some(error.clone());
+            }
+        }
+        result
+    }
+}

@@ -1,0 +1,57 @@
+//! Values of a function whose type was in another module when they were stored.
+//!
+//! The name of a value has the fingerprint of the whole path of its type, where earlier releases look for it.
+//! The list of types tells which fingerprints are one *family*: they differ only in modules. A miss tries the
+//! others of its family, and the shape of the value guards its decoding as usual.
+
+use super::SecondTier;
+use super::found::{FoundInTier, Reader};
+use super::types::Group;
+use crate::engine::Engine;
+use crate::entry::encoding::Envelope;
+use crate::sharing::tier_storage::{Token, Types};
+
+/// Each earlier path costs a miss one more read.
+const MOST_PATHS: usize = 3;
+
+impl SecondTier {
+    /// A valid value of the key, as if it had been stored with `fingerprint`.
+    pub(super) async fn find_moved(
+        &self,
+        engine: &Engine,
+        (fingerprint, type_name): (u64, &str),
+        reader: Reader<'_>,
+        markers: &[String],
+    ) -> Option<FoundInTier> {
+        let family = Group::of(reader.key).family(type_name)?;
+        let all = self.first_types().await?.of_family(family);
+        let others: Vec<_> = all.filter(|other| *other != fingerprint).take(MOST_PATHS).collect();
+        for other in others {
+            if let Some(mut found) = self.read_valid(engine, other, reader, markers).await {
+                found.payload = Envelope { fingerprint, ..Envelope::open(&found.payload).ok()? }.sealed();
+                return Some(found);
+            }
+        }
+        None
+    }
+
+    /// Removes the values of the key that a miss would try after the one with the name `own`.
+    pub(super) async fn remove_moved(&self, family: u64, key: &str, own: &str) -> Option<()> {
+        let all = self.first_types().await?.of_family(family);
+        let names = all.filter_map(|other| self.name_of_value(other, self.codec, key));
+        let others: Vec<_> = names.filter(|name| name != own).take(MOST_PATHS).collect();
+        for name in others {
+            if let Some((stored, _)) = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value {
+                self.replace(&name, &Token::of(&stored), None).await.ok()?;
+            }
+        }
+        Some(())
+    }
+
+    async fn first_types(&self) -> Option<&Types> {
+        if self.first_types.get().is_none() {
+            let _ = self.first_types.set(self.read_types().await?);
+        }
+        self.first_types.get()
+    }
+}

@@ -1,0 +1,105 @@
+//! The value of a `put`.
+
+use super::record_of::{Encoder, Kept};
+use super::types::Group;
+use super::{SecondTier, second_tier};
+use crate::base::error::CacheResult;
+use crate::base::sync::Arc;
+use crate::engine::Engine;
+use crate::entry::Entry;
+use crate::entry::encoding::Envelope;
+use crate::invalidation::{Resolver, Ticket, ticket};
+use crate::key::{KeyRef, StoreKey};
+use crate::lease::SeenMarkers;
+use crate::sharing::bus_worker::Link;
+use crate::sharing::link;
+use crate::sharing::tier_storage::{Counts, Token};
+
+/// Stores the value of a `put` in the second tier, after the tier has accepted the invalidation of its
+/// key. The ticket completes when every later invalidation is sure to find the value.
+///
+/// The value counts as written at that moment, so an invalidation by another process during the put may
+/// come first.
+pub(crate) fn put_in_tier(
+    engine: &Arc<Engine>,
+    key: KeyRef<'_>,
+    entry: Arc<Entry>,
+    invalidated: Ticket,
+) -> Ticket {
+    let Some(tier) = second_tier(engine).cloned() else { return invalidated };
+    let (ticket, resolver) = ticket(invalidated.position().clone());
+    let put = Put {
+        key: key.to_owned(),
+        kept: tier.keep(&entry, engine.now(), engine.stale_window(&entry.tags).get(), 0),
+        encoder: Encoder::new(engine, None),
+        entry,
+    };
+    if tier.config.tier.is_local() {
+        // The marker is changed already, and `invalidated` waits only for the sync.
+        if !link(engine).is_some_and(Link::has_unpublished) {
+            Arc::clone(&tier).dispatch(async move { drop(tier.put(put, &resolver).await) });
+        }
+        return invalidated;
+    }
+    Arc::clone(&tier).dispatch(async move {
+        let written = match invalidated.await {
+            Ok(()) => tier.put(put, &resolver).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = written {
+            resolver.failed(&error);
+        }
+    });
+    ticket
+}
+
+/// Whether the memory still has this entry, and nothing has invalidated it.
+fn holds(engine: &Engine, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
+    engine.peek_valid(key).is_some_and(|stored| Arc::ptr_eq(&stored, entry))
+}
+
+/// A value that a caller has put into the cache.
+struct Put {
+    key: StoreKey,
+    entry: Arc<Entry>,
+    kept: Kept,
+    encoder: Encoder,
+}
+
+impl SecondTier {
+    async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
+        let Put { key, entry, kept, encoder } = put;
+        self.count_as_refreshed(key.as_str());
+        let names = self.names.of_entry(key.as_str(), entry.tags.names());
+        let created = self.create(&names).await?;
+        // In this order: an invalidation in this process comes to the memory first and then changes the
+        // markers.
+        if !encoder.engine.upgrade().is_some_and(|engine| holds(&engine, key.as_ref(), &entry)) {
+            done.published();
+            return Ok(());
+        }
+        entry.begin_lease(
+            created.lease.map(|lease| lease.end()),
+            SeenMarkers::of_read(&names, &created.markers),
+        );
+        done.published();
+        let Some(markers) = created.markers.into_iter().collect::<Option<Vec<_>>>() else { return Ok(()) };
+        if self.stays_here(key.as_str()) {
+            return Ok(());
+        }
+        let Some(payload) = encoder.encode(&entry) else { return Ok(()) };
+        let fingerprint = Envelope::open(&payload)?.fingerprint;
+        let Some(name) = self.name_of_value(fingerprint, encoder.codec.id(), key.as_str()) else {
+            return Ok(());
+        };
+        let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
+        let replaces = Token::of_present(present.as_ref());
+        let markers: Vec<_> = names.into_iter().zip(markers).collect();
+        let Some((record, ttl)) = kept.write(self, &markers, &payload) else { return Ok(()) };
+        entry.set_record(Token::of(&record).id());
+        self.list_type(Group::of(key.as_str()), fingerprint, &entry).await;
+        let stored = self.replace(&name, &replaces, Some((record, ttl))).await?;
+        Counts::increment(if stored { &self.counts.stores } else { &self.counts.refused_stores });
+        Ok(())
+    }
+}

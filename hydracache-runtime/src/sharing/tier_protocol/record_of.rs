@@ -1,0 +1,105 @@
+//! The parts of the record of an entry: its bytes, its times, and the functions that have made it.
+
+use std::collections::BTreeSet;
+use std::sync::Weak;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::SecondTier;
+use crate::base::error::{Error, ErrorKind};
+use crate::base::sync::Arc;
+use crate::base::time::clock::{Tick, nanos};
+use crate::engine::Engine;
+use crate::entry::Entry;
+use crate::entry::encoding::{CacheCodec, PostcardCodec, note};
+use crate::event::Counters;
+use crate::key::Definition;
+use crate::lease::Marker;
+use crate::nested::{Kind, Name};
+use crate::problem::ProblemKind;
+use crate::sharing::tier_storage::History;
+
+/// The life of a value in the tier.
+pub(super) struct Kept {
+    history: History,
+    /// See `identity.rs`.
+    note: Vec<u8>,
+    pub(super) ttl: Duration,
+    /// When `ttl` was computed, by the clock of the tier.
+    since: Tick,
+}
+
+impl Kept {
+    /// The record and its time to live. `None` if that has passed while the write was waiting.
+    pub(super) fn write(
+        &self,
+        tier: &SecondTier,
+        markers: &[(String, Marker)],
+        payload: &[u8],
+    ) -> Option<(Bytes, Duration)> {
+        let conceal = |(name, marker): &(String, Marker)| {
+            tier.config.tier.concealed(name, *marker).unwrap_or_else(|| (name.clone(), *marker))
+        };
+        let record = self.history.write(
+            &markers.iter().map(conceal).collect::<Vec<_>>(),
+            note::add(payload, &self.note).as_deref().unwrap_or(payload),
+            tier.config.compress_from,
+        );
+        Some((record, self.ttl.checked_sub(Tick::of(&tier.clock).since(self.since))?))
+    }
+}
+
+/// That of the function of the entry comes first.
+fn definitions_of(entry: &Entry, names: &[Name]) -> Vec<Definition> {
+    let own = entry.tags.namespace_name();
+    let inner = names.iter().filter(|name| name.kind == Kind::Namespace && name.text != own);
+    let inherits_ttl = entry.dependencies().is_some_and(|all| all.end(true) == entry.fresh_until());
+    let inner: BTreeSet<_> = inner.flat_map(|name| Definition::of_inner(&name.text, inherits_ttl)).collect();
+    Definition::all_of(own).chain(inner).collect()
+}
+
+/// Encodes a value, and reports one that must stay in this process.
+pub(super) struct Encoder {
+    pub(super) codec: Arc<dyn CacheCodec>,
+    pub(super) engine: Weak<Engine>,
+    function: Option<Arc<Counters>>,
+}
+
+impl Encoder {
+    pub(super) fn new(engine: &Arc<Engine>, function: Option<Arc<Counters>>) -> Self {
+        let codec = engine.config().codec.clone().unwrap_or_else(|| Arc::new(PostcardCodec));
+        Self { codec, engine: Arc::downgrade(engine), function }
+    }
+
+    pub(super) fn encode(&self, entry: &Entry) -> Option<Bytes> {
+        let report = |error: &Error| {
+            // A memory-only value is deliberately not encoded.
+            if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
+                let namespace = entry.tags.namespace_name();
+                engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotEncoded, error);
+            }
+        };
+        entry.encode_once(&*self.codec).inspect_err(report).ok()
+    }
+}
+
+impl SecondTier {
+    /// How long the tier keeps the value of an entry, for calls with this stale window.
+    pub(super) fn keep(&self, entry: &Entry, now: Tick, stale_window: u64, replaced_body: u64) -> Kept {
+        let ttl = entry.end(stale_window).since(now).min(self.config.max_ttl);
+        let names = entry.dependencies().and_then(|all| all.exact_names().ok()).unwrap_or_default();
+        let history = History {
+            fresh_for: entry.end(0).nanos_since(entry.created),
+            kept_for: now.nanos_since(entry.created).saturating_add(nanos(ttl)),
+            replaced_body,
+            definitions: definitions_of(entry, &names),
+        };
+        Kept {
+            history,
+            note: self.note(entry.tags.namespace_name(), &names),
+            ttl,
+            since: Tick::of(&self.clock),
+        }
+    }
+}

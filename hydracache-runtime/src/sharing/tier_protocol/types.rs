@@ -1,0 +1,107 @@
+//! The name of a value has its type, so `contains_key` must try each type that the key may have. One record
+//! of the tier lists them, for groups of keys with the same first segment.
+
+use foldhash::HashMap;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use super::SecondTier;
+use crate::base::error::CacheResult;
+use crate::base::time::clock::{Tick, nanos};
+use crate::base::type_names::without_modules;
+use crate::entry::Entry;
+use crate::key::definitions::Declared;
+use crate::key::{type_arguments, without_version};
+use crate::nested::name_prefix;
+use crate::sharing::tier_storage::{Token, Types};
+
+/// Other processes may change the list at the same time.
+const ATTEMPTS: usize = 3;
+
+/// Until when this process need not list a group with a type again.
+pub(super) type Listed = HashMap<Listing, Tick>;
+
+/// The number of a group, a fingerprint, and its family.
+type Listing = (u8, u64, Option<u64>);
+
+/// The keys whose types are listed together.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Group {
+    number: u8,
+    /// A hash of their function with its version and its type arguments.
+    function: Option<u64>,
+}
+
+impl Group {
+    pub(super) fn of(key: &str) -> Self {
+        let (namespace, types, _) = type_arguments::split(key);
+        Self {
+            number: xxh3_64(name_prefix(&without_version(key)).as_bytes()).to_le_bytes()[0],
+            function: Declared::of(key).map(|_| xxh3_64(&key.as_bytes()[..namespace.len() + types.len()])),
+        }
+    }
+
+    /// See `moved.rs`. A manual key has none, because it may have values of two types with one name.
+    pub(super) fn family(self, type_name: &str) -> Option<u64> {
+        let function = self.function.filter(|_| type_name.contains("::"))?;
+        Some(xxh3_64_with_seed(without_modules(type_name, "::").as_bytes(), function))
+    }
+}
+
+impl SecondTier {
+    /// Call it before a value is stored.
+    pub(super) async fn list_type(&self, group: Group, fingerprint: u64, entry: &Entry) {
+        let family = entry.stored.value().and_then(|(_, info)| group.family(info.name()));
+        let listing = (group.number, fingerprint, family);
+        let (now, max_ttl) = (Tick::of(&self.clock), self.config.max_ttl);
+        {
+            let mut listed = self.listed_types.lock();
+            let until = listed.entry(listing).or_insert(Tick::ALWAYS);
+            if now < *until {
+                return;
+            }
+            *until = now.plus(nanos(max_ttl / 2));
+        }
+        for _ in 0..ATTEMPTS {
+            match self.add_to_list(listing).await {
+                Ok(true) => return,
+                Ok(false) => {}
+                Err(_) => break,
+            }
+        }
+        // The next value tries again.
+        self.listed_types.lock().insert(listing, Tick::ALWAYS);
+    }
+
+    /// `false` if another process has changed the list meanwhile.
+    async fn add_to_list(&self, (group, fingerprint, family): Listing) -> CacheResult<bool> {
+        let (name, max_ttl) = (self.names.types(), self.config.max_ttl);
+        let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
+        let mut types = present.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
+        let outlives_values = present.as_ref().is_some_and(|(_, left)| *left > max_ttl + max_ttl / 2);
+        let is_new_in_family = family.is_some_and(|family| types.add_to_family(family, fingerprint));
+        if !types.add(group, fingerprint) && !is_new_in_family && outlives_values {
+            return Ok(true);
+        }
+        self.replace(
+            &name,
+            &Token::of_present(present.as_ref()),
+            Some((types.write(), self.config.marker_ttl())),
+        )
+        .await
+    }
+
+    /// `None` if the tier does not answer.
+    pub(super) async fn read_types(&self) -> Option<Types> {
+        let read = self.call(self.config.tier.read(Some(&self.names.types()), &[])).await.ok()?;
+        Some(read.value.map(|(stored, _)| Types::read(&stored)).unwrap_or_default())
+    }
+
+    /// The fingerprints of the types that a value of the key may have.
+    pub(crate) async fn types_of(&self, key: &str) -> Vec<u64> {
+        let mut types = self.read_types().await.unwrap_or_default();
+        for (group, fingerprint, _) in self.listed_types.lock().keys() {
+            types.add(*group, *fingerprint);
+        }
+        types.of(Group::of(key).number).collect()
+    }
+}

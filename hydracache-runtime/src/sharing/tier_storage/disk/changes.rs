@@ -1,0 +1,134 @@
+//! The file `changes`: the names of changed markers, for the processes that run now.
+//!
+//! Each record is appended with one write, so writers need no lock. The file is never synced.
+//! A process removes the file if it is full or damaged. Each process then opens a new one, under a new lease.
+//!
+//! The keys of `memory_only` functions may be secrets. Their records name the whole function instead.
+//!
+//! A record has the length of the name (4 bytes), its writer (8), a random number (8), the name, and a
+//! checksum of all that (8). So no two end alike, and a reader notices a file that was cut and has grown
+//! again.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::system::{Access, NamedFile, Root, check_length, read_at, remove};
+use crate::base::sync::PlainMutex;
+use crate::lease::random_number;
+use crate::sharing::tier_storage::Names;
+
+pub(super) const FILE: &str = "changes";
+
+#[derive(Debug)]
+pub(super) struct Changes {
+    named: NamedFile,
+    max_bytes: u64,
+    /// All records before it were reported.
+    reported: PlainMutex<Position>,
+    reporting: PlainMutex<()>,
+}
+
+/// The end of a record.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Position {
+    offset: u64,
+    /// The bytes before the offset; zeros at the start of the file.
+    checksum: [u8; 8],
+}
+
+impl Position {
+    fn read(file: &File, offset: u64) -> io::Result<Self> {
+        let mut checksum = [0; 8];
+        if let Some(at) = offset.checked_sub(8) {
+            read_at(file, &mut checksum, at)?;
+        }
+        Ok(Self { offset, checksum })
+    }
+
+    fn is_in(self, file: &File) -> bool {
+        Self::read(file, self.offset).is_ok_and(|now| now == self)
+    }
+}
+
+impl Changes {
+    /// `from_start`: also the records that the file has now are reported.
+    pub(super) fn open(root: &Root, max_bytes: u64, from_start: bool) -> io::Result<Self> {
+        let named = NamedFile::open_or_create(root, FILE, Access::Append)?;
+        let reported =
+            Position::read(&named.file, if from_start { 0 } else { named.file.metadata()?.len() })?;
+        Ok(Self { named, max_bytes, reported: PlainMutex::new(reported), reporting: PlainMutex::default() })
+    }
+
+    /// Returns whether the records are in the file that is in place.
+    pub(super) fn append(&self, writer: u64, names: &[String]) -> io::Result<bool> {
+        let mut records = Vec::new();
+        for name in names {
+            write_record(&mut records, writer, Names::function_of_secret(name).as_ref().unwrap_or(name));
+        }
+        // Other processes append too, so the present length says too little.
+        check_length(2 * self.max_bytes + records.len() as u64)?;
+        (&self.named.file).write_all(&records)?;
+        let length = self.named.length_in_place();
+        if length.is_some_and(|length| length > self.max_bytes) {
+            remove(self.named.path())?;
+        }
+        Ok(length.is_some())
+    }
+
+    /// Reports the new records of other writers. Returns whether the file will also have all later ones.
+    /// `None`: another thread is reporting them.
+    pub(super) fn follow(&self, reader: u64, report: impl Fn(&str)) -> Option<bool> {
+        let (length, reported) = (self.named.length_in_place(), *self.reported.lock());
+        if length == Some(reported.offset) && reported.is_in(&self.named.file) {
+            return Some(true);
+        }
+        let _reporting = self.reporting.try_lock()?;
+        let is_whole = self.report_rest(reader, report).is_some();
+        if !is_whole && length.is_some() {
+            // Otherwise each process would stumble over the same bytes.
+            drop(remove(self.named.path()));
+        }
+        Some(is_whole && length.is_some())
+    }
+
+    /// `None` if the file is damaged. So is, very rarely, one whose last record is being written.
+    fn report_rest(&self, reader: u64, report: impl Fn(&str)) -> Option<()> {
+        let (file, from) = (&self.named.file, *self.reported.lock());
+        let end = file.metadata().ok()?.len();
+        let length = end.checked_sub(from.offset).filter(|length| *length <= 2 * self.max_bytes)?;
+        let mut records = vec![0; usize::try_from(length).ok()?];
+        read_at(file, &mut records, from.offset).ok().filter(|_| from.is_in(file))?;
+        let mut rest = &records[..];
+        while !rest.is_empty() {
+            let (writer, name) = read_record(&mut rest)?;
+            if writer != reader {
+                report(name);
+            }
+        }
+        *self.reported.lock() =
+            Position { offset: end, checksum: *records.last_chunk().unwrap_or(&from.checksum) };
+        Some(())
+    }
+}
+
+pub(super) fn write_record(out: &mut Vec<u8>, writer: u64, name: &str) {
+    let (start, length) = (out.len(), u32::try_from(name.len()).expect("names are short"));
+    out.extend(length.to_le_bytes());
+    out.extend([writer, random_number()].map(u64::to_le_bytes).as_flattened());
+    out.extend(name.as_bytes());
+    out.extend(xxh3_64(&out[start..]).to_le_bytes());
+}
+
+/// Takes the writer and the name of the first record. `None` if the bytes are none.
+pub(super) fn read_record<'a>(bytes: &mut &'a [u8]) -> Option<(u64, &'a str)> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    let (writer, rest) = rest.split_first_chunk()?;
+    let (name, rest) = rest.get(8..)?.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
+    let (checked, (checksum, rest)) = (&bytes[..bytes.len() - rest.len()], rest.split_first_chunk()?);
+    *bytes = rest;
+    let name =
+        std::str::from_utf8(name).ok().filter(|_| xxh3_64(checked) == u64::from_le_bytes(*checksum))?;
+    Some((u64::from_le_bytes(*writer), name))
+}
