@@ -3,6 +3,8 @@
 //! In a round, one or two writes race with reads. When the writes have arrived, each node must
 //! answer as the program without a cache does.
 
+#![allow(clippy::clone_on_copy, reason = "`#[cache_put]` clones its value")]
+
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 

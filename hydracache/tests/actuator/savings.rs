@@ -31,7 +31,7 @@ fn distant(tier: &InMemoryTier) -> (Shelf, Arc<Semaphore>) {
                     TierRequest::Read { value: Some(name), markers }
                         if !markers.is_empty() && read.lock().unwrap().insert(name.clone()) =>
                     {
-                        clock.advance(TRIP)
+                        clock.advance(TRIP);
                     }
                     TierRequest::Change { .. } => drop(gate.acquire().await),
                     _ => {}
