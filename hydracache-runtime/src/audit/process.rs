@@ -1,23 +1,23 @@
 //! What the audits of all caches know together: what they have covered, and their open alarms.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, ThreadId};
 
+use crate::base::sorted_map::SortedMap;
 use crate::base::sync::PlainMutex;
 
 static IS_USED: AtomicBool = AtomicBool::new(false);
 
 /// The number of checks, by the name of the annotated function.
-static CHECKS: PlainMutex<BTreeMap<String, u64>> = PlainMutex::new(BTreeMap::new());
+static CHECKS: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
 
 /// The functions with a value that could not be compared as a whole.
 static NOT_COMPARABLE: PlainMutex<Vec<String>> = PlainMutex::new(Vec::new());
 
 /// The file and the line of each annotated write that has run.
-static WRITES: PlainMutex<BTreeSet<(&str, u32)>> = PlainMutex::new(BTreeSet::new());
+static WRITES: PlainMutex<SortedMap<(&str, u32), ()>> = PlainMutex::new(SortedMap::new());
 
 static ALARMS: PlainMutex<Vec<Arc<Alarm>>> = PlainMutex::new(Vec::new());
 
@@ -32,11 +32,7 @@ pub(super) fn record_use() {
 }
 
 pub(crate) fn record_check(function: &str) {
-    let mut checks = CHECKS.lock();
-    match checks.get_mut(function) {
-        Some(known) => *known += 1,
-        None => _ = checks.insert(function.to_owned(), 1),
-    }
+    *CHECKS.lock().get_or_insert(function, || 0) += 1;
 }
 
 pub(crate) fn checks_of(function: &str) -> u64 {
@@ -56,12 +52,12 @@ pub(crate) fn is_not_comparable(function: &str) -> bool {
 #[inline]
 pub(crate) fn record_write(place: &'static Location<'static>) {
     if is_used() {
-        WRITES.lock().insert((place.file(), place.line()));
+        WRITES.lock().get_or_insert(&(place.file(), place.line()), || ());
     }
 }
 
 pub(crate) fn has_written(file: &'static str, line: u32) -> bool {
-    WRITES.lock().contains(&(file, line))
+    WRITES.lock().get(&(file, line)).is_some()
 }
 
 /// An entry that a write of a test has left outdated. The caller of the write may still invalidate it, so the

@@ -104,10 +104,8 @@ fn run() {
     let mut alarms = lock();
     loop {
         let now = Instant::now();
-        let due: Vec<Waker> = {
-            let later = alarms.due.split_off(&(now, u64::MAX));
-            std::mem::replace(&mut alarms.due, later).into_values().collect()
-        };
+        let next_due = || Some(alarms.due.first_entry().filter(|first| first.key().0 <= now)?.remove());
+        let due: Vec<Waker> = std::iter::from_fn(next_due).collect();
         if !due.is_empty() {
             drop(alarms);
             wake_all(due);
