@@ -128,8 +128,8 @@ kinds! {
 
     AbsenceInTier => "absence_in_tier", Loads,
         "with a second tier, each tag that is invalidated ends a `None` or an empty list",
-        "State the tag of the id if the function has it as an argument. Otherwise give the entity a `collection`, \
-         and state that tag";
+        "State the tag of the id if the function returns the one row with that id. Otherwise give the entity a \
+         `collection`, and state that tag";
 
     Followed => "owner_not_asked", Loads,
         "each node loads the key by itself",

@@ -190,6 +190,8 @@ fn a_row_ends_each_list_that_states_no_narrower_tag() {
     assert_tags(|| list(2), new_row, &["club:4"]);
     assert_tags(|| outer(true), new_row, &["club:4"]);
     assert_tags(|| (of_collection(2), of_club(2)), new_row, &["club:4"]);
+    assert_tags(|| any_container(0), new_row, club);
+    assert_tags(|| any_container(2), new_row, &["club:4"]);
     assert_tags(|| of_collection(0), new_row, club);
     assert_tags(|| (of_club(0), of_club(2), page_of_club()), club, new_row);
     assert_tags(|| badges(1), &["badge%3Agold:7"], &["tenant:2", "member:7"]);

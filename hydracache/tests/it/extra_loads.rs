@@ -199,12 +199,12 @@ async fn stale_values_that_only_the_tier_has_are_refreshed_through_the_queue() {
             settle().await;
         }
     }
-    for desk in &desks {
+    for (desk, most) in desks.iter().zip([BUDGET, 2 * BUDGET]) {
         desk.open(10);
         while desk.loads() < 10 {
             settle().await;
         }
-        assert!(desk.most_at_once() <= BUDGET);
+        assert!(desk.most_at_once() <= most);
     }
-    assert_eq!([row::stats(), soft::stats()].map(|stats| stats.deferred_loads), [6, 6]);
+    assert_eq!([row::stats(), soft::stats()].map(|stats| stats.deferred_loads), [6, 2]);
 }

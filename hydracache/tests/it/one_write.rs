@@ -49,6 +49,24 @@ fn its_own_tags_spare_its_value_in_each_order() {
 }
 
 #[test]
+fn a_value_that_is_made_of_others_is_loaded_again() {
+    #[cached(name = "one_write.sum", tags = ["one_write.sum"])]
+    fn sum() -> u8 {
+        row(1)
+    }
+    #[cache_put(sum())]
+    #[invalidates(tags = ["one_write.sum"])]
+    fn save() -> u8 {
+        0
+    }
+    isolated_sync(|| {
+        assert_eq!([sum(), save(), sum()], [0; 3]);
+        row::put(1, 5).fire();
+        assert_eq!(sum(), 5);
+    });
+}
+
+#[test]
 fn a_concurrent_write_does_not() {
     let others: [fn(); 5] = [
         || other_write("one_write.row:1"),

@@ -268,10 +268,8 @@ fn callers_of_healthy_keys_with_a_soft_timeout_are_not_limited() {
         source.delay(0..6, FOREVER);
         for _ in 0..5 {
             sleep(61 * SECOND).await;
-            for id in 0..6 {
-                view(soft, source, [id]).await;
-                assert_eq!(view(soft, source, [6 + id]).await, Duration::ZERO);
-            }
+            view(soft, source, 0..6).await;
+            assert_eq!(view(soft, source, 6..12).await, Duration::ZERO);
             let ages = join_all((12..100).map(|id| view(soft, source, [id]))).await;
             assert_eq!(ages, [Duration::ZERO; 88]);
         }

@@ -22,6 +22,7 @@ static ENTITIES: OnceLock<Vec<Implied>> = OnceLock::new();
 #[derive(Debug)]
 pub(crate) struct Implied {
     pub(crate) entity: &'static str,
+    pub(crate) collection: Option<&'static str>,
     pub(crate) any_row: Tag,
     pub(crate) absence: Tag,
     /// How the tag of each id begins. This and the next two are in their plain forms.
@@ -37,7 +38,15 @@ impl Implied {
         let name = forms::plain(entity);
         let tag = |kind: &str| Tag::from(forms::stored(&[kind, &name].concat()));
         let (start_of_ids, constants, starts) = (format!("{name}:"), Vec::new(), Vec::new());
-        Self { entity, any_row: tag(ANY_ROW), absence: tag(ABSENCE), start_of_ids, constants, starts }
+        Self {
+            entity,
+            collection: None,
+            any_row: tag(ANY_ROW),
+            absence: tag(ABSENCE),
+            start_of_ids,
+            constants,
+            starts,
+        }
     }
 
     /// Adds a tag that the entity can have, such as `team:{team}`.
@@ -118,9 +127,18 @@ pub(crate) fn may_follow_from(start: &str, implied: &str) -> bool {
     }
 }
 
-/// Whether `tag` says which rows a list can have, unlike the tag of a collection.
-pub(crate) fn is_narrow(tag: &str) -> bool {
-    entity_in(tag).is_none() && !entities().iter().flat_map(|one| &one.constants).any(|own| own == tag)
+/// The entities of which the tags from a closure describe a list without a narrower tag.
+///
+/// `entity_tags` begins with the tag of the collection, and for a list it ends with that of any row. A
+/// closure may also call it for each row, and then add the collection. Any other tag at the end is a narrower
+/// one.
+pub(crate) fn open_lists(tags: &[Tag]) -> impl Iterator<Item = &'static Implied> {
+    let [first, last] = [tags.first(), tags.last()].map(|tag| tag.map(Tag::as_str));
+    let is_open = last.is_some_and(|last| {
+        entity_in(last).is_some() || entities().iter().any(|one| one.collection == Some(last))
+    });
+    let is_listed = move |one: &&Implied| tags.contains(&one.any_row) || [first, last] == [one.collection; 2];
+    entities().iter().filter(move |one| is_open && is_listed(one))
 }
 
 pub(crate) fn is_any_row(tag: &str) -> bool {
