@@ -4,6 +4,7 @@
 use std::borrow::Borrow;
 use std::collections::VecDeque;
 use std::fmt;
+use std::ops::Range;
 
 pub(crate) struct SortedMap<K, V>(VecDeque<(K, V)>);
 
@@ -57,6 +58,11 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.0.iter().map(|(_, value)| value)
     }
 
+    pub(crate) fn values_in(&self, keys: Range<K>) -> impl Iterator<Item = &V> {
+        let [start, end] = [keys.start, keys.end].map(|key| self.search(&key).unwrap_or_else(|at| at));
+        self.0.range(start..end).map(|(_, value)| value)
+    }
+
     #[inline(never)]
     fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
@@ -96,6 +102,7 @@ mod tests {
                     1 => prop_assert_eq!(own.pop_first(), tree.pop_first()),
                     _ => prop_assert_eq!(own.get_or_insert(&key, || step), tree.entry(key).or_insert(step)),
                 }
+                prop_assert!(own.values_in(key..key + 3).eq(tree.range(key..key + 3).map(|pair| pair.1)));
                 prop_assert!(own.iter().eq(&tree) && own.get(&key) == tree.get(&key));
             }
         }

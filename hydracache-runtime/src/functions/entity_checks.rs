@@ -1,7 +1,7 @@
 //! Compares the reads and writes of each entity at the start: does a write reach too little, or too much?
 
 use super::call_site::CallSite;
-use super::entity::EntityDescriptor;
+use super::entity::{EntityDescriptor, EntityFacts};
 use super::invalidator::Invalidator;
 use super::submitted;
 use super::tag_template::TagTemplate;
@@ -28,7 +28,20 @@ impl Write<'_> {
     }
 }
 
+impl EntityDescriptor {
+    #[doc(hidden)]
+    pub const fn new(facts: EntityFacts) -> Self {
+        Self { facts, check_all }
+    }
+}
+
 pub(super) fn check(problems: &Problems) {
+    if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next() {
+        (any.check_all)(problems);
+    }
+}
+
+fn check_all(problems: &Problems) {
     let attributes = submitted::invalidators();
     let function = |one: &Invalidator| (one.module(), one.function());
     let writes: Vec<_> =

@@ -1,7 +1,5 @@
 //! [`Reads`]: what a running loader has read so far.
 
-use std::collections::BTreeMap;
-
 use super::dependencies::Dependencies;
 use super::names::Kind;
 use super::of_cache::Dependency;
@@ -18,7 +16,7 @@ struct State {
     open: Option<Dependencies>,
     sealed: Option<Arc<Dependencies>>,
     /// The keys that a read without a loader has found absent, with the address of their cache.
-    absent: BTreeMap<(usize, String), (Arc<KeyVersionTable>, Dependency)>,
+    absent: foldhash::HashMap<(usize, String), (Arc<KeyVersionTable>, Dependency)>,
     has_written: bool,
 }
 
