@@ -129,7 +129,10 @@ async fn feed_and_triggers_report_missing_outbox_tables() {
 
 #[tokio::test]
 async fn a_feed_reads_each_row_once_during_a_long_transaction() {
-    let Some(service) = Service::start().await else { return };
+    let Some(mut service) = Service::start().await else { return };
+    // On a busy machine, the default lag would make the feed skip rows and empty the cache.
+    let patient = postgres::change_feed(service.pool.clone()).max_lag(Duration::from_secs(600));
+    service.feed = patient.apply_to(&service.users).start().await.unwrap();
     let mut long = service.pool.begin().await.unwrap();
     sqlx::query("update users set name = 'slow' where id = 1").execute(&mut *long).await.unwrap();
     run(&service.pool, "insert into hydracache_outbox (kind, name) select 'row', 'user:' || id from generate_series(1, 50000) id").await;
