@@ -48,8 +48,8 @@ async fn airport(database: &Database, icao: &str) -> Result<Option<Airport>, std
     Ok(database.query(&[icao.to_owned()]).await?.pop())
 }
 
-/// Many airports, in the entries of the function of one: `codes` stands for one of them there. Of the keys
-/// that the map lacks nothing is remembered, so what does not exist is in it as `None`.
+/// Many airports, in the entries of the function of one: `codes` stands for one of them there. Of the keys that the map
+/// lacks nothing is remembered, so what does not exist is in it as `None`.
 #[cached(bulk = codes, entries = airport(codes))]
 async fn airports(
     database: &Database,
@@ -61,8 +61,8 @@ async fn airports(
     Ok(all)
 }
 
-/// Many airports with entries of their own. A list does not say which key a value belongs to, so `by` does;
-/// the values come back in the order of the keys, without those that do not exist.
+/// Many airports with entries of their own. A list does not say which key a value belongs to, so `by` does; the values come
+/// back in the order of the keys, without those that do not exist.
 #[cached(name = "stops", bulk = codes, by = |stop| stop.icao.clone(), key = "{codes}", ttl = "1h")]
 async fn stops(database: &Database, codes: &[String]) -> Result<Vec<Airport>, std::io::Error> {
     database.query(codes).await

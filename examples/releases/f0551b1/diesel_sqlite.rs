@@ -1,5 +1,4 @@
-//! Diesel over an embedded SQLite database: reads that are cached, and transactions that know what they make
-//! wrong.
+//! Diesel over an embedded SQLite database: reads that are cached, and transactions that know what they make wrong.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --features diesel --bin diesel_sqlite
@@ -27,8 +26,7 @@ mod schema {
     }
 }
 
-/// A row as Diesel reads it, and an entity of the cache: its key is the code, and it carries the tag of its
-/// country.
+/// A row as Diesel reads it, and an entity of the cache: its key is the code, and it carries the tag of its country.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Queryable, Insertable, HydraCacheEntity)]
 #[diesel(table_name = airports)]
 #[hydracache(entity = "airport", tags = ["country:{country}"])]
@@ -46,8 +44,7 @@ struct Airports {
 }
 
 impl Airports {
-    /// The closure is run on the blocking pool, and only if the cache has no answer; so it takes the
-    /// connection itself.
+    /// The closure is run on the blocking pool, and only if the cache has no answer; so it takes the connection itself.
     async fn find(&self, icao: &str) -> hydracache_db::Result<Option<Airport>> {
         let (pool, code) = (self.pool.clone(), icao.to_owned());
         let read = self.cache.for_entity::<Airport>(icao.to_owned());
@@ -68,8 +65,7 @@ impl Airports {
         .await
     }
 
-    /// A transaction of Diesel, and a list: what it says is invalidated after the commit, and not at all if
-    /// there is none.
+    /// A transaction of Diesel, and a list: what it says is invalidated after the commit, and not at all if there is none.
     async fn rename(&self, icao: &str, name: &str) -> Result<(), BoxError> {
         let (Self { pool, cache }, icao, name) = (self.clone(), icao.to_owned(), name.to_owned());
         let renaming = move || {

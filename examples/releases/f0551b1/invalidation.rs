@@ -64,9 +64,8 @@ impl Table {
         self.rows().len()
     }
 
-    /// One entry by the arguments of its key, and the lists by their tag. Both are known before the body
-    /// runs, so they are invalidated as well when it panics, or when its future is dropped half-way: it may
-    /// have written by then.
+    /// One entry by the arguments of its key, and the lists by their tag. Both are known before the body runs, so they are
+    /// invalidated as well when it panics, or when its future is dropped half-way: it may have written by then.
     #[invalidates(Self::find(&airport.icao), tags = ["country:{airport.country}"])]
     async fn rename(&self, airport: &Airport, name: &str) -> Result<(), NoSuchAirport> {
         let mut rows = self.rows();

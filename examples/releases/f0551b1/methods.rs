@@ -19,8 +19,7 @@ struct Country {
     airports: BTreeMap<String, (String, String)>,
 }
 
-/// The attribute on the block tells its methods the type they belong to: they need no `name`, and each has a
-/// handle.
+/// The attribute on the block tells its methods the type they belong to: they need no `name`, and each has a handle.
 #[cached_impl(name = "country", ttl = "1h")]
 impl Country {
     fn read(code: &str) -> Result<Self, csv::Error> {
@@ -34,8 +33,8 @@ impl Country {
         Ok(Self { code: code.to_owned(), airports })
     }
 
-    /// Two countries know different cities, so what tells them apart is part of the key. Nothing is guessed:
-    /// without `receiver` this does not compile.
+    /// Two countries know different cities, so what tells them apart is part of the key. Nothing is guessed: without
+    /// `receiver` this does not compile.
     #[cached(receiver = self.code)]
     fn in_city(&self, city: &str) -> Vec<String> {
         println!("  … looking for {city} in {}", self.code);
@@ -43,8 +42,8 @@ impl Country {
         in_city.map(|(icao, _)| icao.clone()).collect()
     }
 
-    /// Codes are unique in the world: all countries may share these entries, and the receiver is no part of
-    /// the key. Only one of them knows the code, so what is not found is not remembered.
+    /// Codes are unique in the world: all countries may share these entries, and the receiver is no part of the key.
+    /// Only one of them knows the code, so what is not found is not remembered.
     #[cached(receiver = skip, none = "skip", loader)]
     async fn name(&self, icao: &str) -> Option<String> {
         println!("  … looking for {icao} in {}", self.code);

@@ -1,5 +1,4 @@
-//! A function, an attribute, a cache: the first steps, over a file of 28,298 airports that is searched line
-//! by line.
+//! A function, an attribute, a cache: the first steps, over a file of 28,298 airports that is searched line by line.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --bin quickstart
@@ -39,8 +38,7 @@ async fn find_airport(file: &str, icao: &str) -> Result<Option<Airport>, csv::Er
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    // Once, at start-up. Without it there is a default cache, so this line may wait until there is something
-    // to decide.
+    // Once, at start-up. Without it there is a default cache, so this line may wait until there is something to decide.
     Runtime::builder().cache(HydraCache::local().max_capacity(10_000).build()).install()?;
 
     println!("The first call searches the file, the second one does not:");

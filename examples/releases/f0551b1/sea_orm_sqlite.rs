@@ -1,5 +1,4 @@
-//! A service over SeaORM: cached reads by its own queries, a transaction that invalidates, and the queries
-//! that were saved.
+//! A service over SeaORM: cached reads by its own queries, a transaction that invalidates, and the queries that were saved.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --features sea-orm --bin sea_orm_sqlite

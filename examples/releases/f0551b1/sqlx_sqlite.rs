@@ -1,5 +1,4 @@
-//! A service over sqlx: reads that are cached, and writes that invalidate when, and only when, they are
-//! committed.
+//! A service over sqlx: reads that are cached, and writes that invalidate when, and only when, they are committed.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --bin sqlx_sqlite
@@ -38,8 +37,7 @@ struct Repository {
 }
 
 impl Repository {
-    /// A row by its id, which may not exist; that is remembered as well. The function still returns errors of
-    /// sqlx.
+    /// A row by its id, which may not exist; that is remembered as well. The function still returns errors of sqlx.
     async fn find(&self, icao: &str) -> sqlx::Result<Option<Airport>> {
         let query = sqlx::query_as("select icao, name, country from airports where icao = $1").bind(icao);
         Ok(self.cache.for_entity::<Airport>(icao.to_owned()).sqlx_optional(&self.pool, query).await?)
@@ -53,8 +51,7 @@ impl Repository {
         Ok(read.sqlx_all(&self.pool, query).await?)
     }
 
-    /// A write in a transaction. When it returns, nobody reads the old name from the cache; if it fails,
-    /// nothing is invalidated.
+    /// A write in a transaction. When it returns, nobody reads the old name from the cache; if it fails, nothing is invalidated.
     async fn rename(&self, icao: &str, name: &str) -> hydracache_db::Result<()> {
         let mut tx = self.cache.begin(&self.pool).await?;
         let update = sqlx::query("update airports set name = $1 where icao = $2").bind(name).bind(icao);

@@ -50,8 +50,8 @@ async fn airport(database: &Database, icao: &str) -> Result<Option<Airport>, std
 
 /// Loads many airports and shares the entries of `airport`. In `entries`, `codes` means one code.
 ///
-/// The map contains `None` for unknown codes, so that they are cached too. A code that is absent from the map
-/// is not cached.
+/// The map contains `None` for unknown codes, so that they are cached too. A code that is absent from the map is not
+/// cached.
 #[cached(bulk = codes, entries = airport(codes))]
 async fn airports(
     database: &Database,
@@ -65,8 +65,8 @@ async fn airports(
 
 /// Loads many airports into entries of its own.
 ///
-/// The function returns a list, so `by` extracts the key of each value. The result keeps the order of the
-/// keys and leaves out unknown codes.
+/// The function returns a list, so `by` extracts the key of each value. The result keeps the order of the keys and
+/// leaves out unknown codes.
 #[cached(name = "stops", bulk = codes, by = |stop| stop.icao.clone(), key = "{codes}", ttl = "1h")]
 async fn stops(database: &Database, codes: &[String]) -> Result<Vec<Airport>, std::io::Error> {
     database.query(codes).await

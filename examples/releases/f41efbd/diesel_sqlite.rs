@@ -44,8 +44,7 @@ struct Airports {
 }
 
 impl Airports {
-    /// Reads one row. On a miss, the closure runs on Tokio's blocking thread pool, so it gets its own
-    /// connection.
+    /// Reads one row. On a miss, the closure runs on Tokio's blocking thread pool, so it gets its own connection.
     async fn find(&self, icao: &str) -> hydracache_db::Result<Option<Airport>> {
         let (pool, code) = (self.pool.clone(), icao.to_owned());
         let read = self.cache.for_entity::<Airport>(icao.to_owned());
@@ -68,8 +67,7 @@ impl Airports {
 
     /// Updates a row in a Diesel transaction.
     ///
-    /// `invalidations` collects keys and tags. They are invalidated after the commit; a rollback discards
-    /// them.
+    /// `invalidations` collects keys and tags. They are invalidated after the commit; a rollback discards them.
     async fn rename(&self, icao: &str, name: &str) -> Result<(), BoxError> {
         let (Self { pool, cache }, icao, name) = (self.clone(), icao.to_owned(), name.to_owned());
         let renaming = move || {

@@ -66,8 +66,8 @@ impl Table {
 
     /// Invalidates one entry of `find` by its key, and the list of the country by its tag.
     ///
-    /// Both are known before the body runs. They are invalidated even if the body panics or its future is
-    /// dropped, because the write may have happened by then. After an `Err` too.
+    /// Both are known before the body runs. They are invalidated even if the body panics or its future is dropped,
+    /// because the write may have happened by then. After an `Err` too.
     #[invalidates(Self::find(&airport.icao), tags = ["country:{airport.country}"])]
     async fn rename(&self, airport: &Airport, name: &str) -> Result<(), NoSuchAirport> {
         let mut rows = self.rows();

@@ -98,8 +98,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let names = Country::name_cache();
     println!("  {} has the key {}", names.name(), names.key("BIKF"));
     assert_eq!(names.peek("BIKF"), Some(keflavik.clone()));
-    // Pass the instance first if the key contains the receiver, or if the call runs the method, as `refresh`
-    // does.
+    // Pass the instance first if the key contains the receiver, or if the call runs the method, as `refresh` does.
     assert!(Country::in_city_cache().invalidate(&iceland, "Akureyri").await?);
     assert_eq!(Country::in_city_cache().peek(&iceland, "Akureyri"), None);
     assert_eq!(names.refresh(&iceland, "BIKF").await, keflavik);

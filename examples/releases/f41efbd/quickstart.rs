@@ -26,8 +26,7 @@ struct Airport {
 
 /// Searches the file for one airport.
 ///
-/// The key contains only `icao`, which selects the airport. `file` is the data source and not part of the
-/// key.
+/// The key contains only `icao`, which selects the airport. `file` is the data source and not part of the key.
 #[cached(name = "airports.find", skip(file), ttl = "10m")]
 async fn find_airport(file: &str, icao: &str) -> Result<Option<Airport>, csv::Error> {
     // Yields once, as real I/O does, so that concurrent callers can run.

@@ -66,8 +66,8 @@ impl Station {
 ///
 /// - `ttl`: a value is fresh for 10 minutes.
 /// - `refresh_ahead`: a hit in the last 2 of these minutes starts a load in the background.
-/// - `stale_while_revalidate`: for 30 minutes after expiry, a call returns the old value and starts a load in
-///   the background.
+/// - `stale_while_revalidate`: for 30 minutes after expiry, a call returns the old value and starts a load in the
+///   background.
 /// - `stale_on_error`: for 6 hours after expiry, a call returns the old value if the load fails.
 /// - `retry_after`: after a failed load, the next attempt waits 1 minute.
 /// - `load_timeout`: a load that takes longer than 5 seconds ends in an error.
