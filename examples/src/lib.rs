@@ -1,4 +1,7 @@
 //! Runs the examples of the README and of the manual.
+//!
+//! No example here may use `REDIS_URL` or the cache folder, which belong to the developer. `tests/guide` runs
+//! such programs in an environment of their own.
 
 #![cfg(doctest)]
 
@@ -26,9 +29,11 @@ mod slow_source {}
 #[doc = include_str!("../../docs/guide/testing.md")]
 mod testing {}
 
-#[cfg(feature = "redis")]
 #[doc = include_str!("../../docs/guide/several_processes.md")]
 mod several_processes {}
+
+#[doc = include_str!("../../docs/guide/deploys.md")]
+mod deploys {}
 
 #[doc = include_str!("../../docs/guide/production.md")]
 mod production {}

@@ -1,5 +1,7 @@
 //! Runs the example programs and compares the last line of their output.
 
+mod guide;
+
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::{Command, Stdio};

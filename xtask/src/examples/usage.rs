@@ -13,7 +13,7 @@ use crate::servers::Servers;
 use crate::workspace;
 
 /// They serve until they are stopped, and assert nothing by themselves. They must still compile.
-const SERVICES: [&str; 4] = ["actix_diesel", "actuator", "kubernetes", "sandbox"];
+const SERVICES: [&str; 5] = ["actix_diesel", "actuator", "kubernetes", "sandbox", "users"];
 
 /// They need or start a server.
 const WITH_SERVERS: [&str; 4] = ["airports", "cluster_three_nodes", "pg_change_feed", "redis_tier"];

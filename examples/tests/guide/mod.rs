@@ -1,0 +1,31 @@
+//! The programs and recipes of the guide that a documentation test cannot run.
+#![allow(clippy::unwrap_used, reason = "a test may unwrap")]
+
+mod command;
+mod computations;
+#[cfg(feature = "redis")]
+mod renamed_tag;
+#[cfg(feature = "redis")]
+mod service;
+#[cfg(feature = "redis")]
+#[path = "../../../hydracache-cluster/tests/redis/shared.rs"]
+mod shared;
+
+/// The code blocks of a page whose fence names exactly this language.
+fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
+    let fenced = page.split("```").skip(1).step_by(2);
+    fenced.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+/// A program without its opening comment.
+fn code(source: &str) -> &str {
+    source.split_once("\n\n").unwrap().1
+}
+
+/// Passes the words of each command in the page's terminal session to `run`, and compares the output.
+fn replay(page: &str, mut run: impl FnMut(&[&str]) -> String) {
+    for step in blocks(page, "console")[0].strip_prefix("$ ").unwrap().split("$ ") {
+        let (command, shown) = step.split_once('\n').unwrap();
+        assert_eq!(run(&command.split(' ').collect::<Vec<_>>()).trim(), shown.trim(), "{command}");
+    }
+}

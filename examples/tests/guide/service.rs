@@ -1,0 +1,139 @@
+//! The service, in real processes on one Redis.
+
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
+use std::process::{Child, Command, Stdio};
+use std::thread;
+
+use super::{blocks, code, replay, shared};
+
+const SERVICE: &str = include_str!("../../../docs/guide/service.md");
+const SEVERAL: &str = include_str!("../../../docs/guide/several_processes.md");
+
+#[test]
+fn the_blocks_of_the_pages_make_up_the_program() {
+    let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
+    let service = blocks(SERVICE, "rust,ignore").join("\n");
+    let service = service.replace(".nest_service", &format!("{layer}        .nest_service"));
+    assert_eq!([&service, install, middleware].join("\n"), code(include_str!("../../src/bin/users.rs")));
+}
+
+#[test]
+fn two_replicas_answer_as_the_pages_show() {
+    let Some(site) = Site::new() else { return };
+    let replicas = [site.start(&[]), site.start(&[])];
+    let curl = |command: &[&str]| {
+        let (host, path) = command.last().unwrap().split_once('/').unwrap();
+        let replica = &replicas[usize::from(host.ends_with(":3001"))];
+        match command {
+            ["curl", _] => replica.get(path),
+            ["curl", "-X", "PUT", "-d", name, _] => replica.put(path, name),
+            _ => panic!("unknown command: {command:?}"),
+        }
+    };
+    replay(SERVICE, curl);
+    replay(SEVERAL, curl);
+
+    let [writer, reader] = &replicas;
+    let has_new_row = || ["users", "users/8"].map(|path| reader.get(path).contains("Edsger"));
+    assert_eq!(has_new_row(), [false; 2]);
+    writer.put("users/8", "Edsger");
+    assert_eq!(has_new_row(), [true; 2]);
+    assert!(reader.get("cache/ui/").starts_with("<!"));
+}
+
+#[tokio::test]
+async fn a_deploy_with_caching_off_first_leaves_no_old_value() {
+    for switch in ["HYDRACACHE_ENABLED", "HYDRACACHE_FUNCTIONS__USERS_GET__ENABLED"] {
+        let Some(site) = Site::new() else { return };
+        let first_step = site.start(&[(switch, "false")]);
+        site.write_as_old_release("Ada").await;
+        assert!(first_step.get("users/7").contains("Ada"));
+        site.write_as_old_release("Grace").await;
+        assert!(first_step.get("users/7").contains("Grace"), "{switch}");
+        site.write_as_old_release("Edsger").await;
+
+        let second_step = site.start(&[]);
+        assert!(second_step.get("users/7").contains("Edsger"), "{switch}");
+        first_step.put("users/7", "Barbara");
+        assert!(second_step.get("users/7").contains("Barbara"), "{switch}");
+    }
+}
+
+/// A database and a prefix that no other test uses.
+struct Site {
+    folder: tempfile::TempDir,
+    redis: String,
+    name: String,
+}
+
+impl Site {
+    fn new() -> Option<Self> {
+        let name = format!("test-{}", fastrand::u64(..));
+        Some(Self { redis: shared::redis()?, folder: tempfile::tempdir().unwrap(), name })
+    }
+
+    fn database(&self) -> String {
+        format!("sqlite:{}?mode=rwc", self.folder.path().join("users.db").display())
+    }
+
+    /// Replaces each variable that the service reads, so that it never gets those of the developer.
+    fn start(&self, settings: &[(&str, &str)]) -> Replica {
+        let mut program = Command::new(env!("CARGO_BIN_EXE_users"));
+        program.env("DATABASE_URL", self.database()).env("REDIS_URL", &self.redis);
+        program.env("APP_ENV", &self.name).env("LISTEN", "127.0.0.1:0").envs(settings.iter().copied());
+        let mut process = program.stdout(Stdio::piped()).spawn().unwrap();
+        let mut log = BufReader::new(process.stdout.take().unwrap()).lines().map(Result::unwrap);
+        let host = log.find_map(|line| line.strip_prefix("listening on http://").map(str::to_owned));
+        thread::spawn(move || log.for_each(|line| println!("{line}")));
+        Replica { process, host: host.expect("the service starts") }
+    }
+
+    /// A release without the attributes only runs the statement.
+    async fn write_as_old_release(&self, name: &str) {
+        let db = sqlx::SqlitePool::connect(&self.database()).await.unwrap();
+        sqlx::query("replace into users values (7, $1)").bind(name).execute(&db).await.unwrap();
+        db.close().await;
+    }
+}
+
+struct Replica {
+    process: Child,
+    host: String,
+}
+
+impl Replica {
+    fn get(&self, path: &str) -> String {
+        self.request("GET", path, "")
+    }
+
+    /// On a busy machine, a write can outlast the `tier_timeout`. Only a confirmed one binds other replicas.
+    fn put(&self, path: &str, name: &str) -> String {
+        for _ in 0..1000 {
+            let before = self.unconfirmed_writes();
+            let answer = self.request("PUT", path, name);
+            if self.unconfirmed_writes() == before {
+                return answer;
+            }
+        }
+        panic!("Redis confirms no write");
+    }
+
+    fn unconfirmed_writes(&self) -> String {
+        let metrics = self.get("cache/metrics");
+        metrics.lines().find(|line| line.starts_with("hydracache_unconfirmed_writes_total")).unwrap().into()
+    }
+
+    fn request(&self, method: &str, path: &str, body: &str) -> String {
+        let mut connection = TcpStream::connect(&self.host).unwrap();
+        let headers = format!("host: {}\r\ncontent-length: {}", self.host, body.len());
+        write!(connection, "{method} /{path} HTTP/1.0\r\n{headers}\r\n\r\n{body}").unwrap();
+        io::read_to_string(connection).unwrap().split_once("\r\n\r\n").unwrap().1.to_owned()
+    }
+}
+
+impl Drop for Replica {
+    fn drop(&mut self) {
+        let _ = (self.process.kill(), self.process.wait());
+    }
+}
