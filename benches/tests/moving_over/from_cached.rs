@@ -68,7 +68,7 @@ macro_rules! pairs {
 pairs! {
     id;
     concurrent: concurrent_cached(shards = 4) => cached(), [1, 1, 2, 2];
-    one_value: once() => cached(key = "all", skip(id)), [1; 4];
+    one_value: once() => cached(max_capacity = 1, independent, key = "all", skip(id)), [1; 4];
     name: cached(name = "USERS") => cached(name = "users"), [1, 1, 2, 2];
     seconds: cached(ttl_secs = 60) => cached(ttl = "60s"), [1, 1, 2, 2];
     duration: cached(ttl = "Duration::from_secs(60)") => cached(ttl = Duration::from_secs(60)), [1, 1, 2, 2];

@@ -6,13 +6,19 @@
 mod from_cached;
 mod from_others;
 
+/// The sections about libraries that this package does not have.
+const ONLY_OUR_SIDE: [&str; 4] = ["Version 0.x", "From `memoize`", "From Spring", "From FusionCache"];
+
 #[test]
 fn all_rust_code_of_the_tables_is_tested() {
     let dense = |code: &str| code.replace([' ', '\n', '\\'], "").replace(",crate=::hydracache", "");
-    let tests = dense(concat!(include_str!("from_cached.rs"), include_str!("from_others.rs")));
-    let page = include_str!("../../../docs/reference/moving_over.md");
-    let (rust, other_languages) = page.split_once("# From Spring").unwrap();
-    for (text, first_column) in [(rust, 0), (other_languages, 1)] {
+    let tests = dense(concat!(
+        include_str!("from_cached.rs"),
+        include_str!("from_others.rs"),
+        include_str!("../../../hydracache/tests/it/moving_over.rs"),
+    ));
+    for text in include_str!("../../../docs/reference/moving_over.md").split("## ") {
+        let first_column = usize::from(ONLY_OUR_SIDE.iter().any(|heading| text.starts_with(heading)));
         let rows = text.lines().filter(|line| line.starts_with("| `"));
         for cell in rows.flat_map(|row| row.split(" | ").take(2).skip(first_column)) {
             for code in cell.split('`').skip(1).step_by(2) {

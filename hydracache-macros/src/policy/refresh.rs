@@ -30,6 +30,10 @@ struct Setting {
     duration: DurationValue,
 }
 
+/// A policy has no option `stale_if` of its own.
+const ONLY_OUTAGES: &str = "if an error can be an answer such as \"not allowed\", move these options into \
+    `refresh = RefreshPolicy::new()`, and add its `stale_if`";
+
 const STALE_ON_ERROR: &str = "stale_on_loader_error";
 const WINDOWS: [&str; 3] = ["refresh_ahead", "stale_while_revalidate", STALE_ON_ERROR];
 
@@ -103,11 +107,11 @@ impl Refresh {
             errors.at(soft.span, SOFT_TIMEOUT_TOO_LONG);
         }
         if let (Some(soft), None) = (self.get("soft_timeout"), self.get(STALE_ON_ERROR)) {
-            errors.on(&soft.option, SOFT_TIMEOUT_WITHOUT_STALE);
+            errors.on(&soft.option, format!("{SOFT_TIMEOUT_WITHOUT_STALE}; {ONLY_OUTAGES}"));
         }
         let windows: Vec<&Setting> = WINDOWS.into_iter().filter_map(|window| self.get(window)).collect();
         if let (Some(retry), true) = (self.get("retry_after"), windows.is_empty()) {
-            errors.on(&retry.option, RETRY_AFTER_WITHOUT_STALE);
+            errors.on(&retry.option, format!("{RETRY_AFTER_WITHOUT_STALE}; {ONLY_OUTAGES}"));
         }
         for Setting { option, .. } in windows.into_iter().filter(|_| has_no_ttl) {
             let message =

@@ -34,6 +34,8 @@ mod many_keys;
 mod many_rows;
 mod methods;
 mod moved_types;
+#[cfg(feature = "test-util")]
+mod moving_over;
 mod name_collisions;
 mod nested;
 mod number_keys;

@@ -38,4 +38,37 @@ fn post(viewer: u64) -> u64 {
     viewer
 }
 
+// `cached` 0.x
+#[cached(
+    time = 60,
+    time_refresh = true,
+    unbound,
+    sync_writes = true,
+    type = "SizedCache<u64, u64>",
+    create = "{ SizedCache::with_size(100) }",
+    sync_to_disk_on_cache_change = true,
+    connection_config = "sled::Config::new()",
+)]
+fn price(id: u64) -> u64 {
+    id
+}
+
+// `memoize`
+#[cached(
+    Capacity: 100,
+    TimeToLive: Duration::from_secs(60),
+    Ignore: trace,
+    SharedCache,
+    CustomHasher: FxHashMap,
+    HasherInit: FxHashMap::default(),
+)]
+fn stock(id: u64, trace: u64) -> u64 {
+    id + trace
+}
+
+#[hydracache::cached_impl(time_to_live = "60s")]
+impl Shop {}
+
+struct Shop;
+
 fn main() {}
