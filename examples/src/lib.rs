@@ -58,6 +58,12 @@ mod attributes {}
 #[doc = include_str!("../../docs/reference/audit.md")]
 mod audit {}
 
+#[doc = include_str!("../../docs/reference/bulk.md")]
+mod bulk {}
+
+#[doc = include_str!("../../docs/reference/keys.md")]
+mod keys {}
+
 #[doc = include_str!("../../docs/reference/nested.md")]
 mod nested {}
 

@@ -44,7 +44,7 @@ mod fault_injection;
 #[cfg(feature = "http")]
 mod network;
 #[cfg(feature = "http")]
-/// How to deploy, watch and recover a cluster: see `docs/operations/cluster.md` in the repository.
+/// How to deploy, watch and recover a cluster: see `hydracache::manual::operations::cluster`.
 pub mod operation {}
 pub mod raft;
 pub mod registry;

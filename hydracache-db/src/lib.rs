@@ -184,7 +184,7 @@ pub use hydracache_runtime::{CacheEntity, HydraCache, IgnoreCase, RefreshOptions
 pub use query::{DbMany, DbQuery, PreparedQuery, PreparedQueryPolicy, QueryCachePolicy};
 pub use transaction::{BeginTransaction, DbTransaction, DriverTransaction, Invalidations};
 
-/// Pools, followers, triggers and permissions: see `docs/operations/databases.md` in the repository.
+/// Pools, followers, triggers and permissions: see `hydracache::manual::operations::databases`.
 pub mod production {}
 
 /// What `#[derive(HydraCacheEntity)]` generates paths to, in crates that depend on this one but not on

@@ -1,5 +1,5 @@
 //! The audit compares hits with their source, and so finds the invalidation that somebody forgot.
 //!
-//! See `docs/reference/audit.md` in the repository.
+#![cfg_attr(all(doc, not(doctest)), doc = hydracache_macros::manual_page!(docs/reference/audit))]
 
 pub use hydracache_runtime::{Audit, AuditCoverage, AuditFinding, AuditReport, AuditedFunction};

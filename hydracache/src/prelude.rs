@@ -14,10 +14,13 @@
 //! ```
 
 pub use hydracache_macros::{
-    HydraCacheEntity, KeySegment, cache_put, cacheable, cacheable_infallible, cached, cached_defaults,
-    cached_impl, invalidates,
+    HydraCacheEntity, KeySegment, cache_put, cacheable, cacheable_infallible, cached_defaults, cached_impl,
+    invalidates,
 };
 pub use hydracache_runtime::{
     CacheEntity, CacheOptions, CacheResult, Cached, HydraCache, IgnoreCase, KeySegment, LoadError,
     RefreshOptions, Runtime, Tag, TypedCache,
 };
+
+#[doc(inline)]
+pub use crate::cached;
