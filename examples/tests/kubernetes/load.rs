@@ -73,6 +73,13 @@ impl Load {
         }
     }
 
+    pub(crate) fn is_cached_everywhere(&self) -> bool {
+        let (endpoints, read) =
+            (self.endpoints.lock().unwrap().clone(), |pod| request("GET", pod, "/times/kept"));
+        !endpoints.is_empty()
+            && endpoints.into_iter().all(|pod| read(pod).is_some_and(|first| read(pod) == Some(first)))
+    }
+
     pub(crate) fn assert_mostly_cached(&self) {
         println!("{self:?}");
         assert!(10 * self.cached.load(Ordering::SeqCst) >= 9 * self.reads.load(Ordering::SeqCst), "{self:?}");

@@ -7,6 +7,8 @@
 
 mod load;
 mod pods;
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;
 
 use pods::Pods;
 
@@ -19,7 +21,11 @@ fn started(workload: &str, replicas: u32) -> Pods {
 
 fn assert_unharmed(pods: &mut Pods) {
     pods.settle();
-    pods.load.assert_mostly_cached();
+    // The share depends on how long the elections take.
+    if speed::is_checked() {
+        pods.load.assert_mostly_cached();
+    }
+    pods.until("each pod answers from its cache", 60, |pods| pods.load.is_cached_everywhere());
     assert_eq!(pods.restarts, 0);
 }
 

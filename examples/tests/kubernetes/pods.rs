@@ -181,9 +181,9 @@ impl Pods {
     }
 
     pub(crate) fn until(&mut self, what: &str, seconds: u64, holds: impl Fn(&Self) -> bool) {
-        let begin = Instant::now();
+        let (begin, limit) = (Instant::now(), crate::speed::limit(Duration::from_secs(seconds)));
         while !holds(self) {
-            assert!(begin.elapsed().as_secs() < seconds, "{what}: {:#?}", self.actuators("cluster"));
+            assert!(begin.elapsed() < limit, "{what}: {:#?}", self.actuators("cluster"));
             thread::sleep(PROBE_EVERY);
             self.running = std::mem::take(&mut self.running)
                 .into_iter()

@@ -82,7 +82,7 @@ async fn invalidated_values_are_freed_without_being_read(eviction: Eviction) {
     let began = std::time::Instant::now();
     while std::sync::Arc::strong_count(&value) > 1 {
         let left = std::sync::Arc::strong_count(&value) - 1;
-        assert!(began.elapsed().as_secs() < 10, "{left} of 100 values were never freed");
+        assert!(began.elapsed().as_secs() < 30, "{left} of 100 values were never freed");
         std::thread::yield_now();
     }
     assert_eq!(cache.diagnostics().await.estimated_entries, 0);

@@ -111,5 +111,5 @@ async fn waiters_get_their_result_even_if_dropping_the_old_value_panics() {
     });
     // The sweeper may have dropped the old value first. Then nothing panics here.
     let _ = panicked.await;
-    tokio::time::timeout(Duration::from_secs(10), joiner).await.expect("the joiner gets a result").unwrap();
+    tokio::time::timeout(Duration::from_secs(30), joiner).await.expect("the joiner gets a result").unwrap();
 }

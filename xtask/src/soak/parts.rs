@@ -178,6 +178,7 @@ const SPEED: &[Job] = &[
     ),
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
     timed("the report of a lost voter", "owner_loads", &["the_others_name_a_voter"]),
+    timed("hits while pods roll and scale", "kubernetes", &["_rolls", "_scales"]),
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
     timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),
     Job::tests("writes to a full outbox", "feeds", FULL_OUTBOX),

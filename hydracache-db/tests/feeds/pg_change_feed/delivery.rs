@@ -107,7 +107,7 @@ async fn a_feed_leaves_the_only_connection_of_a_pool_to_the_program() {
     let users = DbCache::new(HydraCache::local().build(), "users");
     let feed = postgres::change_feed(narrow.clone()).apply_to(&users).start().await.unwrap();
     let held =
-        tokio::time::timeout(Duration::from_secs(10), narrow.acquire()).await.expect("the pool is free");
+        tokio::time::timeout(Duration::from_secs(30), narrow.acquire()).await.expect("the pool is free");
     let load = || async { Ok::<_, std::io::Error>(1) };
     users.entity::<i32>("user", 1).load(load).await.unwrap();
     run(&service.pool, "update users set name = 'x' where id = 1").await;

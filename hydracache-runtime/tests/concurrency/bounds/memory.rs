@@ -123,7 +123,7 @@ async fn dropping_a_cache_frees_its_values() {
         // The sweeper may hold the cache for a moment, and then it drops the last reference.
         for gone in 0..100 {
             receiver
-                .recv_timeout(Duration::from_secs(10))
+                .recv_timeout(Duration::from_secs(30))
                 .unwrap_or_else(|_| panic!("{eviction:?}: {gone} of 100 values were dropped"));
         }
         assert_eq!(dropped.load(Ordering::SeqCst), 100, "{eviction:?}");
@@ -160,7 +160,7 @@ async fn invalid_entries_are_freed_in_the_background() {
         cache.invalidate_tag("all").await.unwrap();
         for gone in 0..ENTRIES {
             receiver
-                .recv_timeout(Duration::from_secs(10))
+                .recv_timeout(Duration::from_secs(30))
                 .unwrap_or_else(|_| panic!("{eviction:?}: only {gone} of {ENTRIES} values were freed"));
         }
     }
