@@ -10,6 +10,7 @@ macro_rules! db_suite {
                 a_missing_required_row_is_an_error_and_not_cached,
                 an_empty_list_is_cached_until_it_is_invalidated,
                 reads_on_a_connection_use_the_same_entries,
+                rows_are_cached_and_invalidated_over_a_unix_socket,
             }
             errors {
                 a_database_error_is_reported_and_not_cached,

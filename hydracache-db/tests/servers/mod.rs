@@ -111,3 +111,33 @@ pub(crate) fn sqlite() -> (String, tempfile::TempDir) {
     let folder = tempfile::tempdir().unwrap();
     (format!("sqlite://{}?mode=rwc", folder.path().join("data.db").display()), folder)
 }
+
+/// The folder with the Unix socket of the PostgreSQL that has this URL.
+#[cfg(any(feature = "sqlx-postgres", feature = "sea-orm-postgres"))]
+pub(crate) async fn postgres_socket(url: &str) -> Option<String> {
+    let pool = sqlx::PgPool::connect(url).await.unwrap();
+    let folders: String = sqlx::query_scalar("show unix_socket_directories").fetch_one(&pool).await.unwrap();
+    let folder = folders.split(',').next().unwrap();
+    is_here(&format!("{folder}/.s.PGSQL.{}", pool.connect_options().get_port())).then(|| folder.to_owned())
+}
+
+/// The same database over the Unix socket of PostgreSQL, MySQL or MariaDB.
+#[cfg(all(feature = "sqlx-postgres", feature = "sqlx-mysql"))]
+pub(crate) async fn over_socket(url: &str) -> Option<String> {
+    if url.starts_with("postgres") {
+        return Some(format!("{url}?host={}", postgres_socket(url).await?));
+    }
+    let pool = sqlx::MySqlPool::connect(url).await.unwrap();
+    let socket: String = sqlx::query_scalar("select @@socket").fetch_one(&pool).await.unwrap();
+    is_here(&socket).then(|| format!("{url}?socket={socket}"))
+}
+
+/// A server in a container has its socket there. CI starts its own servers.
+fn is_here(socket: &str) -> bool {
+    let exists = std::path::Path::new(socket).exists();
+    if !exists {
+        assert!(std::env::var_os("HYDRACACHE_TEST_ALL_SERVERS").is_none(), "there is no socket `{socket}`");
+        eprintln!("skipped: the socket `{socket}` of the server is not on this machine");
+    }
+    exists
+}

@@ -73,3 +73,14 @@ pub(crate) async fn reads_on_a_connection_use_the_same_entries<A: Adapter>(suite
     assert_eq!(on_connection(9).await, None);
     assert_eq!(suite.adapter.rows_read(), 2);
 }
+
+pub(crate) async fn rows_are_cached_and_invalidated_over_a_unix_socket<A: Adapter>(suite: Suite<A>) {
+    if !A::KIND.has_server() {
+        return not_applicable("SQLite has no socket");
+    }
+    let Some(suite) = suite.over_socket().await else { return };
+    assert_eq!([suite.name(1).await, suite.name(1).await], ["Ada", "Ada"]);
+    assert_eq!(suite.adapter.rows_read(), 1);
+    suite.transact(Write::rename(1, "Augusta"), End::Commit).await.unwrap();
+    assert_eq!(suite.name(1).await, "Augusta");
+}

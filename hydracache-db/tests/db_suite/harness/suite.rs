@@ -45,6 +45,12 @@ impl<A: Adapter> Suite<A> {
         A::connect(&self.database.url, 1, acquire_timeout.unwrap_or(TIMEOUT)).await
     }
 
+    /// Connects to the same database over the Unix socket of its server.
+    pub(crate) async fn over_socket(self) -> Option<Self> {
+        let url = super::servers::over_socket(&self.database.url).await?;
+        Some(Self { adapter: A::connect(&url, 8, TIMEOUT).await, ..self })
+    }
+
     pub(crate) fn other_program(&self) -> &OtherProgram {
         &self.database.other_program
     }

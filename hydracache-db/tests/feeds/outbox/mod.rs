@@ -149,6 +149,18 @@ fn run(test: std::pin::Pin<Box<dyn Future<Output = ()>>>) {
         .block_on(test);
 }
 
+#[test]
+fn a_follower_works_over_the_socket_of_mysql_and_mariadb() {
+    run(Box::pin(async {
+        for url in [servers::mariadb().await, servers::mysql().await].into_iter().flatten() {
+            let Some(url) = servers::over_socket(&url).await else { continue };
+            let pool = sqlx::MySqlPool::connect(&url).await.unwrap();
+            outbox::migrate(&pool).await.unwrap();
+            follower::a_commit_invalidates_in_another_process(pool).await;
+        }
+    }));
+}
+
 on_each_database!(tables_of_format_1 => {
     upgrade:
         old_tables_give_one_error_that_names_migrate,

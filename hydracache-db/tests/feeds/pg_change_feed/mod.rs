@@ -9,6 +9,7 @@ mod own_server;
 mod poolers;
 mod restore;
 mod schema_changes;
+mod socket;
 use crate::servers;
 mod tenants;
 mod tls;
