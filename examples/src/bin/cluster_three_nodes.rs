@@ -59,7 +59,7 @@ async fn join(node_id: &str, folder: &Path, seeds: &[String]) -> Outcome<Arc<Hyd
         .log_file(folder.join(format!("{node_id}.log")))
         .start()
         .await?;
-    let cache = cluster.member_cache().start().await?;
+    let cache = cluster.member_cache().join_in_background().start().await?;
     Runtime::builder().cache(cache).provide::<Path>(folder.into()).install()?;
     Ok(cluster)
 }
@@ -84,7 +84,8 @@ async fn be_a_node(node_id: &str, folder: &Path, seeds: &[String]) -> Outcome {
             ["is_ready", nodes] => {
                 let known =
                     cluster.membership().nodes().owners().filter(|node| !node.loaders().is_empty()).count();
-                println!("{}", cluster.has_lease() && known.to_string() == nodes);
+                let has_joined = Runtime::current().default_cache().cluster_diagnostics().is_some();
+                println!("{}", has_joined && cluster.has_lease() && known.to_string() == nodes);
             }
             _ => return Err(format!("unknown command: {line}").into()),
         }

@@ -8,14 +8,14 @@ use std::error::Error;
 use std::future::pending;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::routing::get;
 use hydracache::actuator::{self, HydraCacheActuator};
-use hydracache::{Runtime, RuntimeBuilder, cached};
+use hydracache::{Runtime, cached};
 use hydracache_cluster::HydraCluster;
 use tokio::net::TcpListener;
 
@@ -63,17 +63,13 @@ async fn start_node(ip: IpAddr) -> Result<Arc<HydraCluster>> {
 }
 
 async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
-    let alive = Router::new()
-        .route("/alive", get(async |node: State<Arc<HydraCluster>>| status(!node.needs_restart())));
-    let runtime = tokio::select! {
-        runtime = join(cluster) => runtime?,
-        ended = listen(ip, alive.clone().with_state(Arc::clone(cluster))) => return ended,
-    };
+    let runtime = Runtime::builder().cluster_cache(cluster.member_cache().join_in_background()).await?;
     // With caching switched off, the pod serves without its cluster.
     let is_off = !runtime.install()?.is_enabled();
     let read = async |Path(key): Path<String>| format!("{}\n", loaded_at(key).await);
     let invalidate = async |Path(key): Path<String>| status(loaded_at::invalidate(key).await.is_ok());
-    let routes = alive
+    let routes = Router::new()
+        .route("/alive", get(async |node: State<Arc<HydraCluster>>| status(!node.needs_restart())))
         .route("/times/{key}", get(read).delete(invalidate))
         .route(
             "/ready",
@@ -88,17 +84,6 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
     tokio::select! {
         ended = operators => Ok(ended?),
         ended = public => ended,
-    }
-}
-
-/// Does not give up: pods that crash in turns would never all be there to found a cluster.
-async fn join(cluster: &Arc<HydraCluster>) -> Result<RuntimeBuilder> {
-    loop {
-        match Runtime::builder().cluster_cache(cluster.member_cache()).await {
-            Err(error) if !cluster.needs_restart() => eprintln!("{error}"),
-            joined => return Ok(joined?),
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 

@@ -68,6 +68,8 @@ const SIGN_OFF: Duration = Duration::from_secs(5);
 /// # Deployment
 ///
 /// - Use at least three nodes, so that one can fail. A cluster of two has one voter, and needs that one.
+/// - With [`join_in_background`](ClusterBuilder::join_in_background), a service also starts while its cluster
+///   is down.
 /// - Call [`stop`](Self::stop) before the process exits. It gives the vote of the node to another one.
 /// - Restart one node after the other, and wait for [`is_ready`](Self::is_ready).
 ///
@@ -172,7 +174,7 @@ impl HydraCluster {
         let begin = Instant::now();
         if !self.sign_off().await {
             tracing::warn!(
-                "this node stops, but cannot tell the cluster that all its invalidations have arrived; the other nodes will flush their caches"
+                "this node stops, but cannot tell the cluster that all its invalidations have arrived; the other nodes will flush their caches if it had joined, and may keep old values if not"
             );
         }
         if !self.hand_over(HAND_OVER.saturating_sub(begin.elapsed())).await {
@@ -208,13 +210,17 @@ impl HydraCluster {
         let (shared, inputs, behind) =
             (Arc::clone(&self.shared), self.inputs.clone(), Arc::clone(&self.buses_behind));
         let signed_off = async move {
-            let mut was_idle = false;
-            while shared.registry.borrow().node_of(shared.process).is_some() {
+            let (mut was_idle, mut has_asked) = (false, false);
+            loop {
                 // Twice, because a bus is also idle for a moment between two messages.
                 let is_idle = behind.load(Ordering::SeqCst) == 0;
                 if std::mem::replace(&mut was_idle, is_idle) && is_idle {
                     // After an error, the next round repeats it.
-                    let _ = inputs.send(Input::Leave);
+                    has_asked |= inputs.send(Input::Leave).is_ok();
+                }
+                // A node that is still joining is not in the registry either, but may have invalidations.
+                if has_asked && shared.registry.borrow().node_of(shared.process).is_none() {
+                    return;
                 }
                 sleep(TICK / 4).await;
             }
@@ -290,7 +296,12 @@ impl ClusterControlPlane for HydraCluster {
         let process = self.shared.process;
         self.wait_for(|registry| registry.node_of(process).is_some(), "admit").await?;
         // Its functions follow when the runtime is installed.
-        self.inputs.send(Input::Ready(self.answering.names()))?;
+        let names = self.answering.names();
+        self.inputs.send(Input::Ready(names.clone()))?;
+        // While the node joins in the background, `serve` may have run in between.
+        if self.answering.names() != names {
+            self.inputs.send(Input::Ready(self.answering.names()))?;
+        }
         let node = self.shared.registry.borrow().node_of(process).cloned();
         node.ok_or_else(|| CacheError::Backend("another process has joined as this node"))
     }

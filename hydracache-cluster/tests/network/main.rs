@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod background;
 mod bad_input;
 mod certificates;
 mod clients;

@@ -9,7 +9,7 @@ use crate::log;
 use crate::nodes::{Node, settings, three};
 
 /// Two addresses at which nobody listens.
-fn free_addresses() -> [String; 2] {
+pub(crate) fn free_addresses() -> [String; 2] {
     let listeners = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
     listeners.map(|listener| listener.local_addr().unwrap().to_string())
 }

@@ -20,7 +20,8 @@ impl HydraCache {
         ClusterBuilder::new(ClusterRole::Client)
     }
 
-    /// The state of this cache as a node of its cluster. `None` if it was not built for a cluster.
+    /// The state of this cache as a node of its cluster. `None` if it was not built for a cluster, or has not
+    /// joined it yet.
     pub fn cluster_diagnostics(&self) -> Option<ClusterDiagnostics> {
         session(&self.engine)?.diagnostics()
     }

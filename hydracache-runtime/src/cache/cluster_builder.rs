@@ -6,9 +6,10 @@ use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
+use crate::engine::Initiator;
 use crate::sharing::cluster::{
     ClusterCandidate, ClusterControlPlane, ClusterDiscovery, ClusterGeneration, ClusterRole, FencedBus,
-    InMemoryCluster, InMemoryClusterDiscovery, Session,
+    InMemoryCluster, InMemoryClusterDiscovery, LeaseOnceJoined, Session,
 };
 use crate::sharing::{enter_cluster, link};
 
@@ -42,6 +43,7 @@ pub struct ClusterBuilder {
     bootstrap: Vec<String>,
     candidate: ClusterCandidate,
     near_ttl: Duration,
+    joins_in_background: bool,
 }
 
 impl ClusterBuilder {
@@ -54,6 +56,7 @@ impl ClusterBuilder {
             bootstrap: Vec::new(),
             candidate: ClusterCandidate::new("", role),
             near_ttl: Duration::MAX,
+            joins_in_background: false,
         }
     }
 
@@ -148,6 +151,35 @@ impl ClusterBuilder {
         self
     }
 
+    /// Lets [`start`](Self::start) return at once, so that a service also starts while its cluster is down.
+    /// The node keeps trying to join.
+    ///
+    /// Until it has joined, it acts like a node that is cut off. Each read loads from the source, and the
+    /// health report is degraded. Its invalidations are not confirmed, and are sent when it reaches the
+    /// cluster. [`cluster_diagnostics`](HydraCache::cluster_diagnostics) returns `None`. When the node joins,
+    /// it drops all that it has stored so far.
+    ///
+    /// # Risk
+    ///
+    /// A wrong seed or token no longer stops the start, so alert on the health report. If the other nodes
+    /// have a working cluster, they miss the writes of this one until it joins. If it exits before that, they
+    /// keep the old values until these expire.
+    ///
+    /// ```
+    /// use std::sync::Arc;
+    /// use hydracache_runtime::{HydraCache, InMemoryCluster, Runtime};
+    ///
+    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
+    /// let member = HydraCache::member().shared_cluster(Arc::new(InMemoryCluster::new("shop"))).node_id("a");
+    /// Runtime::builder().cluster_cache(member.join_in_background()).await?.install()?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn join_in_background(mut self) -> Self {
+        self.joins_in_background = true;
+        self
+    }
+
     /// Builds the cache and joins the cluster.
     ///
     /// A cache that is switched off, for example by `HYDRACACHE_ENABLED=false`, returns at once and joins in
@@ -157,7 +189,9 @@ impl ClusterBuilder {
     ///
     /// [`Configuration`](ErrorKind::Configuration) for invalid settings, with a list of all of them.
     /// [`NodeReplaced`](ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
-    /// Errors of the cluster and of the discovery.
+    /// Errors of the cluster and of the discovery. With
+    /// [`join_in_background`](Self::join_in_background), only invalid settings are an error, and the health
+    /// report has the others.
     ///
     /// # Cancellation
     ///
@@ -169,8 +203,11 @@ impl ClusterBuilder {
             let message = format!("the node `{node}` has invalid settings:\n  - {}", problems.join("\n  - "));
             return Err(Error::new(ErrorKind::Configuration, message));
         };
-        let (bus, lease) = (control_plane.invalidation_bus(), control_plane.lease());
+        let (bus, mut lease) = (control_plane.invalidation_bus(), control_plane.lease());
         let session = Arc::new(Session::new(control_plane, self.discovery, self.bootstrap));
+        if self.joins_in_background {
+            lease = Some(Arc::new(LeaseOnceJoined { session: Arc::clone(&session), lease }));
+        }
         // Receives invalidations before it joins, so it misses none.
         let cache = self
             .local
@@ -179,8 +216,17 @@ impl ClusterBuilder {
             .lease(lease)
             .near_ttl(self.near_ttl)
             .try_build()?;
-        match link(&cache.engine).filter(|_| cache.engine.validity.is_off()) {
-            Some(link) => link.continue_in_background(Arc::clone(&session).keep_joining(self.candidate)),
+        match link(&cache.engine).filter(|_| self.joins_in_background || cache.engine.validity.is_off()) {
+            Some(link) => {
+                // While there was no cluster, nobody could tell this node of writes.
+                let engine = Arc::downgrade(&cache.engine);
+                let flush = move || {
+                    if let Some(engine) = engine.upgrade().filter(|engine| !engine.validity.is_off()) {
+                        engine.flush(Initiator::Node("cluster"));
+                    }
+                };
+                link.continue_in_background(Arc::clone(&session).keep_joining(self.candidate, flush));
+            }
             None => session.join(self.candidate).await?,
         }
         enter_cluster(&cache.engine, session);

@@ -59,8 +59,9 @@ impl Check {
 impl Insight {
     /// Whether the caches work, and the warnings about functions.
     pub fn health(&self) -> HealthReport {
-        let of_cluster =
-            [check_of_cluster, check_of_nodes].into_iter().filter_map(|check| check(self.session()?));
+        let of_cluster = [check_of_cluster, check_of_admission, check_of_nodes]
+            .into_iter()
+            .filter_map(|check| check(self.session()?));
         let checks: Vec<_> =
             self.caches.iter().flat_map(checks_of).chain(of_cluster).map(Check::without_secrets).collect();
         let all_well = checks.iter().all(|check| check.ok);
@@ -191,6 +192,17 @@ fn check_of_cluster(session: &Session) -> Option<Check> {
         (None, false, _) => (format!("lease of {name} valid"), None),
     };
     Some(Check { what: "cluster", name, ok: cure.is_none(), text, cure })
+}
+
+fn check_of_admission(session: &Session) -> Option<Check> {
+    if session.has_joined() {
+        return None;
+    }
+    let name = session.membership().cluster().to_owned();
+    let cause = session.join_error().map(|error| format!(": {error}")).unwrap_or_default();
+    let text = format!("this node has not joined {name}{cause}");
+    let cure = "Its reads go to the source, and other nodes miss its writes. Start the other nodes, or check the seeds, the token and the network";
+    Some(Check { what: "cluster", name, ok: false, text, cure: Some(cure) })
 }
 
 fn check_of_nodes(session: &Session) -> Option<Check> {

@@ -48,4 +48,4 @@ pub use nodes::{ClusterNode, ClusterNodes};
 pub use peer_fetch::{
     ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, InMemoryPeerFetch,
 };
-pub(crate) use session::Session;
+pub(crate) use session::{LeaseOnceJoined, Session};

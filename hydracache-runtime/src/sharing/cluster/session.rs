@@ -13,9 +13,10 @@ use super::loads::{ClusterLoads, PeerFunctions};
 use super::membership::ClusterMembership;
 use super::nodes::ClusterNode;
 use super::slow_owners::SlowOwners;
-use crate::base::error::{CacheResult, ErrorKind};
-use crate::base::sync::Arc;
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::system_sleep;
+use crate::lease::ClusterLease;
 
 /// The pause between two attempts to join in the background.
 const JOIN_AGAIN: Duration = Duration::from_secs(1);
@@ -30,6 +31,28 @@ pub(crate) struct Session {
     pub(crate) slow_owners: SlowOwners,
     /// Set when the cache has joined.
     node: OnceLock<ClusterNode>,
+    joining: PlainMutex<Joining>,
+}
+
+/// The state of a cache that joins in the background.
+#[derive(Debug, Default)]
+struct Joining {
+    last_error: Option<Error>,
+    must_leave: bool,
+}
+
+/// The lease of a cache that is used before it has joined.
+#[derive(Debug)]
+pub(crate) struct LeaseOnceJoined {
+    pub(crate) session: Arc<Session>,
+    /// That of the cluster, if it has leases.
+    pub(crate) lease: Option<Arc<dyn ClusterLease>>,
+}
+
+impl ClusterLease for LeaseOnceJoined {
+    fn is_valid(&self) -> bool {
+        self.session.has_joined() && self.lease.as_ref().is_none_or(|lease| lease.is_valid())
+    }
 }
 
 impl Session {
@@ -46,6 +69,7 @@ impl Session {
             loads,
             slow_owners: SlowOwners::default(),
             node: OnceLock::new(),
+            joining: PlainMutex::default(),
         }
     }
 
@@ -78,8 +102,23 @@ impl Session {
         self.control_plane.membership()
     }
 
-    /// Joins the cluster, then tells others about it. Leaves again if they cannot be told.
+    pub(crate) fn has_joined(&self) -> bool {
+        self.node.get().is_some()
+    }
+
+    /// Why the last attempt to join in the background has failed.
+    pub(crate) fn join_error(&self) -> Option<Error> {
+        self.joining.lock().last_error.clone()
+    }
+
     pub(crate) async fn join(&self, candidate: ClusterCandidate) -> CacheResult<()> {
+        // The builder joins once.
+        let _ = self.node.set(self.get_admitted(candidate).await?);
+        Ok(())
+    }
+
+    /// Joins the cluster, then tells others about it. Leaves again if they cannot be told.
+    async fn get_admitted(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
         let node = self.control_plane.join(candidate.clone()).await?;
         if let Some(discovery) = &self.discovery
             && let Err(error) = discovery.announce(candidate.generation(node.generation())).await
@@ -87,24 +126,42 @@ impl Session {
             self.control_plane.leave(node.node_id(), node.generation()).await?;
             return Err(error);
         }
-        // The builder joins once.
-        let _ = self.node.set(node);
-        Ok(())
+        Ok(node)
     }
 
-    /// As [`join`](Self::join), but tries again while the cluster cannot decide.
-    pub(crate) async fn keep_joining(self: Arc<Self>, candidate: ClusterCandidate) {
-        while let Err(error) = self.join(candidate.clone()).await {
+    /// As [`join`](Self::join), but tries again while the cluster cannot decide. `on_admission` runs before
+    /// the cache counts as joined.
+    pub(crate) async fn keep_joining(
+        self: Arc<Self>,
+        candidate: ClusterCandidate,
+        on_admission: impl FnOnce(),
+    ) {
+        let node = loop {
+            let error = match self.get_admitted(candidate.clone()).await {
+                Ok(node) => break node,
+                Err(error) => error,
+            };
+            let is_first = self.joining.lock().last_error.replace(error.clone()).is_none();
             if error.kind() != ErrorKind::Backend {
                 return tracing::error!(%error, "this node cannot join its cluster");
             }
-            tracing::debug!(%error, "this node has not joined its cluster yet");
+            if is_first {
+                tracing::warn!(%error, "this node has not joined its cluster yet, and keeps trying");
+            }
             system_sleep(JOIN_AGAIN).await;
+        };
+        on_admission();
+        let _ = self.node.set(node);
+        let must_leave = self.joining.lock().must_leave;
+        if must_leave && let Err(error) = self.leave().await {
+            tracing::warn!(%error, "this node was admitted after `leave_cluster`; call that again");
         }
     }
 
     /// Leaves the cluster. Returns the node, unless it has left before or was replaced.
     pub(crate) async fn leave(&self) -> CacheResult<Option<ClusterNode>> {
+        // A request to join may be on its way.
+        self.joining.lock().must_leave = true;
         let Some(node) = self.node.get() else { return Ok(None) };
         // First, so that nobody who trusts the discovery admits the node again.
         let withdrawn = match &self.discovery {

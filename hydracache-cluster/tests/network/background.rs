@@ -1,0 +1,91 @@
+//! Nodes that start before their cluster, with `join_in_background`.
+
+use hydracache_cluster::HydraClusterBuilder;
+use hydracache_runtime::insight::Insight;
+use hydracache_runtime::{CacheOptions, ClusterLifecycle, ErrorKind, HydraCache, HydraCacheRegistry};
+
+use crate::nodes::{Node, TIMEOUT, settings};
+use crate::outages::free_addresses;
+
+async fn start(settings: HydraClusterBuilder) -> Node {
+    let cluster = settings.start().await.unwrap();
+    Node { cache: cluster.member_cache().join_in_background().start().await.unwrap(), cluster }
+}
+
+async fn read(node: &Node, key: &str, in_source: u32) -> u32 {
+    node.cache.get_or_insert_with(key, CacheOptions::new(), move || async move { in_source }).await.unwrap()
+}
+
+fn health(cache: &HydraCache) -> String {
+    format!("{:?}", Insight::start(&HydraCacheRegistry::new().with_cache("main", cache.clone())).health())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_is_cut_off_until_it_joins_and_keeps_no_value_from_before() {
+    let seeds = free_addresses();
+    let node = |at: usize| settings(["a", "b"][at], &[]).listen(&seeds[at]).seeds(&seeds);
+    let a = start(node(0).serve_stale(TIMEOUT)).await;
+    assert_eq!([read(&a, "price", 1).await, read(&a, "price", 2).await], [1, 2]);
+    let report = health(&a.cache);
+    assert!(report.contains("Degraded") && report.contains("has not joined orders"), "{report}");
+    assert!(!a.cluster.is_ready());
+    assert_eq!(a.cache.invalidate_tag("early").await.unwrap_err().kind(), ErrorKind::NotConfirmed);
+
+    let b = start(node(1)).await;
+    a.cache.drain(TIMEOUT).await.unwrap();
+    assert_eq!(a.cache.stats().distributed_invalidations_published, 1);
+    for node in [&a, &b] {
+        node.until("it is healthy", |_| health(&node.cache).contains("Serving")).await;
+    }
+    assert_eq!(read(&a, "price", 3).await, 3, "it has not heard of the writes before it joined");
+    for attempt in 0.. {
+        a.until_it_answers().await;
+        if read(&a, "price", 3).await == read(&a, "price", 4).await {
+            break;
+        }
+        assert!(attempt < 10, "it does not use its cache");
+    }
+    b.cache.invalidate_key("price").fire();
+    b.cache.drain(TIMEOUT).await.unwrap();
+    assert_eq!(read(&a, "price", 5).await, 5);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_stops_while_it_joins_sends_its_invalidations_first() {
+    let a = Node::start(settings("a", &[])).await;
+    // `stop` has a time limit, which a busy machine can exceed.
+    for attempt in 0..5 {
+        a.until_it_answers().await;
+        read(&a, "price", 1).await;
+        let job = start(settings(&format!("job-{attempt}"), &[&a]).client()).await;
+        job.cache.invalidate_key("price").fire();
+        job.cluster.stop().await.unwrap();
+        if job.cache.stats().distributed_invalidations_published == 1 {
+            assert_eq!(read(&a, "price", 2).await, 2);
+            assert_eq!(job.cache.invalidate_key("late").await.unwrap_err().kind(), ErrorKind::NotConfirmed);
+            return;
+        }
+    }
+    panic!("each job has lost its invalidation");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_leaves_before_its_admission_does_not_stay() {
+    let seeds = free_addresses();
+    let node = |at: usize| settings(["a", "b"][at], &[]).listen(&seeds[at]).seeds(&seeds);
+    let a = start(node(0)).await;
+    assert!(a.cache.leave_cluster().await.unwrap().is_none());
+    let _b = start(node(1)).await;
+    let lifecycle = || a.cache.cluster_diagnostics().map(|own| own.lifecycle);
+    a.until("it has left", |_| lifecycle() == Some(ClusterLifecycle::Stopped)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_is_refused_says_why_and_does_not_use_its_cache() {
+    let cluster = settings("a", &[]).start().await.unwrap();
+    let cache = cluster.member_cache().node_id("b").join_in_background().start().await.unwrap();
+    let node = Node { cluster, cache };
+    node.until_it_answers().await;
+    assert!(health(&node.cache).contains("cannot join as `b`"));
+    assert_eq!([read(&node, "price", 1).await, read(&node, "price", 2).await], [1, 2]);
+}
