@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 use hydracache::prelude::*;
 use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{ClusterControlPlane as _, DiskTier, LocalBuilder};
+use hydracache_cluster::RedisTier;
 use hydracache_db::outbox::{OutboxFollower, OutboxRelay};
 use serde::{Deserialize, Serialize};
 
@@ -215,4 +216,18 @@ pub(crate) async fn followed(cured: bool) -> Runtime {
     let (runtime, follower) = in_cluster(false, follow).await;
     follower.stop().await;
     runtime
+}
+
+/// The problems of a URL need no connection. The tests of `hydracache-cluster` try the cures on a server.
+fn on_redis(scheme: &str, rest: &str) -> Runtime {
+    let unused = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    built(on_tier(RedisTier::connect(format!("{scheme}://{unused}{rest}"))))
+}
+
+pub(crate) async fn database_as_parameter(cured: bool) -> Runtime {
+    on_redis("redis", if cured { "/5" } else { "?db=5" })
+}
+
+pub(crate) async fn insecure(cured: bool) -> Runtime {
+    on_redis("rediss", if cured { "" } else { "#insecure" })
 }

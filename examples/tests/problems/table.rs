@@ -90,6 +90,8 @@ rows! {
     NotDecoded, not_decoded, Loads, "Raise the `version`", sharing::changed_type;
     Unverified, unverified, Loads, "Bring the second tier back", sharing::unverified;
     SameCacheName, same_cache_name, Loads, "`.name(\"second\")`", sharing::same_cache_name;
+    IgnoredSetting, ignored_setting, Loads, "into the path", sharing::database_as_parameter;
+    InsecureTls, insecure_tls, Loads, "`RedisServer::authority`", sharing::insecure;
     FolderFault, folder_fault, Loads, "Raise `max_bytes`", sharing::value_larger_than_folder;
     FolderTooSmall, folder_too_small, Loads, "Raise `max_bytes`", sharing::small_folder;
     Arguments, arguments_not_sent, Loads, "read back whole", sharing::lossy_argument;

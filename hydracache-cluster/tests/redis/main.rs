@@ -26,12 +26,14 @@ mod random;
 mod reports;
 mod server;
 mod shared;
+mod short_jobs;
 mod slow_loads;
 #[path = "../../../hydracache-runtime/tests/support/speed.rs"]
 mod speed;
 mod support;
 mod tls;
 mod topology;
+mod urls;
 mod watched;
 
 /// The planted bugs apply to the whole process, so only one test that uses the engine runs at a time.

@@ -3,8 +3,9 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::sync::{Arc, Condvar, Mutex};
+use std::sync::{Arc, Condvar, Mutex, mpsc};
 use std::thread;
+use std::time::{Duration, Instant};
 
 use crate::server::Server;
 
@@ -105,4 +106,40 @@ fn answers(mut from: TcpStream, mut to: TcpStream, state: &(Mutex<State>, Condva
         drop(state.1.wait_while(state.0.lock().unwrap(), |state| state.is_holding));
         to.write_all(&bytes[..length]).ok()?;
     }
+}
+
+/// Another port of a server, on which all bytes take `one_way` in each direction.
+pub(crate) fn far_away(server: &Server, one_way: Duration) -> u16 {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+    let (own, port) = (listener.local_addr().unwrap().port(), server.port);
+    thread::spawn(move || {
+        for client in listener.incoming().flatten() {
+            let Ok(server) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)) else { return };
+            thread::spawn(move || {
+                // The handshake of TCP.
+                thread::sleep(2 * one_way);
+                pass_late(client.try_clone().unwrap(), server.try_clone().unwrap(), one_way);
+                pass_late(server, client, one_way);
+            });
+        }
+    });
+    own
+}
+
+fn pass_late(mut from: TcpStream, mut to: TcpStream, delay: Duration) {
+    let (send, on_the_way) = mpsc::channel();
+    to.set_nodelay(true).unwrap();
+    thread::spawn(move || {
+        let mut bytes = [0; 4096];
+        while let Ok(length @ 1..) = from.read(&mut bytes) {
+            drop(send.send((Instant::now(), bytes[..length].to_vec())));
+        }
+    });
+    thread::spawn(move || {
+        for (sent_at, bytes) in on_the_way {
+            thread::sleep(delay.saturating_sub(sent_at.elapsed()));
+            drop(to.write_all(&bytes));
+        }
+        drop(to.shutdown(Shutdown::Both));
+    });
 }

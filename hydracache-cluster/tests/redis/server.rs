@@ -95,6 +95,17 @@ impl Server {
         replica
     }
 
+    /// Starts a Sentinel that watches the primary on this port as `main`.
+    pub(crate) fn sentinel(primary: u16) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(
+            folder.path().join("sentinel.conf"),
+            format!("sentinel monitor main 127.0.0.1 {primary} 1\n"),
+        )
+        .unwrap();
+        Self::with(folder, &["sentinel.conf", "--sentinel"]).unwrap()
+    }
+
     pub(crate) fn set(&self, setting: &str, value: &str) {
         assert_eq!(self.command(&["CONFIG", "SET", setting, value]), "+OK\r\n");
     }

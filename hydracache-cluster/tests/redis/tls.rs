@@ -11,6 +11,7 @@ use crate::process::{Process, run};
 use crate::server::{Server, free_port, unique};
 use crate::topology::{assert_shared, problem};
 use crate::turn;
+use crate::urls::problems_with;
 
 struct Authority {
     pem: String,
@@ -96,4 +97,72 @@ fn a_node_that_is_known_by_its_address_may_have_a_certificate_for_a_name() {
     cluster.nodes[2].set("cluster-announce-hostname", "third.invalid");
     cluster.nodes[0].until(&["CLUSTER", "NODES"], "third.invalid");
     assert_works(|| tier(&third));
+}
+
+/// Writes a self-signed certificate, and returns the arguments of a server with it.
+fn self_signed(folder: &TempDir, is_ca: IsCa, port: u16) -> Vec<String> {
+    let (mut own, key) =
+        (CertificateParams::new(["127.0.0.1".to_owned()]).unwrap(), KeyPair::generate().unwrap());
+    own.is_ca = is_ca;
+    std::fs::write(folder.path().join("cert"), own.self_signed(&key).unwrap().pem()).unwrap();
+    std::fs::write(folder.path().join("key"), key.serialize_pem()).unwrap();
+    let arguments =
+        format!("--tls-port {port} --tls-cert-file cert --tls-key-file key --tls-auth-clients no");
+    arguments.split(' ').map(str::to_owned).collect()
+}
+
+#[test]
+fn a_self_signed_certificate_needs_insecure_or_must_be_the_authority() {
+    let _turn = turn();
+    // `openssl req -x509` marks its certificates as authorities.
+    for is_ca in [IsCa::Ca(BasicConstraints::Unconstrained), IsCa::ExplicitNoCa] {
+        let (folder, port, can_be_trusted) =
+            (tempfile::tempdir().unwrap(), free_port(), is_ca == IsCa::ExplicitNoCa);
+        let arguments = self_signed(&folder, is_ca, port);
+        let pem = std::fs::read(folder.path().join("cert")).unwrap();
+        let Some(_server) = Server::with(folder, &arguments.iter().map(String::as_str).collect::<Vec<_>>())
+        else {
+            return;
+        };
+        let url = format!("rediss://127.0.0.1:{port}");
+        assert_works(|| RedisTier::connect(format!("{url}/#insecure")));
+        for problems in problems_with(&format!("{url}#insecure")) {
+            assert!(problems.contains("is not verified"), "{problems}");
+        }
+        for rest in ["", "?insecure=true", "?ssl_cert_reqs=none"] {
+            assert!(problem(RedisTier::connect(format!("{url}{rest}"))).contains("`#insecure`"), "{rest}");
+        }
+        let trusting = || RedisTier::connect(RedisServer::new(&url).authority(pem.clone()));
+        if can_be_trusted {
+            assert_works(trusting);
+        } else {
+            assert!(problem(trusting()).contains("`#insecure`"));
+        }
+    }
+}
+
+#[test]
+fn insecure_also_holds_for_the_server_to_which_a_cluster_or_a_sentinel_refers() {
+    let _turn = turn();
+    let (authority, ports) = (Authority::new(), [(); 4].map(|()| free_port()));
+    let prepare = |node: usize, folder: &TempDir| {
+        let mut arguments = authority.equip(folder, "other.invalid", ports[node]);
+        arguments.extend(["--tls-cluster", "yes", "--tls-auth-clients", "no"].map(str::to_owned));
+        arguments
+    };
+    let Some(cluster) = Cluster::with(prepare) else { return };
+    let prefix = std::iter::repeat_with(unique).find(|prefix| cluster.home(prefix).0 == 1).unwrap();
+    cluster.nodes[0].until(&["CLUSTER", "SHARDS"], &ports[1].to_string());
+    assert_works(|| RedisTier::connect(format!("rediss://127.0.0.1:{}#insecure", ports[0])).prefix(&prefix));
+
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("conf"), format!("sentinel monitor main 127.0.0.1 {} 1\n", ports[1]))
+        .unwrap();
+    let tls = prepare(3, &folder);
+    let mut arguments = vec!["conf", "--sentinel", "--tls-replication", "yes"];
+    arguments.extend(tls.iter().map(String::as_str));
+    let _sentinel = Server::with(folder, &arguments).unwrap();
+    let url = format!("rediss-sentinel://127.0.0.1:{}#main", ports[3]);
+    assert_works(|| RedisTier::connect(format!("{url}#insecure")).prefix(&prefix));
+    assert!(problem(RedisTier::connect(url)).contains("certificate"));
 }

@@ -104,6 +104,26 @@ fn a_new_primary_is_found_through_sentinel() {
     assert!(problem(RedisTier::connect(url)).contains("does not watch `other`"));
 }
 
+/// Sentinel lets the former primary run for ten more seconds. Without the setting, its clients stay there.
+#[test]
+fn with_min_replicas_to_write_a_planned_failover_leaves_no_old_value() {
+    let _turn = turn();
+    let Some(primary) = Server::start() else { return };
+    let replicas = [primary.replica(), primary.replica()];
+    replicas[1].set("replica-priority", "0");
+    for server in replicas.iter().chain([&primary]) {
+        server.set("min-replicas-to-write", "1");
+    }
+    let sentinel = Server::sentinel(primary.port);
+    let (url, source) = (format!("redis-sentinel://127.0.0.1:{}#main", sentinel.port), Arc::default());
+    let process = || Process::patient(RedisTier::connect(&url), &source);
+    let running = process();
+    run(running.share("key"));
+    sentinel.until(&["SENTINEL", "FAILOVER", "main"], "+OK");
+    sentinel.until(&["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main"], &replicas[0].port.to_string());
+    run(change(&process(), &running, 1));
+}
+
 #[test]
 fn a_replica_is_refused() {
     let _turn = turn();

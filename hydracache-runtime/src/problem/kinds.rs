@@ -204,6 +204,10 @@ kinds! {
         "a setting has no effect",
         "Correct or remove it";
 
+    InsecureTls => "insecure_tls", Loads,
+        "a server is not verified",
+        "Remove `#insecure`";
+
     NoCache => "no_cache", Loads,
         "the calls of a function bypass the cache",
         "Install the runtime before the first call";

@@ -24,23 +24,23 @@ impl RedisServer {
     ) -> Result<Link, String> {
         let url = self.url.as_ref().map_err(Clone::clone)?;
         let mut problems = Vec::new();
+        let login = self.credentials.log_in_at(&url.hosts[0]).await?;
         for host in &url.hosts {
-            let host = &self.credentials.log_in_at(host).await?;
+            let host = &login.clone().set_addr(host.addr().clone());
             let opened = async {
                 let node = match &url.watched_as {
                     None => Node { info: host.clone(), aliases: Vec::new() },
-                    Some(name) => {
-                        Node { info: self.ask_sentinel(host, name).await?, aliases: self.tls_hosts() }
-                    }
+                    Some(name) => Node {
+                        info: in_time(self.ask_sentinel(host, name)).await??,
+                        aliases: self.tls_hosts(),
+                    },
                 };
                 self.open_at(node, probe, &config).await
             };
-            let problem = match timeout(SERVER_TIMEOUT, opened).await {
-                Ok(Ok(opened)) => return Ok(opened),
-                Ok(Err(problem)) => problem,
-                Err(_) => format!("no answer within {SERVER_TIMEOUT:?}"),
-            };
-            problems.push(format!("{}: {problem}", host.addr()));
+            match opened.await {
+                Ok(opened) => return Ok(opened),
+                Err(problem) => problems.push(format!("{}: {problem}", host.addr())),
+            }
         }
         Err(problems.join("; "))
     }
@@ -53,14 +53,14 @@ impl RedisServer {
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
     ) -> Result<Link, String> {
         for _ in 0..REDIRECTIONS {
-            let (mut opened, lost) = self.connect(&node, config).await?;
-            match probe.exec_async(&mut opened.connection).await {
+            let (mut opened, lost) = in_time(self.connect(&node, config)).await??;
+            match in_time(probe.exec_async(&mut opened.connection)).await? {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
                     let (to, _) = error.redirect_node().ok_or_else(|| error.to_string())?;
-                    node = self.referred(&node, opened.connection.clone(), to).await?;
+                    node = in_time(self.referred(node.info, opened.connection.clone(), to)).await??;
                 }
-                _ => return Link::new(self.clone(), node, opened, lost).await,
+                _ => return in_time(Link::new(self.clone(), node, opened, lost)).await?,
             }
         }
         Err("the servers of the cluster refer to each other".to_owned())
@@ -91,4 +91,10 @@ impl RedisServer {
             Err(error) => Err(error.to_string()),
         }
     }
+}
+
+/// Each step has its own limit. Together they take a dozen round trips or more, which is long if the servers
+/// are far away.
+async fn in_time<F: Future>(step: F) -> Result<F::Output, String> {
+    timeout(SERVER_TIMEOUT, step).await.map_err(|_| format!("no answer within {SERVER_TIMEOUT:?}"))
 }

@@ -116,7 +116,8 @@ impl Link {
     async fn open_target(&self, address: String) -> Result<Box<Self>, String> {
         let (server, from, connection) = (self.server.clone(), self.node.clone(), self.connection.clone());
         let opened = self.runtime.spawn(async move {
-            let node = server.referred(&from, connection, &address).await?;
+            let from = server.credentials.log_in_at(&from.info).await?;
+            let node = server.referred(from, connection, &address).await?;
             let config = |_: &Arc<Notify>| AsyncConnectionConfig::new().set_response_timeout(None);
             let connecting = timeout(SERVER_TIMEOUT, server.connect(&node, &config));
             let (opened, lost) = connecting.await.map_err(|_| format!("{address} does not answer"))??;

@@ -2,6 +2,7 @@
 //!
 //! | file | contains |
 //! |---|---|
+//! | `url.rs` | reads the URL, and finds the parts of it that have no effect |
 //! | `discovery.rs` | the way to the server that accepts writes: Sentinels and clusters |
 //! | `node.rs` | connects to one server, under a name that its certificate has |
 //! | `credentials.rs` | logins that change |
@@ -17,20 +18,20 @@ mod identity;
 mod link;
 mod node;
 mod tls;
+mod url;
 
 use std::fmt;
 
-use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisError, RedisResult};
+use hydracache_runtime::bus_support::ProblemKind;
 
 use self::credentials::Provider;
 use self::node::tls_address;
 use self::tls::Certificates;
+use self::url::Url;
 
 pub(crate) use answers::{accepted, is_full, is_refused, is_unsupported};
 pub use credentials::RedisCredentials;
 pub(crate) use link::Link;
-
-const SENTINEL_PORT: &str = ":26379";
 
 /// One or more servers of Redis or Valkey, and how to log in there.
 ///
@@ -42,13 +43,19 @@ const SENTINEL_PORT: &str = ":26379";
 /// | `redis://host-1,host-2:6380` | A cluster, or a primary with replicas. One host of them that answers is enough in a cluster. |
 /// | `redis-sentinel://host-1,host-2:26380#main` | The primary that Sentinels watch under the name `main`. |
 /// | `rediss://…`, `rediss-sentinel://…` | The same with TLS. |
+/// | `rediss://host#insecure`, `rediss-sentinel://host#main#insecure` | TLS that accepts any certificate, such as a self-signed one. |
 /// | `unix:///run/redis.sock` | A local one. |
 ///
 /// The login is that of the servers. A Sentinel gets the same one if it asks for a password. For a login that
 /// expires, see [`credentials`](Self::credentials).
 ///
 /// A server that refuses the protocol RESP3 is asked in RESP2. `?protocol=resp2` at the end of the URL skips
-/// the first attempt.
+/// the first attempt. The URL of a socket also takes `db`, `user` and `pass`. Any other parameter has no
+/// effect, and is reported as a problem. In a user or a password, write `/` as `%2F`, `?` as `%3F`, `#` as
+/// `%23` and `%` as `%25`.
+///
+/// With `#insecure`, anybody who can redirect the connection can read the password and change cached values.
+/// So it is reported as a problem too. Prefer [`authority`](Self::authority), which `#insecure` overrides.
 ///
 /// A cluster or a Sentinel may refer to an IP address. With TLS, the certificate there must be valid for that
 /// address, for the `hostname` that the cluster announces for it, or for a host of the URL.
@@ -68,14 +75,6 @@ pub struct RedisServer {
     url: Result<Url, String>,
     certificates: Certificates,
     credentials: Provider,
-}
-
-#[derive(Clone)]
-struct Url {
-    /// Sentinels, or servers of which at least one leads to the right one.
-    hosts: Vec<ConnectionInfo>,
-    /// The name under which the Sentinels know the primary.
-    watched_as: Option<String>,
 }
 
 impl RedisServer {
@@ -134,11 +133,15 @@ impl RedisServer {
 
     /// The first host, the database and the name of the primary.
     pub(crate) fn place(&self) -> Option<String> {
-        let Url { hosts, watched_as } = self.url.as_ref().ok()?;
+        let Url { hosts, watched_as, .. } = self.url.as_ref().ok()?;
         hosts
             .iter()
             .map(|host| format!("{}/{} {watched_as:?}", host.addr(), host.redis_settings().db()))
             .min()
+    }
+
+    pub(crate) fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+        self.url.as_ref().map(|url| url.problems.clone()).unwrap_or_default()
     }
 
     /// Says what is wrong with the URL or the certificates.
@@ -147,54 +150,12 @@ impl RedisServer {
             format!("the URL of the Redis server is invalid: {error}; use one like `redis://host:6379`")
         })?;
         let usable = match tls_address(&url.hosts[0]) {
-            Some(_) => self.certificates.config().map(drop),
+            Some(_) => self.certificates.config(false).map(drop),
             None if self.certificates.is_empty() => Ok(()),
             None => Err("they need a URL that begins with `rediss://`".to_owned()),
         };
         usable.map_err(|reason| format!("the certificates for the Redis server cannot be used: {reason}"))
     }
-}
-
-impl Url {
-    fn parse(url: &str) -> Result<Self, String> {
-        let (scheme, rest) = url.split_once("://").ok_or("it has no scheme")?;
-        let (scheme, rest, watched_as) = match scheme.strip_suffix("-sentinel") {
-            None => (scheme, rest, None),
-            Some(scheme) => {
-                let named = rest.rsplit_once('#').filter(|(_, name)| !name.is_empty());
-                let (rest, name) =
-                    named.ok_or("the name of the primary is missing: add it at the end, such as `#main`")?;
-                (scheme, rest, Some(name.to_owned()))
-            }
-        };
-        let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
-        let (login, hosts) = authority.split_at(authority.rfind('@').map_or(0, |at| at + 1));
-        let host = |host: &str| {
-            let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
-            let port = if watched_as.is_some() && !has_port { SENTINEL_PORT } else { "" };
-            let info = connection_info(scheme, &format!("{login}{host}{port}{path}"))?;
-            if path.split(['?', '&']).skip(1).any(|setting| setting.starts_with("protocol=")) {
-                return Ok(info);
-            }
-            // Only the third version of the protocol reports changes on the same connection.
-            let settings = info.redis_settings().clone().set_protocol(ProtocolVersion::RESP3);
-            Ok(info.set_redis_settings(settings))
-        };
-        let hosts = hosts.split(',').map(host).collect::<RedisResult<_>>();
-        Ok(Self { hosts: hosts.map_err(|error: RedisError| error.to_string())?, watched_as })
-    }
-}
-
-/// Without its features for TLS, the client of Redis refuses such a URL. It gets one only with `#insecure`,
-/// which the program must have enabled there.
-fn connection_info(scheme: &str, rest: &str) -> RedisResult<ConnectionInfo> {
-    let has_tls = ["rediss", "valkeys"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
-    if !has_tls || rest.contains('#') {
-        return format!("{scheme}://{rest}").into_connection_info();
-    }
-    let info = format!("redis://{rest}").into_connection_info()?;
-    let ConnectionAddr::Tcp(host, port) = info.addr().clone() else { return Ok(info) };
-    Ok(info.set_addr(ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None }))
 }
 
 impl<T: AsRef<str>> From<T> for RedisServer {
@@ -217,38 +178,6 @@ impl fmt::Debug for RedisServer {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn hosts(url: &str) -> Result<String, String> {
-        let url = Url::parse(url)?;
-        let hosts: Vec<String> = url.hosts.iter().map(|host| host.addr().to_string()).collect();
-        Ok(hosts.join(" ") + &url.watched_as.map(|name| format!(" {name}")).unwrap_or_default())
-    }
-
-    #[test]
-    fn each_form_of_url_is_understood() {
-        for (url, expected) in [
-            ("redis://a", "a:6379"),
-            ("redis://user:p%40ss@a:1,b:2/3", "a:1 b:2"),
-            ("rediss://[::1]:1", "::1:1"),
-            ("redis-sentinel://a,b:2/3#main", "a:26379 b:2 main"),
-            ("rediss-sentinel://:secret@[::1]#main", "::1:26379 main"),
-            ("unix:///run/redis.sock", "/run/redis.sock"),
-        ] {
-            assert_eq!(hosts(url).as_deref(), Ok(expected), "{url}");
-        }
-        let both = Url::parse("redis://user:p%40ss@a,b/3").unwrap();
-        for host in &both.hosts {
-            let login = host.redis_settings();
-            assert_eq!((login.username(), login.password(), login.db()), (Some("user"), Some("p@ss"), 3));
-        }
-    }
-
-    #[test]
-    fn an_invalid_url_says_what_is_missing() {
-        assert!(hosts("localhost").unwrap_err().contains("scheme"));
-        assert!(hosts("redis-sentinel://a").unwrap_err().contains("`#main`"));
-        assert!(hosts("http://a").is_err());
-    }
 
     #[test]
     fn certificates_need_tls_and_must_be_readable() {

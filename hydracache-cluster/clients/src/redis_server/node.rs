@@ -37,10 +37,10 @@ pub(super) struct Opened {
 }
 
 impl RedisServer {
-    /// The node to which another one has referred, as `host:port`.
+    /// The node to which another one has referred, as `host:port`. It gets the same login.
     pub(super) async fn referred(
         &self,
-        from: &Node,
+        from: ConnectionInfo,
         mut connection: MultiplexedConnection,
         to: &str,
     ) -> Result<Node, String> {
@@ -50,7 +50,7 @@ impl RedisServer {
             let nodes = redis::cmd("CLUSTER").arg("NODES").query_async::<String>(&mut connection).await;
             aliases.splice(..0, hostname(&nodes.unwrap_or_default(), to));
         }
-        Ok(Node { info: moved(self.credentials.log_in_at(&from.info).await?, to)?, aliases })
+        Ok(Node { info: moved(from, to)?, aliases })
     }
 
     pub(super) fn tls_hosts(&self) -> Vec<String> {
@@ -128,12 +128,12 @@ impl RedisServer {
         config: AsyncConnectionConfig,
     ) -> RedisResult<Opened> {
         let (mut task, has_resp3) = (JoinSet::new(), to.redis_settings().protocol().supports_resp3());
-        let ConnectionAddr::TcpTls { host, port, insecure: false, .. } = to.addr() else {
+        let ConnectionAddr::TcpTls { host, port, insecure, .. } = to.addr() else {
             let to = to.clone().set_tcp_settings(to.tcp_settings().clone().set_nodelay(true));
             let connection = Client::open(to)?.get_multiplexed_async_connection_with_config(&config).await?;
             return Ok(Opened { connection, task, has_resp3, takes_info: true });
         };
-        let stream = self.certificates.connect((host, *port), alias.unwrap_or(host)).await;
+        let stream = self.certificates.connect((host, *port), alias.unwrap_or(host), *insecure).await;
         let stream = stream.map_err(io::Error::other)?;
         let (connection, run) =
             MultiplexedConnection::new_with_config(to.redis_settings(), stream, config).await?;
@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn a_cluster_may_refer_to_a_server_without_its_name() {
-        let from = || super::super::connection_info("rediss", "a:1").unwrap();
+        let from = || super::super::url::connection_info("rediss", "a:1").unwrap();
         for (to, expected) in [("b:2", "b:2"), (":2", "a:2"), ("?:2", "a:2"), ("::1:2", "::1:2")] {
             assert_eq!(moved(from(), to).unwrap().addr().to_string(), expected);
         }

@@ -5,9 +5,10 @@
 
 use std::sync::Arc;
 
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -28,21 +29,33 @@ impl Certificates {
         self.authority.is_none() && self.own.is_none()
     }
 
-    /// Connects to a server whose certificate is valid for `name`.
-    pub(super) async fn connect(&self, to: (&str, u16), name: &str) -> Result<TlsStream<TcpStream>, String> {
+    /// Connects to a server whose certificate is valid for `name`. With `insecure`, any certificate will do.
+    pub(super) async fn connect(
+        &self,
+        to: (&str, u16),
+        name: &str,
+        insecure: bool,
+    ) -> Result<TlsStream<TcpStream>, String> {
         let name = ServerName::try_from(name.to_owned()).map_err(|error| format!("`{name}`: {error}"))?;
-        let connector = TlsConnector::from(Arc::new(self.config()?));
+        let connector = TlsConnector::from(Arc::new(self.config(insecure)?));
         let connected = async {
             let stream = TcpStream::connect(to).await?;
             stream.set_nodelay(true)?;
             connector.connect(name, stream).await
         };
-        connected.await.map_err(|error| error.to_string())
+        connected.await.map_err(|error| with_advice(&error))
     }
 
-    pub(super) fn config(&self) -> Result<ClientConfig, String> {
-        let config = ClientConfig::builder_with_provider(provider()?).with_safe_default_protocol_versions();
-        let config = config.map_err(|error| error.to_string())?.with_root_certificates(self.roots()?);
+    pub(super) fn config(&self, insecure: bool) -> Result<ClientConfig, String> {
+        let provider = provider()?;
+        let schemes = provider.signature_verification_algorithms.supported_schemes();
+        let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+        let config = config.map_err(|error| error.to_string())?;
+        let config = if insecure {
+            config.dangerous().with_custom_certificate_verifier(Arc::new(AnyCertificate(schemes)))
+        } else {
+            config.with_root_certificates(self.roots()?)
+        };
         let Some((chain, key)) = &self.own else { return Ok(config.with_no_client_auth()) };
         let key = PrivateKeyDer::from_pem_slice(key)
             .map_err(|error| format!("the private key is not in the PEM format: {error}"))?;
@@ -59,6 +72,59 @@ impl Certificates {
             roots.add(certificate).map_err(|error| format!("the authority is invalid: {error}"))?;
         }
         Ok(roots)
+    }
+}
+
+fn with_advice(error: &std::io::Error) -> String {
+    use rustls::CertificateError::{Other, UnknownIssuer};
+    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(UnknownIssuer | Other(_))) => format!(
+            "{error}; pass the authority that has signed it to `RedisServer::authority`, or end the URL with \
+             `#insecure` to accept any certificate"
+        ),
+        _ => error.to_string(),
+    }
+}
+
+/// The verifier of `#insecure`.
+///
+/// It checks no signature either. That of an unknown key proves nothing, and the check would refuse the
+/// certificates of X.509 version 1 that older OpenSSL makes.
+#[derive(Debug)]
+struct AnyCertificate(Vec<SignatureScheme>);
+
+impl ServerCertVerifier for AnyCertificate {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.0.clone()
     }
 }
 

@@ -11,6 +11,7 @@ use super::progress::ReadProgress;
 use crate::base::error::{CacheResult, Error};
 use crate::base::time::position::CachePosition;
 use crate::invalidation::CacheInvalidationMessage;
+use crate::problem::ProblemKind;
 
 /// The usual size of the strings in a batch. It suits transports with short messages: a `NOTIFY` of
 /// PostgreSQL carries 8,000 bytes.
@@ -108,6 +109,12 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
     /// default, each target is a message of its own until 64 messages wait.
     fn max_batch_bytes(&self) -> Option<usize> {
         None
+    }
+
+    /// Mistakes in its settings that do not stop it. Each message ends with a semicolon and the fix.
+    #[doc(hidden)]
+    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+        Vec::new()
     }
 
     /// Only the bus of a cluster has one.

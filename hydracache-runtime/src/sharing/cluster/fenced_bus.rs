@@ -8,6 +8,7 @@ use super::session::Session;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::invalidation::CacheInvalidationMessage;
+use crate::problem::ProblemKind;
 use crate::sharing::bus::{BusConnection, CacheInvalidationBus, CacheInvalidationReceiver};
 
 /// Refuses the messages of a node whose id was taken over by a newer generation. Everybody can receive.
@@ -40,6 +41,10 @@ impl CacheInvalidationBus for FencedBus {
 
     fn max_batch_bytes(&self) -> Option<usize> {
         self.bus.max_batch_bytes()
+    }
+
+    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+        self.bus.setup_problems()
     }
 
     fn connection(&self) -> Option<Arc<dyn BusConnection>> {

@@ -23,6 +23,7 @@ use crate::base::time::clock::{SystemClock, Tick};
 use crate::engine::{Engine, Frame, Initiator};
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
 use crate::lease::NearCopies;
+use crate::problem::ProblemKind;
 use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
 use crate::sharing::bus_worker::join_tier_bus;
 use crate::sharing::tier_storage::{Counts, Names};
@@ -154,6 +155,10 @@ impl CacheInvalidationBus for Publisher {
 
     fn max_batch_bytes(&self) -> Option<usize> {
         Some(crate::sharing::bus::BATCH_BYTES)
+    }
+
+    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+        self.0.config.tier.setup_problems()
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

@@ -280,7 +280,6 @@ impl SecondTier {
         self.pauses.load(Ordering::Acquire) > 0
     }
 
-    /// Creates the missing markers, and returns all of them.
     /// Calls the tier, unless the circuit breaker is open. Cancels the call at the timeout.
     async fn call<T>(&self, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let begin = Tick::of(&self.clock);
@@ -294,7 +293,9 @@ impl SecondTier {
     /// As [`call`](Self::call), whatever the circuit breaker says.
     async fn observe<T>(&self, begin: Tick, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let timeout = self.config.timeout;
-        let result = first_of(call, system_sleep(timeout)).await.unwrap_or_else(|| {
+        let answer = first_of(call, system_sleep(timeout)).await;
+        let is_timeout = answer.is_none();
+        let result = answer.unwrap_or_else(|| {
             let message = format!("the second tier did not answer within {timeout:?}");
             Err(Error::new(ErrorKind::Backend, message))
         });
@@ -306,6 +307,7 @@ impl SecondTier {
             }
             Err(error) => {
                 self.breaker.lock().failed(now);
+                self.unsent.record_tier_failure(is_timeout);
                 Counts::increment(&self.counts.failures);
                 tracing::debug!(target: LOG_TARGET, %error, "a call of the second tier failed");
                 *self.last_error.lock() = Some(error.clone());

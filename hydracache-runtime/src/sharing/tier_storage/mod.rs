@@ -30,7 +30,7 @@ use bytes::Bytes;
 
 use crate::base::error::CacheResult;
 use crate::lease::{Marker, NearCopies, NearLease};
-use crate::problem::Problem;
+use crate::problem::{Problem, ProblemKind};
 
 #[cfg(feature = "disk")]
 pub use disk::{DiskInfo, DiskTier, DiskUsage};
@@ -173,6 +173,12 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
     #[doc(hidden)]
     fn lease_of_all_changes(&self) -> Option<NearLease> {
         None
+    }
+
+    /// Mistakes in its settings that do not stop it. Each message ends with a semicolon and the fix.
+    #[doc(hidden)]
+    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+        Vec::new()
     }
 
     /// What has gone wrong since the start, if the tier knows more than the errors of its calls.

@@ -1,0 +1,207 @@
+//! Reads the URL of a server, and finds the parts of it that have no effect.
+
+use hydracache_runtime::bus_support::ProblemKind;
+use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisResult};
+
+const SENTINEL_PORT: &str = ":26379";
+
+const INSECURE: &str = "#insecure";
+
+const UNVERIFIED: &str = "the URL of Redis has `#insecure`, so anybody who can redirect the connection can read the \
+    password and change cached values; if the host offers the certificate of its authority, pass that to \
+    `RedisServer::authority` and remove `#insecure`";
+
+const ESCAPE: &str =
+    "escape the user and the password: write `/` as `%2F`, `?` as `%3F`, `#` as `%23` and `%` as `%25`";
+
+#[derive(Clone)]
+pub(super) struct Url {
+    /// Sentinels, or servers of which at least one leads to the right one. All have the same login.
+    pub(super) hosts: Vec<ConnectionInfo>,
+    /// The name under which the Sentinels know the primary.
+    pub(super) watched_as: Option<String>,
+    pub(super) problems: Vec<(ProblemKind, String)>,
+}
+
+impl Url {
+    pub(super) fn parse(url: &str) -> Result<Self, String> {
+        let (scheme, rest) = url.split_once("://").ok_or("it has no scheme")?;
+        let (scheme, (rest, watched_as)) = match scheme.strip_suffix("-sentinel") {
+            None => (scheme, (rest.to_owned(), None)),
+            Some(scheme) => (scheme, split_off_primary(rest).map(|(rest, name)| (rest, Some(name)))?),
+        };
+        let (authority, tail) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+        let (login, hosts) = authority.split_at(authority.rfind('@').map_or(0, |at| at + 1));
+        let host = |host: &str| {
+            let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
+            let port = if watched_as.is_some() && !has_port { SENTINEL_PORT } else { "" };
+            let info = connection_info(scheme, &format!("{login}{host}{port}{tail}"))?;
+            if parameters(tail).any(|name| name == "protocol") {
+                return Ok(info);
+            }
+            // Only the third version of the protocol reports changes on the same connection.
+            let settings = info.redis_settings().clone().set_protocol(ProtocolVersion::RESP3);
+            Ok(info.set_redis_settings(settings))
+        };
+        match hosts.split(',').map(host).collect::<RedisResult<Vec<_>>>() {
+            Ok(hosts) => Ok(Self { problems: problems(hosts[0].addr(), tail), hosts, watched_as }),
+            Err(error) if tail.contains('@') => Err(format!("{error}; {ESCAPE}")),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+}
+
+/// Returns the URL without the name of the primary, and that name. `#insecure` may stand on either side of
+/// it.
+fn split_off_primary(url: &str) -> Result<(String, String), &'static str> {
+    let (url, flag) = match url.strip_suffix(INSECURE) {
+        Some(named) if named.contains('#') => (named, INSECURE),
+        _ => (url, ""),
+    };
+    let named = url.rsplit_once('#').filter(|(_, name)| !name.is_empty());
+    let (url, name) =
+        named.ok_or("the name of the primary is missing: add it at the end, such as `#main`")?;
+    Ok((format!("{url}{flag}"), name.to_owned()))
+}
+
+/// Without its features for TLS, the client of Redis refuses such a URL. So it reads one without TLS.
+pub(super) fn connection_info(scheme: &str, rest: &str) -> RedisResult<ConnectionInfo> {
+    if !["rediss", "valkeys"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
+        return format!("{scheme}://{rest}").into_connection_info();
+    }
+    let info = format!("redis://{rest}").into_connection_info()?;
+    let ConnectionAddr::Tcp(host, port) = info.addr().clone() else { return Ok(info) };
+    let insecure = match rest.find('#').map(|at| rest[at..].trim_end()) {
+        None => false,
+        Some(INSECURE) => true,
+        Some(_) => {
+            return Err((redis::ErrorKind::InvalidClientConfig, "only `insecure` may follow `#`").into());
+        }
+    };
+    Ok(info.set_addr(ConnectionAddr::TcpTls { host, port, insecure, tls_params: None }))
+}
+
+/// The names in the query. `tail` is all that follows the hosts.
+fn parameters(tail: &str) -> impl Iterator<Item = &str> {
+    let query = tail.split('#').next().and_then(|path| path.split_once('?')).map_or("", |(_, query)| query);
+    query.split('&').filter_map(|pair| pair.split('=').next()).filter(|name| !name.is_empty())
+}
+
+/// The messages have no values of parameters, because those may be secrets.
+fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, String)> {
+    let ignored =
+        |what: &str, fix: &str| (ProblemKind::IgnoredSetting, format!("the URL of Redis has {what}; {fix}"));
+    let is_insecure = matches!(address, ConnectionAddr::TcpTls { insecure: true, .. });
+    let mut all = Vec::new();
+    all.extend(is_insecure.then(|| (ProblemKind::InsecureTls, UNVERIFIED.to_owned())));
+    if tail.contains('@') && !matches!(address, ConnectionAddr::Unix(_)) {
+        // What looks like a parameter may be a part of the password.
+        all.push(ignored("an `@` after its host", &format!("put the login before the host, and {ESCAPE}")));
+        return all;
+    }
+    for name in parameters(tail) {
+        all.extend(replacement(name, address).map(|fix| ignored(&format!("the parameter `{name}`"), fix)));
+    }
+    if tail.contains('#') && !is_insecure {
+        let fix = "`#insecure` needs `rediss://`, and the name of a primary needs `redis-sentinel://`";
+        all.push(ignored("a part after `#`", fix));
+    }
+    all
+}
+
+/// What to write instead of a parameter that other clients know. `None` if it has an effect.
+fn replacement(parameter: &str, address: &ConnectionAddr) -> Option<&'static str> {
+    let is_socket = matches!(address, ConnectionAddr::Unix(_));
+    if parameter == "protocol" || (is_socket && ["db", "user", "pass"].contains(&parameter)) {
+        return None;
+    }
+    let name = parameter.to_ascii_lowercase();
+    Some(match name.as_str() {
+        _ if is_socket => "remove it: a socket takes only `db`, `user`, `pass` and `protocol`",
+        "ssl" | "tls" => "remove it: a connection is encrypted only if its URL begins with `rediss://`",
+        "db" | "database" => "put the number into the path instead, as in `redis://host:6379/5`",
+        "user" | "username" | "pass" | "password" => {
+            "put the login before the host instead, as `user:password@host`"
+        }
+        _ if ["ssl", "tls", "cert", "verify", "insecure"].iter().any(|part| name.contains(part)) => {
+            "use `rediss://` with `authority` and `certificate` of `RedisServer` instead, or end the URL with \
+             `#insecure` to accept any certificate"
+        }
+        _ if name.contains("timeout") => "remove it: `tier_timeout` of the cache limits the calls of a tier",
+        _ => "remove it: the only parameter is `protocol`",
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hosts(url: &str) -> Result<String, String> {
+        let url = Url::parse(url)?;
+        let hosts: Vec<String> = url.hosts.iter().map(|host| host.addr().to_string()).collect();
+        Ok(hosts.join(" ") + &url.watched_as.map(|name| format!(" {name}")).unwrap_or_default())
+    }
+
+    #[test]
+    fn each_form_of_url_is_understood() {
+        for (url, expected) in [
+            ("redis://a", "a:6379"),
+            ("redis://user:p%40ss@a:1,b:2/3", "a:1 b:2"),
+            ("rediss://[::1]:1", "::1:1"),
+            ("redis-sentinel://a,b:2/3#main", "a:26379 b:2 main"),
+            ("rediss-sentinel://:secret@[::1]#main", "::1:26379 main"),
+            ("unix:///run/redis.sock", "/run/redis.sock"),
+        ] {
+            assert_eq!(hosts(url).as_deref(), Ok(expected), "{url}");
+        }
+        let both = Url::parse("redis://user:p%40ss@a,b/3").unwrap();
+        for host in &both.hosts {
+            let login = host.redis_settings();
+            assert_eq!((login.username(), login.password(), login.db()), (Some("user"), Some("p@ss"), 3));
+        }
+    }
+
+    #[test]
+    fn an_invalid_url_says_what_is_missing() {
+        assert!(hosts("localhost").unwrap_err().contains("scheme"));
+        assert!(hosts("redis-sentinel://a").unwrap_err().contains("`#main`"));
+        assert!(hosts("http://a").is_err());
+    }
+
+    #[test]
+    fn only_the_fragment_skips_verification() {
+        for (url, expected) in [
+            ("rediss://a,b/1?protocol=resp2#insecure", true),
+            ("rediss-sentinel://a#main#insecure", true),
+            ("rediss-sentinel://a#insecure#main", true),
+            ("rediss-sentinel://a#insecure", false),
+            ("rediss://:%23insecure@a?insecure=true", false),
+        ] {
+            for host in Url::parse(url).unwrap().hosts {
+                assert_eq!(
+                    matches!(host.addr(), ConnectionAddr::TcpTls { insecure: true, .. }),
+                    expected,
+                    "{url}"
+                );
+            }
+        }
+        assert!(hosts("rediss://a#insecure=false").is_err());
+    }
+
+    #[test]
+    fn no_problem_shows_a_secret_or_names_a_part_that_works() {
+        for (url, count) in [
+            ("redis://user:12?secret@a", 1),
+            ("redis://user:#secret@a", 1),
+            ("redis://a?password=secret&protocol=3&family=6", 2),
+            ("unix:///run/redis@1.sock?db=1&user=a&pass=secret", 0),
+            ("redis-sentinel://a/1?#main", 0),
+        ] {
+            let problems = Url::parse(url).unwrap().problems;
+            assert!(
+                problems.len() == count && !format!("{problems:?}").contains("secret"),
+                "{url}: {problems:?}"
+            );
+        }
+    }
+}
