@@ -72,6 +72,54 @@ fn popular_values_survive_a_scan_after_the_window_has_grown() {
 }
 
 #[test]
+fn a_scan_displaces_the_values_that_were_popular_earlier() {
+    in_each_store(|size| {
+        computed_again(0..18, size * 3 / 4);
+        let earlier = 50 * size..50 * size + size * 2 / 5;
+        // The first scan moves them to the clock.
+        loads(rounds(6, earlier.clone()).chain(300 * size..301 * size));
+        let popular = 100 * size..100 * size + size * 2 / 5;
+        loads(rounds(6, earlier).chain(rounds(6, popular.clone())).chain(200 * size..205 * size));
+        let lost = loads(popular);
+        assert!(lost <= size / 8, "{lost} are lost with room for {size}");
+    });
+}
+
+#[test]
+fn a_scan_spares_popular_values_that_fill_most_of_the_cache() {
+    runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+        computed_again(0..30, 75);
+        loads(rounds(6, 10_000..10_070).chain(20_000..20_500));
+        let lost = loads(10_000..10_070);
+        assert!(lost <= 10, "{lost} of 70 are lost");
+    });
+}
+
+#[test]
+fn jobs_that_read_their_values_often_keep_the_window() {
+    runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+        let run = |jobs: Range<u64>| loads(jobs.flat_map(|job| rounds(4, job * 48..(job + 1) * 48)));
+        run(0..20);
+        let loads = run(20..40);
+        assert!(loads <= 1_100, "{loads} loads of 960 values");
+    });
+}
+
+/// Four shards, with about 16 values each.
+#[test]
+fn the_window_also_grows_for_a_few_large_values() {
+    #[cached(max_bytes = "32MiB", weight = |_| 1 << 19)]
+    fn image(id: u64) -> u64 {
+        id
+    }
+    runtime(HydraCache::local()).sync_scope(|| {
+        (0..400).flat_map(|job| rounds(2, job * 16..(job + 1) * 16)).for_each(|id| _ = image(id));
+        let loads = image::stats().loads;
+        assert!(loads <= 8_000, "{loads} loads of 6,400 values");
+    });
+}
+
+#[test]
 fn a_loop_above_the_capacity_hits() {
     in_each_store(|size| {
         let keys = size * 3 / 2;

@@ -3,6 +3,8 @@
 //! A key that returns soon after its eviction shows that its queue was too short. So that queue grows by the
 //! weight of the entry, and the other one shrinks.
 
+use std::mem;
+
 use super::evicted::Departure;
 use super::slots::Queue;
 
@@ -23,8 +25,8 @@ const JUST_MISSED: usize = 16;
 /// This many far keys count as a near one. Some programs read all their values again after the same delay.
 const FAR_KEYS: u8 = 16;
 
-/// More unknown keys in a row may be a scan.
-const SCAN: u32 = 8;
+/// More unknown keys in a row may be a scan. So may a quarter of a small shard.
+const SCAN: usize = 8;
 
 /// For this many insertions after an eviction, the store counts as full.
 const STILL_FULL: u32 = 32;
@@ -32,6 +34,9 @@ const STILL_FULL: u32 = 32;
 pub(super) struct WindowSize {
     weight: u64,
     least: u64,
+    /// What the window has given up below half of the shard, since keys last returned.
+    lent: u64,
+    may_lend: bool,
     /// For each queue.
     far_keys: [u8; 2],
     last_return: u32,
@@ -50,7 +55,15 @@ pub(super) struct Return {
 impl WindowSize {
     pub(super) fn new(capacity: u64) -> Self {
         let least = capacity / LEAST_PART;
-        Self { weight: least, least, far_keys: [0; 2], last_return: 0, last_eviction: None }
+        Self {
+            weight: least,
+            least,
+            lent: 0,
+            may_lend: true,
+            far_keys: [0; 2],
+            last_return: 0,
+            last_eviction: None,
+        }
     }
 
     pub(super) fn weight(&self) -> u64 {
@@ -59,6 +72,10 @@ impl WindowSize {
 
     /// Resizes the window of a shard with this many entries.
     pub(super) fn record_return(&mut self, key: Return, entries: usize, now: u32) {
+        // A lone key may be mistaken for another one.
+        if !self.is_scan(entries, now) {
+            self.settle_loan(key.departure.queue);
+        }
         self.last_return = now;
         if let Some(queue) = self.short_queue(key, entries) {
             self.set(match queue {
@@ -68,11 +85,15 @@ impl WindowSize {
         }
     }
 
-    /// Records that an entry with several reads moves to the clock. During a scan it takes its room along,
-    /// until the clock has half of the shard. Otherwise a large window would push it out.
-    pub(super) fn record_popular(&mut self, weight: u64, shard_weight: u64, now: u32) {
-        if self.weight > shard_weight / 2 && self.is_scan(now) {
-            self.set(self.weight.saturating_sub(weight));
+    /// Gives the clock the room of an entry that moves there during a scan. Otherwise a large window would
+    /// push the entry out. The window keeps half of the shard, and a quarter if the entry `is_hot`.
+    pub(super) fn give_way(&mut self, weight: u64, is_hot: bool, shard_weight: u64) {
+        let before = self.weight;
+        if before > shard_weight / 2 {
+            self.set(before.saturating_sub(weight));
+        } else if before > shard_weight / 4 && is_hot && self.may_lend {
+            self.set(before.saturating_sub(weight));
+            self.lent += before - self.weight;
         }
     }
 
@@ -85,12 +106,24 @@ impl WindowSize {
 
     /// Whether unread entries may move to the clock while there is room. With mixed weights, a full store has
     /// some room after most evictions. Through that, a scan would replace the whole clock.
-    pub(super) fn may_overflow(&self, now: u32) -> bool {
-        !self.is_scan(now) || self.last_eviction.is_none_or(|at| now.wrapping_sub(at) > STILL_FULL)
+    pub(super) fn may_overflow(&self, entries: usize, now: u32) -> bool {
+        !self.is_scan(entries, now) || self.last_eviction.is_none_or(|at| now.wrapping_sub(at) > STILL_FULL)
     }
 
-    fn is_scan(&self, now: u32) -> bool {
-        now.wrapping_sub(self.last_return) > SCAN
+    pub(super) fn is_scan(&self, entries: usize, now: u32) -> bool {
+        now.wrapping_sub(self.last_return) as usize > SCAN.min(entries / 4)
+    }
+
+    /// A job that computes values ahead looks like a scan until it reads them. Then the window takes its room
+    /// back, and keeps it until the clock loses a key.
+    fn settle_loan(&mut self, evicted_by: Queue) {
+        let lent = mem::take(&mut self.lent);
+        if evicted_by == Queue::Clock {
+            self.may_lend = true;
+        } else if lent > self.least {
+            self.may_lend = false;
+            self.set(self.weight.saturating_add(lent));
+        }
     }
 
     /// The queue that must grow.
