@@ -77,6 +77,26 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
     runtime
 }
 
+pub(crate) async fn unreached_summary(cured: bool) -> Runtime {
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "sale", collection = "sales")]
+    struct Sale(#[hydracache(id)] u64);
+    #[cached(tags = ["sales"])]
+    fn planted_total() -> u64 {
+        read()
+    }
+    #[cached(tags = ["sales"])]
+    fn total() -> u64 {
+        read()
+    }
+    #[invalidates(all(total), tags = ["sale:{id}"])]
+    fn sell(id: u64) {}
+
+    let (runtime, call) = (installed(local()), if cured { total } else { planted_total });
+    assert_eq!(is_reached(call, || sell(Sale(7).0)), cured);
+    runtime
+}
+
 #[derive(Clone, HydraCacheEntity)]
 #[hydracache(entity = "post", collection = "posts")]
 struct Post(#[hydracache(id)] u64);

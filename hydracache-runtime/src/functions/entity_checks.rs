@@ -53,8 +53,16 @@ fn check_all(problems: &Problems) {
     };
     for entity in submitted::entities() {
         let path = format!("{}::{}", entity.module(), entity.type_name());
-        for site in submitted::functions().iter().filter(|site| hides(site, &path)) {
-            report(ProblemKind::HiddenEntity, site.name(), missed_by_a_write(site, entity, &path, &writes));
+        for site in submitted::functions() {
+            if hides(site, &path) {
+                report(
+                    ProblemKind::HiddenEntity,
+                    site.name(),
+                    missed_by_a_write(site, entity, &path, &writes),
+                );
+            } else {
+                report(ProblemKind::UnreachedSummary, site.name(), missed_by_all(site, entity, &writes));
+            }
         }
         for write in &writes {
             report(ProblemKind::WideWrite, write.0[0].function(), ends_every_row(*write, entity));
@@ -86,6 +94,21 @@ fn missed_by_a_write(
         Some(write) => Some(format!("{hidden}, and {} does not reach them", write.0[0])),
         None => site.tag_templates().is_empty().then_some(hidden),
     }
+}
+
+/// Describes a function such as a count, which has the tag of the collection although the writes name only rows.
+fn missed_by_all(site: &CallSite, entity: &EntityDescriptor, writes: &[Write<'_>]) -> Option<String> {
+    let collection = entity.collection().filter(|all| site.tag_templates().contains(all))?;
+    let (write, row) = writes.iter().find_map(|write| Some((write.0[0], write.row_tag(entity)?)))?;
+    let is_reached = site.entity().is_some_and(|own| own.name == entity.entity())
+        || writes.iter().any(|write| write.may_reach(site));
+    (!is_reached).then(|| {
+        format!(
+            "{site} has the tag `{collection}`, but returns no `{}`. So `{row}` does not reach it, and {write} lacks `all({})`",
+            entity.type_name(),
+            site.function(),
+        )
+    })
 }
 
 /// What a function needs from a write that names a row, but no longer the collection.

@@ -46,6 +46,10 @@ kinds! {
         "Add `tags = |value| hydracache::entity_tags(&value.items)` with the field that has the entities. Keep \
          each other tag with `.tag(..)` on its result";
 
+    UnreachedSummary => "unreached_summary", OldValues,
+        "a write may leave old values",
+        "Name the function with `all(..)` in each write that can change its result";
+
     TwoSpellings => "two_spellings", OldValues,
         "a tag has two spellings, and an invalidation of one does not reach the other",
         "Replace `format!` by a template";

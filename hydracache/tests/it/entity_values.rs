@@ -166,6 +166,21 @@ fn an_insert_ends_an_outcome_without_entities() {
 }
 
 #[test]
+fn beside_the_collection_only_a_tag_with_an_id_narrows_a_list() {
+    #[cached(tags = ["members", "statutes"])]
+    fn entitled(count: u64) -> Vec<Member> {
+        rows(count)
+    }
+    #[cached(tags = ["members", "club:3"])]
+    fn in_club() -> Vec<Member> {
+        rows(2)
+    }
+    assert_tags(|| entitled(0), &["member:7", "statutes"], &["club:4"]);
+    assert_tags(|| entitled(2), &["member:7", "statutes"], &["club:4"]);
+    assert_tags(in_club, &["club:3", "members"], &["member:7"]);
+}
+
+#[test]
 fn a_row_ends_each_list_that_states_no_narrower_tag() {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "badge:gold")]
