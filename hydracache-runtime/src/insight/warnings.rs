@@ -119,7 +119,7 @@ fn cure_of_failures(site: Option<&'static CallSite>) -> String {
     const ANSWERS: &str = "An answer such as \"not found\" or \"not allowed\" is no failure: mark its error with `expected_error`";
     let Some(site) = site else {
         return format!(
-            "{ANSWERS}. To return the last value in an outage, set both `stale_on_error` and `stale_if` in the `RefreshOptions`"
+            "{ANSWERS}. To return the last value in an outage, set both `stale_on_loader_error` and `stale_if` in the `RefreshOptions`"
         );
     };
     match (option(site, "stale_on_error"), option(site, "stale_if")) {

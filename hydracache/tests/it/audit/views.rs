@@ -120,7 +120,7 @@ fn what_is_no_data_raises_no_alarm() {
     struct Panics;
     impl Debug for Panics {
         fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
-            unimplemented!()
+            panic!("this value cannot be printed")
         }
     }
     let bodies: [Body; 6] = [
