@@ -171,7 +171,13 @@ impl Dependencies {
 
     /// Whether the kind and the name of a dependency pass a test.
     pub(crate) fn any(&self, test: impl Fn(Kind, &str) -> bool) -> bool {
-        self.all().any(|one| test(one.kind, one.version.text()))
+        self.find(&|one| test(one.kind, one.version.text())).is_some()
+    }
+
+    /// Not generic, because the loop over all caches is much code.
+    #[inline(never)]
+    fn find(&self, test: &dyn Fn(&Dependency) -> bool) -> Option<&Dependency> {
+        self.all().find(|one| test(one))
     }
 
     fn all(&self) -> impl Iterator<Item = &Dependency> {
@@ -185,7 +191,7 @@ impl Dependencies {
 
     /// What was invalidated.
     pub(crate) fn broken(&self) -> Option<Name> {
-        self.all().find(|one| !one.holds()).map(Dependency::name)
+        self.find(&|one| !one.holds()).map(Dependency::name)
     }
 
     /// The names, for another process. `None` if they do not say everything.

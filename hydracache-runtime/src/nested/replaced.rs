@@ -3,6 +3,7 @@
 //! A second tier has no coarse markers, because earlier releases would not change them. So the record of the
 //! entry lists the exact ones.
 
+use crate::base::sort::sort_by_key;
 use crate::base::sync::Arc;
 
 /// A reader copies up to this many elements, and shares the others.
@@ -50,7 +51,7 @@ impl<T: Clone> Replaced<T> {
             self.own.extend(self.shared.drain(..).flat_map(|shared| shared.to_vec()));
         }
         if self.own.len() > COPIED.min(limit) {
-            self.own.sort_unstable_by_key(&address);
+            sort_by_key(&mut self.own, &address);
             self.own.dedup_by_key(|one| address(one));
             self.is_lost |= self.own.len() > limit;
             self.shared.push(std::mem::take(&mut self.own).into());

@@ -117,7 +117,7 @@ impl Answer {
         if is_new && auditor.is_test() && self.is_accepted() {
             eprintln!("hydracache: accepted within its time to live: {}", finding.message());
         }
-        auditor.suspect(suspect, |suspect| is_explained(engine, suspect));
+        auditor.suspect(suspect, &|suspect| is_explained(engine, suspect));
         None
     }
 
@@ -141,7 +141,7 @@ impl Answer {
         if is_replay {
             suspect.alarm = Some(Alarm::raise(message, &auditor.settings.failure));
             (suspect.noticed, suspect.is_repeated) = (engine.now(), true);
-            return auditor.suspect(suspect, |suspect| is_explained(engine, suspect));
+            return auditor.suspect(suspect, &|suspect| is_explained(engine, suspect));
         }
         auditor.record_outdated(&suspect);
         auditor.settings.failure.get_or_init(|| message.clone());
