@@ -1,10 +1,11 @@
 //! The advice on large values and on thread pools.
 
-use std::sync::Arc;
-use std::thread;
+use std::sync::{Arc, LazyLock};
 
 use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, Runtime, cached};
+use rayon::prelude::*;
+use rayon::{ThreadPool, ThreadPoolBuilder};
 
 #[tokio::test]
 async fn a_sweep_drops_the_values_of_a_cleared_function() {
@@ -23,21 +24,21 @@ async fn a_sweep_drops_the_values_of_a_cleared_function() {
     assert_eq!(small.strong_count(), 0);
 }
 
-/// As with rayon inside rayon, the load needs a thread that is calling the same function.
 #[test]
-fn without_single_flight_a_worker_does_not_wait_for_the_load_that_needs_it() {
-    #[cached(skip(needs_worker), wait_timeout = "200ms", hedge = false)]
-    fn shared(attempt: u32, needs_worker: bool) -> u64 {
-        if needs_worker { thread::spawn(move || shared(attempt, false)).join().unwrap() } else { 7 }
+fn without_single_flight_rayon_does_not_wait_for_the_load_that_needs_it() {
+    static POOL: LazyLock<ThreadPool> =
+        LazyLock::new(|| ThreadPoolBuilder::new().num_threads(1).build().unwrap());
+
+    #[cached(single_flight = false)]
+    fn table() -> u64 {
+        if POOL.current_thread_index().is_none() {
+            // The only worker calls this function before it gets to the sum.
+            POOL.spawn(|| (0..8).into_par_iter().for_each(|_| _ = table()));
+        }
+        POOL.install(|| (0..100_u64).into_par_iter().sum())
     }
 
-    #[cached(skip(needs_worker), single_flight = false)]
-    fn unshared(needs_worker: bool) -> u64 {
-        if needs_worker { thread::spawn(|| unshared(false)).join().unwrap() } else { 7 }
-    }
-
-    // On a busy machine, the worker may start only after the timeout, and then does not wait.
-    assert!((0..100).any(|attempt| shared(attempt, true) == 7 && shared::stats().wait_timeouts > 0));
-    assert_eq!((unshared(true), unshared::stats().wait_timeouts), (7, 0));
-    assert_eq!(unshared::peek(), Some(7));
+    assert_eq!((table(), table::peek()), (4_950, Some(4_950)));
+    let stats = table::stats();
+    assert_eq!((stats.loads, stats.joins, stats.wait_timeouts), (2, 0, 0));
 }

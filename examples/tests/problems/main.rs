@@ -19,6 +19,7 @@ mod databases;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;
+mod outage;
 mod process;
 mod setup;
 mod sharing;

@@ -156,7 +156,7 @@ pub(crate) async fn two_spellings(cured: bool) -> Runtime {
 }
 
 #[cached(cache = "pictures", tags = ["pictures"])]
-fn planted_picture() {}
+pub(crate) fn planted_picture() {}
 
 fn connected() -> hydracache::LocalBuilder {
     local().invalidation_bus(InMemoryInvalidationBus::default())

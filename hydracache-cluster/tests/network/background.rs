@@ -1,11 +1,14 @@
 //! Nodes that start before their cluster, with `join_in_background`.
 
+use std::time::{Duration, Instant};
+
 use hydracache_cluster::HydraClusterBuilder;
 use hydracache_runtime::insight::Insight;
 use hydracache_runtime::{CacheOptions, ClusterLifecycle, ErrorKind, HydraCache, HydraCacheRegistry};
 
 use crate::nodes::{Node, TIMEOUT, settings};
 use crate::outages::free_addresses;
+use crate::speed;
 
 async fn start(settings: HydraClusterBuilder) -> Node {
     let cluster = settings.start().await.unwrap();
@@ -53,20 +56,16 @@ async fn a_node_is_cut_off_until_it_joins_and_keeps_no_value_from_before() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_stops_while_it_joins_sends_its_invalidations_first() {
     let a = Node::start(settings("a", &[])).await;
-    // `stop` has a time limit, which a busy machine can exceed.
-    for attempt in 0..5 {
-        a.until_it_answers().await;
-        read(&a, "price", 1).await;
-        let job = start(settings(&format!("job-{attempt}"), &[&a]).client()).await;
-        job.cache.invalidate_key("price").fire();
-        job.cluster.stop().await.unwrap();
-        if job.cache.stats().distributed_invalidations_published == 1 {
-            assert_eq!(read(&a, "price", 2).await, 2);
-            assert_eq!(job.cache.invalidate_key("late").await.unwrap_err().kind(), ErrorKind::NotConfirmed);
-            return;
-        }
-    }
-    panic!("each job has lost its invalidation");
+    a.until_it_answers().await;
+    read(&a, "price", 1).await;
+    let job = start(settings("job", &[&a]).client()).await;
+    job.cache.invalidate_key("price").fire();
+    let began = Instant::now();
+    job.cluster.stop().await.unwrap();
+    // A busy machine can exceed the time limit of `stop`. Then the node must have used all of it.
+    let has_timed_out = !speed::is_checked() && began.elapsed() >= Duration::from_secs(5);
+    assert!(read(&a, "price", 2).await == 2 || has_timed_out);
+    assert_eq!(job.cache.invalidate_key("late").await.unwrap_err().kind(), ErrorKind::NotConfirmed);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

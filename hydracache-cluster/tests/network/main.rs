@@ -12,3 +12,6 @@ mod membership;
 mod nodes;
 mod outages;
 mod slow_caches;
+#[allow(dead_code, reason = "other test programs use the rest")]
+#[path = "../../../hydracache-runtime/tests/support/speed.rs"]
+mod speed;

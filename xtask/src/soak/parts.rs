@@ -177,6 +177,8 @@ const SPEED: &[Job] = &[
         &["a_sample_keeps_the_timeout", "dropping_a_cache_drops_its_values"],
     ),
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
+    timed("the exit of a job that is still connecting", "redis", &["short_jobs::"]),
+    timed("the stop of a node that is still joining", "network", &["a_node_that_stops_while_it_joins"]),
     timed("the report of a lost voter", "owner_loads", &["the_others_name_a_voter"]),
     timed("hits while pods roll and scale", "kubernetes", &["_rolls", "_scales"]),
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
