@@ -48,7 +48,7 @@ pub(super) fn awaited(
         }
         (None, None, Some(_)) => {
             format!(
-                "it has no leader; more than half of its voters must run with their logs; {found}. {laptop}"
+                "it has no leader; more than half of its voters must run with their logs, and have the token of this node; {found}. {laptop}"
             )
         }
         (None, None, None) => format!(

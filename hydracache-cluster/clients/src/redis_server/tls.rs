@@ -78,6 +78,15 @@ impl Certificates {
 fn with_advice(error: &std::io::Error) -> String {
     use rustls::CertificateError::{Other, UnknownIssuer};
     match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        // rustls has no variant for this error of webpki.
+        Some(rustls::Error::InvalidCertificate(Other(cause)))
+            if format!("{cause:?}").contains("CaUsedAsEndEntity") =>
+        {
+            format!(
+                "{error}; give the server a certificate with `CA:FALSE` and pass its authority to \
+             `RedisServer::authority`, or end the URL with `#insecure` to accept any certificate"
+            )
+        }
         Some(rustls::Error::InvalidCertificate(UnknownIssuer | Other(_))) => format!(
             "{error}; pass the authority that has signed it to `RedisServer::authority`, or end the URL with \
              `#insecure` to accept any certificate"

@@ -99,8 +99,16 @@ fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, String)> 
         all.push(ignored("an `@` after its host", &format!("put the login before the host, and {ESCAPE}")));
         return all;
     }
+    // What follows a password may be the rest of it, after an `&` that was not escaped.
+    let mut is_secret = false;
     for name in parameters(tail) {
-        all.extend(replacement(name, address).map(|fix| ignored(&format!("the parameter `{name}`"), fix)));
+        let what = if is_secret {
+            "a parameter after the password".to_owned()
+        } else {
+            format!("the parameter `{name}`")
+        };
+        all.extend(replacement(name, address).map(|fix| ignored(&what, fix)));
+        is_secret |= name.to_ascii_lowercase().contains("pass");
     }
     if tail.contains('#') && !is_insecure {
         let fix = "`#insecure` needs `rediss://`, and the name of a primary needs `redis-sentinel://`";
@@ -194,6 +202,7 @@ mod tests {
             ("redis://user:12?secret@a", 1),
             ("redis://user:#secret@a", 1),
             ("redis://a?password=secret&protocol=3&family=6", 2),
+            ("redis://a?password=top&secret", 2),
             ("unix:///run/redis@1.sock?db=1&user=a&pass=secret", 0),
             ("redis-sentinel://a/1?#main", 0),
         ] {

@@ -296,7 +296,7 @@ impl SecondTier {
         let answer = first_of(call, system_sleep(timeout)).await;
         let is_timeout = answer.is_none();
         let result = answer.unwrap_or_else(|| {
-            let message = format!("the second tier did not answer within {timeout:?}");
+            let message = format!("the second tier did not answer within {timeout:?} (its `tier_timeout`)");
             Err(Error::new(ErrorKind::Backend, message))
         });
         let now = Tick::of(&self.clock);
