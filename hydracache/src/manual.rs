@@ -25,7 +25,7 @@ pages!(docs: glossary, guarantees);
 /// The rules of each feature.
 pub mod reference {
     pages!(docs/reference:
-        attributes, audit, bulk, disk, keys, limits, loads, manual_api, memory, moving_over, nested,
+        attributes, audit, browser, bulk, disk, keys, limits, loads, manual_api, memory, moving_over, nested,
         problems, replicas, settings, sharing, values
     );
 }

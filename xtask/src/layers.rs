@@ -4,6 +4,7 @@ mod circles;
 mod imports;
 mod model;
 mod order;
+mod platform;
 mod resolve;
 mod rules;
 mod source;
@@ -25,6 +26,7 @@ pub(crate) fn check() -> anyhow::Result<()> {
     }
     let mut texts: Vec<String> = violations.iter().map(ToString::to_string).collect();
     texts.extend(methods_outside_the_engine()?);
+    texts.extend(platform::violations()?);
     if !texts.is_empty() {
         bail!("broken layer rules: {}\n\n{}", texts.len(), texts.join("\n\n"));
     }

@@ -1,8 +1,10 @@
-//! `cargo xtask check-platforms`: runs `ui-tests/platforms` under emulators, and compiles the crates for
-//! platforms that have no emulator here.
+//! `cargo xtask check-platforms`: runs `ui-tests/platforms` under emulators and `ui-tests/browser` in
+//! Chromium, and compiles the crates for platforms that have no emulator here.
 //!
 //! The compiler comes from conda-forge with the source of `std`. So each target can be built, also where
 //! `rustup` cannot add it.
+
+mod browser;
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -36,22 +38,22 @@ const ARM_EMULATOR: &str = "qemu-aarch64 -cpu cortex-a72 -L /usr/aarch64-linux-g
 
 type Check = fn() -> anyhow::Result<()>;
 
-const PLATFORMS: [(&str, Check); 5] = [
+const PLATFORMS: [(&str, Check); 6] = [
     ("windows", test_on_windows),
     ("arm", test_on_arm),
     ("macos", || compile_all("aarch64-apple-darwin")),
     ("musl32", || compile_all("armv7-unknown-linux-musleabihf")),
     ("wasi", compile_for_wasi),
+    ("browser", browser::test),
 ];
 
 /// The names of the platforms.
-pub(crate) fn names() -> [&'static str; 5] {
+pub(crate) fn names() -> [&'static str; 6] {
     PLATFORMS.map(|(name, _)| name)
 }
 
 /// Checks the named platforms, or all. A failure does not stop the others.
 pub(crate) fn check(only: &[String]) -> anyhow::Result<()> {
-    RUST.install()?;
     let mut failed = Vec::new();
     for (name, check) in PLATFORMS {
         if !only.is_empty() && !only.iter().any(|wanted| wanted == name) {
@@ -128,14 +130,20 @@ fn facade() -> String {
 
 /// A command of the toolchain from conda-forge, which also builds `std`.
 fn cargo(verb: &str, target: &str) -> anyhow::Result<Command> {
-    let cargo = RUST.program().context("the toolchain has no cargo")?;
+    RUST.install()?;
     let panic = if target.starts_with("wasm") { "panic_abort" } else { "panic_unwind" };
-    let mut command = workspace::command(&cargo, &[verb, "--locked", "--target", target]);
-    command.arg(format!("-Zbuild-std=std,{panic}")).arg("--target-dir").arg(folder()?);
-    command.env("RUSTC", cargo.with_file_name("rustc")).env("RUSTC_BOOTSTRAP", "1");
+    let mut command = cargo_of(&RUST, &[verb, "--locked", "--target", target])?;
+    command.arg(format!("-Zbuild-std=std,{panic}")).env("RUSTC_BOOTSTRAP", "1").env("CARGO_INCREMENTAL", "0");
+    Ok(command)
+}
+
+fn cargo_of(toolchain: &conda::Package, arguments: &[&str]) -> anyhow::Result<Command> {
+    let program = toolchain.program().context("the toolchain is not installed")?;
+    let mut command = workspace::command(&program.with_file_name("cargo"), arguments);
+    command.env("RUSTC", program.with_file_name("rustc")).env("CARGO_TARGET_DIR", folder()?);
     // `cargo run` adds the libraries of its own toolchain, which this compiler would load instead of its own.
     command.env_remove("LD_LIBRARY_PATH");
-    command.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false");
+    command.env("CARGO_PROFILE_DEV_DEBUG", "false");
     // The toolchain would link build scripts with the C compiler of conda-forge, which is not in `PATH`.
     command.env("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER", "cc");
     Ok(command)

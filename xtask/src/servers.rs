@@ -83,15 +83,17 @@ const KINDS: [Kind; 5] = [
         is_installed: || plain::NATS.is_installed(),
         task: "keep-nats",
     },
-    Kind {
-        name: "ChromeDriver",
-        variable: "HYDRACACHE_TEST_WEBDRIVER",
-        package: "chromium-driver",
-        programs: "chromedriver, chromium",
-        is_installed: chromedriver::is_installed,
-        task: "keep-chromedriver",
-    },
+    CHROMEDRIVER,
 ];
+
+const CHROMEDRIVER: Kind = Kind {
+    name: "ChromeDriver",
+    variable: "HYDRACACHE_TEST_WEBDRIVER",
+    package: "chromium-driver",
+    programs: "chromedriver, chromium",
+    is_installed: chromedriver::is_installed,
+    task: "keep-chromedriver",
+};
 
 /// Not among the others, because Debian has no package of it.
 const MYSQL: Kind = Kind {
@@ -157,6 +159,17 @@ impl Servers {
             );
         }
         Ok(Self { variables, _keepers: keepers })
+    }
+
+    /// The same for ChromeDriver alone.
+    pub(crate) fn start_chromedriver() -> anyhow::Result<Self> {
+        if is_set(std::env::var_os(CHROMEDRIVER.variable).as_deref()) {
+            return Ok(Self::default());
+        }
+        install(&[&CHROMEDRIVER])?;
+        let mut keeper = Keeper::start(CHROMEDRIVER.task)?;
+        let url = keeper.url().context("ChromeDriver did not start")?;
+        Ok(Self { variables: vec![(CHROMEDRIVER.variable, url)], _keepers: vec![keeper] })
     }
 
     /// The environment variables with the URLs of the started servers. Those that were already set are not

@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use super::tree::Tree;
+use crate::base::platform::wall_clock;
 use crate::base::sort::sort_by;
 
 /// What programs put between the items of a collection that they join. Leaves are printed with `Debug`.
@@ -64,7 +65,7 @@ pub(super) fn looks_like(cached: &str, now: &str) -> Option<&'static str> {
 
 /// Whether it is the Unix time in seconds or a fraction of them, or contains a time of day.
 fn is_time(text: &str) -> bool {
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64();
+    let now = wall_clock().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64();
     let is_near =
         |number: f64| [1.0, 1e3, 1e6, 1e9].iter().any(|unit| (number / unit - now).abs() < NEAR_NOW);
     let is_clock = |part: &[u8]| {

@@ -11,11 +11,13 @@ use crate::sharing::session;
 
 impl HydraCache {
     /// A builder for the cache of a cluster member. Members own keys.
+    #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub fn member() -> ClusterBuilder {
         ClusterBuilder::new(ClusterRole::Member)
     }
 
     /// A builder for the cache of a cluster client (near cache). Clients own no keys.
+    #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub fn client() -> ClusterBuilder {
         ClusterBuilder::new(ClusterRole::Client)
     }

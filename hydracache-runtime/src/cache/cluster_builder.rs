@@ -211,7 +211,7 @@ impl ClusterBuilder {
         // Receives invalidations before it joins, so it misses none.
         let cache = self
             .local
-            .invalidation_bus(FencedBus::new(Arc::clone(&session), bus))
+            .with_bus(Arc::new(FencedBus::new(Arc::clone(&session), bus)))
             .invalidation_node_id(self.candidate.node_id())
             .lease(lease)
             .near_ttl(self.near_ttl)

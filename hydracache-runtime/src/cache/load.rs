@@ -5,6 +5,7 @@ use std::future::Future;
 
 use super::HydraCache;
 use crate::base::error::CacheResult;
+use crate::base::platform::MaybeSend;
 use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
@@ -42,7 +43,7 @@ impl HydraCache {
         T: CacheValue,
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
@@ -79,7 +80,7 @@ impl HydraCache {
         T: CacheValue,
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
@@ -106,7 +107,7 @@ impl HydraCache {
         T: CacheValue,
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         self.get_or_load(key, options, loader).await
     }
@@ -125,7 +126,7 @@ impl HydraCache {
     where
         T: CacheValue,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = T> + Send + 'static,
+        Fut: Future<Output = T> + MaybeSend + 'static,
     {
         self.get_or_load(key, options, view::infallible(loader)).await
     }
@@ -168,7 +169,7 @@ impl HydraCache {
         T: CacheValue,
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         let started = view::start(self, key.as_ref(), &LoadRequest::with_refresh(&options, &refresh))?;
         started.or_load(loader).await
@@ -194,7 +195,7 @@ impl HydraCache {
         T: CacheValue,
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<Option<T>, E>> + Send + 'static,
+        Fut: Future<Output = Result<Option<T>, E>> + MaybeSend + 'static,
     {
         let started = view::start(self, key.as_ref(), &LoadRequest::optional::<T>(&options))?;
         started.or_load(loader).await
@@ -268,7 +269,7 @@ impl HydraCache {
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         M: IntoIterator<Item = (K, T)>,
         F: FnMut(Vec<K>) -> Fut,
-        Fut: Future<Output = Result<M, E>> + Send + 'static,
+        Fut: Future<Output = Result<M, E>> + MaybeSend + 'static,
     {
         Ok(bulk::get_many_or_load(self, keys, options, PerEntryOptions::NONE, loader)
             .await?

@@ -10,6 +10,7 @@ use super::filter::Filter;
 use super::hub::{EventHub, Subscription};
 use super::recv_error::CacheEventRecvError;
 use super::subscriber::CacheEvents;
+use crate::base::platform::EventLoop;
 use crate::base::sync::block_on;
 
 /// A callback for events.
@@ -77,6 +78,10 @@ impl EventHub {
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
         let events = self.subscribe(filter);
         let handle = ListenerHandle { subscription: events.subscription().share() };
+        if let Some(event_loop) = EventLoop::current() {
+            event_loop.spawn(run(events, listener));
+            return handle;
+        }
         let thread = thread::Builder::new().name("hydracache-listener".into());
         if let Err(error) = thread.spawn(move || block_on(run(events, listener))) {
             tracing::error!(%error, "the thread of an event listener could not be started; the listener receives no events");

@@ -83,6 +83,7 @@ impl CacheEvents {
     /// # Errors
     ///
     /// The same as [`recv`](Self::recv).
+    #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub fn recv_blocking(&mut self) -> Result<CacheEvent, CacheEventRecvError> {
         block_on(self.recv())
     }

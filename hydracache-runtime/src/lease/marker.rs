@@ -4,6 +4,7 @@ use std::fmt;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 use std::time::{Duration, SystemTime};
 
+use crate::base::platform::wall_clock;
 use crate::base::sync::fork::process_id;
 
 /// The first two bytes of a marker with a time. Six bytes of Unix time in milliseconds follow, and then eight
@@ -40,7 +41,7 @@ impl Marker {
     pub fn random() -> Self {
         // `RandomState` is seeded by the operating system for each thread, and differs with each call. But
         // the children of a `fork` inherit it, and a later child can get the id of an earlier one.
-        let (random, process) = (RandomState::new(), (process_id(), SystemTime::now()));
+        let (random, process) = (RandomState::new(), (process_id(), wall_clock()));
         let half = |which: u8| u128::from(random.hash_one((process, which)));
         Self::from_bytes((half(0) << 64 | half(1)).to_le_bytes())
     }
@@ -123,7 +124,7 @@ pub(crate) fn random_number() -> u64 {
 }
 
 fn unix_time() -> Duration {
-    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+    wall_clock().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
 }
 
 impl PartialEq for Marker {

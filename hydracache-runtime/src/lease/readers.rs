@@ -3,8 +3,9 @@
 //! They limit the lag in the background. But when a frozen process continues, a call may come before them.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::base::platform::Instant;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::{SystemClock, Tick, nanos};
 

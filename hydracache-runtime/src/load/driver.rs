@@ -16,6 +16,7 @@ use std::task::{Context, Poll};
 use super::background::Lender;
 use super::refresh::Refresh;
 use super::{Answer, Run};
+use crate::base::platform::MaybeSend;
 use crate::engine::interfaces::loader::ErrorSlot;
 use crate::engine::interfaces::loader::{Body, Cancel, Loader};
 use crate::entry::Unfinished;
@@ -59,7 +60,7 @@ impl<L: FnOnce() -> F, F: Future, T: MemoryValue, E, Out> Driver<L, F, F::Output
 impl<L, F, T: MemoryValue, E: 'static, Out: 'static> Driver<L, F, F::Output, T, E, Out>
 where
     L: FnOnce() -> F,
-    F: Future + Send + 'static,
+    F: Future + MaybeSend + 'static,
 {
     #[inline]
     pub(crate) fn adoptable(run: Run, closure: Closure<L>, returns: Returns<F::Output, T, E, Out>) -> Self {
@@ -275,7 +276,7 @@ impl<F: Future> Source<F::Output> for Running<F> {
     }
 }
 
-impl<F: Future + Send + 'static> Running<F> {
+impl<F: Future + MaybeSend + 'static> Running<F> {
     /// Takes the future for the background. The closure stays, because it may borrow.
     fn detach<T: MemoryValue, E: 'static, Out: 'static>(
         &mut self,
@@ -317,7 +318,7 @@ impl<L: FnOnce() -> F, F: Future> Source<F::Output> for Awaited<L, F> {
     }
 }
 
-impl<L: FnOnce() -> F, F: Future + Send + 'static> Awaited<L, F> {
+impl<L: FnOnce() -> F, F: Future + MaybeSend + 'static> Awaited<L, F> {
     #[inline]
     pub(crate) fn new(loader: L) -> Self {
         Self { closure: Closure::new(loader, None), future: Running(None) }
@@ -350,7 +351,7 @@ struct Owned<B, O, T, E, Out> {
     returns: Returns<O, T, E, Out>,
 }
 
-impl<B: Source<O> + Send, O, T: MemoryValue, E, Out> Lender for Owned<B, O, T, E, Out> {
+impl<B: Source<O> + MaybeSend, O, T: MemoryValue, E, Out> Lender for Owned<B, O, T, E, Out> {
     fn lend(&mut self, work: &mut dyn FnMut(&mut dyn Loader)) {
         work(&mut self.returns.lend(&mut self.body));
     }

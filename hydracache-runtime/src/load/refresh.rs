@@ -3,6 +3,7 @@
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::slice;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 
@@ -11,6 +12,7 @@ use super::leader::Loading;
 use super::loader_frame::LoaderFrame;
 use super::request::has_its_key;
 use super::{Call, Leader};
+use crate::base::platform::{EventLoop, sendable};
 use crate::base::sync::{Arc, Handle, PlainMutex, block_on};
 use crate::engine::interfaces::loader::Body;
 use crate::engine::{Engine, Frame, Function, Refreshing, TaskScope};
@@ -47,8 +49,8 @@ impl Refresh {
     }
 
     /// Runs it on a thread that may block, unless the key is being loaded.
-    pub(super) fn spawn_blocking(self: Box<Self>, mut lender: Box<dyn Lender>) {
-        let Self { call, entry } = *self;
+    pub(super) fn spawn_blocking(self: Box<Self>, lender: Box<dyn Lender>) {
+        let (Self { call, entry }, mut lender) = (*self, sendable!(lender));
         let Some(refreshing) = call.own.ask_to_refresh(slice::from_ref(&entry)) else { return };
         // The load begins on its own thread. If it began here, other callers would join a load that may wait
         // for a free thread.
@@ -99,7 +101,8 @@ pub(crate) fn spawn_refresh(
     }
 }
 
-/// Runs a refresh on a thread that may block: one of tokio's, or a new one.
+/// Runs a refresh on a thread that may block: one of tokio's, or a new one. A browser runs it after its
+/// current task.
 pub(crate) fn spawn_blocking_refresh(
     engine: &Engine,
     refreshing: Refreshing,
@@ -115,7 +118,8 @@ pub(crate) fn spawn_blocking_refresh(
             let refreshing = shared.lock().take();
             background.enter(|| refreshing.map(refresh));
         };
-        if let Some(runtime) = runtime {
+if let Some(event_loop) = EventLoop::current() {
+event_loop.in_background(Duration::ZERO, run);} else if let Some(runtime) = runtime {
             runtime.spawn_blocking(run);
         } else if let Err(error) = std::thread::Builder::new().name("hydracache-refresh".into()).spawn(run) {
             tracing::warn!(target: "hydracache_runtime::load::background", %error, "a value could not be refreshed");

@@ -9,6 +9,7 @@ use std::time::SystemTime;
 use event_listener::{Event, EventListener};
 use smol_str::SmolStr;
 
+use crate::base::platform::wall_clock;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::engine::Scope;
@@ -89,7 +90,7 @@ static CHANGED: Event = Event::new();
 
 /// Adds an event.
 pub(crate) fn add(cache: u64, tick: Tick, what: Happened) {
-    let at = SystemTime::now();
+    let at = wall_clock();
     let oldest;
     {
         let mut events = EVENTS.lock();

@@ -3,12 +3,13 @@
 use std::collections::HashMap;
 use std::future::pending;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 
 use crate::base::error::{CacheResult, Error};
+use crate::base::platform::Instant;
 use crate::lease::{Marker, NearCopies, NearLease};
 use crate::sharing::tier_storage::{Names, Tier, TierRead};
 

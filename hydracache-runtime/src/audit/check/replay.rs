@@ -18,6 +18,7 @@ use tokio::sync::oneshot;
 use crate::audit::caches::audited_engines;
 use crate::audit::caches::auditor;
 use crate::audit::{Auditor, Origin, Repetition, Replay, Rerun, process};
+use crate::base::platform::IN_BROWSER;
 use crate::base::sync::worker::only_thread_of_runtime;
 use crate::base::sync::{Arc, block_on};
 use crate::base::time::sleep::{first_of, system_sleep};
@@ -50,7 +51,7 @@ pub(crate) async fn replay_after_write() {
 #[inline]
 pub(crate) fn replay_after_write_blocking() {
     if process::is_used() {
-        block_on(replay_all(only_thread_of_runtime().is_some()));
+        block_on(replay_all(IN_BROWSER || only_thread_of_runtime().is_some()));
     }
 }
 
@@ -67,7 +68,10 @@ async fn replay_all(stops_runtime: bool) {
         let Some(auditor) = auditor(&engine) else { continue };
         let mut left = MAX_CALLS;
         for (load, call) in auditor.replays(&origin) {
-            let can_run = !stops_runtime || matches!(call.rerun, Rerun::Blocking(_));
+            let can_run = match call.rerun {
+                Rerun::Awaited(_) => !stops_runtime,
+                Rerun::Blocking(_) => !IN_BROWSER,
+            };
             if can_run
                 && left > 0
                 && !auditor.is_stuck(call.function)
@@ -163,8 +167,11 @@ async fn on_this_thread<F: Future<Output = Option<()>> + 'static>(make: impl FnO
             let _future = RUNNING.try_with(|all| all.borrow_mut().remove(&self.0));
         }
     }
-    // Only a task of a current-thread runtime is sure to stay on its thread.
-    if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread) {
+    // Only a task of a browser or a current-thread runtime is sure to stay on its thread.
+    if !IN_BROWSER
+        && !Handle::try_current()
+            .is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread)
+    {
         return block_on(make());
     }
     let slot = Slot(next_id());

@@ -1,12 +1,13 @@
 //! What the audit does with the result of a check: counts it, watches it, or fails the test.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::answer::{Answer, Outcome, SourceError};
 use super::finding::Finding;
 use crate::audit::caches::{hears_of_others, is_explained, is_served};
 use crate::audit::process::{self, Alarm};
 use crate::audit::{Comparison, Part, Suspect};
+use crate::base::platform::Instant;
 use crate::base::time::sleep::system_sleep;
 use crate::engine::Purpose;
 

@@ -35,9 +35,9 @@ mod steps {
     pub(crate) use std::thread_local;
 
     pub(crate) use event_listener::Event;
-    pub(crate) use tokio::runtime::Handle;
 
     pub(crate) use super::PlainMutex as Mutex;
+    pub(crate) use crate::base::platform::Handle;
     pub(crate) use crate::base::sync::park::block_on;
 }
 

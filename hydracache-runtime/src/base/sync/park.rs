@@ -7,6 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
+use crate::base::platform::EventLoop;
+
 /// Unparks a thread. The flag distinguishes this wake-up from other unparks of the same thread.
 struct Unpark {
     thread: Thread,
@@ -32,6 +34,9 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
 
 /// Generic only in the output, so that it is not compiled for each cached function.
 fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
+    if let Some(event_loop) = EventLoop::current() {
+        return event_loop.block_on(future);
+    }
     let unpark = Arc::new(Unpark { thread: thread::current(), woken: AtomicBool::new(false) });
     let waker = Waker::from(Arc::clone(&unpark));
     let mut context = Context::from_waker(&waker);

@@ -40,9 +40,10 @@ fn runtime_of_scheduler() -> Option<Handle> {
 pub(super) mod release {
     use std::panic::{AssertUnwindSafe, catch_unwind};
     use std::thread;
-    use std::time::{Duration, Instant};
+    use std::time::Duration;
 
     use super::{Handle, RuntimeFlavor, runtime_of_scheduler};
+    use crate::base::platform::Instant;
 
     /// Waits up to this long are cheaper than moving the worker to another thread.
     const SHORT_WAIT: Duration = Duration::from_millis(1);

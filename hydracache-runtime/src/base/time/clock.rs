@@ -4,6 +4,8 @@ use std::fmt;
 use std::task::Waker;
 use std::time::Duration;
 
+#[cfg(not(target_os = "linux"))]
+use crate::base::platform::Instant;
 #[cfg(target_os = "linux")]
 use crate::base::time::kernel::Origin;
 use crate::base::time::suspend;
@@ -50,12 +52,12 @@ pub struct SystemClock {
 /// Other systems have no coarse clock.
 #[cfg(not(target_os = "linux"))]
 #[derive(Debug, Clone)]
-struct Origin(std::time::Instant);
+struct Origin(Instant);
 
 #[cfg(not(target_os = "linux"))]
 impl Origin {
     fn now() -> Self {
-        Self(std::time::Instant::now())
+        Self(Instant::now())
     }
 
     fn elapsed(&self) -> u64 {

@@ -9,8 +9,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::base::platform::{EventLoop, Instant};
 use crate::base::sync::fork::PerProcess;
 
 /// How long the thread stays alive without alarms.
@@ -28,7 +29,10 @@ impl Alarm {
 
     /// Wakes `waker` after `delay`, measured by the operating system's clock.
     pub fn after(delay: Duration, waker: Waker) -> Self {
-        wake_after(delay, waker)
+        match EventLoop::current() {
+            Some(event_loop) => Self::new(event_loop.alarm(delay, || waker.wake())),
+            None => wake_after(delay, waker),
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use std::error::Error as StdError;
 
 use super::KeyOps;
 use crate::base::error::{CacheResult, Error};
+use crate::base::platform::MaybeSend;
 use crate::base::sync::{Arc, Handle};
 use crate::engine::LoadMode;
 use crate::entry::cached::Origin;
@@ -169,7 +170,7 @@ impl<T: MemoryValue> ReadThrough<T> {
     where
         E: Into<Box<dyn StdError + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         let returns = self.returns();
         let (run, refresh) = self.started.found.into_run(Execution::Adoptable);

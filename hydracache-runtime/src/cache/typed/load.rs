@@ -5,6 +5,7 @@ use std::future::Future;
 
 use super::TypedCache;
 use crate::base::error::CacheResult;
+use crate::base::platform::MaybeSend;
 use crate::cache::bulk::{self, BulkKey, PerEntryOptions};
 use crate::cache::key_ops::LoadRequest;
 use crate::cache::key_ops::view;
@@ -26,7 +27,7 @@ impl<T: MemoryValue> TypedCache<T> {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
@@ -45,7 +46,7 @@ impl<T: MemoryValue> TypedCache<T> {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
@@ -71,7 +72,7 @@ impl<T: MemoryValue> TypedCache<T> {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         self.get_or_load(key, options, loader).await
     }
@@ -89,7 +90,7 @@ impl<T: MemoryValue> TypedCache<T> {
     ) -> CacheResult<T>
     where
         F: FnOnce() -> Fut,
-        Fut: Future<Output = T> + Send + 'static,
+        Fut: Future<Output = T> + MaybeSend + 'static,
     {
         self.get_or_load(key, options, view::infallible(loader)).await
     }
@@ -109,7 +110,7 @@ impl<T: MemoryValue> TypedCache<T> {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + Send + 'static,
+        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         let started = view::start(self, key.as_ref(), &LoadRequest::with_refresh(&options, &refresh))?;
         started.or_load(loader).await
@@ -144,7 +145,7 @@ impl<T: MemoryValue> TypedCache<T> {
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         M: IntoIterator<Item = (K, T)>,
         F: FnMut(Vec<K>) -> Fut,
-        Fut: Future<Output = Result<M, E>> + Send + 'static,
+        Fut: Future<Output = Result<M, E>> + MaybeSend + 'static,
     {
         Ok(bulk::get_many_or_load(self, keys, options, PerEntryOptions::NONE, loader)
             .await?
@@ -168,7 +169,7 @@ impl<T: MemoryValue> TypedCache<Option<T>> {
     where
         E: Into<Box<dyn std::error::Error + Send + Sync>>,
         F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<Option<T>, E>> + Send + 'static,
+        Fut: Future<Output = Result<Option<T>, E>> + MaybeSend + 'static,
     {
         let started = view::start(self, key.as_ref(), &LoadRequest::optional::<T>(&options))?;
         started.or_load(loader).await

@@ -5,6 +5,7 @@ use std::any::Any;
 
 use super::forms::{BulkArgument, Form};
 use super::plan::count_query;
+use crate::base::platform::{MaybeSend, sendable};
 use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::return_type::Returned;
 use crate::functions::call_site::CallSite;
@@ -24,11 +25,11 @@ impl Outlives {
         loader: impl FnOnce() -> Fut,
     ) -> Option<MovableQuery>
     where
-        Fut: Future<Output = R::Output> + Send + 'static,
+        Fut: Future<Output = R::Output> + MaybeSend + 'static,
     {
         let query = loader();
         let query = async move { R::split(query.await).ok().map(|all| Box::new(all) as Box<dyn Any>) };
-        Some(MovableQuery::new(Box::pin(query)))
+        Some(MovableQuery::new(Box::pin(sendable!(query))))
     }
 }
 

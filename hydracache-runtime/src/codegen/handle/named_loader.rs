@@ -9,6 +9,7 @@ use serde::Serialize;
 use tokio::runtime::Handle;
 
 use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::platform::{MaybeSend, sendable};
 use crate::base::sync::Arc;
 use crate::codegen::Returned;
 use crate::codegen::reads::request::{Report, with_origin, with_origin_blocking};
@@ -38,17 +39,17 @@ pub fn provided_instance<T: ?Sized + Send + Sync + 'static>(
 /// A load that runs `call` and serializes its result.
 pub fn begin_load<R>(
     site: &'static CallSite,
-    call: impl Future<Output = R::Output> + Send + 'static,
+    call: impl Future<Output = R::Output> + MaybeSend + 'static,
     tell: fn(R::Error) -> Box<dyn StdError + Send + Sync>,
 ) -> Loading
 where
     R: Returned<Value: Serialize + Send + Sync + 'static, Error: 'static> + 'static,
 {
-    Box::pin(async move {
+    Box::pin(sendable!(async move {
         let asked = Asked::of(site);
         let (output, report) = tracked_in(asked.reads.clone(), with_origin(site, call)).await;
         finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
-    })
+    }))
 }
 
 /// Like [`begin_load`], for a blocking function. Runs on tokio's blocking threads if there is a runtime.

@@ -42,7 +42,9 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find_in_hot_cache::<true>(write_key)
     }
 
-    #[inline(always)]
+    /// The stack of WebAssembly cannot grow, so the buffer of the key must not stay there during a recursion.
+    #[cfg_attr(target_family = "wasm", inline(never))]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn find_in_hot_cache<const WINDOWS: bool>(
         &self,
         write_key: impl FnOnce(&mut KeyBuf),

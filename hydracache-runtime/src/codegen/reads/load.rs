@@ -7,6 +7,7 @@ use super::request::Request;
 use super::sent_arguments::ArgumentsToSend;
 use crate::audit::{Arguments, AuditArguments, before_body};
 use crate::base::error::Error;
+use crate::base::platform::MaybeSend;
 use crate::codegen::function::Values;
 use crate::codegen::probing::audit::{Again, Once, Runs};
 use crate::codegen::probing::audit_arguments::AuditedCall;
@@ -127,7 +128,7 @@ impl Outlives {
     ) -> impl Future<Output = OutputOf<F>>
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
-        Fut: Future<Output = OutputOf<F>> + Send + 'static,
+        Fut: Future<Output = OutputOf<F>> + MaybeSend + 'static,
     {
         let returns = returns(load.function.describe(), load.pending.request);
         Driver::adoptable(

@@ -3,6 +3,7 @@
 use super::load::{Load, Pending, returns};
 use super::locate::ops_of;
 use super::sent_arguments::ArgumentsToSend;
+use crate::base::platform::MaybeSend;
 use crate::base::sync::Arc;
 use crate::codegen::function::Values;
 use crate::codegen::{CachedFn, Description, OutputOf, Returned};
@@ -150,7 +151,7 @@ impl<F: CachedFn> Refresh<F> {
     pub fn begin<Fut>(self, options: CacheOptions, loader: impl FnOnce() -> Fut)
     where
         F: CachedFn<Returned: Returned<Error: 'static> + 'static>,
-        Fut: Future<Output = OutputOf<F>> + Send + 'static,
+        Fut: Future<Output = OutputOf<F>> + MaybeSend + 'static,
     {
         if let Some(refresh) = self.due.prepare(options) {
             Awaited::new(loader).refresh(refresh, &returns(self.function.describe(), None));

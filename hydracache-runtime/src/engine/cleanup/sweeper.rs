@@ -14,10 +14,11 @@
 use std::panic::AssertUnwindSafe;
 use std::sync::Weak;
 use std::sync::atomic::AtomicU32;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use std::{panic, thread};
 
 use super::tag_pass::TagPass;
+use crate::base::platform::{EventLoop, Instant};
 use crate::base::sync::fork::process_id;
 use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
@@ -33,6 +34,9 @@ const LOG_TARGET: &str = "hydracache_runtime::engine::sweeper";
 
 /// How often the thread checks for work.
 const TICK: Duration = Duration::from_millis(200);
+
+/// The same for the timer that replaces it in a browser, where each wake-up costs battery.
+const TICK_IN_BROWSER: Duration = Duration::from_secs(1);
 
 /// What the sweeper needs to know about a cache.
 #[derive(Debug)]
@@ -175,7 +179,9 @@ fn start() {
     if RUNS_IN.swap(process_id(), Ordering::Relaxed) == process_id() {
         return;
     }
-    if let Err(error) = thread::Builder::new().name("hydracache-sweeper".into()).spawn(run) {
+    if let Some(event_loop) = EventLoop::current() {
+        run_on(event_loop);
+    } else if let Err(error) = thread::Builder::new().name("hydracache-sweeper".into()).spawn(run) {
         RUNS_IN.store(0, Ordering::Relaxed);
         tracing::warn!(target: LOG_TARGET, %error, "the sweeper thread could not be started; dead entries stay until they are evicted");
     }
@@ -209,22 +215,39 @@ fn run() {
     *THREAD.lock() = Some(thread::current());
     loop {
         thread::park_timeout(TICK);
-        suspend::measure();
-        {
-            let mut caches = CACHES.lock();
-            caches.retain(|engine| engine.strong_count() > 0);
-            if caches.is_empty() {
-                return RUNS_IN.store(0, Ordering::Relaxed);
-            }
-        }
-        for engine in all_engines() {
-            // A store or a clock of the user may panic. The thread must survive that, because it serves other
-            // caches too.
-            if panic::catch_unwind(AssertUnwindSafe(|| visit(engine))).is_err() {
-                tracing::error!(target: LOG_TARGET, "the removal of expired values panicked");
-            }
+        if !visit_all() {
+            return;
         }
     }
+}
+
+fn run_on(event_loop: EventLoop) {
+    event_loop.in_background(TICK_IN_BROWSER, move || {
+        if visit_all() {
+            run_on(event_loop);
+        }
+    });
+}
+
+/// Returns `false` if no cache is left. Then the sweeper must end.
+fn visit_all() -> bool {
+    suspend::measure();
+    {
+        let mut caches = CACHES.lock();
+        caches.retain(|engine| engine.strong_count() > 0);
+        if caches.is_empty() {
+            RUNS_IN.store(0, Ordering::Relaxed);
+            return false;
+        }
+    }
+    for engine in all_engines() {
+        // A store or a clock of the user may panic. The thread must survive that, because it serves other
+        // caches too.
+        if panic::catch_unwind(AssertUnwindSafe(|| visit(engine))).is_err() {
+            tracing::error!(target: LOG_TARGET, "the removal of expired values panicked");
+        }
+    }
+    true
 }
 
 /// Sweeps one cache if entries may have died and its pause is over.

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use self::text::{Failure, text_of};
 use super::{KeySegment, SegmentWriter};
+use crate::base::platform::wall_clock;
 use crate::problem::{OF_PROCESS, ProblemKind, report};
 
 /// Makes a part of a key from a value that implements `Serialize`, such as a type of another crate.
@@ -77,6 +78,6 @@ fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'
 fn unique_text() -> String {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let count = COUNT.fetch_add(1, Ordering::Relaxed);
-    let random = || RandomState::new().hash_one(std::time::SystemTime::now());
+    let random = || RandomState::new().hash_one(wall_clock());
     format!("{count}.{:016x}{:016x}", random(), random())
 }

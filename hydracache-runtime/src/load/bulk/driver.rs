@@ -10,6 +10,7 @@ use futures_util::future::{BoxFuture, FutureExt as _};
 
 use super::{BulkRun, Values};
 use crate::base::error::{CacheResult, Error};
+use crate::base::platform::{MaybeSend, sendable};
 use crate::base::sync::Arc;
 use crate::engine::interfaces::loader::ErrorSlot;
 use crate::engine::interfaces::loader::{BulkLoader, Cancel};
@@ -66,7 +67,7 @@ impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
 impl<K, L, F, S, V, M> BulkDriver<K, Error, L, F, S, V>
 where
     K: Eq + Hash + Clone + Send + 'static,
-    F: Future<Output = Result<M, Error>> + Send + 'static,
+    F: Future<Output = Result<M, Error>> + MaybeSend + 'static,
     M: IntoIterator<Item = (K, V)>,
     S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool> + Clone + Send + 'static,
     V: MemoryValue,
@@ -81,7 +82,7 @@ where
         let BulkBody { future, store, format, .. } = &mut self.body;
         let body = BulkBody { load, future: future.take(), store: store.clone(), format: *format };
         let keys = Keys { run, all: std::mem::take(&mut self.keys.all), errors: self.keys.errors };
-        Box::pin(BulkDriver::in_place(keys, body).map(drop))
+        Box::pin(sendable!(BulkDriver::in_place(keys, body).map(drop)))
     }
 }
 

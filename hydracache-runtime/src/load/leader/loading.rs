@@ -1,6 +1,6 @@
 //! A load that has begun: the look-up in other processes, then the loader within its limits.
 
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use futures_util::future::BoxFuture;
 
@@ -101,6 +101,18 @@ impl Loading {
         };
         self.frame.cancel(loader.body());
         Poll::Ready(Err(Failure::Cache(error)))
+    }
+
+    /// The first half of [`poll`](Self::poll) for a blocking loader. See `shallow.rs`.
+    pub(in crate::load) fn run_blocking(&mut self, loader: &mut dyn Loader) {
+        let (key, mut context) = (self.leader.claim.key.as_key(), Context::from_waker(Waker::noop()));
+        let polled = self.frame.call(|| loader.poll(key, &mut context));
+        debug_assert!(polled.is_ready(), "a blocking loader does not wait");
+    }
+
+    /// The second half.
+    pub(in crate::load) fn finish(&mut self, loader: &mut dyn Loader) -> Answer {
+        self.leader.finish(self.frame.span(), loader)
     }
 
     /// `None`: the loader must run.

@@ -1,9 +1,9 @@
 //! Limits how long a cache keeps old values while its bus cannot be read.
 
 use std::sync::Weak;
-use std::time::Instant;
 
 use super::guard::with_engine;
+use crate::base::platform::Instant;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::system_sleep;
 use crate::engine::{Engine, Initiator};

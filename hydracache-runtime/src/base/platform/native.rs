@@ -1,0 +1,63 @@
+//! A platform with an operating system. `browser.rs` explains the items.
+
+pub(crate) use std::env::vars_os as variables;
+pub(crate) use std::marker::Send as MaybeSend;
+pub(crate) use std::time::Instant;
+use std::time::{Duration, SystemTime};
+
+pub(crate) use tokio::runtime::Handle;
+
+#[inline]
+pub(crate) fn wall_clock() -> SystemTime {
+    SystemTime::now()
+}
+
+pub(crate) type Sendable<T> = T;
+
+/// A macro, because a function would be compiled for each cached function.
+macro_rules! sendable {
+    ($value:expr) => {
+        $value
+    };
+}
+pub(crate) use sendable;
+
+/// It has no values, so the compiler removes the code that uses one.
+#[derive(Clone, Copy)]
+pub(crate) enum EventLoop {}
+
+#[cfg_attr(hydracache_shuttle, allow(dead_code, reason = "a model has its own `block_on`"))]
+impl EventLoop {
+    #[inline]
+    pub(crate) const fn current() -> Option<Self> {
+        None
+    }
+
+    pub(crate) fn spawn(self, _: impl Future<Output = ()> + 'static) {
+        match self {}
+    }
+
+    pub(crate) fn alarm(self, _: Duration, _: impl FnOnce() + 'static) -> fn() {
+        match self {}
+    }
+
+    pub(crate) fn in_background(self, _: Duration, _: impl FnOnce() + 'static) {
+        match self {}
+    }
+
+    pub(crate) fn block_on<F: Future>(self, _: F) -> F::Output {
+        match self {}
+    }
+
+    pub(crate) fn is_blocked(self) -> bool {
+        match self {}
+    }
+
+    pub(crate) fn seconds_suspended(self) -> u64 {
+        match self {}
+    }
+
+    pub(crate) fn secret(self) -> u128 {
+        match self {}
+    }
+}
