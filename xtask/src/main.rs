@@ -11,6 +11,7 @@ mod features;
 mod layers;
 mod licences;
 mod links;
+mod package;
 mod platforms;
 mod prove;
 mod public_api;

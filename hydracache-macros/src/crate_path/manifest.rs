@@ -8,25 +8,31 @@ use std::{env, fs, mem};
 use toml_parser::Source;
 use toml_parser::parser::{Event, EventKind, parse_document};
 
-/// The name of a package in the crate that is compiled, if it is that crate or one of its dependencies.
-pub(super) fn name_of(package: &str) -> Option<String> {
-    find(package, |_, _| true)
+/// The name of one of our packages in the crate that is compiled, if it is that crate or one of its
+/// dependencies.
+pub(super) fn name_of(ours: &str) -> Option<String> {
+    // `cargo xtask package` gives all packages another prefix, but their libraries keep their names.
+    let prefix = env!("CARGO_PKG_NAME").strip_suffix("-macros")?;
+    find(&ours.replacen("hydracache", prefix, 1), ours, |_, _| true)
 }
 
-/// The same without dev-dependencies.
+/// The same for another package, and without dev-dependencies.
 pub(super) fn name_in_every_build(package: &str) -> Option<String> {
-    find(package, |manifest, name| manifest.outside_tests.contains(name))
+    find(package, package, |manifest, name| manifest.outside_tests.contains(name))
 }
 
-fn find(package: &str, accepts: fn(&Manifest, &String) -> bool) -> Option<String> {
+fn find(package: &str, library: &str, accepts: fn(&Manifest, &String) -> bool) -> Option<String> {
     let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
     let manifest = Manifest::in_folder(&folder)?;
     let workspace = match &manifest.path_of_workspace {
         Some(path) => Manifest::in_folder(&folder.join(path)),
         None => folder.ancestors().filter_map(Manifest::in_folder).find(|found| found.is_workspace),
-    };
-    let name = manifest.name_of(package, &workspace.unwrap_or_default())?;
-    accepts(&manifest, name).then(|| name.replace('-', "_"))
+    }
+    .unwrap_or_default();
+    let name = manifest.name_of(package, &workspace)?;
+    // Cargo uses the key of a dependency only if that has `package`.
+    let in_code = if manifest.stated_package(name, &workspace).is_some() { name } else { library };
+    accepts(&manifest, name).then(|| in_code.replace('-', "_"))
 }
 
 #[derive(Debug, Default)]
@@ -92,11 +98,15 @@ impl Manifest {
         if self.name == package {
             return Some(&self.name);
         }
-        self.dependencies.iter().rfind(|&name| {
-            let inherited =
-                workspace.packages_of_workspace.get(name).filter(|_| self.inherited.contains(name));
-            inherited.or(self.packages.get(name)).unwrap_or(name) == package
-        })
+        self.dependencies
+            .iter()
+            .rfind(|&name| self.stated_package(name, workspace).unwrap_or(name) == package)
+    }
+
+    /// The field `package` of a dependency.
+    fn stated_package<'a>(&'a self, name: &String, workspace: &'a Self) -> Option<&'a String> {
+        let inherited = workspace.packages_of_workspace.get(name).filter(|_| self.inherited.contains(name));
+        inherited.or(self.packages.get(name))
     }
 }
 

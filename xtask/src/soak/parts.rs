@@ -75,7 +75,7 @@ pub(super) const PARTS: &[Part] = &[
     part("features", FEATURES),
     part("quick", &[Job::xtask("the quick tests, with their own features", &["test", "--quick"])]),
     part("packages", PACKAGES),
-    part("platforms", &[Job::xtask("Windows, ARM, macOS, musl and WASI", &["check-platforms"])]),
+    part("platforms", &[Job::xtask("Windows, ARM, macOS, musl, WASI and the browser", &["check-platforms"])]),
     part("engine", ENGINE),
     part("models", MODELS),
     part("simulator", SIMULATOR),
@@ -95,6 +95,7 @@ const FEATURES: &[Job] = &[
 
 const PACKAGES: &[Job] = &[
     Job::script("programs that depend on the packages, by git and by path", &[".ci/check-packages", "all"]),
+    Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
     Job::script("transactions of SeaORM 1.1 and sqlx 0.8", &[".ci/check-older-drivers"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),

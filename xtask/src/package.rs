@@ -1,0 +1,120 @@
+//! `cargo xtask package --as NAME`: the published crates under another name. It uploads nothing.
+//!
+//! It starts from what `cargo package` writes: all files of a crate, and a manifest that states the name of
+//! the library and inherits nothing. No source changes, because the macros know the name of their own
+//! package.
+
+mod name;
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context as _, ensure};
+
+use self::name::Name;
+use crate::workspace;
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+pub(crate) fn write(name: &str) -> anyhow::Result<()> {
+    let (root, target) = (workspace::root(), workspace::target()?);
+    let published = workspace::members(&root)?.into_iter().filter(|package| package.publish.is_none());
+    let crates: Vec<String> = published.map(|package| package.name.to_string()).collect();
+    let name = Name::new(name, &crates, &fs::read_to_string(root.join("Cargo.lock"))?)?;
+
+    let mut originals = cargo_package();
+    originals.arg("--exclude-lockfile").args(crates.iter().map(|own| format!("--package={own}")));
+    workspace::run(originals)?;
+
+    let folder = target.join("publish");
+    if folder.exists() {
+        fs::remove_dir_all(&folder)?;
+    }
+    for own in &crates {
+        let copy = folder.join(name.of(own));
+        unpack(&target.join(format!("package/{own}-{VERSION}.crate")), &copy)?;
+        edit(&copy.join("Cargo.toml"), |text| renamed_manifest(text, own, &crates, &name))?;
+        edit(&copy.join("README.md"), without_advice_to_clone)?;
+        for page in workspace::files(&copy, "md")? {
+            edit(&page, |text| Ok(with_published_dependencies(text, &crates, &name)))?;
+        }
+    }
+    let members: Vec<_> = crates.iter().map(|own| name.of(own)).collect();
+    fs::write(folder.join("Cargo.toml"), format!("[workspace]\nresolver = \"3\"\nmembers = {members:?}\n"))?;
+    fs::copy(root.join("Cargo.lock"), folder.join("Cargo.lock"))?;
+
+    let mut renamed = cargo_package();
+    renamed.current_dir(&folder).args(["--workspace", "--target-dir=target"]);
+    workspace::run(renamed)?;
+    let folder = folder.display();
+    println!("package: {} are in {folder}/target/package", members.join(", "));
+    println!("Nothing was uploaded. To publish them, run `cargo publish --workspace` in {folder}");
+    Ok(())
+}
+
+fn cargo_package() -> Command {
+    workspace::cargo(&["package", "--quiet", "--no-verify", "--allow-dirty"])
+}
+
+fn unpack(archive: &Path, folder: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(folder)?;
+    let mut tar = Command::new("tar");
+    // Cargo adds these two files, and refuses a package that already has them.
+    tar.args([
+        "--exclude=Cargo.toml.orig",
+        "--exclude=.cargo_vcs_info.json",
+        "--strip-components=1",
+        "-xmzf",
+    ]);
+    tar.arg(archive).current_dir(folder);
+    workspace::run(tar)
+}
+
+fn edit(file: &Path, change: impl FnOnce(&str) -> anyhow::Result<String>) -> anyhow::Result<()> {
+    let changed = change(&fs::read_to_string(file)?).with_context(|| file.display().to_string())?;
+    Ok(fs::write(file, changed)?)
+}
+
+/// Cargo writes each dependency as a table of its own. Their keys stay, because features name them.
+fn renamed_manifest(text: &str, own: &str, crates: &[String], name: &Name) -> anyhow::Result<String> {
+    let library = format!("[lib]\nname = \"{}\"\n", own.replace('-', "_"));
+    let mut text =
+        text.replacen(&format!("\nname = \"{own}\"\n"), &format!("\nname = \"{}\"\n", name.of(own)), 1);
+    ensure!(text.contains(&library), "the manifest does not name its library");
+    for dependency in crates {
+        let (header, package) = (format!("dependencies.{dependency}]\n"), name.of(dependency));
+        text = text.replace(&header, &format!("{header}package = \"{package}\"\npath = \"../{package}\"\n"));
+    }
+    Ok(text)
+}
+
+/// Removes the text between the heading and the manifest, which says that the crate is not on crates.io.
+fn without_advice_to_clone(readme: &str) -> anyhow::Result<String> {
+    let (before, rest) = readme.split_once("\n## Install\n").context("it has no section `Install`")?;
+    let (_, after) = rest.split_once("```toml").context("its section `Install` has no manifest")?;
+    Ok(format!("{before}\n## Install\n\n```toml{after}"))
+}
+
+fn with_published_dependencies(page: &str, crates: &[String], name: &Name) -> String {
+    crates.iter().fold(page.to_owned(), |page, own| {
+        let published = format!("package = \"{}\", version = \"{VERSION}\"", name.of(own));
+        page.replace(&format!("path = \"../hydracache/{own}\""), &published)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_readme_of_a_package_installs_that_package() {
+        let crates = ["hydracache".to_owned()];
+        let readme =
+            without_advice_to_clone(&fs::read_to_string(workspace::root().join("README.md")).unwrap())
+                .unwrap();
+        let readme = with_published_dependencies(&readme, &crates, &Name::new("memo", &crates, "").unwrap());
+        assert!(readme.contains("\nhydracache = { package = \"memo\", version = "));
+        assert!(!readme.contains("cargo add"));
+    }
+}
