@@ -1,4 +1,5 @@
-//! The advice on values that must stay while Redis is down. It is here because this program has a named cache.
+//! The advice on values that must stay while Redis is down. It is here because this program has a named
+//! cache.
 
 use std::time::Duration;
 

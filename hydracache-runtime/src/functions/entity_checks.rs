@@ -96,7 +96,8 @@ fn missed_by_a_write(
     }
 }
 
-/// Describes a function such as a count, which has the tag of the collection although the writes name only rows.
+/// Describes a function such as a count, which has the tag of the collection although the writes name only
+/// rows.
 fn missed_by_all(site: &CallSite, entity: &EntityDescriptor, writes: &[Write<'_>]) -> Option<String> {
     let collection = entity.collection().filter(|all| site.tag_templates().contains(all))?;
     let (write, row) = writes.iter().find_map(|write| Some((write.0[0], write.row_tag(entity)?)))?;
