@@ -13,7 +13,7 @@ use super::loader_frame::LoaderFrame;
 use super::request::has_its_key;
 use super::{Call, Leader};
 use crate::base::platform::{EventLoop, sendable};
-use crate::base::sync::{Arc, Handle, PlainMutex, block_on};
+use crate::base::sync::{Arc, Handle, PlainMutex, block_on, start_thread};
 use crate::engine::interfaces::loader::Body;
 use crate::engine::{Engine, Frame, Function, Refreshing, TaskScope};
 use crate::entry::Entry;
@@ -118,10 +118,11 @@ pub(crate) fn spawn_blocking_refresh(
             let refreshing = shared.lock().take();
             background.enter(|| refreshing.map(refresh));
         };
-if let Some(event_loop) = EventLoop::current() {
-event_loop.in_background(Duration::ZERO, run);} else if let Some(runtime) = runtime {
+        if let Some(event_loop) = EventLoop::current() {
+            event_loop.in_background(Duration::ZERO, run);
+        } else if let Some(runtime) = runtime {
             runtime.spawn_blocking(run);
-        } else if let Err(error) = std::thread::Builder::new().name("hydracache-refresh".into()).spawn(run) {
+        } else if let Err(error) = start_thread("hydracache-refresh", Box::new(run)) {
             tracing::warn!(target: "hydracache_runtime::load::background", %error, "a value could not be refreshed");
         }
     }));

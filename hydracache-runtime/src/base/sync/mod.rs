@@ -43,6 +43,12 @@ mod steps {
 
 pub(crate) use steps::{AtomicBool, AtomicU64, Event, Handle, Mutex, StaticU64, block_on, thread_local};
 
+/// Starts a detached thread. Not generic, because each use of `Builder::spawn` adds kilobytes to a program.
+#[inline(never)]
+pub(crate) fn start_thread(name: &str, work: Box<dyn FnOnce() + Send>) -> std::io::Result<()> {
+    std::thread::Builder::new().name(name.into()).spawn(work).map(drop)
+}
+
 /// The number of shards of a table: `usual`, or 1 in a model. Which keys share a shard depends on a random
 /// hash, and a schedule that depends on it could not be replayed.
 pub(crate) const fn shards(usual: usize) -> usize {

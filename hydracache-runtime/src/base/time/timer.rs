@@ -8,11 +8,11 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
-use std::thread;
 use std::time::Duration;
 
 use crate::base::platform::{EventLoop, Instant};
 use crate::base::sync::fork::PerProcess;
+use crate::base::sync::start_thread;
 
 /// How long the thread stays alive without alarms.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -81,7 +81,7 @@ pub(crate) fn wake_after(delay: Duration, waker: Waker) -> Alarm {
     let key = (at, alarms.last_id);
     alarms.due.insert(key, waker);
     if !alarms.running {
-        let started = thread::Builder::new().name("hydracache-timer".into()).spawn(run);
+        let started = start_thread("hydracache-timer", Box::new(run));
         alarms.running =
             started.inspect_err(|error| tracing::warn!(%error, "the timer thread could not be started, so timeouts will not fire")).is_ok();
     } else if alarms.sleeps_until.is_some_and(|until| at < until) {

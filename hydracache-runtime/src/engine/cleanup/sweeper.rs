@@ -20,7 +20,7 @@ use std::{panic, thread};
 use super::tag_pass::TagPass;
 use crate::base::platform::{EventLoop, Instant};
 use crate::base::sync::fork::process_id;
-use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex};
+use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex, start_thread};
 use crate::base::time::clock::Tick;
 use crate::base::time::suspend;
 use crate::engine::Engine;
@@ -181,7 +181,7 @@ fn start() {
     }
     if let Some(event_loop) = EventLoop::current() {
         run_on(event_loop);
-    } else if let Err(error) = thread::Builder::new().name("hydracache-sweeper".into()).spawn(run) {
+    } else if let Err(error) = start_thread("hydracache-sweeper", Box::new(run)) {
         RUNS_IN.store(0, Ordering::Relaxed);
         tracing::warn!(target: LOG_TARGET, %error, "the sweeper thread could not be started; dead entries stay until they are evicted");
     }
