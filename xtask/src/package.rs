@@ -1,7 +1,7 @@
 //! `cargo xtask package --as NAME`: the published crates under another name. It uploads nothing.
 //!
 //! It starts from what `cargo package` writes: all files of a crate, and a manifest that states the name of
-//! the library and inherits nothing. No source changes, because the macros know the name of their own
+//! the library and inherits nothing. No code changes, because the macros know the name of their own
 //! package.
 
 mod name;
@@ -36,7 +36,7 @@ pub(crate) fn write(name: &str) -> anyhow::Result<()> {
         unpack(&target.join(format!("package/{own}-{VERSION}.crate")), &copy)?;
         edit(&copy.join("Cargo.toml"), |text| renamed_manifest(text, own, &crates, &name))?;
         edit(&copy.join("README.md"), without_advice_to_clone)?;
-        for page in workspace::files(&copy, "md")? {
+        for page in workspace::files(&copy, "md")?.into_iter().chain([copy.join("src/lib.rs")]) {
             edit(&page, |text| Ok(with_published_dependencies(text, &crates, &name)))?;
         }
     }
@@ -97,7 +97,9 @@ fn without_advice_to_clone(readme: &str) -> anyhow::Result<String> {
 }
 
 fn with_published_dependencies(page: &str, crates: &[String], name: &Name) -> String {
-    crates.iter().fold(page.to_owned(), |page, own| {
+    let kept =
+        page.split_inclusive('\n').filter(|line| !line.starts_with("The name `hydracache` on crates.io"));
+    crates.iter().fold(kept.collect(), |page: String, own| {
         let published = format!("package = \"{}\", version = \"{VERSION}\"", name.of(own));
         page.replace(&format!("path = \"../hydracache/{own}\""), &published)
     })

@@ -43,7 +43,7 @@ pub(crate) fn expand(tokens: TokenStream, kind: Kind) -> TokenStream {
         errors.at(
             Span::call_site(),
             format!(
-                "`{}` needs the crate `hydracache-db`: run `cargo add hydracache-db`, or give the path of a re-export with \
+                "`{}` needs the crate `hydracache-db`: add it to `Cargo.toml` from the same source as `hydracache`, or give the path of a re-export with \
                  `crate = my_crate::hydracache_db`",
                 kind.name()
             ),
@@ -110,7 +110,7 @@ mod tests {
         {
             let expanded = expand(quote!(ttl = "5m"), kind).to_string();
             assert!(expanded.contains("compile_error") && expanded.contains(name), "{expanded}");
-            assert!(expanded.contains("cargo add hydracache-db"), "{expanded}");
+            assert!(expanded.contains("needs the crate `hydracache-db`"), "{expanded}");
         }
     }
 }
