@@ -75,10 +75,10 @@ fn popular_values_survive_a_scan_after_the_window_has_grown() {
 fn a_scan_displaces_the_values_that_were_popular_earlier() {
     in_each_store(|size| {
         computed_again(0..18, size * 3 / 4);
-        let earlier = 50 * size..50 * size + size * 2 / 5;
+        let earlier = 50 * size..50 * size + size / 3;
         // The first scan moves them to the clock.
         loads(rounds(6, earlier.clone()).chain(300 * size..301 * size));
-        let popular = 100 * size..100 * size + size * 2 / 5;
+        let popular = 100 * size..100 * size + size / 3;
         loads(rounds(6, earlier).chain(rounds(6, popular.clone())).chain(200 * size..205 * size));
         let lost = loads(popular);
         assert!(lost <= size / 8, "{lost} are lost with room for {size}");

@@ -92,8 +92,10 @@ pub fn settings_come_from_text_but_not_from_a_file() {
 }
 
 #[wasm_bindgen]
-pub fn a_test_has_its_own_runtime() {
+pub async fn a_test_has_its_own_runtime() {
     assert_eq!((blocking(), SOURCE.set(2)), (1, ()));
+    assert_eq!(Runtime::isolated().scope(async { blocking() }).await, 2);
+    assert_eq!((Runtime::isolated().sync_scope(blocking), blocking()), (2, 1));
     let _cache = Runtime::isolated().enter();
     assert_eq!(blocking(), 2);
 }
