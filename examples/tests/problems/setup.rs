@@ -93,6 +93,7 @@ pub(crate) async fn unreached_summary(cured: bool) -> Runtime {
     fn sell(id: u64) {}
 
     let (runtime, call) = (installed(local()), if cured { total } else { planted_total });
+    assert!(runtime.problems().concat().contains("lacks `all(planted_total)`"));
     assert_eq!(is_reached(call, || sell(Sale(7).0)), cured);
     runtime
 }

@@ -38,7 +38,7 @@ pub(crate) async fn long_list(cured: bool) -> Runtime {
 
 pub(crate) async fn absence(cured: bool) -> Runtime {
     #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
-    #[hydracache(entity = "guest")]
+    #[hydracache(entity = "guest", collection = "guests")]
     struct Guest(#[hydracache(id)] u8);
     #[cached]
     async fn untagged(_id: u8) -> Option<Guest> {
@@ -48,12 +48,18 @@ pub(crate) async fn absence(cured: bool) -> Runtime {
     async fn tagged(id: u8) -> Option<Guest> {
         None
     }
+    #[cached(tags = |page| page.0.iter().flat_map(hydracache::entity_tags).chain(["guests".into()]))]
+    async fn guests() -> (Vec<Guest>, u8) {
+        (Vec::new(), 0)
+    }
 
     let writer = folder("cache", true).build();
     run(folder("cache", true), async {
         for _ in 0..3 {
             if cured {
                 tagged(7).await;
+                guests().await;
+                assert_eq!(guests::stats().loads, 1);
             } else {
                 untagged(7).await;
             }

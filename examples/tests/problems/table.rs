@@ -38,7 +38,7 @@ macro_rules! rows {
 rows! {
     UnknownTag, unknown_tag, OldValues, "Correct the tag", setup::misspelled_tag;
     HiddenEntity, hidden_entity, OldValues, "entity_tags", setup::hidden_entity;
-    UnreachedSummary, unreached_summary, OldValues, "lacks `all(planted_total)`", setup::unreached_summary;
+    UnreachedSummary, unreached_summary, OldValues, "with `all(..)`", setup::unreached_summary;
     TwoSpellings, two_spellings, OldValues, "`Tag::entity(\"shelf\", id)`", setup::two_spellings;
     LocalCache, local_cache, OldValues, "`.standalone()`", setup::local_cache;
     OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;

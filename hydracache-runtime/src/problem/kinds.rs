@@ -133,7 +133,8 @@ kinds! {
     AbsenceInTier => "absence_in_tier", Loads,
         "with a second tier, each tag that is invalidated ends a `None` or an empty list",
         "State the tag of the id if the function returns the one row with that id. Otherwise give the entity a \
-         `collection`, and state that tag";
+         `collection`, and state that tag. Replace `entity_tags(&rows)` by \
+         `rows.iter().flat_map(entity_tags).chain([collection.into()])`";
 
     Followed => "owner_not_asked", Loads,
         "each node loads the key by itself",
