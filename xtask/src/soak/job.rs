@@ -102,8 +102,10 @@ impl Job {
 impl Tests {
     fn command(self) -> anyhow::Result<Command> {
         let packages = workspace::members(&workspace::root())?;
-        let mut targets = packages.iter().flat_map(|package| &package.targets);
-        let target = targets.find(|target| target.name == self.program);
+        let targets = packages.iter().flat_map(|package| &package.targets);
+        // An example may have the name of the program that tests it.
+        let target =
+            targets.filter(|target| target.name == self.program).min_by_key(|target| target.is_bin());
         let target = target.with_context(|| format!("there is no test program `{}`", self.program))?;
         let mut command = workspace::cargo(&["test", "--no-fail-fast"]);
         if target.is_lib() {
