@@ -97,12 +97,32 @@ fn a_scan_spares_popular_values_that_fill_most_of_the_cache() {
 
 #[test]
 fn jobs_that_read_their_values_often_keep_the_window() {
-    runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
-        let run = |jobs: Range<u64>| loads(jobs.flat_map(|job| rounds(4, job * 48..(job + 1) * 48)));
-        run(0..20);
-        let loads = run(20..40);
-        assert!(loads <= 1_100, "{loads} loads of 960 values");
-    });
+    for (values, most_percent) in [(48, 14), (60, 25), (75, 45)] {
+        runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
+            let job = |job: u64| rounds(4, job * values..(job + 1) * values);
+            loads((0..20).flat_map(job));
+            let percent = 100 * loads((20..40).flat_map(job)) / (20 * values) - 100;
+            assert!(percent <= most_percent, "{percent} % of {values} values are computed again");
+        });
+    }
+}
+
+/// While all reads of known keys hit, the new keys look like a scan.
+#[test]
+fn reads_of_the_latest_keys_keep_the_window() {
+    let in_new_cache = || {
+        let mut random = fastrand::Rng::with_seed(1);
+        let mut run = |new: Range<u64>| {
+            loads(new.flat_map(|id| [0; 4].map(|_| id - random.u64(..44)).into_iter().chain([id + 1])))
+        };
+        runtime(HydraCache::local().max_capacity(64)).sync_scope(|| {
+            run(100..1_100);
+            run(1_100..3_100)
+        })
+    };
+    // Each cache has other hashes, so a few of them mistake one evicted key for another.
+    let mean = (0..8).map(|_| in_new_cache()).sum::<u64>() / 8;
+    assert!(mean <= 2_420, "{mean} loads of 2,000 values");
 }
 
 /// Four shards, with about 16 values each.

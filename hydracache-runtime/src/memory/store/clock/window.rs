@@ -3,8 +3,6 @@
 //! A key that returns soon after its eviction shows that its queue was too short. So that queue grows by the
 //! weight of the entry, and the other one shrinks.
 
-use std::mem;
-
 use super::evicted::Departure;
 use super::slots::Queue;
 
@@ -34,9 +32,10 @@ const STILL_FULL: u32 = 32;
 pub(super) struct WindowSize {
     weight: u64,
     least: u64,
-    /// What the window has given up below half of the shard, since keys last returned.
+    /// What the window has given to the clock during scans, and may take back.
     lent: u64,
-    may_lend: bool,
+    /// Its weight when it last took something back.
+    needed: u64,
     /// For each queue.
     far_keys: [u8; 2],
     last_return: u32,
@@ -59,7 +58,7 @@ impl WindowSize {
             weight: least,
             least,
             lent: 0,
-            may_lend: true,
+            needed: 0,
             far_keys: [0; 2],
             last_return: 0,
             last_eviction: None,
@@ -74,7 +73,7 @@ impl WindowSize {
     pub(super) fn record_return(&mut self, key: Return, entries: usize, now: u32) {
         // A lone key may be mistaken for another one.
         if !self.is_scan(entries, now) {
-            self.settle_loan(key.departure.queue);
+            self.settle_loan(key);
         }
         self.last_return = now;
         if let Some(queue) = self.short_queue(key, entries) {
@@ -85,15 +84,15 @@ impl WindowSize {
         }
     }
 
-    /// Gives the clock the room of an entry that moves there during a scan. Otherwise a large window would
-    /// push the entry out. The window keeps half of the shard, and a quarter if the entry `is_hot`.
+    /// Lends the clock the room of an entry that moves there during a scan. Otherwise a large window would
+    /// push the entry out. The window keeps half of the shard. For an entry that `is_hot` it goes down to a
+    /// quarter, unless it has needed that room after an earlier loan.
     pub(super) fn give_way(&mut self, weight: u64, is_hot: bool, shard_weight: u64) {
-        let before = self.weight;
-        if before > shard_weight / 2 {
+        let (before, quarter, half) = (self.weight, shard_weight / 4, shard_weight / 2);
+        let kept = if is_hot { self.needed.max(quarter).min(half) } else { half };
+        if before > kept {
             self.set(before.saturating_sub(weight));
-        } else if before > shard_weight / 4 && is_hot && self.may_lend {
-            self.set(before.saturating_sub(weight));
-            self.lent += before - self.weight;
+            self.lent = self.lent.saturating_add(before - self.weight);
         }
     }
 
@@ -114,16 +113,18 @@ impl WindowSize {
         now.wrapping_sub(self.last_return) as usize > SCAN.min(entries / 4)
     }
 
-    /// A job that computes values ahead looks like a scan until it reads them. Then the window takes its room
-    /// back, and keeps it until the clock loses a key.
-    fn settle_loan(&mut self, evicted_by: Queue) {
-        let lent = mem::take(&mut self.lent);
-        if evicted_by == Queue::Clock {
-            self.may_lend = true;
-        } else if lent > self.least {
-            self.may_lend = false;
-            self.set(self.weight.saturating_add(lent));
+    /// A job that computes values ahead looks like a scan until it reads them. Each key that the window has
+    /// lost then takes back its room. A key that the clock has lost shows that the clock needs the room.
+    fn settle_loan(&mut self, key: Return) {
+        match key.departure.queue {
+            Queue::Clock => self.needed = self.needed.saturating_sub(key.weight),
+            Queue::Window if self.lent == 0 => {}
+            Queue::Window => {
+                self.set(self.weight.saturating_add(key.weight));
+                self.needed = self.weight;
+            }
         }
+        self.lent = self.lent.saturating_sub(key.weight);
     }
 
     /// The queue that must grow.
