@@ -1,12 +1,14 @@
 //! All routes, and the errors of wrong requests.
 
+use std::collections::HashMap;
+
 use axum::body::Body;
 use axum::http::{Method, StatusCode};
 use hydracache::HydraCacheEntity;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::client::{Client, Shelf, TOKEN};
+use super::client::{Client, Shelf, SoldOut, TOKEN};
 
 #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "parcel", id = u64, collection = "parcels")]
@@ -54,6 +56,29 @@ async fn everything_annotated_is_listed_before_its_first_call() {
             );
             parcel(1).await;
             assert_eq!(client.get("/caches/main/stats").await["loads"], 1);
+        })
+        .await;
+}
+
+#[tokio::test]
+async fn each_report_works_with_cached_errors_and_missing_rows() {
+    #[hydracache::cached(name = "shop.refused", errors = "1m")]
+    async fn refused() -> Result<u8, SoldOut> {
+        Err(SoldOut)
+    }
+    #[hydracache::cached(name = "shop.missing", bulk = ids, none = "1m")]
+    async fn missing(ids: &[u8]) -> HashMap<u8, u8> {
+        ids.iter().filter(|id| **id > 0).map(|id| (*id, 1)).collect()
+    }
+
+    Shelf::new(10)
+        .with(async |client| {
+            assert!(refused().await.is_err() && missing(&[0]).await.is_empty());
+            assert_eq!(client.get("/health").await["status"], "serving");
+            for path in ["/functions", "/functions/shop.refused", "/functions/shop.missing", "/caches/main"] {
+                client.get(path).await;
+            }
+            assert_eq!(client.get_text("/metrics").await.0, StatusCode::OK);
         })
         .await;
 }
