@@ -59,7 +59,7 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
     fn planted_page() -> Page<User> {
         rows()
     }
-    #[cached(tags = |page| entity_tags(&page.items).tag("users"))]
+    #[cached(tags = |page| [Tag::from("site:1")].into_iter().chain(entity_tags(&page.items)))]
     fn page() -> Page<User> {
         rows()
     }
@@ -73,6 +73,7 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
 
     let (runtime, call) = (installed(local()), if cured { page } else { planted_page });
     assert_eq!(is_reached(|| call().items[0].role, || promote(7)), cured);
+    assert_eq!(is_reached(|| call().items[0].role, || promote(8)), cured, "a row may enter the page");
     assert!(is_reached(|| staff().items[0].role, || promote(7)));
     runtime
 }

@@ -43,8 +43,9 @@ kinds! {
 
     HiddenEntity => "hidden_entity", OldValues,
         "a write may leave old values",
-        "Add `tags = |value| hydracache::entity_tags(&value.items)` with the field that has the entities. Keep \
-         each other tag with `.tag(..)` on its result";
+        "Add `tags = |value| hydracache::entity_tags(&value.items)` with the field that has the entities. Put \
+         other tags before them, as in `[Tag::from(..)].into_iter().chain(..)`, because a tag at the end narrows \
+         the list";
 
     UnreachedSummary => "unreached_summary", OldValues,
         "a write may leave old values",

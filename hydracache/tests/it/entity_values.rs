@@ -181,6 +181,31 @@ fn beside_the_collection_only_a_tag_with_an_id_narrows_a_list() {
 }
 
 #[test]
+fn entity_tags_cover_the_list_inside_an_entity() {
+    use hydracache::entity_tags;
+
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "choir", collection = "choirs")]
+    struct Choir {
+        #[hydracache(id)]
+        id: u64,
+        singers: Vec<Member>,
+    }
+    #[cached(tags = |choir| entity_tags(&choir.singers))]
+    fn choir(singers: u64) -> Choir {
+        Choir { id: 1, singers: rows(singers) }
+    }
+    #[cached(tags = |all| all.iter().flat_map(|choir| entity_tags(&choir.singers)).chain(entity_tags(all)))]
+    fn choirs(count: usize) -> Vec<Choir> {
+        vec![choir::uncached(2); count]
+    }
+    assert_tags(|| choir(0), &["member:7", "choir:1"], &["choir:2"]);
+    assert_tags(|| choir(2), &["member:1", "member:7", "choir:1"], &["choir:2"]);
+    assert_tags(|| choirs(0), &["choir:2"], &["cart:1"]);
+    assert_tags(|| choirs(1), &["member:1", "member:7", "choir:2"], &["cart:1"]);
+}
+
+#[test]
 fn a_row_ends_each_list_that_states_no_narrower_tag() {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "badge:gold")]
