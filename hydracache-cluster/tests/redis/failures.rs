@@ -1,15 +1,17 @@
 //! Servers that are killed, frozen, restarted from an old snapshot, or full.
 
+use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use hydracache_cluster::RedisBus;
 use hydracache_runtime::testing::ManualClock;
 use hydracache_runtime::{ErrorKind, HydraCache, PlantedBug, plant};
 
 use crate::process::{NOISE, Process, TIMEOUT, run};
 use crate::server::Server;
-use crate::turn;
+use crate::{speed, turn};
 
 #[test]
 fn a_killed_server_costs_no_call_more_than_its_timeout_and_is_used_again_after_its_restart() {
@@ -126,4 +128,17 @@ fn a_copy_in_memory_is_not_used_after_its_lease() {
     let value = run(read_after_a_lost_report(&server));
     drop(planted);
     assert_eq!(value, 0, "the bug was not detected");
+}
+
+/// One attempt to connect takes 8 s. The first one is for the position, which a new cache publishes.
+#[test]
+fn a_write_on_a_bus_waits_at_most_ten_seconds_for_servers_that_never_answer() {
+    let _turn = turn();
+    let silent = [(); 4].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+    let hosts = silent.each_ref().map(|one| one.local_addr().unwrap().to_string()).join(",");
+    let bus = RedisBus::connect(format!("redis://{hosts}")).unwrap();
+    let (cache, began) = (HydraCache::local().invalidation_bus(bus).build(), Instant::now());
+    let error = run(async { cache.invalidate_tag("numbers").await }).unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::NotConfirmed);
+    assert!(began.elapsed() < speed::limit(Duration::from_secs(11)), "{:?}", began.elapsed());
 }

@@ -8,6 +8,7 @@ use hydracache_runtime::{
     CacheResult, ErrorKind, HydraCache, InMemoryInvalidationBus,
 };
 
+use crate::eviction::speed;
 use crate::support::seconds;
 
 #[derive(Debug)]
@@ -43,10 +44,10 @@ async fn is_unconfirmed_and_then_published(stall: Stall, release: Option<mpsc::S
     let bus = Arc::new(StallingBus(InMemoryInvalidationBus::default(), Mutex::new(Some(stall))));
     let cache = HydraCache::local().shared_invalidation_bus(bus).build();
     for _ in 0..2 {
-        let waited = tokio::time::timeout(seconds(18), cache.invalidate_tag("users")).await;
+        let waited = tokio::time::timeout(speed::limit(seconds(18)), cache.invalidate_tag("users")).await;
         let error = waited.expect("the write waits for ten seconds").unwrap_err();
         assert_eq!(error.kind(), ErrorKind::NotConfirmed);
-        assert!(error.to_string().contains("has not returned from `publish`"), "{error}");
+        assert!(error.to_string().contains("has accepted no message"), "{error}");
     }
     drop(release);
     cache.drain(seconds(60)).await.unwrap();

@@ -1,7 +1,7 @@
 //! Eviction: the capacity is respected, evictions are counted exactly, and no read returns a wrong value.
 
 #[path = "../support/speed.rs"]
-mod speed;
+pub(crate) mod speed;
 
 use std::sync::Arc;
 use std::thread;

@@ -56,7 +56,9 @@ impl Publisher {
             }
             let Some(message) = self.queue.head() else { continue };
             let (sequence, count) = (message.sequence(), message.invalidation().count());
-            match self.publish(message).await {
+            let published = self.publish(message).await;
+            self.queue.end_attempt();
+            match published {
                 Ok(()) => {
                     self.count(Count::BusPublished, count);
                     self.queue.confirm(sequence);
@@ -97,15 +99,19 @@ impl Publisher {
     async fn publish_position(&self) {
         if let Err(error) = self.publish(self.queue.position()).await {
             tracing::debug!(%error, "the position could not be published and will be retried");
+            // Writes have waited for this call, so its time counts towards their limit.
+            if self.queue.has_invalidations() {
+                return;
+            }
         }
+        self.queue.end_attempt();
     }
 
     /// Cancels a call that hangs, because the next one may get another connection.
     async fn publish(&self, message: CacheInvalidationMessage) -> Result<(), Error> {
-        self.queue.set_attempt(Some(Instant::now()));
+        self.queue.begin_attempt();
         let published =
             first_of(catch_panics(|| self.bus.publish(message)), system_sleep(2 * STALL_TIMEOUT)).await;
-        self.queue.set_attempt(None);
         published.unwrap_or_else(|| Err(PublishQueue::stalled(2 * STALL_TIMEOUT)))?
     }
 
