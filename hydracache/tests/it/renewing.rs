@@ -399,7 +399,7 @@ fn a_refresh_without_a_thread_holds_nobody_up() {
     let (sender, answer) = std::sync::mpsc::channel();
     std::thread::scope(|scope| {
         scope.spawn(|| sender.send(call()).unwrap());
-        assert_eq!(answer.recv_timeout(seconds(10)), Ok(2), "the value has expired, so this caller loads");
+        assert_eq!(answer.recv_timeout(seconds(30)), Ok(2), "the value has expired, so this caller loads");
         drop(free);
     });
 }

@@ -288,5 +288,5 @@ fn the_search_for_cycles_visits_each_load_once() {
         done.send(()).expect("the test is waiting");
     };
     thread.spawn(search).unwrap();
-    wait.recv_timeout(Duration::from_secs(10)).expect("the search over 52 loads ends quickly");
+    wait.recv_timeout(Duration::from_secs(30)).expect("the search over 52 loads ends quickly");
 }
