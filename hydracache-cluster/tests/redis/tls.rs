@@ -93,7 +93,7 @@ fn a_node_that_is_known_by_its_address_may_have_a_certificate_for_a_name() {
     cluster.nodes[0].until(&["CLUSTER", "SHARDS"], &ports[1].to_string());
     cluster.nodes[0].until(&["CLUSTER", "SHARDS"], &ports[2].to_string());
     assert_works(|| tier(&second));
-    assert!(problem(tier(&third)).contains("certificate"), "nobody has named this host");
+    assert!(problem(tier(&third)).contains("`subjectAltName`"), "nobody has named this host");
     cluster.nodes[2].set("cluster-announce-hostname", "third.invalid");
     cluster.nodes[0].until(&["CLUSTER", "NODES"], "third.invalid");
     assert_works(|| tier(&third));

@@ -12,7 +12,7 @@ use crate::sharing::unsent::drain_process;
 /// tier, a cluster or an outbox, and loaded values for a second tier. Call it last in a graceful shutdown.
 ///
 /// A process that returns from `main` or calls `process::exit` waits by itself, for up to five seconds, or
-/// one if the server fails. With this function you choose the time and see the result. You need it for
+/// one if the server refuses it. With this function you choose the time and see the result. You need it for
 /// `NatsBus` and `with_outbox_on`, whose connections end with your tokio runtime.
 ///
 /// Work that is queued during the call is not waited for, and the caches stay usable. The invalidations of

@@ -59,7 +59,7 @@ impl Check {
 impl Insight {
     /// Whether the caches work, and the warnings about functions.
     pub fn health(&self) -> HealthReport {
-        let of_cluster = [check_of_cluster, check_of_admission, check_of_nodes]
+        let of_cluster = [check_of_admission, check_of_cluster, check_of_nodes]
             .into_iter()
             .filter_map(|check| check(self.session()?));
         let checks: Vec<_> =

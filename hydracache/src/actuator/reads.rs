@@ -164,15 +164,17 @@ async fn explain(
     report(&shared, move |insight| insight.explain(&name, &key).ok_or_else(|| no_cache(&name))).await
 }
 
+const NO_CLUSTER: &str = "cluster, or has not joined it yet";
+
 async fn cluster(State(shared): Shares) -> Result<Response, Problem> {
-    report(&shared, |insight| insight.cluster().ok_or_else(|| Problem::absent("cluster"))).await
+    report(&shared, |insight| insight.cluster().ok_or_else(|| Problem::absent(NO_CLUSTER))).await
 }
 
 async fn owner(
     State(shared): Shares,
     Parameters(Explained { key }): Parameters<Explained>,
 ) -> Result<Response, Problem> {
-    report(&shared, move |insight| insight.owner_of(&key).ok_or_else(|| Problem::absent("cluster"))).await
+    report(&shared, move |insight| insight.owner_of(&key).ok_or_else(|| Problem::absent(NO_CLUSTER))).await
 }
 
 async fn tier(State(shared): Shares) -> Result<Response, Problem> {

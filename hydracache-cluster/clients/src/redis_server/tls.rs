@@ -76,23 +76,25 @@ impl Certificates {
 }
 
 fn with_advice(error: &std::io::Error) -> String {
-    use rustls::CertificateError::{Other, UnknownIssuer};
-    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
-        // rustls has no variant for this error of webpki.
-        Some(rustls::Error::InvalidCertificate(Other(cause)))
-            if format!("{cause:?}").contains("CaUsedAsEndEntity") =>
-        {
-            format!(
-                "{error}; give the server a certificate with `CA:FALSE` and pass its authority to \
-             `RedisServer::authority`, or end the URL with `#insecure` to accept any certificate"
-            )
-        }
-        Some(rustls::Error::InvalidCertificate(UnknownIssuer | Other(_))) => format!(
-            "{error}; pass the authority that has signed it to `RedisServer::authority`, or end the URL with \
-             `#insecure` to accept any certificate"
-        ),
-        _ => error.to_string(),
-    }
+    use rustls::CertificateError::{NotValidForName, NotValidForNameContext, Other, UnknownIssuer};
+    let Some(rustls::Error::InvalidCertificate(cause)) =
+        error.get_ref().and_then(|cause| cause.downcast_ref())
+    else {
+        return error.to_string();
+    };
+    // rustls has no variants for these errors of webpki.
+    let is = |name: &str| matches!(cause, Other(other) if format!("{other:?}").contains(name));
+    let cure = if is("CaUsedAsEndEntity") {
+        "give the server a certificate with `CA:FALSE` and pass its authority to `RedisServer::authority`"
+    } else if is("UnsupportedCertVersion") || matches!(cause, NotValidForName | NotValidForNameContext { .. })
+    {
+        "give the server a certificate with the host of the URL in its `subjectAltName`"
+    } else if matches!(cause, UnknownIssuer | Other(_)) {
+        "pass the authority that has signed it to `RedisServer::authority`"
+    } else {
+        return error.to_string();
+    };
+    format!("{error}; {cure}, or end the URL with `#insecure` to accept any certificate")
 }
 
 /// The verifier of `#insecure`.

@@ -14,6 +14,12 @@ const UNVERIFIED: &str = "the URL of Redis has `#insecure`, so anybody who can r
 const ESCAPE: &str =
     "escape the user and the password: write `/` as `%2F`, `?` as `%3F`, `#` as `%23` and `%` as `%25`";
 
+const OPTIONS: &str = "the URL of Redis has options after a comma, as in `host,ssl=true`; write \
+    `rediss://user:password@host` for TLS and a login";
+
+/// Parts of the names of parameters whose values are secret.
+const SECRETS: [&str; 4] = ["pass", "token", "secret", "auth"];
+
 #[derive(Clone)]
 pub(super) struct Url {
     /// Sentinels, or servers of which at least one leads to the right one. All have the same login.
@@ -32,6 +38,7 @@ impl Url {
         };
         let (authority, tail) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
         let (login, hosts) = authority.split_at(authority.rfind('@').map_or(0, |at| at + 1));
+        let (hosts, has_options) = without_options(hosts);
         let host = |host: &str| {
             let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
             let port = if watched_as.is_some() && !has_port { SENTINEL_PORT } else { "" };
@@ -44,7 +51,11 @@ impl Url {
             Ok(info.set_redis_settings(settings))
         };
         match hosts.split(',').map(host).collect::<RedisResult<Vec<_>>>() {
-            Ok(hosts) => Ok(Self { problems: problems(hosts[0].addr(), tail), hosts, watched_as }),
+            Ok(hosts) => {
+                let mut problems = problems(hosts[0].addr(), tail);
+                problems.extend(has_options.then(|| (ProblemKind::IgnoredSetting, OPTIONS.to_owned())));
+                Ok(Self { hosts, watched_as, problems })
+            }
             Err(error) if tail.contains('@') => Err(format!("{error}; {ESCAPE}")),
             Err(error) => Err(error.to_string()),
         }
@@ -62,6 +73,12 @@ fn split_off_primary(url: &str) -> Result<(String, String), &'static str> {
     let (url, name) =
         named.ok_or("the name of the primary is missing: add it at the end, such as `#main`")?;
     Ok((format!("{url}{flag}"), name.to_owned()))
+}
+
+/// Cuts off options as .NET writes them: `host,password=secret`. As hosts, they would be looked up and shown.
+fn without_options(hosts: &str) -> (&str, bool) {
+    let comma = hosts.split_once('=').and_then(|(before, _)| before.rfind(','));
+    (&hosts[..comma.unwrap_or(hosts.len())], comma.is_some())
 }
 
 /// Without its features for TLS, the client of Redis refuses such a URL. So it reads one without TLS.
@@ -108,7 +125,7 @@ fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, String)> 
             format!("the parameter `{name}`")
         };
         all.extend(replacement(name, address).map(|fix| ignored(&what, fix)));
-        is_secret |= name.to_ascii_lowercase().contains("pass");
+        is_secret |= SECRETS.iter().any(|part| name.to_ascii_lowercase().contains(part));
     }
     if tail.contains('#') && !is_insecure {
         let fix = "`#insecure` needs `rediss://`, and the name of a primary needs `redis-sentinel://`";
@@ -125,8 +142,9 @@ fn replacement(parameter: &str, address: &ConnectionAddr) -> Option<&'static str
     }
     let name = parameter.to_ascii_lowercase();
     Some(match name.as_str() {
+        "password" | "username" if is_socket => "write `pass` and `user` in the URL of a socket",
         _ if is_socket => "remove it: a socket takes only `db`, `user`, `pass` and `protocol`",
-        "ssl" | "tls" => "remove it: a connection is encrypted only if its URL begins with `rediss://`",
+        "ssl" | "tls" => "for TLS, write a URL that begins with `rediss://` instead",
         "db" | "database" => "put the number into the path instead, as in `redis://host:6379/5`",
         "user" | "username" | "pass" | "password" => {
             "put the login before the host instead, as `user:password@host`"
@@ -159,6 +177,7 @@ mod tests {
             ("redis-sentinel://a,b:2/3#main", "a:26379 b:2 main"),
             ("rediss-sentinel://:secret@[::1]#main", "::1:26379 main"),
             ("unix:///run/redis.sock", "/run/redis.sock"),
+            ("redis://a:1,b:2,password=top,secret,ssl=True", "a:1 b:2"),
         ] {
             assert_eq!(hosts(url).as_deref(), Ok(expected), "{url}");
         }
@@ -203,6 +222,8 @@ mod tests {
             ("redis://user:#secret@a", 1),
             ("redis://a?password=secret&protocol=3&family=6", 2),
             ("redis://a?password=top&secret", 2),
+            ("redis://a?token=top&secret", 2),
+            ("redis://a:1,password=secret,ssl=True", 1),
             ("unix:///run/redis@1.sock?db=1&user=a&pass=secret", 0),
             ("redis-sentinel://a/1?#main", 0),
         ] {
