@@ -24,7 +24,9 @@ pub(super) fn instead_of(option: &str) -> Option<&'static str> {
         "convert" => "write the key itself into `key`, instead of its type: `key = \"{tenant}:{id}\"`",
         "max_size" | "size" | "Capacity" => "write `max_capacity = 100`",
         "unbound" => "write `max_capacity = \"unlimited\"`",
-        "ty" | "type" | "create" => "remove it; for a size of its own, write `max_capacity = 100`",
+        "ty" | "type" | "create" => {
+            "remove it, and state the size and the lifespan of the store, as in `max_capacity = 100, ttl = \"60s\"`"
+        }
         "result" => "remove it; only `Ok` is cached, unless you write `errors = \"5s\"`",
         "cache_err" => "write `errors = \"5s\"`",
         "option" => "write `none = \"skip\"`",
