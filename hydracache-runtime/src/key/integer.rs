@@ -9,7 +9,7 @@ use super::compact::{Kind, MAX_ELEMENTS};
 use super::{KeySegment, SegmentWriter, fingerprint};
 
 /// An integer of up to 64 bits.
-trait Word: itoa::Integer + KeySegment {
+trait Word: Copy + itoa::Integer + KeySegment {
     /// The kind of a long list. The words alone would not tell `-1` from `u64::MAX`.
     const LIST: Kind;
 
