@@ -1,0 +1,39 @@
+//! The command of the guide, which counts the different words of files. A test compares this file with
+//! `docs/guide/disk.md`.
+
+use std::collections::HashSet;
+use std::{env, fs};
+
+use hydracache::settings::HydraCacheConfig;
+use hydracache::{DiskTier, HydraCache, Runtime, cached};
+use sha2::{Digest, Sha256};
+
+const RELEASE: &str = env!("CARGO_PKG_VERSION");
+
+#[cached(name = "vocabulary", key = (RELEASE, Sha256::digest(text).to_vec()), ttl = "30d")]
+fn vocabulary(text: &str) -> usize {
+    parse(text).len()
+}
+
+fn parse(text: &str) -> HashSet<String> {
+    text.split_whitespace().map(str::to_lowercase).collect()
+}
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let (flags, files): (Vec<_>, Vec<_>) = env::args().skip(1).partition(|word| word.starts_with("--"));
+    let cache = HydraCache::local()
+        .tier(DiskTier::for_program("words")?)
+        .enabled(!flags.iter().any(|flag| flag == "--no-cache"));
+    let config = HydraCacheConfig::from_environment_with_prefix("WORDS");
+    let runtime = Runtime::builder().cache(cache).config(config).install()?;
+
+    for file in files {
+        println!("{file}: {} different words", vocabulary(&fs::read_to_string(&file)?));
+    }
+    println!("{} parsed", vocabulary::stats().loads);
+
+    for problem in runtime.problems() {
+        eprintln!("warning: {problem}"); // such as a full disk
+    }
+    Ok(())
+}
