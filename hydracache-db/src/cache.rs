@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hydracache_runtime::db_support::{
-    KeyBuf, add_namespace, count_as, functions_with_tags, in_any_namespace, invalidate_exactly,
-    is_key_of_function, publish_too,
+    KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
+    invalidate_exactly, is_key_of_function, publish_too,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -260,7 +260,11 @@ impl DbCache {
 
     /// A tag in the namespace, and that of annotated functions.
     fn meanings_of(&self, tag: &str) -> Vec<Tag> {
-        self.tags_of(&Written::collection(tag)).collect()
+        let mut all: Vec<_> = self.tags_of(&Written::collection(tag)).collect();
+        if let Some(collection) = collection_of_any_row(tag) {
+            all.extend(self.tags_of(&Written::collection(collection)));
+        }
+        all
     }
 
     /// What the invalidation of a tag means in the cache.

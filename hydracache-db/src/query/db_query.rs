@@ -103,7 +103,9 @@ impl DbCache {
                 "the entity has no collection: add `#[hydracache(collection = \"users\")]` to it"
             );
         }
-        self.collection(&T::collection_tag().unwrap_or_default())
+        let mut query = self.collection(&T::collection_tag().unwrap_or_default());
+        query.policy.query_options.shows_rows_of::<T>();
+        query
     }
 
     /// Starts a query for a whole collection, as [`for_collection`](Self::for_collection) does, by the
@@ -285,7 +287,8 @@ impl<T: CacheValue> DbQuery<T> {
     pub(crate) fn list(mut self, operation: &'static str) -> Result<CacheRead<Vec<T>>> {
         let QueryOptions { tags, collections, .. } = &mut self.policy.query_options;
         tags.extend(collections.iter().map(|collection| list_tag(collection)));
-        self.read(operation, None, |_| true)
+        let value_hook = self.policy.query_options.list_hook::<T>();
+        self.read(operation, value_hook, |_| true)
     }
 
     fn read<V: CacheValue>(

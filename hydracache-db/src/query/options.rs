@@ -3,13 +3,16 @@
 use std::any::Any;
 use std::borrow::Cow;
 
-use hydracache_runtime::db_support::{EntryOverrides, ValueHook};
+use hydracache_runtime::db_support::{EntryOverrides, ValueHook, has_shown_rows, shown_tags};
 use hydracache_runtime::{CacheEntity, CacheOptions, CacheValue, RefreshOptions, Tag, TagSet};
 
 use crate::cache::DbCache;
 
 /// Returns the tags of a value, or `None` if the value has another type than expected.
 type ValueTags = fn(&dyn Any) -> Option<TagSet>;
+
+/// Returns the tags of the rows inside an entity or a list of entities.
+type ShownTags = fn(&dyn Any) -> Vec<Tag>;
 
 /// The cache options of a query. They are independent of a cache, so policies can be built before one exists.
 #[derive(Debug, Clone, Default)]
@@ -24,6 +27,7 @@ pub(crate) struct QueryOptions {
     /// Boxed, because queries are moved often and few have it.
     pub(crate) refresh: Option<Box<RefreshOptions>>,
     value_tags: Option<ValueTags>,
+    shown_tags: Option<ShownTags>,
     /// The row is not found by its id. So no tag of the query says which insert ends its absence.
     pub(crate) is_found_by_column: bool,
 }
@@ -35,6 +39,26 @@ impl QueryOptions {
     /// and with the tenant it belongs to.
     pub(crate) fn tagged_by<E: CacheEntity + 'static>(&mut self) {
         self.value_tags = Some(|value| value.downcast_ref::<E>().map(E::cache_tags));
+        self.shows_rows_of::<E>();
+    }
+
+    /// Adds the tags of the rows inside each `E`, if it has such fields. They are outside the namespace, so any
+    /// writer reaches them.
+    pub(crate) fn shows_rows_of<E: CacheEntity + 'static>(&mut self) {
+        if has_shown_rows::<E>() {
+            self.shown_tags = Some(|value| match value.downcast_ref::<Vec<E>>() {
+                Some(list) => shown_tags(list.iter()),
+                None => shown_tags(value.downcast_ref::<E>().into_iter()),
+            });
+        }
+    }
+
+    /// The entry settings that depend on a loaded list. `None` unless its entities have rows inside.
+    pub(crate) fn list_hook<T: CacheValue>(&self) -> Option<ValueHook> {
+        let shown_tags = self.shown_tags?;
+        Some(ValueHook::of(move |list: &Vec<T>, overrides: &mut EntryOverrides| {
+            overrides.tags(shown_tags(list))
+        }))
     }
 
     /// Changes the times, or the tags outside the namespace.
@@ -50,11 +74,15 @@ impl QueryOptions {
     /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
     pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook {
         let (value_tags, db) = (self.value_tags, db.clone());
+        let shown_tags = self.shown_tags;
         ValueHook::of(move |row: &Option<T>, overrides: &mut EntryOverrides| {
             overrides.none(row.is_none());
             let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));
             if let Some(tags) = tags {
                 overrides.tags(tags.into_iter().flat_map(|tag| db.entry_tags(&tag)));
+            }
+            if let Some((row, shown_tags)) = row.as_ref().zip(shown_tags) {
+                overrides.tags(shown_tags(row));
             }
         })
         .tagging(self.is_found_by_column)

@@ -9,10 +9,10 @@ use std::panic::Location;
 use std::sync::Weak;
 
 use super::process;
+use crate::base::ids::next_id;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::{Engine, Intent, Target, Write, Writes};
 use crate::entry::Entry;
-use crate::entry::validity::next_id;
 use crate::invalidation::CacheInvalidation;
 use crate::key::StoreKey;
 

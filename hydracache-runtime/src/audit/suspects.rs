@@ -9,10 +9,10 @@ use std::mem::take;
 
 use super::process::Alarm;
 use super::report::AuditFinding;
+use crate::base::ids::next_id;
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::entry::Entry;
-use crate::entry::validity::next_id;
 use crate::key::StoreKey;
 
 /// The most entries that are watched at a time.

@@ -33,6 +33,27 @@ impl View {
         Some(Self { tree, is_partial })
     }
 
+    /// Whether `Debug` has shown a struct with this name and, if given, this field. Without the field, it could be
+    /// the variant of an enum, as in `Owner::User(7)`.
+    pub(crate) fn has_struct(&self, name: &str, field: Option<&str>) -> bool {
+        let step = field.filter(|field| field.parse::<u8>().is_err()).map(|field| format!(".{field}"));
+        let mut pending = vec![&self.tree];
+        while let Some(tree) = pending.pop() {
+            match tree {
+                Tree::Parts(own, parts) => {
+                    let has_field = |step: &String| parts.iter().any(|part| part.0 == *step);
+                    if own == name && step.as_ref().is_none_or(has_field) {
+                        return true;
+                    }
+                    pending.extend(parts.iter().map(|(_, part)| part));
+                }
+                Tree::List(items) => pending.extend(items),
+                Tree::Leaf(_) | Tree::Float(..) => {}
+            }
+        }
+        false
+    }
+
     pub(super) fn digest(&self) -> u64 {
         xxh3_64(self.tree.to_string().as_bytes())
     }

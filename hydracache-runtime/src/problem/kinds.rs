@@ -43,13 +43,11 @@ kinds! {
 
     HiddenEntity => "hidden_entity", OldValues,
         "a write may leave old values",
-        "Add `tags = |value| hydracache::entity_tags(&value.items)` with the field that has the entities. Put \
-         other tags before them, as in `[Tag::from(..)].into_iter().chain(..)`, because a tag at the end narrows \
-         the list";
+        "Add a tag such as `user:*` to the function";
 
     UnreachedSummary => "unreached_summary", OldValues,
         "a write may leave old values",
-        "Name the function with `all(..)` in each write that can change its result";
+        "Replace the tag of the collection by one such as `user:*`";
 
     TwoSpellings => "two_spellings", OldValues,
         "a tag has two spellings, and an invalidation of one does not reach the other",
@@ -133,9 +131,8 @@ kinds! {
 
     AbsenceInTier => "absence_in_tier", Loads,
         "with a second tier, each tag that is invalidated ends a `None` or an empty list",
-        "State the tag of the id if the function returns the one row with that id. Otherwise give the entity a \
-         `collection`, and state that tag. Replace `entity_tags(&rows)` by \
-         `rows.iter().flat_map(entity_tags).chain([collection.into()])`";
+        "State the tag of the id if the function returns the one row with that id. For another lookup, a list or a \
+         page, state the tag with `*`, in place of `entity_tags`";
 
     Followed => "owner_not_asked", Loads,
         "each node loads the key by itself",

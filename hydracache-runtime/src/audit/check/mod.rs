@@ -25,13 +25,13 @@ use super::caches::judge_suspects;
 use super::{
     Arguments, AuditArguments, Auditor, Comparer, KeptArguments, LoadFacts, Origin, Replay, Rerun, Views,
 };
+use crate::base::ids::next_id;
 use crate::base::sync::Arc;
 use crate::engine::context::frame::audit_scope;
 use crate::engine::{
     self, AuditScope, BulkCheck, Checked, Checker, Claim, Engine, Function, Purpose, TaskScope,
 };
 use crate::entry::Entry;
-use crate::entry::validity::next_id;
 use crate::key::KeyRef;
 
 pub(crate) use effects::before_body;

@@ -18,6 +18,7 @@ use tokio::sync::oneshot;
 use crate::audit::caches::audited_engines;
 use crate::audit::caches::auditor;
 use crate::audit::{Auditor, Origin, Repetition, Replay, Rerun, process};
+use crate::base::ids::next_id;
 use crate::base::platform::IN_BROWSER;
 use crate::base::sync::worker::only_thread_of_runtime;
 use crate::base::sync::{Arc, block_on};
@@ -26,7 +27,6 @@ use crate::engine::context::frame;
 use crate::engine::{AuditScope, Purpose};
 use crate::engine::{Engine, Frame, TaskScope};
 use crate::entry::load_policy::Decision;
-use crate::entry::validity::next_id;
 
 /// The most calls of one cache that are repeated after a write. The latest are taken.
 const MAX_CALLS: usize = 200;

@@ -11,9 +11,11 @@ use serde::Serialize;
 use super::audit::{ByDebug, ByPartialEq, BySerialize};
 use crate::codegen::{Description, Returned};
 use crate::entry::cached::Cached;
-use crate::entry::value::{CacheValue, MemoryValue, ValueFormat};
+use crate::entry::type_info::serializable;
+use crate::entry::value::{CacheValue, MemoryValue, ValueFormat, debug};
 use crate::functions::call_site::CallSite;
 use crate::functions::entities::{Entities, EntityType};
+use crate::functions::entity_checks::ValueView;
 use crate::load::error_sharing::ErrorCloner;
 
 /// The type of a value. An inherent item whose bounds hold takes precedence over that of [`PlainValue`].
@@ -60,6 +62,16 @@ impl<V: Entities + 'static> ValueProbe<V> {
     pub const ENTITY: Option<&'static EntityType> = Some(&EntityType::of::<V>());
 }
 
+impl<V: Debug + 'static> ValueProbe<V> {
+    /// The value can be printed.
+    pub const PRINTED: Option<ValueView> = Some(ValueView::Printed(debug::<V>));
+}
+
+impl<V: Serialize + 'static> ValueProbe<V> {
+    /// The value can be serialized.
+    pub const SERIALIZED: Option<ValueView> = Some(ValueView::Serialized(serializable::<V>));
+}
+
 /// A `Result` that a generic function may store whole, because earlier releases did.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` would be cached with its errors",
@@ -86,6 +98,10 @@ pub trait PlainValue {
     const SERDE: Serde<false> = Serde;
     /// The value shows no entity.
     const ENTITY: Option<&'static EntityType> = None;
+    /// The value has no `Debug`.
+    const PRINTED: Option<ValueView> = None;
+    /// The value has no `Serialize`.
+    const SERIALIZED: Option<ValueView> = None;
 
     /// The value is no `Result`.
     fn refuse_hidden_result() {}

@@ -246,6 +246,7 @@ impl Values {
                 options,
                 self.site.has_tags_of_value() || hook.as_ref().is_some_and(ValueHook::adds_tags),
             );
+            bypass.add_tag_of_error(hook.as_ref());
         }
         Bypassed(bypass.map(|bypass| (bypass, hook)))
     }

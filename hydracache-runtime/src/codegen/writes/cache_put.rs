@@ -2,6 +2,7 @@
 
 use std::mem;
 use std::panic::Location;
+use std::sync::OnceLock;
 
 use futures_util::future::BoxFuture;
 
@@ -15,9 +16,11 @@ use crate::base::sync::{Arc, PlainMutex};
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::connection::transaction::{TransactionState, TransactionWatch};
 use crate::codegen::function::{Values, ops_of_site};
-use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite, WrittenValue};
+use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite, Write, WrittenValue};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
+use crate::functions::call_site::CallSite;
+use crate::functions::runtime::with_function;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::StoreKey;
@@ -89,6 +92,8 @@ pub struct CachePutGuard<V> {
     /// What the second tier has said before the body ran.
     in_tier: Option<InTier>,
     stack: Stack,
+    /// Set when the body begins.
+    body: OnceLock<Arc<Write>>,
 }
 
 impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
@@ -102,7 +107,17 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
             .as_ref()
             .ok()
             .and_then(|(engine, intent)| InTier::new(engine, intent.as_ref()?, values, &options));
-        Self { of, values, format, options, instead, watched: Vec::new(), in_tier, stack: Stack::default() }
+        Self {
+            of,
+            values,
+            format,
+            options,
+            instead,
+            watched: Vec::new(),
+            in_tier,
+            stack: Stack::default(),
+            body: OnceLock::new(),
+        }
     }
 
     /// For a function with several write attributes.
@@ -156,7 +171,11 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
         }
         // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the
         // key.
-        let options = self.values.with_value(mem::take(&mut self.options), &value);
+        let options = if may_be_made_of_others(self.values.site, self.body.get()) {
+            None
+        } else {
+            self.values.with_value(mem::take(&mut self.options), &value)
+        };
         let ops = ops_of_site(&engine, self.values.site);
         let stored = intent.as_ref().zip(options);
         let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
@@ -186,13 +205,22 @@ impl<V> CachePutGuard<V> {
             let key = intent.map(|intent| CacheInvalidation::Key(intent.key.as_str().to_owned()));
             WriteTargets::new(key.iter(), &[], &[]).after(self.in_tier.as_ref().map(InTier::ask))
         };
-        self.stack.show_in(&targets.write());
+        self.stack.show_in(self.body.get_or_init(|| targets.write()));
         targets
     }
 
     fn give_up(&mut self, doubt: InDoubtWrite) -> WriteReceipt {
         give_up(self.of.as_mut().ok(), self.instead.take(), &mut self.stack, doubt)
     }
+}
+
+/// Whether the function reads other cached values. A loaded value ends with them, but a written one would not.
+///
+/// Until this process has a value of the function, the body of the write stands in for its loader.
+fn may_be_made_of_others(site: &'static CallSite, body: Option<&Arc<Write>>) -> bool {
+    let of_loads =
+        with_function(site, |state| state?.known_counters()?.loaded_values.any_is_made_of_others());
+    of_loads.unwrap_or_else(|| body.is_some_and(|body| body.has_read()))
 }
 
 /// Removes the key of a write that may still happen.

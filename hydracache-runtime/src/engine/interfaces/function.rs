@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::entry::content::AnyValue;
 use crate::key::tag::Tag;
 use crate::problem::Problems;
 
@@ -18,6 +19,9 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
 
     /// For a bulk function that returns entities: the tags of a key without a row, besides those of the call.
     fn tags_of_absence(&self, stated: &[Tag]) -> Option<Vec<Tag>>;
+
+    /// Reports the rows whose writes do not reach a value, which is made of no other cached value.
+    fn check_rows(&self, value: &AnyValue);
 
     /// Whether no statement of its body runs before its future is polled.
     fn is_lazy(&self) -> bool;

@@ -65,7 +65,7 @@ fn tags_of(what: &CacheInvalidation) -> Vec<String> {
 
 impl Storing {
     fn begin(mut value: WrittenValue, targets: &[InCache<'_>]) -> Self {
-        let WrittenValue { engine, intent, entry, in_tier } = &mut value;
+        let WrittenValue { engine, entry, in_tier, .. } = &mut value;
         let here: Vec<_> =
             targets.iter().filter(|target| target.0.id() == engine.id()).map(|target| target.1).collect();
         // First, so that a concurrent write is noticed either by the tier or by the checks here.
@@ -81,10 +81,6 @@ impl Storing {
                 expected.push((shard, tags.invalidations_in(shard)));
             }
         }
-        // A loaded value ends with what its loader has read, but a written one would not.
-        let is_made_of_others =
-            || engine.memory.peek(intent.key.as_ref()).is_some_and(|old| old.dependencies().is_some());
-        entry.take_if(|_| !own_tags.is_empty() && is_made_of_others());
         entry.take_if(|entry| !engine.validity.hold_since(&entry.tags, entry.stamp));
         Self { value, own_tags, expected }
     }

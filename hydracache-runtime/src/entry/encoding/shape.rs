@@ -43,6 +43,13 @@ pub(super) fn omitted_fields(value: &dyn erased_serde::Serialize) -> Vec<Name> {
     lists.omitted.unwrap_or_default().into_inner()
 }
 
+/// The names of the structs in a value, as far as it can be serialized.
+pub(crate) fn struct_names(value: &dyn erased_serde::Serialize) -> Vec<Name> {
+    let lists = Lists { structs: Some(RefCell::default()), ..Lists::default() };
+    drop(without_panic(&mut || lists.hash(value).map(drop)));
+    lists.structs.unwrap_or_default().into_inner()
+}
+
 pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
     if of(value)? == written {
         return Ok(());
@@ -62,13 +69,21 @@ struct Lists {
     skipped: Cell<Option<u64>>,
     /// Set if the caller wants the [`omitted_fields`].
     omitted: Option<RefCell<Vec<Name>>>,
+    /// Set if the caller wants the [`struct_names`].
+    structs: Option<RefCell<Vec<Name>>>,
+}
+
+fn add_once(names: Option<&RefCell<Vec<Name>>>, name: Name) {
+    if let Some(all) = names
+        && !all.borrow().contains(&name)
+    {
+        all.borrow_mut().push(name);
+    }
 }
 
 impl Lists {
     fn omit(&self, field: Name) {
-        if let Some(all) = self.omitted.as_ref().filter(|all| !all.borrow().contains(&field)) {
-            all.borrow_mut().push(field);
-        }
+        add_once(self.omitted.as_ref(), field);
     }
 
     fn hash(&self, value: &dyn erased_serde::Serialize) -> Hashed {
@@ -208,6 +223,7 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: Name, value: &T) -> Hashed {
+        add_once(self.lists.structs.as_ref(), name);
         self.with(name).around(value)
     }
 
@@ -234,6 +250,7 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_tuple_struct(self, name: Name, _: usize) -> Begun<'a> {
+        add_once(self.lists.structs.as_ref(), name);
         Ok(self.with(name))
     }
 
@@ -246,6 +263,7 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_struct(self, name: Name, _: usize) -> Begun<'a> {
+        add_once(self.lists.structs.as_ref(), name);
         Ok(self.with(name))
     }
 

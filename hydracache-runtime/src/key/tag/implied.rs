@@ -2,8 +2,8 @@
 //!
 //! | the implied tag of | is on | ends with |
 //! |---|---|---|
-//! | any row | a list or a `None` that states no narrower tag than the collection | `user:7`, `user:8`, .. |
-//! | an absence | a `None` or an empty list that does not say which insert ends it | each tag that a user can have |
+//! | any row | a list or a `None` that states no narrower tag than the collection; a value that states `user:*` | `user:7`, `user:8`, .. |
+//! | an absence | a `None` or an empty list that does not say which insert ends it; a value that states `sale:*` without a derive | each tag that a user can have |
 //!
 //! No message carries them. Each process derives them from the tags that it invalidates or receives. So that
 //! also works if the writer runs an earlier release, or does not know the entity.
@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
-use super::{Tag, forms, in_db, is_internal};
+use super::{ANY_DB, Tag, forms, in_db, is_internal, learned};
 
 const ANY_ROW: &str = "db:%*:%row:";
 const ABSENCE: &str = "db:%*:%absence:";
@@ -25,6 +25,8 @@ pub(crate) struct Implied {
     pub(crate) collection: Option<&'static str>,
     pub(crate) any_row: Tag,
     pub(crate) absence: Tag,
+    /// The program has no type for it, only a tag such as `sale:*`.
+    pub(crate) is_learned: bool,
     /// How the tag of each id begins. This and the next two are in their plain forms.
     start_of_ids: String,
     /// Its tags without a placeholder, such as that of the collection.
@@ -43,10 +45,15 @@ impl Implied {
             collection: None,
             any_row: tag(ANY_ROW),
             absence: tag(ABSENCE),
+            is_learned: false,
             start_of_ids,
             constants,
             starts,
         }
+    }
+
+    pub(super) fn from_a_tag(entity: &'static str) -> Self {
+        Self { is_learned: true, ..Self::new(entity) }
     }
 
     /// Adds a tag that the entity can have, such as `team:{team}`.
@@ -59,12 +66,40 @@ impl Implied {
 
     /// `None` if the program does not know which tags the entity has.
     pub(crate) fn of(entity: &str) -> Option<&'static Self> {
-        entities().iter().find(|one| one.entity == entity)
+        typed().iter().find(|one| one.entity == entity)
+    }
+
+    /// The entity of the tag `name:*`. From now on, the invalidations of its rows end its implied tags.
+    pub(crate) fn named(name: &str) -> &'static Self {
+        entities().find(|one| one.is_named(name)).unwrap_or_else(|| learned::learn(name))
+    }
+
+    /// `name` may be escaped, as in a tag.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        self.start_of_ids.strip_suffix(':') == Some(&forms::plain(name))
+    }
+
+    /// The tags that a list needs so that any row can enter it. On a second tier, writers before 0.1.16 change
+    /// only the first.
+    pub(crate) fn tags_of_open_list(&self) -> Vec<Tag> {
+        let of_lists =
+            self.collection.map(|collection| [ANY_DB, list_tag(collection).as_str()].concat().into());
+        of_lists.into_iter().chain([self.any_row.clone()]).collect()
+    }
+
+    /// What `user:*` stands for.
+    pub(super) fn tags_of_any_row(&self) -> Vec<Tag> {
+        if self.is_learned {
+            // A writer need not have the read that names this entity. On a second tier, it then changes no
+            // marker for it. But the marker of an absence is made of the epochs, which every writer changes.
+            return vec![self.absence.clone()];
+        }
+        self.collection.map(Tag::from).into_iter().chain(self.tags_of_open_list()).collect()
     }
 
     /// The entity whose absence a tag stands for.
     pub(crate) fn of_absence(tag: &str) -> Option<&'static Self> {
-        is_absence(tag).then(|| entities().iter().find(|one| one.absence.as_str() == tag))?
+        is_absence(tag).then(|| entities().find(|one| one.absence.as_str() == tag))?
     }
 
     fn can_have(&self, tag: &str) -> bool {
@@ -81,8 +116,18 @@ pub(crate) fn register(all: fn() -> Vec<Implied>) {
     ENTITIES.get_or_init(all);
 }
 
-fn entities() -> &'static [Implied] {
+/// The entities that have a type in this program.
+pub(crate) fn typed() -> &'static [Implied] {
     ENTITIES.get().map_or(&[], Vec::as_slice)
+}
+
+fn entities() -> impl Iterator<Item = &'static Implied> {
+    typed().iter().chain(learned::all())
+}
+
+/// The tag of the lists of a collection. No escaped name begins like it.
+pub fn list_tag(collection: &str) -> Tag {
+    Tag::from(format!("%list:{collection}"))
 }
 
 pub(crate) fn is_absence(tag: &str) -> bool {
@@ -97,12 +142,12 @@ pub(crate) fn entity_in(tag: &str) -> Option<&str> {
 /// The tags that the invalidation of `tag` implies.
 pub(crate) fn by(tag: &str) -> Vec<&'static str> {
     let mut implied = Vec::new();
-    if entities().is_empty() || is_internal(tag) {
+    if entities().next().is_none() || is_internal(tag) {
         return implied;
     }
     let (own, of_query) = (forms::plain(tag), in_db(tag).map(forms::plain));
     for entity in entities() {
-        if own.starts_with(&entity.start_of_ids) {
+        if own.starts_with(&entity.start_of_ids) && !entity.is_learned {
             implied.push(entity.any_row.as_str());
         }
         if entity.can_have(&own) || of_query.as_ref().is_some_and(|tag| entity.can_have(tag)) {
@@ -123,7 +168,7 @@ pub(crate) fn may_follow_from(start: &str, implied: &str) -> bool {
     let meets = |own: &String| own.starts_with(&*start) || start.starts_with(own);
     match Implied::of_absence(implied) {
         Some(entity) => entity.all_starts().chain(&entity.constants).any(meets),
-        None => entities().iter().any(|one| one.any_row.as_str() == implied && meets(&one.start_of_ids)),
+        None => typed().iter().any(|one| one.any_row.as_str() == implied && meets(&one.start_of_ids)),
     }
 }
 
@@ -135,10 +180,10 @@ pub(crate) fn may_follow_from(start: &str, implied: &str) -> bool {
 pub(crate) fn open_lists(tags: &[Tag]) -> impl Iterator<Item = &'static Implied> {
     let [first, last] = [tags.first(), tags.last()].map(|tag| tag.map(Tag::as_str));
     let is_open = last.is_some_and(|last| {
-        entity_in(last).is_some() || entities().iter().any(|one| one.collection == Some(last))
+        entity_in(last).is_some() || typed().iter().any(|one| one.collection == Some(last))
     });
     let is_listed = move |one: &&Implied| tags.contains(&one.any_row) || [first, last] == [one.collection; 2];
-    entities().iter().filter(move |one| is_open && is_listed(one))
+    typed().iter().filter(move |one| is_open && is_listed(one))
 }
 
 pub(crate) fn is_any_row(tag: &str) -> bool {

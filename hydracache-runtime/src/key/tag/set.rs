@@ -1,6 +1,6 @@
 //! A reusable set of tags.
 
-use super::{Tag, implied};
+use super::{Tag, implied, shorthand};
 use crate::key::KeySegment;
 
 /// A set of tags that belong together, for [`CacheOptions::tag_set`](crate::CacheOptions::tag_set).
@@ -39,10 +39,10 @@ impl TagSet {
     }
 }
 
-/// Ignores the reserved tag that [`entity_tags`](crate::entity_tags) adds for a list.
+/// Ignores the reserved tags that [`entity_tags`](crate::entity_tags) adds for a list, and for rows inside an entity.
 impl PartialEq for TagSet {
     fn eq(&self, other: &Self) -> bool {
-        let is_given = |tag: &&Tag| !implied::is_any_row(tag.as_str());
+        let is_given = |tag: &&Tag| !implied::is_any_row(tag.as_str()) && !shorthand::is_shown(tag.as_str());
         self.0.iter().filter(is_given).eq(other.0.iter().filter(is_given))
     }
 }

@@ -36,7 +36,9 @@ impl Absences {
 
     /// Reports an absence that a write has ended without filling it. `epochs` are those before its load.
     pub(super) fn record_load(&self, claim: &Claim, entry: &Entry, epochs: &[Marker]) {
-        let Some(Implied { entity, .. }) = entry.tags.names().find_map(Implied::of_absence) else { return };
+        // A read that states `sale:*` has said all that it can.
+        let mut absences = entry.tags.names().filter_map(Implied::of_absence).filter(|one| !one.is_learned);
+        let Some(Implied { entity, .. }) = absences.next() else { return };
         let (Some(marker), mut loaded) = (Marker::of_all(epochs), self.loaded.lock()) else { return };
         if loaded.len() == WATCHED {
             loaded.clear();
@@ -44,9 +46,7 @@ impl Absences {
         let before = loaded.insert(claim.key.hash_value(), marker);
         drop(loaded);
         if before.is_some_and(|before| before != marker) {
-            let why = format_args!(
-                "the function states neither `{entity}:{{id}}` nor the collection of that entity"
-            );
+            let why = format_args!("the function states neither `{entity}:{{id}}` nor `{entity}:*`");
             claim.report_problem(ProblemKind::AbsenceInTier, &why);
         }
     }

@@ -2,6 +2,7 @@
 //! these tags.** Loads, `find` and `get` all ask here.
 //!
 //! 1. The record says which bodies have made the value. Its *note* adds the cache and the [`Terms`].
+//!    [`Identity`] compares them with those of this process.
 //! 2. The reader applies its own `unless`, `none` and tags to the decoded value.
 //!
 //! A record of an earlier release has no note, and may lack markers that this release adds by itself, such as
@@ -17,12 +18,11 @@ use crate::engine::{Engine, EntrySettings};
 use crate::entry::Unfinished;
 use crate::entry::encoding::note;
 use crate::entry::value::Format;
-use crate::key::Definition;
-use crate::key::definitions::Declared;
 use crate::key::tag::EntryTags;
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::nested::Name;
-use crate::sharing::terms::{self, Terms};
+use crate::sharing::identity::Identity;
+use crate::sharing::terms::Terms;
 use crate::sharing::tier_storage::Value;
 
 /// Step 2. Returns the tags that the record needs, or `None` if the reader refuses its value.
@@ -70,19 +70,16 @@ impl SecondTier {
 
     /// Step 1. `namespace` is that of a reader that can load the value.
     pub(super) fn is_own(&self, value: &Value, key: &str, namespace: &str) -> bool {
-        let definitions = value.history.as_ref().map_or(&[][..], |history| &history.definitions);
         let note = note::of(&value.payload).and_then(<[u8]>::split_first_chunk);
-        let has_terms = if let Some((_, terms)) = note {
-            Terms::read(terms).suffice(self.cache)
-        } else {
-            let functions = definitions.iter().flat_map(|one| Declared::all(one.function));
-            functions
-                .map(|function| function.namespace)
-                .chain([key])
-                .all(|it| terms::are_optional(self.cache, it))
+        let identity = Identity {
+            terms: note.map(|(_, terms)| Terms::read(terms)),
+            definitions: value
+                .history
+                .as_ref()
+                .map(|history| history.definitions.clone())
+                .unwrap_or_default(),
         };
-        has_terms
-            && has_bodies(namespace, definitions)
+        identity.is_own(self.cache, key, namespace)
             && self.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))
     }
 
@@ -113,11 +110,4 @@ impl SecondTier {
         }
         needed
     }
-}
-
-/// A function that no longer calls an inner function has changed. A program that only reads the value need
-/// not have its functions.
-fn has_bodies(namespace: &str, definitions: &[Definition]) -> bool {
-    let is_function = Declared::of(namespace).is_some();
-    definitions.iter().filter(|one| is_function || one.is_of_known_function()).all(|one| one.is_current())
 }

@@ -1,6 +1,5 @@
 //! The parts of the record of an entry: its bytes, its times, and the functions that have made it.
 
-use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -14,10 +13,9 @@ use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::entry::encoding::{CacheCodec, PostcardCodec, note};
 use crate::event::Counters;
-use crate::key::Definition;
 use crate::lease::Marker;
-use crate::nested::{Kind, Name};
 use crate::problem::ProblemKind;
+use crate::sharing::identity::definitions_of;
 use crate::sharing::tier_storage::History;
 
 /// The life of a value in the tier.
@@ -50,15 +48,6 @@ impl Kept {
     }
 }
 
-/// That of the function of the entry comes first.
-fn definitions_of(entry: &Entry, names: &[Name]) -> Vec<Definition> {
-    let own = entry.tags.namespace_name();
-    let inner = names.iter().filter(|name| name.kind == Kind::Namespace && name.text != own);
-    let inherits_ttl = entry.dependencies().is_some_and(|all| all.end(true) == entry.fresh_until());
-    let inner: BTreeSet<_> = inner.flat_map(|name| Definition::of_inner(&name.text, inherits_ttl)).collect();
-    Definition::all_of(own).chain(inner).collect()
-}
-
 /// Encodes a value, and reports one that must stay in this process.
 pub(super) struct Encoder {
     pub(super) codec: Arc<dyn CacheCodec>,
@@ -89,11 +78,12 @@ impl SecondTier {
     pub(super) fn keep(&self, entry: &Entry, now: Tick, stale_window: u64, replaced_body: u64) -> Kept {
         let ttl = entry.end(stale_window).since(now).min(self.config.max_ttl);
         let names = entry.dependencies().and_then(|all| all.exact_names().ok()).unwrap_or_default();
+        let inherits_ttl = entry.dependencies().is_some_and(|all| all.end(true) == entry.fresh_until());
         let history = History {
             fresh_for: entry.end(0).nanos_since(entry.created),
             kept_for: now.nanos_since(entry.created).saturating_add(nanos(ttl)),
             replaced_body,
-            definitions: definitions_of(entry, &names),
+            definitions: definitions_of(entry.tags.namespace_name(), &names, inherits_ttl),
         };
         Kept {
             history,

@@ -1,0 +1,100 @@
+//! Compares the reads and writes of each entity: does a write reach too little, or too much?
+//!
+//! | file | reports | when |
+//! |---|---|---|
+//! | `wide_writes.rs` | a write that ends every row | at the start |
+//! | `any_row.rs` | a tag such as `usr:*` that does not do what it seems to | at the start |
+//! | `unreached.rs` | a value that the write of a row misses | at the first values of a function, because only a load shows whether it reads other cached values |
+
+mod any_row;
+mod unreached;
+mod view;
+mod wide_writes;
+
+use std::sync::LazyLock;
+
+pub(super) use self::unreached::Suspect;
+pub use self::view::ValueView;
+use super::call_site::CallSite;
+use super::entity::{EntityDescriptor, EntityFacts};
+use super::invalidator::Invalidator;
+use super::submitted;
+use super::tag_template::TagTemplate;
+use crate::entry::content::AnyValue;
+use crate::problem::{ProblemKind, Problems, report};
+
+/// The attributes of one function.
+#[derive(Clone, Copy)]
+struct Write<'a>(&'a [&'static Invalidator]);
+
+impl Write<'_> {
+    fn tags(self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().flat_map(|attribute| attribute.tags()).copied()
+    }
+
+    fn row_tag(self, entity: &EntityDescriptor) -> Option<&'static str> {
+        self.tags().find(|tag| is_row_tag(tag, entity))
+    }
+
+    /// Whether it names the function, or may name one of these tags.
+    fn may_reach(self, site: &CallSite, tags: &[TagTemplate]) -> bool {
+        let names_it = |one: &&Invalidator| one.targets().iter().any(|it| submitted::means(one, it, site));
+        self.0.iter().any(names_it) || self.may_name(tags)
+    }
+
+    fn may_name(self, tags: &[TagTemplate]) -> bool {
+        self.tags().map(TagTemplate::new).any(|tag| tags.iter().any(|other| other.meets(&tag)))
+    }
+}
+
+/// All annotated writes of the program.
+fn writes() -> impl Iterator<Item = Write<'static>> + Clone {
+    static ATTRIBUTES: LazyLock<Vec<&'static Invalidator>> = LazyLock::new(submitted::invalidators);
+    let function = |one: &Invalidator| (one.module(), one.function());
+    ATTRIBUTES.chunk_by(move |one, next| function(one) == function(next)).map(Write)
+}
+
+fn is_row_tag(tag: &str, entity: &EntityDescriptor) -> bool {
+    let id = tag.strip_prefix(entity.entity()).and_then(|rest| rest.strip_prefix(':'));
+    id.is_some_and(|id| id.starts_with('{') && id.ends_with('}'))
+}
+
+impl EntityDescriptor {
+    #[doc(hidden)]
+    pub const fn new(facts: EntityFacts) -> Self {
+        Self { facts, check_writes: check_all_writes, check_value: unreached::check }
+    }
+}
+
+fn any_entity() -> Option<&'static EntityDescriptor> {
+    inventory::iter::<EntityDescriptor>.into_iter().next()
+}
+
+/// The checks at the start.
+pub(super) fn check(problems: &Problems) {
+    if let Some(any) = any_entity() {
+        (any.check_writes)(problems);
+    }
+}
+
+/// The checks of a value that is made of no other cached value.
+pub(super) fn check_value(site: &CallSite, value: &AnyValue) {
+    if let Some(any) = any_entity() {
+        (any.check_value)(site, value);
+    }
+}
+
+fn check_all_writes(problems: &Problems) {
+    for entity in submitted::entities() {
+        for write in writes() {
+            if let Some(message) = wide_writes::ends_every_row(write, entity) {
+                report(problems, ProblemKind::WideWrite, write.0[0].function(), &message);
+            }
+        }
+    }
+    any_row::check(problems);
+}
+
+fn report(problems: &Problems, kind: ProblemKind, subject: &str, message: &str) {
+    report!(target: "hydracache_runtime::functions::tags", problems, kind, subject, message = message);
+}

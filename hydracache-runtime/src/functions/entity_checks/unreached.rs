@@ -1,0 +1,154 @@
+//! Values that depend on rows, although the writes of those rows do not reach them.
+
+use super::{Write, report, writes};
+use crate::entry::content::AnyValue;
+use crate::functions::call_site::CallSite;
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::shown::ShownField;
+use crate::functions::submitted;
+use crate::functions::tag_template::TagTemplate;
+use crate::problem::{OF_PROCESS, ProblemKind};
+
+/// An entity whose writes would miss the function, if its values turned out to contain such rows.
+#[derive(Debug)]
+pub(in crate::functions) struct Suspect {
+    entity: &'static EntityDescriptor,
+    /// `None`: the program has no annotated write of a row, and nothing at all reaches the function.
+    write: Option<String>,
+}
+
+pub(super) fn check(site: &CallSite, value: &AnyValue) {
+    let suspects = site.suspects.get_or_init(|| check_signature(site));
+    // The view runs code of the user, so a function that all writes reach is left alone.
+    if suspects.is_empty() {
+        return;
+    }
+    let Some(view) = site.facts.view else { return };
+    let parts = view.parts_of(value);
+    for suspect in suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
+        report_hidden(site, suspect);
+    }
+}
+
+/// Reports what the attribute and the type show. Returns the entities that only a value can show.
+fn check_signature(site: &CallSite) -> Box<[Suspect]> {
+    if site.is_independent() {
+        return Box::default();
+    }
+    let read = Read::of(site);
+    let mut suspects = Vec::new();
+    for entity in submitted::entities() {
+        read.check_lists(entity);
+        match read.suspect(entity) {
+            Some(suspect) if names_type(site, entity) => report_hidden(site, &suspect),
+            suspect => {
+                read.check_summary(entity);
+                suspects.extend(suspect);
+            }
+        }
+    }
+    suspects.into()
+}
+
+/// A function, and the annotated writes that reach it whatever rows it shows.
+struct Read<'a> {
+    site: &'a CallSite,
+    shown: Vec<ShownField>,
+    reaching: Vec<Write<'static>>,
+    missing: Vec<Write<'static>>,
+}
+
+impl<'a> Read<'a> {
+    fn of(site: &'a CallSite) -> Self {
+        let tags = site.own_tags();
+        let (reaching, missing) = writes().partition(|write| write.may_reach(site, &tags));
+        Self { site, shown: site.shown_fields(), reaching, missing }
+    }
+
+    /// The first write of a row that does not reach the function.
+    fn missing_write(&self, entity: &EntityDescriptor) -> Option<Write<'static>> {
+        self.missing.iter().copied().find(|write| write.row_tag(entity).is_some())
+    }
+
+    /// Whether the entries get the tags of the rows of this entity.
+    fn finds(&self, entity: &EntityDescriptor) -> bool {
+        self.site.entity().is_some_and(|own| own.name == entity.entity())
+            || self.shown.iter().any(|field| field.entity == entity.entity())
+    }
+
+    /// A function with tags of its own is right as long as each write of a row also names one of them.
+    fn suspect(&self, entity: &'static EntityDescriptor) -> Option<Suspect> {
+        let write = self.missing_write(entity);
+        let is_never_reached = self.reaching.is_empty() && !self.has_tags();
+        let is_suspect = !self.finds(entity) && (write.is_some() || is_never_reached);
+        is_suspect.then(|| Suspect { entity, write: write.map(|write| write.0[0].to_string()) })
+    }
+
+    fn has_tags(&self) -> bool {
+        self.site.stated_tags().next().is_some() || self.site.entity().is_some()
+    }
+
+    /// A function such as a count has the tag of the collection, although the writes name only rows.
+    fn check_summary(&self, entity: &EntityDescriptor) {
+        let Self { site, .. } = self;
+        let Some(collection) = entity.collection() else { return };
+        let Some(write) = self.missing_write(entity) else { return };
+        if site.tag_templates().contains(&collection) && self.reaching.is_empty() && !self.finds(entity) {
+            let message = format!(
+                "{site} has the tag `{collection}`, but returns no `{}`, so {} does not reach it; replace `{collection}` by \
+                 `{}:*` in its tags",
+                entity.type_name(),
+                write.0[0],
+                entity.entity(),
+            );
+            report(&OF_PROCESS, ProblemKind::UnreachedSummary, site.name(), &message);
+        }
+    }
+
+    /// A list inside an entity gets a new member only from a write that names that entity.
+    fn check_lists(&self, entity: &EntityDescriptor) {
+        let Self { site, .. } = self;
+        if !self.reaching.is_empty() {
+            return;
+        }
+        let Some(write) = self.missing_write(entity) else { return };
+        for ShownField { holder, name, .. } in self.lists_of(entity) {
+            let of_holder = [TagTemplate::starting_with(&format!("{holder}:"))];
+            if !writes().any(|write| write.may_name(&of_holder)) {
+                let message = format!(
+                    "{site} returns the list `{name}` inside a `{holder}`, and {} does not reach it when it adds a row; name \
+                     `{holder}:{{id}}` in the writes that add one, or add `{}:*` to the tags of `{}`",
+                    write.0[0],
+                    entity.entity(),
+                    site.function(),
+                );
+                report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+            }
+        }
+    }
+
+    fn lists_of(&self, entity: &EntityDescriptor) -> impl Iterator<Item = &ShownField> {
+        self.shown.iter().filter(|field| field.is_list && field.entity == entity.entity())
+    }
+}
+
+/// Whether the type of the value has the entity as a type argument, or in a tuple.
+fn names_type(site: &CallSite, entity: &EntityDescriptor) -> bool {
+    let path = path_of(entity);
+    let mut parts = site.value_type().unwrap_or_default().split(|it: char| "<>()[],; &".contains(it));
+    site.entity().is_none() && parts.any(|part| part == path)
+}
+
+fn path_of(entity: &EntityDescriptor) -> String {
+    format!("{}::{}", entity.module(), entity.type_name())
+}
+
+fn report_hidden(site: &CallSite, Suspect { entity, write }: &Suspect) {
+    let missed = write.as_ref().map(|write| format!(", and {write} does not reach them")).unwrap_or_default();
+    let message = format!(
+        "{site} returns `{}` inside another type, so its entries lack the tags of that entity{missed}; add `{}:*` to its tags",
+        path_of(entity),
+        entity.entity(),
+    );
+    report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+}

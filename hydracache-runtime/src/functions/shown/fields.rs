@@ -1,0 +1,104 @@
+//! Finds out at compile time whether a field holds entities. In a generic type, the bounds decide.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet, LinkedList, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::Walk;
+use crate::functions::entities::Entities;
+use crate::functions::entity::CacheEntity;
+
+/// A derived entity, or any nesting of containers around one.
+///
+/// [`Entities`] cannot be that: it covers each `CacheEntity`, so it cannot also cover each `Box` or reference.
+pub trait HoldsRows {
+    /// The type of the entities.
+    type Row: CacheEntity;
+
+    /// Whether it can hold several.
+    const IS_LIST: bool = false;
+
+    /// Adds each entity.
+    fn add_rows<'a>(&'a self, walk: &mut Walk<'a>);
+}
+
+macro_rules! holders {
+    ($([$($generics:tt)*] $holder:ty, $is_list:expr, |$value:ident| $members:expr;)*) => {$(
+        impl<T: HoldsRows $($generics)*> HoldsRows for $holder {
+            type Row = T::Row;
+            const IS_LIST: bool = $is_list;
+
+            fn add_rows<'a>(&'a self, walk: &mut Walk<'a>) {
+                let $value = self;
+                for member in $members {
+                    T::add_rows(member, walk);
+                }
+            }
+        }
+    )*};
+}
+holders! {
+    [+ ?Sized] &T, T::IS_LIST, |pointer| [&**pointer];
+    [+ ?Sized] Box<T>, T::IS_LIST, |pointer| [&**pointer];
+    [+ ?Sized] Arc<T>, T::IS_LIST, |pointer| [&**pointer];
+    [+ ?Sized] Rc<T>, T::IS_LIST, |pointer| [&**pointer];
+    [+ ?Sized + ToOwned] Cow<'_, T>, T::IS_LIST, |pointer| [&**pointer];
+    [] Option<T>, T::IS_LIST, |option| option.as_slice();
+    [, E] Result<T, E>, T::IS_LIST, |result| result.iter();
+    [] [T], true, |list| list;
+    [, const N: usize] [T; N], true, |list| list;
+    [] Vec<T>, true, |list| list;
+    [] VecDeque<T>, true, |list| list;
+    [] LinkedList<T>, true, |list| list;
+    [] BinaryHeap<T>, true, |heap| heap;
+    [] BTreeSet<T>, true, |set| set;
+    [, S] HashSet<T, S>, true, |set| set;
+    [, K] BTreeMap<K, T>, true, |map| map.values();
+    [, K, S] HashMap<K, T, S>, true, |map| map.values();
+}
+
+/// A field of an entity. `None` without a value, and in another variant of an enum.
+///
+/// Method resolution tries the probes from the one with the most references.
+#[derive(Debug)]
+pub struct Field<'a, T: ?Sized>(pub Option<&'a T>);
+
+/// Selected for derived entities and their containers.
+pub trait HasRows<'a> {
+    /// Adds the rows of the field, or its type.
+    fn __visit(&self, name: &'static str, walk: &mut Walk<'a>);
+}
+
+impl<'a, T: HoldsRows + ?Sized> HasRows<'a> for &&Field<'a, T> {
+    fn __visit(&self, name: &'static str, walk: &mut Walk<'a>) {
+        match self.0 {
+            Some(value) => value.add_rows(walk),
+            None => walk.add_field::<T::Row>(name, T::IS_LIST),
+        }
+    }
+}
+
+/// Selected for other entities: those with a `CacheEntity` written by hand, and type parameters with that bound.
+pub trait HasEntities<'a> {
+    /// Adds the rows of the field, or its type.
+    fn __visit(&self, name: &'static str, walk: &mut Walk<'a>);
+}
+
+impl<'a, T: Entities + ?Sized> HasEntities<'a> for &Field<'a, T> {
+    fn __visit(&self, name: &'static str, walk: &mut Walk<'a>) {
+        match self.0 {
+            Some(value) => value.entities().for_each(|row| walk.add_row(row)),
+            None => walk.add_field::<T::Entity>(name, T::IS_LIST),
+        }
+    }
+}
+
+/// Selected for all other fields.
+pub trait HasNoRows {
+    /// Does nothing.
+    #[inline]
+    fn __visit(&self, _: &'static str, _: &mut Walk<'_>) {}
+}
+
+impl<T: ?Sized> HasNoRows for Field<'_, T> {}

@@ -1,0 +1,179 @@
+//! The rows that an entity *shows*: the entities in its fields, at any depth.
+//!
+//! The derive passes each field to a probe of `fields.rs`. A value then gets the tag of each shown row, and
+//! what the collection of that row needs to reach it. It does not get the other tags of that row's derive, and a
+//! nested list or `None` does not depend on new rows: those belong to the outer entity.
+
+mod fields;
+
+use std::any::type_name;
+
+use foldhash::HashSet;
+
+pub use self::fields::{Field, HasEntities, HasNoRows, HasRows, HoldsRows};
+use super::entity::{CacheEntity, tags_of_id};
+use crate::engine::tags_of_member;
+use crate::key::tag::{Tag, shorthand};
+
+/// A field that holds entities.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ShownField {
+    /// The name of the entity that has the field.
+    pub(crate) holder: &'static str,
+    pub(crate) name: &'static str,
+    /// The name of the entity in the field.
+    pub(crate) entity: &'static str,
+    pub(crate) is_list: bool,
+}
+
+/// Collects what the fields of an entity hold: the rows of a value, or without a value their types.
+pub struct Walk<'a>(Found<'a>);
+
+enum Found<'a> {
+    /// The rows whose own fields were not visited yet. A thread of comments can be too deep for a recursion.
+    Rows(Vec<&'a dyn Row>),
+    Types {
+        fields: Vec<ShownField>,
+        visited: Vec<&'static str>,
+        holder: &'static str,
+    },
+}
+
+impl std::fmt::Debug for Walk<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Walk").finish_non_exhaustive()
+    }
+}
+
+impl<'a> Walk<'a> {
+    /// Adds a row that a field holds.
+    pub fn add_row<E: CacheEntity>(&mut self, row: &'a E) {
+        if let Found::Rows(pending) = &mut self.0 {
+            pending.push(row);
+        }
+    }
+
+    fn add_field<E: CacheEntity + 'a>(&mut self, name: &'static str, is_list: bool) {
+        let Found::Types { fields, visited, holder } = &mut self.0 else { return };
+        fields.push(ShownField { holder, name, entity: E::ENTITY, is_list });
+        if visited.contains(&type_name::<E>()) {
+            return;
+        }
+        visited.push(type_name::<E>());
+        let outer = std::mem::replace(holder, E::ENTITY);
+        <E as CacheEntity>::visit_fields(None, self);
+        if let Found::Types { holder, .. } = &mut self.0 {
+            *holder = outer;
+        }
+    }
+
+    fn pending(&mut self) -> &mut Vec<&'a dyn Row> {
+        match &mut self.0 {
+            Found::Rows(pending) => pending,
+            Found::Types { .. } => unreachable!("only the walk of a value has rows"),
+        }
+    }
+
+    /// Visits all pending rows, and returns their tags.
+    #[inline(never)]
+    fn finish(mut self) -> Vec<Tag> {
+        let mut tags = ShownTags::default();
+        let mut opened = HashSet::default();
+        while let Some(row) = self.pending().pop() {
+            row.add_tags(&mut tags);
+            let before = self.pending().len();
+            row.visit_fields(&mut self);
+            // Rows behind an `Arc` may be shared. Opening one for each path could take exponential time.
+            let has_rows = self.pending().len() > before;
+            if has_rows && !opened.insert((std::ptr::from_ref(row).addr(), row.type_name())) {
+                self.pending().truncate(before);
+            }
+        }
+        tags.all
+    }
+}
+
+#[derive(Default)]
+struct ShownTags {
+    all: Vec<Tag>,
+    seen: HashSet<Tag>,
+    collections: Vec<&'static str>,
+}
+
+impl ShownTags {
+    fn add(&mut self, tag: Tag) {
+        if !self.seen.contains(&tag) {
+            self.all.push(shorthand::shown(&tag));
+            self.seen.insert(tag);
+        }
+    }
+
+    /// The tags by which `users` reaches a single user, while the write of another user does not.
+    fn add_collection(&mut self, collection: &'static str) {
+        if self.collections.contains(&collection) {
+            return;
+        }
+        self.collections.push(collection);
+        match tags_of_member(collection) {
+            Some(of_member) => of_member.into_iter().for_each(|tag| self.add(tag)),
+            None => self.add(collection.into()),
+        }
+    }
+}
+
+/// An entity without its type.
+trait Row {
+    fn type_name(&self) -> &'static str;
+    fn add_tags(&self, tags: &mut ShownTags);
+    fn visit_fields<'a>(&'a self, walk: &mut Walk<'a>);
+}
+
+impl<E: CacheEntity> Row for E {
+    fn type_name(&self) -> &'static str {
+        type_name::<E>()
+    }
+
+    fn add_tags(&self, tags: &mut ShownTags) {
+        for tag in self.cache_id().into_iter().flat_map(tags_of_id::<E>) {
+            tags.add(tag);
+        }
+        if let Some(collection) = E::COLLECTION {
+            tags.add_collection(collection);
+        }
+    }
+
+    fn visit_fields<'a>(&'a self, walk: &mut Walk<'a>) {
+        <E as CacheEntity>::visit_fields(Some(self), walk);
+    }
+}
+
+/// The tags of the rows inside some entities, in their reserved form.
+#[inline]
+pub fn shown_tags<'a, E: CacheEntity + 'a>(entities: impl Iterator<Item = &'a E>) -> Vec<Tag> {
+    let mut walk = Walk(Found::Rows(Vec::new()));
+    for entity in entities {
+        <E as CacheEntity>::visit_fields(Some(entity), &mut walk);
+    }
+    // For an entity without such fields, the compiler sees that nothing is pending, and drops the rest.
+    if walk.pending().is_empty() { Vec::new() } else { walk.finish() }
+}
+
+/// The fields with entities, at any depth.
+pub(crate) fn shown_fields<E: CacheEntity>() -> Vec<ShownField> {
+    let mut walk = Walk(Found::Types { fields: Vec::new(), visited: Vec::new(), holder: E::ENTITY });
+    <E as CacheEntity>::visit_fields(None, &mut walk);
+    match walk.0 {
+        Found::Types { fields, .. } => fields,
+        Found::Rows(_) => Vec::new(),
+    }
+}
+
+/// The names of the entities in those fields.
+pub fn shown_entities<E: CacheEntity>() -> Vec<&'static str> {
+    shown_fields::<E>().iter().map(|field| field.entity).collect()
+}
+
+/// Whether the type has a field with entities. It allocates only if so.
+pub fn has_shown_rows<E: CacheEntity>() -> bool {
+    !shown_fields::<E>().is_empty()
+}

@@ -1,0 +1,69 @@
+//! The entities that the program knows only from a tag such as `sale:*`.
+//!
+//! The manual API and closures may name one at any time. An invalidation before that moment has not ended its
+//! implied tag, so a load that began earlier cannot rely on that tag: see [`missed_since`].
+
+use std::iter::successors;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use super::implied::Implied;
+use crate::base::ids::next_id;
+use crate::base::sync::PlainMutex;
+
+/// Each invalidation compares its tag with all of them, and a name may come from a request. Further names
+/// share one entity that every tag ends.
+const MOST: usize = 256;
+
+/// No name in a tag is like it.
+const ANY_NAME: &str = "%any";
+
+/// A list that only grows, so that an invalidation reads it without a lock.
+struct Link {
+    entity: Implied,
+    next: OnceLock<Box<Link>>,
+}
+
+static FIRST: OnceLock<Box<Link>> = OnceLock::new();
+static LEARNING: PlainMutex<()> = PlainMutex::new(());
+
+/// A [`next_id`] from after the latest entity was added, and the highest number while one is being added.
+static LATEST: AtomicU64 = AtomicU64::new(0);
+
+fn links() -> impl Iterator<Item = &'static Link> + Clone {
+    successors(FIRST.get(), |link| link.next.get()).map(|link| &**link)
+}
+
+pub(super) fn all() -> impl Iterator<Item = &'static Implied> + Clone {
+    links().map(|link| &link.entity)
+}
+
+/// The entity with this name, which is added if it is new.
+#[cold]
+pub(super) fn learn(name: &str) -> &'static Implied {
+    let _alone = LEARNING.lock();
+    let name = if all().count() < MOST { name } else { ANY_NAME };
+    if let Some(known) = all().find(|entity| entity.is_named(name)) {
+        return known;
+    }
+    let mut entity = Implied::from_a_tag(name.to_owned().leak());
+    if name == ANY_NAME {
+        entity.add("{any}");
+    }
+    LATEST.store(u64::MAX, Ordering::SeqCst);
+    let end = links().last().map_or(&FIRST, |link| &link.next);
+    let link = end.get_or_init(|| Box::new(Link { entity, next: OnceLock::new() }));
+    LATEST.store(next_id(), Ordering::SeqCst);
+    &link.entity
+}
+
+/// Whether an entity was learned after the source was read. `reading` is that of the read stamp.
+#[inline]
+pub(crate) fn missed_since(reading: u64) -> bool {
+    reading < LATEST.load(Ordering::Acquire)
+}
+
+/// Whether a tag is the implied tag of such an entity.
+pub(crate) fn has_tag(tag: &str) -> bool {
+    all().any(|entity| entity.absence.as_str() == tag)
+}

@@ -1,0 +1,114 @@
+//! Tags of a read that stand for other tags. [`EntryTags`](super::EntryTags) expands them, so they mean the
+//! same in an attribute, a closure, a query and the manual API.
+//!
+//! | a read has | its entry gets |
+//! |---|---|
+//! | `user:*` | that tag, and [those that the write of any user ends](Implied::tags_of_any_row) |
+//! | a *shown* tag, of a row inside an entity | the tag itself. The reserved form exists so that a write with `entity_tags` leaves such rows alone |
+
+use foldhash::HashSet;
+
+use super::implied::Implied;
+use super::{Tag, in_db, is_internal};
+
+const ANY_ID: &str = ":*";
+const SHOWN: &str = "db:%*:%shown:";
+
+/// A quick test that most tags fail. A shown tag is never [simple](super::forms::is_simple).
+#[inline]
+pub(super) fn may_be_any_row(tag: &str) -> bool {
+    tag.as_bytes().last() == Some(&b'*')
+}
+
+/// Whether a tag stands for others. Such a tag narrows no list.
+pub(crate) fn is_shorthand(tag: &str) -> bool {
+    is_shown(tag) || entity_of_any_row(tag).is_some()
+}
+
+/// `user` for `user:*`, also in the namespace of a `DbCache`.
+///
+/// Only the first segment of a tag is followed, so `shop:7:order:*` means `shop:*`.
+pub(crate) fn entity_of_any_row(tag: &str) -> Option<&str> {
+    let start = tag.strip_suffix(ANY_ID)?;
+    let name = in_db(start).unwrap_or(start).split(':').next()?;
+    // The cache's own tags, such as that of the case variants of a key, end with the user's text.
+    let is_given = !name.is_empty() && !name.starts_with('%');
+    is_given.then_some(name)
+}
+
+/// The tag `entity:*`.
+pub(crate) fn any_row(entity: &str) -> Tag {
+    Tag::entity(entity, "*")
+}
+
+/// The reserved form of a tag that a value has for a row inside an entity.
+pub(crate) fn shown(tag: &Tag) -> Tag {
+    Tag::from([SHOWN, tag.as_str()].concat())
+}
+
+pub(crate) fn is_shown(tag: &str) -> bool {
+    tag.starts_with(SHOWN)
+}
+
+/// The tags that an entry gets for `tags`.
+#[cold]
+pub(super) fn expand(tags: &[Tag]) -> Vec<Tag> {
+    let mut all = Vec::with_capacity(tags.len());
+    for tag in tags {
+        if let Some(of_row) = tag.as_str().strip_prefix(SHOWN) {
+            all.push(of_row.into());
+            continue;
+        }
+        all.push(tag.clone());
+        if let Some(entity) = entity_of_any_row(tag.as_str()) {
+            all.extend(Implied::named(entity).tags_of_any_row());
+        }
+    }
+    all
+}
+
+/// Leaves each shown tag once. If more than `limit` tags remain, `user:*` takes the place of the shown users.
+#[cold]
+pub(crate) fn with_fewer_shown_rows(tags: &[Tag], limit: usize) -> Vec<Tag> {
+    let distinct = without_repeated_shorthands(tags.iter().cloned());
+    if distinct.len() <= limit {
+        return distinct;
+    }
+    without_repeated_shorthands(distinct.into_iter().map(widened))
+}
+
+fn widened(tag: Tag) -> Tag {
+    let of_row = tag.as_str().strip_prefix(SHOWN).filter(|inner| !is_internal(inner));
+    match of_row.and_then(|inner| inner.split_once(':')) {
+        Some((entity, _)) => Tag::from([entity, ANY_ID].concat()),
+        None => tag,
+    }
+}
+
+fn without_repeated_shorthands(tags: impl Iterator<Item = Tag>) -> Vec<Tag> {
+    let mut seen = HashSet::default();
+    tags.filter(|tag| !is_shorthand(tag.as_str()) || seen.insert(tag.clone())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_whole_last_segment_means_any_row() {
+        for (tag, entity) in [
+            ("user:*", Some("user")),
+            ("db:shop:user:*", Some("user")),
+            ("db:%*:user:*", Some("user")),
+            ("shop:7:order:*", Some("shop")),
+            ("db:7:*", Some("db")),
+            ("user:a*", None),
+            ("search:a%3A*", None),
+            ("%spellings:find:*", None),
+            (":*", None),
+            ("*", None),
+        ] {
+            assert_eq!(entity_of_any_row(tag), entity, "{tag}");
+        }
+    }
+}

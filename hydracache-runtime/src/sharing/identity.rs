@@ -1,0 +1,125 @@
+//! The rule: **a process takes a value of another process only if its own code would have made it**, with at
+//! least the same tags. Records of a second tier and answers of an owner both ask here.
+
+use std::collections::BTreeSet;
+
+use super::terms::Terms;
+use crate::key::Definition;
+use crate::key::definitions::Declared;
+use crate::key::overrides::Overrides;
+use crate::nested::{Kind, Name};
+
+/// The high half of the words that carry definitions. Earlier releases search all words as sorted terms. These
+/// come after every term, so that search still works.
+const OF_DEFINITION: u64 = 0xFFFF_FFFF << 32;
+
+/// What another process says about the making of a value.
+pub(super) struct Identity {
+    /// `None` before 0.1.15.
+    pub(super) terms: Option<Terms>,
+    /// That of the function itself comes first. An owner before 0.1.18 sends none.
+    pub(super) definitions: Vec<Definition>,
+}
+
+impl Identity {
+    /// Whether this process may use the value. `namespace` is that of a reader that can load the key, and
+    /// `cache` is the id of its engine.
+    pub(super) fn is_own(&self, cache: u64, key: &str, namespace: &str) -> bool {
+        self.has_terms(cache, key) && self.has_bodies(namespace)
+    }
+
+    fn has_terms(&self, cache: u64, key: &str) -> bool {
+        if let Some(terms) = &self.terms {
+            return terms.suffice(cache);
+        }
+        let functions = self.definitions.iter().flat_map(|one| Declared::all(one.function));
+        functions.map(|function| function.namespace).chain([key]).all(|name| !needs_terms(cache, name))
+    }
+
+    /// A function that no longer calls an inner function has changed. A program that only reads the value need
+    /// not have its functions.
+    fn has_bodies(&self, namespace: &str) -> bool {
+        let is_function = Declared::of(namespace).is_some();
+        self.definitions
+            .iter()
+            .filter(|one| is_function || one.is_of_known_function())
+            .all(|one| one.is_current())
+    }
+
+    /// Writes the form in which an owner sends it: the terms, and then four words for each definition.
+    pub(super) fn write(&self, out: &mut Vec<u8>) {
+        if let Some(terms) = &self.terms {
+            terms.write(out);
+        }
+        for number in self.definitions.iter().flat_map(|one| [one.function, one.id]) {
+            for half in [number >> 32, number & !OF_DEFINITION] {
+                out.extend((OF_DEFINITION | half).to_le_bytes());
+            }
+        }
+    }
+
+    /// Reads what an owner of any release has sent.
+    pub(super) fn read(bytes: &[u8]) -> Self {
+        let words: Vec<_> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
+        let at_end = words.iter().rev().take_while(|word| **word >= OF_DEFINITION).count();
+        // The last term may look like such a word by chance.
+        let terms = words.len() - at_end / 4 * 4;
+        let number = |high: u64, low: u64| (high << 32) | (low & !OF_DEFINITION);
+        let definitions = words[terms..].as_chunks::<4>().0.iter();
+        Self {
+            terms: (!words.is_empty()).then(|| Terms::read(&bytes[..terms * 8])),
+            definitions: definitions
+                .map(|words| Definition {
+                    function: number(words[0], words[1]),
+                    id: number(words[2], words[3]),
+                })
+                .collect(),
+        }
+    }
+}
+
+/// The definitions of a value in `namespace` whose loader has read `inner`. `inherits_ttl`: the value expires
+/// with what it has read.
+pub(super) fn definitions_of(namespace: &str, inner: &[Name], inherits_ttl: bool) -> Vec<Definition> {
+    let functions = inner.iter().filter(|name| name.kind == Kind::Namespace && name.text != namespace);
+    let inner: BTreeSet<_> =
+        functions.flat_map(|name| Definition::of_inner(&name.text, inherits_ttl)).collect();
+    Definition::all_of(namespace).chain(inner).collect()
+}
+
+/// Whether a key or a namespace has a term that no release without terms can have kept.
+fn needs_terms(cache: u64, name: &str) -> bool {
+    Overrides::of_key(cache, name).version.is_some()
+        || Declared::of(name).is_some_and(|function| !function.rows.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bytes_of(words: &[u64]) -> Vec<u8> {
+        words.iter().flat_map(|word| word.to_le_bytes()).collect()
+    }
+
+    #[test]
+    fn an_earlier_release_finds_each_term_before_the_definitions() {
+        let terms = [0, 7, 1 << 40, OF_DEFINITION - 1];
+        let definitions =
+            vec![Definition { function: u64::MAX, id: 1 }, Definition { function: 2, id: 3 << 32 }];
+        let mut sent = Vec::new();
+        Identity { terms: Some(Terms::read(&bytes_of(&terms))), definitions: definitions.clone() }
+            .write(&mut sent);
+
+        let words: Vec<_> = sent.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
+        assert!(terms.iter().all(|term| words.binary_search(term).is_ok()));
+        assert_eq!(Identity::read(&sent).definitions, definitions);
+    }
+
+    #[test]
+    fn a_high_term_is_no_definition() {
+        let sent = bytes_of(&[7, u64::MAX]);
+        let (read, mut again) = (Identity::read(&sent), Vec::new());
+        read.write(&mut again);
+        assert_eq!((read.definitions, again), (Vec::new(), sent));
+    }
+}
