@@ -2,10 +2,13 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod advice;
+mod any_row;
 #[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
 mod cures;
+mod inside;
 mod nested;
 mod on_tiers;
+mod written_values;
 
 use hydracache::prelude::*;
 use hydracache_db::DbCache;

@@ -21,6 +21,7 @@ mod databases;
 mod nodes;
 mod outage;
 mod process;
+mod rows;
 mod setup;
 mod sharing;
 mod table;

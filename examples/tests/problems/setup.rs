@@ -2,20 +2,20 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
+use hydracache::Tag;
 use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::prelude::*;
-use hydracache::{Tag, entity_tags};
 
 use crate::process::{SECOND, installed, local, print_report};
 
 static SOURCE: AtomicU64 = AtomicU64::new(1);
 
-fn read() -> u64 {
+pub(crate) fn read() -> u64 {
     SOURCE.load(SeqCst)
 }
 
 /// Whether `call` returns the new state of the source after `write`.
-fn is_reached(call: impl Fn() -> u64, write: impl Fn()) -> bool {
+pub(crate) fn is_reached(call: impl Fn() -> u64, write: impl Fn()) -> bool {
     call();
     SOURCE.fetch_add(1, SeqCst);
     write();
@@ -59,7 +59,7 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
     fn planted_page() -> Page<User> {
         rows()
     }
-    #[cached(tags = |page| [Tag::from("site:1")].into_iter().chain(entity_tags(&page.items)))]
+    #[cached(tags = ["user:*"])]
     fn page() -> Page<User> {
         rows()
     }
@@ -86,15 +86,14 @@ pub(crate) async fn unreached_summary(cured: bool) -> Runtime {
     fn planted_total() -> u64 {
         read()
     }
-    #[cached(tags = ["sales"])]
+    #[cached(tags = ["sale:*"])]
     fn total() -> u64 {
         read()
     }
-    #[invalidates(all(total), tags = ["sale:{id}"])]
+    #[invalidates(tags = ["sale:{id}"])]
     fn sell(id: u64) {}
 
     let (runtime, call) = (installed(local()), if cured { total } else { planted_total });
-    assert!(runtime.problems().concat().contains("lacks `all(planted_total)`"));
     assert_eq!(is_reached(call, || sell(Sale(7).0)), cured);
     runtime
 }

@@ -48,7 +48,7 @@ pub(crate) async fn absence(cured: bool) -> Runtime {
     async fn tagged(id: u8) -> Option<Guest> {
         None
     }
-    #[cached(tags = |page| page.0.iter().flat_map(hydracache::entity_tags).chain(["guests".into()]))]
+    #[cached(tags = ["guest:*"])]
     async fn guests() -> (Vec<Guest>, u8) {
         (Vec::new(), 0)
     }

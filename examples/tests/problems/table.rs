@@ -3,7 +3,7 @@
 use futures_util::future::LocalBoxFuture;
 use hydracache::Runtime;
 
-use crate::{calls, databases, setup, sharing};
+use crate::{calls, databases, rows, setup, sharing};
 
 #[derive(PartialEq)]
 pub(crate) enum Harm {
@@ -37,8 +37,13 @@ macro_rules! rows {
 
 rows! {
     UnknownTag, unknown_tag, OldValues, "Correct the tag", setup::misspelled_tag;
-    HiddenEntity, hidden_entity, OldValues, "entity_tags", setup::hidden_entity;
-    UnreachedSummary, unreached_summary, OldValues, "with `all(..)`", setup::unreached_summary;
+    UnknownTag, unknown_tag, OldValues, "`lodger:*`", rows::misspelled_any_row;
+    UnknownTag, unknown_tag, OldValues, "a `collection`", rows::any_row_without_collection;
+    HiddenEntity, hidden_entity, OldValues, "`user:*`", setup::hidden_entity;
+    HiddenEntity, hidden_entity, OldValues, "`lodger:*` to its tags", rows::printed_row;
+    HiddenEntity, hidden_entity, OldValues, "`lodger:*` to its tags", rows::serialized_row;
+    HiddenEntity, hidden_entity, OldValues, "`floor:{id}` in the writes", rows::list_in_entity;
+    UnreachedSummary, unreached_summary, OldValues, "`sales` by `sale:*`", setup::unreached_summary;
     TwoSpellings, two_spellings, OldValues, "`Tag::entity(\"shelf\", id)`", setup::two_spellings;
     LocalCache, local_cache, OldValues, "`.standalone()`", setup::local_cache;
     OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;
@@ -60,6 +65,7 @@ rows! {
         "HYDRACACHE_CACHES__DEFAULT__MAX_CAPACITY=9";
     NoCache, no_cache, Loads, "Install the runtime", setup::no_cache;
     WideWrite, wide_write, Loads, "remove `posts` and add `all(count)`, `all(of_topic)`.", setup::wide_write;
+    WideWrite, wide_write, Loads, "remove `cooks`.", rows::wide_write_of_shown_rows;
     Forked, forked, Loads, "after the fork", setup::forked;
 
     InvalidCall, bypassed, Loads, "the options", calls::zero_ttl;

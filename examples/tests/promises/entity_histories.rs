@@ -43,6 +43,27 @@ impl Player {
 #[hydracache(entity = "licence")]
 struct Licence(#[hydracache(id)] u64, Player);
 
+/// Shows a player, whose writes do not name it.
+#[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "shirt", collection = "shirts")]
+struct Shirt {
+    #[hydracache(id)]
+    id: u64,
+    wearer: Box<Player>,
+}
+
+/// Its list belongs to it, so the write of a new member names it.
+#[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "roster")]
+struct Roster {
+    #[hydracache(id)]
+    id: u64,
+    shirts: Vec<Shirt>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct NotFound;
+
 /// Hides its entities from the attribute.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Page(Vec<Player>);
@@ -133,6 +154,53 @@ async fn licences(team: u64) -> Vec<Licence> {
     select_team(team).await.into_iter().map(|row| Licence(row.id, row)).collect()
 }
 
+#[cached(tags = ["players"])]
+async fn required(id: u64) -> Result<Player, NotFound> {
+    select(id).await.ok_or(NotFound)
+}
+
+#[cached(tags = ["players"], errors = "1m")]
+async fn remembered(id: u64) -> Result<Player, NotFound> {
+    select(id).await.ok_or(NotFound)
+}
+
+#[cached(tags = ["players"], when = id.is_multiple_of(2))]
+async fn often_bypassed(id: u64) -> Result<Player, NotFound> {
+    select(id).await.ok_or(NotFound)
+}
+
+/// Depends on its row only through another function. `#[cache_put]` stores it too.
+#[cached]
+async fn copy(id: u64) -> Option<(u64, u64)> {
+    tagged_player(id).await.map(|row| (row.id, row.state))
+}
+
+#[cached(name = "players.any", tags = ["player:*"], loader)]
+async fn any_row(team: u64) -> Page {
+    Page(select_team(team).await)
+}
+
+/// No type has the name `licensee`.
+#[cached(name = "players.underived", tags = |_| ["licensee:*"], loader)]
+async fn underived(team: u64) -> Page {
+    Page(select_team(team).await)
+}
+
+fn shirt_of(row: Player) -> Shirt {
+    Shirt { id: row.id, wearer: Box::new(row) }
+}
+
+/// An error is not cached, so the inner row is all that can end a value.
+#[cached(name = "players.shirt", loader)]
+async fn shirt(id: u64) -> Result<Shirt, NotFound> {
+    select(id).await.map(shirt_of).ok_or(NotFound)
+}
+
+#[cached(name = "players.roster", loader)]
+async fn roster(id: u64) -> Roster {
+    Roster { id, shirts: select_team(id).await.into_iter().map(shirt_of).collect() }
+}
+
 /// Has no tags and no entities of its own.
 #[cached(name = "players.caller", loader)]
 async fn caller(query: usize, key: u64) -> Vec<(u64, u64)> {
@@ -159,7 +227,15 @@ fn holders(licences: impl IntoIterator<Item = Licence>) -> Vec<Player> {
     licences.into_iter().map(|licence| licence.1).collect()
 }
 
-static QUERIES: [Query; 9] = [
+fn wearers(shirts: impl IntoIterator<Item = Shirt>) -> Vec<Player> {
+    shirts.into_iter().map(|shirt| *shirt.wearer).collect()
+}
+
+fn players_of(rows: impl IntoIterator<Item = (u64, u64)>) -> Vec<Player> {
+    rows.into_iter().map(|(id, state)| Player { id, state }).collect()
+}
+
+static QUERIES: [Query; 17] = [
     by_id("player", |id| player(id).map(Vec::from_iter).boxed()),
     by_id("tagged_player", |id| tagged_player(id).map(Vec::from_iter).boxed()),
     by_id("players", |id| async move { Vec::from_iter(players(&[id, id + 1]).await.remove(&id)) }.boxed()),
@@ -169,34 +245,50 @@ static QUERIES: [Query; 9] = [
     by_team("narrow_list", |team| narrow_list(team).boxed()),
     by_team("page", |team| page(team).map(|page| page.0).boxed()),
     by_team("licences", |team| licences(team).map(holders).boxed()),
+    by_id("required", |id| required(id).map(Vec::from_iter).boxed()),
+    by_id("remembered", |id| remembered(id).map(Vec::from_iter).boxed()),
+    by_id("often_bypassed", |id| often_bypassed(id).map(Vec::from_iter).boxed()),
+    by_id("copy", |id| copy(id).map(players_of).boxed()),
+    by_team("any_row", |team| any_row(team).map(|page| page.0).boxed()),
+    by_team("underived", |team| underived(team).map(|page| page.0).boxed()),
+    by_id("shirt", |id| shirt(id).map(wearers).boxed()),
+    by_team("roster", |team| roster(team).map(|roster| wearers(roster.shirts)).boxed()),
 ];
 
-#[invalidates(tags = ["player:{new.id}", "licence:{new.id}", "squad:{team}"])]
+#[invalidates(tags = ["player:{new.id}", "licence:{new.id}", "licensee:{new.id}", "squad:{team}", "roster:{team}"])]
 async fn upsert(table: &Table, new: Player, team: u64) {
     table.set(new.id, Some(new)).await;
 }
 
-#[invalidates(tags = ["player:{new.id}", "licence:{new.id}", "squad:{team}"])]
+#[invalidates(tags = ["player:{new.id}", "licence:{new.id}", "licensee:{new.id}", "squad:{team}", "roster:{team}"])]
 #[cache_put(player(new.id) = Some(new))]
+#[cache_put(copy(new.id) = Some((new.id, new.state)))]
 async fn save(table: &Table, new: Player, team: u64) {
     table.set(new.id, Some(new)).await;
+    // As a write that renders its result does.
+    tagged_player(new.id).await;
 }
 
 #[cache_put(tagged_player(new.id) = Some(new))]
 #[invalidates(tags = ["player:{new.id}"])]
 #[cache_put(licence(new.id) = Some(Licence(new.id, new)))]
-#[invalidates(tags = ["licence:{new.id}", "squad:{team}"])]
+#[invalidates(tags = ["licence:{new.id}", "licensee:{new.id}", "squad:{team}", "roster:{team}"])]
 async fn save_twice(table: &Table, new: Player, team: u64) {
     table.set(new.id, Some(new)).await;
 }
 
-#[invalidates(tags = ["players", "licence:{new.id}"])]
+#[invalidates(tags = ["players", "licence:{new.id}", "licensee:{new.id}", "roster:{new.team()}"])]
 async fn import(table: &Table, new: Player) {
     table.set(new.id, Some(new)).await;
 }
 
+#[invalidates(tags = ["player:*", "licence:{new.id}", "licensee:*", "roster:{new.team()}"])]
+async fn import_any(table: &Table, new: Player) {
+    table.set(new.id, Some(new)).await;
+}
+
 #[cache_put(player(id) = None)]
-#[invalidates(tags = ["player:{id}", "licence:{id}"])]
+#[invalidates(tags = ["player:{id}", "licence:{id}", "licensee:{id}"])]
 async fn delete(table: &Table, id: u64) {
     table.set(id, None).await;
 }
@@ -207,14 +299,22 @@ enum Write {
     Save,
     SaveTwice,
     Import,
+    ImportAny,
     Delete,
     DeleteManually,
     /// A mistake of the program: it does not name the narrow list that the row enters.
     WithoutTheTeam,
 }
 
-const WRITES: [Write; 6] =
-    [Write::Upsert, Write::Save, Write::SaveTwice, Write::Import, Write::Delete, Write::DeleteManually];
+const WRITES: [Write; 7] = [
+    Write::Upsert,
+    Write::Save,
+    Write::SaveTwice,
+    Write::Import,
+    Write::ImportAny,
+    Write::Delete,
+    Write::DeleteManually,
+];
 
 impl Write {
     async fn run(self, table: &Table, new: Player) {
@@ -223,10 +323,11 @@ impl Write {
             Self::Save => save(table, new, new.team()).await,
             Self::SaveTwice => save_twice(table, new, new.team()).await,
             Self::Import => import(table, new).await,
+            Self::ImportAny => import_any(table, new).await,
             Self::Delete => delete(table, new.id).await,
             Self::DeleteManually => {
                 table.set(new.id, None).await;
-                for entity in ["player", "licence"] {
+                for entity in ["player", "licence", "licensee"] {
                     cache().invalidate_tag(format!("{entity}:{}", new.id)).await.unwrap();
                 }
             }
@@ -236,11 +337,7 @@ impl Write {
 }
 
 async fn read(query: usize, key: u64, is_nested: bool) -> Vec<Player> {
-    if is_nested {
-        caller(query, key).await.into_iter().map(|(id, state)| Player { id, state }).collect()
-    } else {
-        (QUERIES[query].cached)(key).await
-    }
+    if is_nested { players_of(caller(query, key).await) } else { (QUERIES[query].cached)(key).await }
 }
 
 struct History {

@@ -11,6 +11,7 @@ mod dependencies;
 mod entities;
 mod named_caches;
 mod outages;
+mod owners;
 mod reads;
 mod refreshes;
 mod releases;

@@ -2,6 +2,7 @@
 
 #[path = "attributes_1.rs"]
 mod attributes;
+mod node;
 mod run;
 mod tasks;
 
@@ -31,6 +32,16 @@ fn formatted(source: u64) -> u64 {
 #[cached(name = "lowered", skip(source))]
 fn lowered(source: u64) -> u64 {
     source
+}
+
+#[cached(name = "price", tags = ["article:{id}"], loader)]
+async fn price(id: u64) -> u64 {
+    1
+}
+
+#[cached(name = "tax")]
+async fn tax(id: u64) -> u64 {
+    1
 }
 
 #[derive(Clone, serde::Serialize, serde::Deserialize)]

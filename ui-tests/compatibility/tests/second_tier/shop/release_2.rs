@@ -2,6 +2,7 @@
 
 #[path = "attributes_2.rs"]
 mod attributes;
+mod node;
 mod run;
 mod tasks;
 
@@ -32,6 +33,16 @@ fn formatted(source: u64) -> u64 {
 #[cached(name = "lowered", skip(source), ttl = "1ms")]
 fn lowered(source: u64) -> u64 {
     source
+}
+
+#[cached(name = "price", tags = ["article:{id}"], loader)]
+async fn price(id: u64) -> u64 {
+    2
+}
+
+#[cached(name = "tax")]
+async fn tax(id: u64) -> u64 {
+    2
 }
 
 #[derive(Clone)]

@@ -34,6 +34,11 @@ fn offer(source: u64) -> u64 {
 
 pub(crate) fn run() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
+    if let [command, name, log, seed] = &arguments[..]
+        && command == "node"
+    {
+        return crate::node::serve(name, log, seed);
+    }
     let cache = HydraCache::local().tier_timeout(Duration::from_mins(1));
     let cache = match &arguments[..] {
         [folder, _] => cache.tier(DiskTier::open(folder)),

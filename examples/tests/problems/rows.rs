@@ -1,0 +1,186 @@
+//! Rows that the cache cannot see, and tags such as `lodger:*` that miss.
+
+use hydracache::prelude::*;
+
+use crate::process::{installed, local};
+use crate::setup::{is_reached, read};
+
+#[derive(Debug, Clone, PartialEq, serde::Serialize, HydraCacheEntity)]
+#[hydracache(entity = "lodger", collection = "lodgers")]
+struct Lodger {
+    #[hydracache(id)]
+    id: u64,
+}
+
+#[invalidates(tags = ["lodger:{id}"])]
+fn check_in(id: u64) {}
+
+fn latest() -> Lodger {
+    Lodger { id: read() }
+}
+
+/// Runs the function that has the mistake, or its twin.
+fn check(cured: bool, planted: fn() -> u64, twin: fn() -> u64) -> Runtime {
+    let runtime = installed(local());
+    assert_eq!(is_reached(if cured { twin } else { planted }, || check_in(read())), cured);
+    runtime
+}
+
+pub(crate) async fn printed_row(cured: bool) -> Runtime {
+    #[derive(Debug, Clone, PartialEq)]
+    struct Lobby(Option<Lodger>);
+    #[cached]
+    fn planted_lobby() -> Lobby {
+        Lobby(Some(latest()))
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn lobby() -> Lobby {
+        Lobby(Some(latest()))
+    }
+    check(cured, || planted_lobby().0.unwrap().id, || lobby().0.unwrap().id)
+}
+
+pub(crate) async fn serialized_row(cured: bool) -> Runtime {
+    #[derive(Clone, serde::Serialize)]
+    struct Answer {
+        lodgers: Vec<Lodger>,
+    }
+    #[cached]
+    fn planted_answer() -> Answer {
+        Answer { lodgers: vec![latest()] }
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn answer() -> Answer {
+        Answer { lodgers: vec![latest()] }
+    }
+    check(cured, || planted_answer().lodgers[0].id, || answer().lodgers[0].id)
+}
+
+pub(crate) async fn list_in_entity(cured: bool) -> Runtime {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "floor")]
+    struct Floor {
+        #[hydracache(id)]
+        id: u64,
+        lodgers: Vec<Lodger>,
+    }
+    #[cached]
+    fn planted_floor() -> Floor {
+        Floor { id: 1, lodgers: vec![latest()] }
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn floor() -> Floor {
+        Floor { id: 1, lodgers: vec![latest()] }
+    }
+    check(cured, || planted_floor().lodgers[0].id, || floor().lodgers[0].id)
+}
+
+pub(crate) async fn misspelled_any_row(cured: bool) -> Runtime {
+    #[cached(tags = ["lodgers:*"])]
+    fn planted_occupancy() -> u64 {
+        read()
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn occupancy() -> u64 {
+        read()
+    }
+    let runtime = check(cured, planted_occupancy, occupancy);
+    if cured {
+        run_right_programs();
+    }
+    runtime
+}
+
+pub(crate) async fn any_row_without_collection(cured: bool) -> Runtime {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "towel")]
+    struct Towel(#[hydracache(id)] u64);
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "sheet", collection = "sheets")]
+    struct Sheet(#[hydracache(id)] u64);
+    #[cached]
+    fn towel() -> Towel {
+        Towel(read())
+    }
+    #[cached]
+    fn sheet() -> Sheet {
+        Sheet(read())
+    }
+    #[invalidates(tags = ["towel:*"])]
+    fn planted_wash() {}
+    #[invalidates(tags = ["sheet:*"])]
+    fn wash() {}
+
+    let runtime = installed(local());
+    assert_eq!(
+        if cured { is_reached(|| sheet().0, wash) } else { is_reached(|| towel().0, planted_wash) },
+        cured
+    );
+    runtime
+}
+
+pub(crate) async fn wide_write_of_shown_rows(cured: bool) -> Runtime {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "cook", collection = "cooks")]
+    struct Cook(#[hydracache(id)] u64);
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "dish")]
+    struct Dish(#[hydracache(id)] u64, Cook);
+    #[cached]
+    fn dish() -> Dish {
+        Dish(1, Cook(1))
+    }
+    #[invalidates(tags = ["cook:{id}", "cooks"])]
+    fn planted_hire(id: u64) {}
+    #[invalidates(tags = ["cook:{id}"])]
+    fn hire(id: u64) {}
+
+    let runtime = installed(local());
+    dish();
+    if cured {
+        hire(2)
+    } else {
+        planted_hire(2)
+    }
+    assert_eq!(dish::peek().is_some(), cured);
+    runtime
+}
+
+/// None of these may be reported.
+fn run_right_programs() {
+    #[cached(tags = ["lodgers"])]
+    fn lodgers() -> Vec<Lodger> {
+        vec![latest()]
+    }
+    #[cached]
+    fn page_of_a_cached_list() -> (Vec<Lodger>, usize) {
+        (lodgers(), 1)
+    }
+    #[cached(tags = ["lodgers"])]
+    fn count_of_a_cached_list() -> usize {
+        lodgers().len()
+    }
+    #[derive(Debug, Clone)]
+    #[allow(dead_code, reason = "only `Debug` shows the parts")]
+    enum Visitor {
+        Lodger(u64),
+        Note(String),
+    }
+    #[cached]
+    fn names_alike() -> [Visitor; 2] {
+        [Visitor::Lodger(7), Visitor::Note("Lodger { id: 7 }".to_owned())]
+    }
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "room")]
+    struct Room(#[hydracache(id)] u64, Vec<Lodger>);
+    #[cached]
+    fn room() -> Room {
+        Room(1, vec![latest()])
+    }
+    #[invalidates(tags = ["room:{id}"])]
+    fn move_in(id: u64) {}
+
+    assert!(is_reached(|| page_of_a_cached_list().0[0].id, || check_in(read())));
+    assert!(is_reached(|| room().1[0].id, || move_in(1)));
+    drop((count_of_a_cached_list(), names_alike()));
+}
