@@ -70,6 +70,9 @@ mod nested {}
 #[doc = include_str!("../../docs/reference/replicas.md")]
 mod replicas {}
 
+#[doc = include_str!("../../docs/reference/rows.md")]
+mod rows {}
+
 #[doc = include_str!("../../docs/reference/sharing.md")]
 mod sharing {}
 

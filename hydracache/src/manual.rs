@@ -26,7 +26,7 @@ pages!(docs: glossary, guarantees);
 pub mod reference {
     pages!(docs/reference:
         attributes, audit, browser, bulk, disk, keys, limits, loads, manual_api, memory, moving_over, nested,
-        problems, replicas, settings, sharing, values
+        problems, replicas, rows, settings, sharing, values
     );
 }
 

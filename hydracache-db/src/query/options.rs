@@ -42,8 +42,8 @@ impl QueryOptions {
         self.shows_rows_of::<E>();
     }
 
-    /// Adds the tags of the rows inside each `E`, if it has such fields. They are outside the namespace, so any
-    /// writer reaches them.
+    /// Adds the tags of the rows inside each `E`, if it has such fields. They are outside the namespace, so
+    /// any writer reaches them.
     pub(crate) fn shows_rows_of<E: CacheEntity + 'static>(&mut self) {
         if has_shown_rows::<E>() {
             self.shown_tags = Some(|value| match value.downcast_ref::<Vec<E>>() {

@@ -33,8 +33,8 @@ impl View {
         Some(Self { tree, is_partial })
     }
 
-    /// Whether `Debug` has shown a struct with this name and, if given, this field. Without the field, it could be
-    /// the variant of an enum, as in `Owner::User(7)`.
+    /// Whether `Debug` has shown a struct with this name and, if given, this field. Without the field, it
+    /// could be the variant of an enum, as in `Owner::User(7)`.
     pub(crate) fn has_struct(&self, name: &str, field: Option<&str>) -> bool {
         let step = field.filter(|field| field.parse::<u8>().is_err()).map(|field| format!(".{field}"));
         let mut pending = vec![&self.tree];

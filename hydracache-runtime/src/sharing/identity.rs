@@ -9,8 +9,8 @@ use crate::key::definitions::Declared;
 use crate::key::overrides::Overrides;
 use crate::nested::{Kind, Name};
 
-/// The high half of the words that carry definitions. Earlier releases search all words as sorted terms. These
-/// come after every term, so that search still works.
+/// The high half of the words that carry definitions. Earlier releases search all words as sorted terms.
+/// These come after every term, so that search still works.
 const OF_DEFINITION: u64 = 0xFFFF_FFFF << 32;
 
 /// What another process says about the making of a value.
@@ -36,8 +36,8 @@ impl Identity {
         functions.map(|function| function.namespace).chain([key]).all(|name| !needs_terms(cache, name))
     }
 
-    /// A function that no longer calls an inner function has changed. A program that only reads the value need
-    /// not have its functions.
+    /// A function that no longer calls an inner function has changed. A program that only reads the value
+    /// need not have its functions.
     fn has_bodies(&self, namespace: &str) -> bool {
         let is_function = Declared::of(namespace).is_some();
         self.definitions

@@ -214,7 +214,8 @@ impl<V> CachePutGuard<V> {
     }
 }
 
-/// Whether the function reads other cached values. A loaded value ends with them, but a written one would not.
+/// Whether the function reads other cached values. A loaded value ends with them, but a written one would
+/// not.
 ///
 /// Until this process has a value of the function, the body of the write stands in for its loader.
 fn may_be_made_of_others(site: &'static CallSite, body: Option<&Arc<Write>>) -> bool {

@@ -11,7 +11,8 @@ use crate::functions::entity::CacheEntity;
 
 /// A derived entity, or any nesting of containers around one.
 ///
-/// [`Entities`] cannot be that: it covers each `CacheEntity`, so it cannot also cover each `Box` or reference.
+/// [`Entities`] cannot be that: it covers each `CacheEntity`, so it cannot also cover each `Box` or
+/// reference.
 pub trait HoldsRows {
     /// The type of the entities.
     type Row: CacheEntity;
@@ -79,7 +80,8 @@ impl<'a, T: HoldsRows + ?Sized> HasRows<'a> for &&Field<'a, T> {
     }
 }
 
-/// Selected for other entities: those with a `CacheEntity` written by hand, and type parameters with that bound.
+/// Selected for other entities: those with a `CacheEntity` written by hand, and type parameters with that
+/// bound.
 pub trait HasEntities<'a> {
     /// Adds the rows of the field, or its type.
     fn __visit(&self, name: &'static str, walk: &mut Walk<'a>);

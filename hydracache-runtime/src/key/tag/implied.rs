@@ -79,8 +79,8 @@ impl Implied {
         self.start_of_ids.strip_suffix(':') == Some(&forms::plain(name))
     }
 
-    /// The tags that a list needs so that any row can enter it. On a second tier, writers before 0.1.16 change
-    /// only the first.
+    /// The tags that a list needs so that any row can enter it. On a second tier, writers before 0.1.16
+    /// change only the first.
     pub(crate) fn tags_of_open_list(&self) -> Vec<Tag> {
         let of_lists =
             self.collection.map(|collection| [ANY_DB, list_tag(collection).as_str()].concat().into());

@@ -39,7 +39,8 @@ impl TagSet {
     }
 }
 
-/// Ignores the reserved tags that [`entity_tags`](crate::entity_tags) adds for a list, and for rows inside an entity.
+/// Ignores the reserved tags that [`entity_tags`](crate::entity_tags) adds for a list, and for rows inside an
+/// entity.
 impl PartialEq for TagSet {
     fn eq(&self, other: &Self) -> bool {
         let is_given = |tag: &&Tag| !implied::is_any_row(tag.as_str()) && !shorthand::is_shown(tag.as_str());
