@@ -14,8 +14,9 @@ use crate::entry::cached::Cached;
 use crate::entry::type_info::serializable;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat, debug};
 use crate::functions::call_site::CallSite;
-use crate::functions::entities::{Entities, EntityType};
-use crate::functions::entity_checks::ValueView;
+use crate::functions::entities::EntityType;
+use crate::functions::entity::Entities;
+use crate::functions::value_view::ValueView;
 use crate::load::error_sharing::ErrorCloner;
 
 /// The type of a value. An inherent item whose bounds hold takes precedence over that of [`PlainValue`].

@@ -8,19 +8,15 @@
 
 mod any_row;
 mod unreached;
-mod view;
 mod wide_writes;
 
 use std::sync::LazyLock;
 
-pub(super) use self::unreached::Suspect;
-pub use self::view::ValueView;
 use super::call_site::CallSite;
 use super::entity::{EntityDescriptor, EntityFacts};
 use super::invalidator::Invalidator;
 use super::submitted;
 use super::tag_template::TagTemplate;
-use crate::entry::content::AnyValue;
 use crate::problem::{ProblemKind, Problems, report};
 
 /// The attributes of one function.
@@ -66,21 +62,10 @@ impl EntityDescriptor {
     }
 }
 
-fn any_entity() -> Option<&'static EntityDescriptor> {
-    inventory::iter::<EntityDescriptor>.into_iter().next()
-}
-
 /// The checks at the start.
 pub(super) fn check(problems: &Problems) {
-    if let Some(any) = any_entity() {
+    if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next() {
         (any.check_writes)(problems);
-    }
-}
-
-/// The checks of a value that is made of no other cached value.
-pub(super) fn check_value(site: &CallSite, value: &AnyValue) {
-    if let Some(any) = any_entity() {
-        (any.check_value)(site, value);
     }
 }
 

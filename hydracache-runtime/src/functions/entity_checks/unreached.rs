@@ -1,24 +1,32 @@
 //! Values that depend on rows, although the writes of those rows do not reach them.
 
+use std::sync::{LazyLock, OnceLock};
+
 use super::{Write, report, writes};
 use crate::entry::content::AnyValue;
 use crate::functions::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::shown::ShownField;
+use crate::functions::entity::shown::ShownField;
 use crate::functions::submitted;
 use crate::functions::tag_template::TagTemplate;
 use crate::problem::{OF_PROCESS, ProblemKind};
 
 /// An entity whose writes would miss the function, if its values turned out to contain such rows.
 #[derive(Debug)]
-pub(in crate::functions) struct Suspect {
+struct Suspect {
     entity: &'static EntityDescriptor,
     /// `None`: the program has no annotated write of a row, and nothing at all reaches the function.
     write: Option<String>,
 }
 
-pub(super) fn check(site: &CallSite, value: &AnyValue) {
-    let suspects = site.suspects.get_or_init(|| check_signature(site));
+/// For each function of the registry. They are found at its first value.
+static SUSPECTS: LazyLock<Vec<OnceLock<Box<[Suspect]>>>> =
+    LazyLock::new(|| submitted::functions().iter().map(|_| OnceLock::new()).collect());
+
+/// Checks a value of the function at this position, which is made of no other cached value.
+pub(super) fn check(position: usize, value: &AnyValue) {
+    let site = submitted::functions()[position];
+    let suspects = SUSPECTS[position].get_or_init(|| check_signature(site));
     // The view runs code of the user, so a function that all writes reach is left alone.
     if suspects.is_empty() {
         return;

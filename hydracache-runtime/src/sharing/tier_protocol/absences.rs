@@ -1,4 +1,4 @@
-//! A `None` or an empty list that any tag of its entity ends, see `key/tag/implied.rs`.
+//! A `None` or an empty list that any tag of its entity ends, see `key/tag/implied/`.
 //!
 //! A writer may not know the entity. But each writer of each release changes an epoch for each tag. So the
 //! marker of an absence is a hash of all epochs. No tier stores that marker. An earlier release, which

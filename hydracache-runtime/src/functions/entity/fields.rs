@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet, LinkedL
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::Walk;
-use crate::functions::entities::Entities;
-use crate::functions::entity::CacheEntity;
+use super::shown::Walk;
+use super::{CacheEntity, Entities};
 
 /// A derived entity, or any nesting of containers around one.
 ///

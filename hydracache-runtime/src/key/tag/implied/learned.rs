@@ -7,7 +7,7 @@ use std::iter::successors;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::implied::Implied;
+use super::Implied;
 use crate::base::ids::next_id;
 use crate::base::sync::PlainMutex;
 

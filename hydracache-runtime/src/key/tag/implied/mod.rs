@@ -8,10 +8,12 @@
 //! No message carries them. Each process derives them from the tags that it invalidates or receives. So that
 //! also works if the writer runs an earlier release, or does not know the entity.
 
+pub(crate) mod learned;
+
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
-use super::{ANY_DB, Tag, forms, in_db, is_internal, learned};
+use super::{ANY_DB, Tag, forms, in_db, is_internal};
 
 const ANY_ROW: &str = "db:%*:%row:";
 const ABSENCE: &str = "db:%*:%absence:";
@@ -52,7 +54,7 @@ impl Implied {
         }
     }
 
-    pub(super) fn from_a_tag(entity: &'static str) -> Self {
+    fn from_a_tag(entity: &'static str) -> Self {
         Self { is_learned: true, ..Self::new(entity) }
     }
 

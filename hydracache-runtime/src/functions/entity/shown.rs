@@ -4,14 +4,11 @@
 //! what the collection of that row needs to reach it. It does not get the other tags of that row's derive,
 //! and a nested list or `None` does not depend on new rows: those belong to the outer entity.
 
-mod fields;
-
 use std::any::type_name;
 
 use foldhash::HashSet;
 
-pub use self::fields::{Field, HasEntities, HasNoRows, HasRows, HoldsRows};
-use super::entity::{CacheEntity, tags_of_id};
+use super::{CacheEntity, tags_of_id};
 use crate::engine::tags_of_member;
 use crate::key::tag::{Tag, shorthand};
 
@@ -53,7 +50,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn add_field<E: CacheEntity + 'a>(&mut self, name: &'static str, is_list: bool) {
+    pub(super) fn add_field<E: CacheEntity + 'a>(&mut self, name: &'static str, is_list: bool) {
         let Found::Types { fields, visited, holder } = &mut self.0 else { return };
         fields.push(ShownField { holder, name, entity: E::ENTITY, is_list });
         if visited.contains(&type_name::<E>()) {

@@ -1,10 +1,14 @@
 //! [`CacheEntity`]: types whose values are cached by an id.
 
+mod containers;
+pub(crate) mod fields;
+pub(crate) mod shown;
+
 use std::fmt;
 
+pub use self::containers::Entities;
+use self::shown::Walk;
 use crate::entry::content::AnyValue;
-use crate::functions::call_site::CallSite;
-use crate::functions::shown::Walk;
 use crate::functions::source_location::source_location;
 use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
@@ -163,7 +167,8 @@ pub struct EntityDescriptor {
     pub(super) facts: EntityFacts,
     /// Pointers, so that a program without entities does not link their checks.
     pub(super) check_writes: fn(&Problems),
-    pub(super) check_value: fn(&CallSite, &AnyValue),
+    /// Takes the position of a function in the registry, and one of its values.
+    pub(super) check_value: fn(usize, &AnyValue),
 }
 
 /// The compile-time facts about an entity, written by the derive.
