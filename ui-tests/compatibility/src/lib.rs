@@ -4,6 +4,8 @@
 
 #[cfg(feature = "disk")]
 pub mod entity_samples;
+#[cfg(feature = "disk")]
+pub mod row_samples;
 pub mod samples;
 pub mod service;
 #[cfg(feature = "sharing")]

@@ -144,6 +144,8 @@ async fn write_samples(folder: &Path, redis: &str) -> Result<()> {
     hydracache_compatibility::tier_samples::write(folder, redis).await?;
     #[cfg(feature = "disk")]
     hydracache_compatibility::entity_samples::write(folder, redis).await?;
+    #[cfg(feature = "disk")]
+    hydracache_compatibility::row_samples::write(folder, redis).await?;
     Ok(())
 }
 

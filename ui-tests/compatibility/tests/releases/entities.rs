@@ -1,7 +1,10 @@
 //! Records since `d62a13fe`, with entities and terms. The samples have the source `a`, and the tests have `b`.
 
+use std::time::Duration;
+
 use hydracache::HydraCache;
 use hydracache_compatibility::entity_samples::with_source;
+use hydracache_compatibility::row_samples;
 use hydracache_compatibility::tier_samples::with_disk;
 
 use crate::stored::samples;
@@ -49,4 +52,16 @@ async fn no_tag_reaches_less_than_in_their_release() {
     assert_ends("flight:1", &["crew"]).await;
     assert_ends("pilots", &["pilot", "badge", "recruit", "crew", "pilots"]).await;
     assert_ends("plane:1", &["planes"]).await;
+}
+
+#[tokio::test]
+async fn records_that_lack_the_tags_of_their_rows_are_loaded_again_once() {
+    for sample in samples("redis_rows.txt") {
+        let process = restore(&sample);
+        let first = process();
+        let loaded = row_samples::with_source(&first, 'b').await.unwrap();
+        assert_eq!(loaded, ["menu", "rota", "dish", "staff"]);
+        first.drain(Duration::from_secs(30)).await.unwrap();
+        assert_eq!(row_samples::with_source(&process(), 'c').await.unwrap(), [""; 0]);
+    }
 }
