@@ -53,6 +53,16 @@ kinds! {
         "a tag has two spellings, and an invalidation of one does not reach the other",
         "Replace `format!` by a template";
 
+    ConstantKey => "constant_key", OldValues,
+        "calls with different arguments share one entry",
+        "Write the key itself, not its type, as in `key = \"{request.path}\"`. Put an argument that does not \
+         change the result into `skip(..)`";
+
+    LiteralPlaceholder => "literal_placeholder", OldValues,
+        "a placeholder inside an expression stays literal text",
+        "Only a string that stands alone is a template. In an expression, write `Tag::entity(\"shop\", shop)` or \
+         use `format!`. If the braces are intended, move the text into a `const`";
+
     LocalCache => "local_cache", OldValues,
         "the invalidations of other processes do not reach a function",
         "To limit its size, replace `cache` by `max_capacity` in the attribute. If that is intended, add \
@@ -173,6 +183,11 @@ kinds! {
          absent",
         "Return each row under the key that was requested. In a `DbCache`, add `ignore_case` to an entity whose \
          source ignores case";
+
+    SeveralRows => "several_rows", Loads,
+        "a bulk function bypasses the cache, because an entry holds only one row",
+        "Remove `by` and return a map of lists, such as `HashMap<K, Vec<V>>`. If a join repeats a row by \
+         accident, correct the query";
 
     TwoBodies => "two_bodies", Loads,
         "two bodies of a function replace each other's values in the second tier",
