@@ -189,6 +189,19 @@ pub(crate) async fn unasked_key(cured: bool) -> Runtime {
     rounds(local(), async |_| by_name(cured, &["Ada".to_owned()])).await
 }
 
+pub(crate) async fn several_rows(cured: bool) -> Runtime {
+    #[cached(bulk = posts, by = |comment| comment.0)]
+    fn comments(posts: &[u8]) -> Vec<(u8, char)> {
+        posts.iter().flat_map(|post| [(*post, 'a'), (*post, 'b')]).collect()
+    }
+    #[cached(bulk = posts)]
+    fn comments_by_post(posts: &[u8]) -> HashMap<u8, Vec<char>> {
+        posts.iter().map(|post| (*post, vec!['a', 'b'])).collect()
+    }
+    let count = || if cured { comments_by_post(&[1])[&1].len() } else { comments(&[1]).len() };
+    rounds(local(), async |_| assert_eq!(count(), 2)).await
+}
+
 /// After many quick loads, nine keys with two callers each become slow. Each second caller wants a hedged
 /// load.
 pub(crate) async fn many_slow_loads(cured: bool) -> Runtime {

@@ -32,6 +32,16 @@ async fn merged(ids: &[u64]) -> Result<HashMap<u64, u64>, Box<dyn Error>> {
     query(ids[0]).await.map(|row| HashMap::from([(ids[0], row)]))
 }
 
+#[cached(bulk = ids, by = |row| *row)]
+async fn listed(ids: &[u64]) -> Result<Vec<u64>, Box<dyn Error>> {
+    query(ids[0]).await.map(|row| vec![row; 2])
+}
+
+#[cached(bulk = ids, by = |row| *row, batch)]
+async fn merged_list(ids: &[u64]) -> Result<Vec<u64>, Box<dyn Error>> {
+    listed(ids).await
+}
+
 struct Repository;
 
 #[cached_impl(receiver = skip)]
@@ -50,8 +60,9 @@ async fn calls_with_a_boxed_error_can_be_spawned() {
             let refreshed = refreshed(id).await.ok();
             let bulk = bulk(&[id]).await.ok().map(|rows| rows[&id]);
             let merged = merged::one(id).await.ok().flatten();
-            [plain, refreshed, bulk, merged, Repository.method(id).await.ok()]
+            let listed = merged_list::one(id).await.ok().flatten();
+            [plain, refreshed, bulk, merged, listed, Repository.method(id).await.ok()]
         }));
-        assert_eq!(task.await.unwrap(), [expected; 5]);
+        assert_eq!(task.await.unwrap(), [expected; 6]);
     }
 }

@@ -12,6 +12,7 @@ mod batching;
 mod bulk;
 #[cfg(feature = "test-util")]
 mod bulk_options;
+mod bulk_several_rows;
 mod case_variants;
 mod closures;
 mod configuration;

@@ -17,7 +17,7 @@ use crate::entry::{Entry, Unfinished};
 use crate::functions::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
-use crate::load::{Absence, Miss, ReadAction, decide, look_up};
+use crate::load::{Absence, Bypass, Miss, ReadAction, decide, look_up};
 use crate::problem::ProblemKind;
 
 /// What a bulk call wants to know of an entry.
@@ -131,7 +131,7 @@ impl<V, Mode> BulkEntry<V, Mode> {
     /// The entry for a call that uses the cache only if `holds` is true. See [`Look::when`].
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
-        if holds { self } else { Self { key: self.key.bypassed(), ..self } }
+        if holds { self } else { Self { key: self.key.bypassed(false), ..self } }
     }
 }
 
@@ -171,11 +171,13 @@ impl KeyEntry {
         Self { values, found, at, options: CacheOptions::new() }
     }
 
-    fn bypassed(self) -> Self {
-        let site = self.values.site;
-        let bypass =
-            |at: Miss| bypass_key(&ops_of(&at.claim, site), Some(at.claim.key.as_str()), at.case_variants());
-        Self { at: self.at.and_then(|at| Err(bypass(at))), found: Found::Nothing, ..self }
+    /// The entry for a call that does not use the cache. A `refresh` still ends the stored value.
+    pub(super) fn bypassed(self, is_refresh: bool) -> Self {
+        let at = match self.at {
+            Ok(miss) => Err(bypass_of(&miss, self.values.site, is_refresh)),
+            bypass @ Err(_) => bypass,
+        };
+        Self { at, found: Found::Nothing, ..self }
     }
 
     pub(super) fn into_address(self) -> Option<Address> {
@@ -191,6 +193,16 @@ impl KeyEntry {
             None => ops.refuse_found(key, read_stamp),
         }
     }
+}
+
+fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<Box<Bypass>> {
+    let ops = ops_of(&miss.claim, site);
+    let key = Some(miss.claim.key.as_str());
+    if !is_refresh {
+        return bypass_key(&ops, key, miss.case_variants());
+    }
+    ops.engine.end_case_variants(miss.case_variants());
+    Some(Bypass::of_refresh(bypass_key(&ops, key, miss.case_variants()), &ops, key))
 }
 
 /// Also for a function that is switched off.

@@ -84,6 +84,9 @@ pub trait Form<K, V> {
     /// The type of the collection.
     type All;
 
+    /// Whether the collection can hold several values for one key.
+    fn is_list(&self) -> bool;
+
     /// The keys with their values.
     fn split(&self, all: Self::All) -> Vec<(K, V)>;
 
@@ -102,6 +105,10 @@ pub fn map<K, M: MapOf<K>>() -> Map<M> {
 
 impl<K, M: MapOf<K>> Form<K, M::Value> for Map<M> {
     type All = M;
+
+    fn is_list(&self) -> bool {
+        false
+    }
 
     fn split(&self, all: M) -> Vec<(K, M::Value)> {
         all.pairs()
@@ -123,6 +130,10 @@ pub fn list<K, V, By: Fn(&V) -> K>(by: By) -> List<By> {
 
 impl<K, V, By: Fn(&V) -> K> Form<K, V> for List<By> {
     type All = Vec<V>;
+
+    fn is_list(&self) -> bool {
+        true
+    }
 
     fn split(&self, all: Vec<V>) -> Vec<(K, V)> {
         all.into_iter().map(|value| ((self.0)(&value), value)).collect()

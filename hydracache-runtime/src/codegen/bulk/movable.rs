@@ -5,6 +5,7 @@ use std::any::Any;
 
 use super::forms::{BulkArgument, Form};
 use super::plan::count_query;
+use super::several_rows::RowCheck;
 use crate::base::platform::{MaybeSend, sendable};
 use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::return_type::Returned;
@@ -40,14 +41,15 @@ impl InPlace {
     }
 }
 
-pub(super) struct Movable<'a, F, S> {
+pub(super) struct Movable<'a, K, V, F, S> {
     pub(super) site: &'static CallSite,
     pub(super) reason: Reason,
     pub(super) form: &'a F,
+    pub(super) check: &'a RowCheck<K, V>,
     pub(super) start: &'a S,
 }
 
-impl<K: BulkArgument, V, F, S> MovableSource<K, V> for Movable<'_, F, S>
+impl<K: BulkArgument, V, F, S> MovableSource<K, V> for Movable<'_, K, V, F, S>
 where
     F: Form<K, V, All: 'static>,
     S: Fn(&[K]) -> Option<MovableQuery>,
@@ -57,6 +59,7 @@ where
     }
 
     fn rows(&self, returned: Box<dyn Any>) -> Option<Values<K, V>> {
-        Some(self.form.split(*returned.downcast().ok()?).into_iter().collect())
+        let rows = self.form.split(*returned.downcast().ok()?);
+        Some(self.check.admit(rows)?.into_iter().collect())
     }
 }

@@ -62,6 +62,11 @@ impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
     pub(crate) fn in_place(keys: Keys<K, E>, body: BulkBody<L, F, S, V>) -> Self {
         Self { keys, body, detach: None }
     }
+
+    /// Gives up a call that has not returned, as dropping it does. Returns its distinct keys.
+    pub(crate) fn into_keys(mut self) -> Vec<K> {
+        std::mem::take(&mut self.keys.all)
+    }
 }
 
 impl<K, L, F, S, V, M> BulkDriver<K, Error, L, F, S, V>

@@ -1,0 +1,118 @@
+//! A function with `by` whose body returns several rows for one key, such as the comments of a post.
+//!
+//! An entry holds one row. So the call that finds this out gives up its load, and starts again without the
+//! cache. All later calls of the function do so at once. They return the list of the body as it is.
+
+use std::future::Future;
+use std::mem;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use super::forms::BulkArgument;
+use crate::base::sync::PlainMutex;
+use crate::cache::bulk::distinct;
+use crate::codegen::reads::locate::warn_of;
+use crate::functions::call_site::CallSite;
+use crate::functions::function_state::FunctionState;
+use crate::functions::runtime::with_function;
+use crate::problem::ProblemKind;
+
+/// Checks the rows of the queries of one call.
+pub(super) struct RowCheck<K, V> {
+    site: &'static CallSite,
+    /// `None` for a map, which cannot repeat a key.
+    state: Option<PlainMutex<State<K, V>>>,
+}
+
+enum State<K, V> {
+    /// No key has had several rows so far.
+    Unique,
+    /// A query of this call has repeated a key, so its load must be given up.
+    Repeated,
+    /// The call bypasses the cache. These are the rows of its query.
+    Bypassing(Vec<(K, V)>),
+}
+
+impl<K: BulkArgument, V> RowCheck<K, V> {
+    pub(super) fn new(site: &'static CallSite, is_list: bool) -> Self {
+        if !is_list {
+            return Self { site, state: None };
+        }
+        let state = if has_several_rows(site) { State::Bypassing(Vec::new()) } else { State::Unique };
+        Self { site, state: Some(PlainMutex::new(state)) }
+    }
+
+    pub(super) fn bypasses(&self) -> bool {
+        self.state.as_ref().is_some_and(|state| matches!(*state.lock(), State::Bypassing(_)))
+    }
+
+    /// The rows that the cache may see. `None` if a key has several: then the query must never return, so that
+    /// nothing is stored or shared, and [`watch`](Self::watch) ends the load.
+    pub(super) fn admit(&self, rows: Vec<(K, V)>) -> Option<Vec<(K, V)>> {
+        let Some(state) = &self.state else { return Some(rows) };
+        if self.bypasses() {
+            *state.lock() = State::Bypassing(rows);
+            // Without values, a loader around the call depends on every tag that a value could have added.
+            return Some(Vec::new());
+        }
+        let repeats_a_key = rows.len() > 1 && distinct(rows.iter().map(|(key, _)| key)).len() < rows.len();
+        if repeats_a_key {
+            *state.lock() = State::Repeated;
+            report(self.site);
+            return None;
+        }
+        Some(rows)
+    }
+
+    /// Polls a load until it returns, or until one of its queries has repeated a key.
+    pub(super) fn watch<'a, F>(&'a self, load: &'a mut F) -> Watch<'a, K, V, F> {
+        Watch { check: self, load }
+    }
+
+    /// Call it before the call starts again.
+    pub(super) fn begin_bypass(&self) {
+        if let Some(state) = &self.state {
+            *state.lock() = State::Bypassing(Vec::new());
+        }
+    }
+
+    /// The rows of a call that has bypassed the cache.
+    pub(super) fn take_rows(&self) -> Option<Vec<(K, V)>> {
+        match &mut *self.state.as_ref()?.lock() {
+            State::Bypassing(rows) => Some(mem::take(rows)),
+            State::Unique | State::Repeated => None,
+        }
+    }
+}
+
+/// The future of [`RowCheck::watch`]. With an `impl Future`, the compiler could not prove some nested calls
+/// `Send`.
+pub(super) struct Watch<'a, K, V, F> {
+    check: &'a RowCheck<K, V>,
+    load: &'a mut F,
+}
+
+impl<K, V, F: Future + Unpin> Future for Watch<'_, K, V, F> {
+    /// `None` if the load must be given up.
+    type Output = Option<F::Output>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        if let Poll::Ready(output) = Pin::new(&mut *self.load).poll(context) {
+            return Poll::Ready(Some(output));
+        }
+        match &self.check.state {
+            Some(state) if matches!(*state.lock(), State::Repeated) => Poll::Ready(None),
+            _ => Poll::Pending,
+        }
+    }
+}
+
+fn has_several_rows(site: &'static CallSite) -> bool {
+    with_function(site, |state| state.is_some_and(FunctionState::has_several_rows))
+}
+
+#[cold]
+fn report(site: &'static CallSite) {
+    with_function(site, |state| state.map(FunctionState::record_several_rows));
+    warn_of(site, ProblemKind::SeveralRows, &"`by` has given several rows the same key");
+}
