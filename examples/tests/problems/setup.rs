@@ -51,6 +51,46 @@ struct Page<T> {
     items: Vec<T>,
 }
 
+pub(crate) async fn constant_key(cured: bool) -> Runtime {
+    struct Request {
+        path: &'static str,
+    }
+    #[cached(key = "String")]
+    fn planted_respond(request: &Request) -> String {
+        request.path.to_owned()
+    }
+    #[cached(key = "{request.path}")]
+    fn respond(request: &Request) -> String {
+        request.path.to_owned()
+    }
+
+    let call = if cured { respond } else { planted_respond };
+    assert_eq!(call(&Request { path: "/ada" }) != call(&Request { path: "/grace" }), cured);
+    Runtime::current()
+}
+
+pub(crate) async fn literal_placeholder(cured: bool) -> Runtime {
+    #[cached(tags = |_| std::iter::once(Tag::from("shop:{shop}")))]
+    fn planted_orders(shop: u64) -> u64 {
+        read()
+    }
+    #[cached(tags = |_| std::iter::once(Tag::entity("shop", shop)))]
+    fn orders(shop: u64) -> u64 {
+        read()
+    }
+    #[cached(tags = |_| std::iter::once(Tag::from(format!("shop:{shop}"))))]
+    fn formatted_orders(shop: u64) -> u64 {
+        read()
+    }
+    #[invalidates(tags = ["shop:{shop}"])]
+    fn place(shop: u64) {}
+
+    let call = if cured { orders } else { planted_orders };
+    assert_eq!(is_reached(|| call(5), || place(5)), cured);
+    assert!(is_reached(|| formatted_orders(5), || place(5)));
+    Runtime::current()
+}
+
 pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
     fn rows() -> Page<User> {
         Page { items: vec![User { id: 7, role: read() }] }

@@ -17,6 +17,7 @@ use super::tags::Tag;
 use super::timing::At;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::connection::{state_by_name, state_of, state_of_shared};
+use crate::cached::tokens::mistakes::literal_placeholder;
 use crate::cached::tokens::return_type::{may_be_result, returned_as};
 use crate::cached::tokens::{import, runtime_at};
 use crate::crate_path::Facade;
@@ -44,6 +45,8 @@ pub(crate) struct Wrapping {
     pub(super) acts: Acts,
     /// The facts for the registry.
     facts: TokenStream,
+    /// The item that tells the runtime of a mistake in the tags.
+    mistake: Option<TokenStream>,
 }
 
 impl Wrapping {
@@ -56,6 +59,7 @@ impl Wrapping {
             args.targets.iter().map(Target::shown).chain(args.rows.iter().flat_map(Rows::shown_targets));
         let shown = shown.chain(args.all.iter().map(|path| format!("all({})", spelled(path)))).collect();
         let facts = facts(shown, args.all_tags().map(Tag::shown).collect(), args.at, false);
+        let mistake = mistake_in_tags(args, signature);
         let publish = publish(signature);
         if args.at == At::Before {
             let wait = if signature.is_async() {
@@ -76,6 +80,7 @@ impl Wrapping {
                 waits_only_after_ok: false,
                 acts: Acts::Never,
                 facts,
+                mistake,
             };
         }
         let apply = match args.at {
@@ -138,6 +143,7 @@ impl Wrapping {
             waits_only_after_ok,
             acts,
             facts,
+            mistake,
         }
     }
 
@@ -194,6 +200,7 @@ impl Wrapping {
             waits_only_after_ok: false,
             acts: Acts::Always,
             facts,
+            mistake: None,
         }
     }
 
@@ -298,8 +305,10 @@ impl Wrapping {
     fn submitted(&self, signature: &Signature) -> TokenStream {
         let (runtime, facts) = (runtime_at(generated(signature.span())), &self.facts);
         let function = signature.item.sig.ident.unraw().to_string();
+        let mistake = &self.mistake;
         quote! {
             const _: () = {
+                #mistake
                 #runtime::inventory::submit! {
                     #runtime::Invalidator::new(#runtime::InvalidatorFacts {
                         function: #function,
@@ -320,6 +329,11 @@ fn targets_of_guard(args: &Invalidates, span: Span) -> TokenStream {
     let functions = args.late_targets().map(Target::site);
     let tags = args.late_tags().filter_map(|tag| tag.shown().split(['{', '}']).next().map(str::to_owned));
     quote_spanned!(span=> __guard.targets(&[#(#functions),*], &[#(#tags),*]))
+}
+
+fn mistake_in_tags(args: &Invalidates, signature: &Signature) -> Option<TokenStream> {
+    let variables = args.rows.iter().flat_map(Rows::variables).chain([result_name()]);
+    literal_placeholder(signature, args.all_tags().filter_map(Tag::expression), variables)
 }
 
 /// The facts about the attribute, for the registry.

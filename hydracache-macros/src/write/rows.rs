@@ -28,6 +28,11 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
+    /// The variables of the loop.
+    pub(crate) fn variables(&self) -> Vec<syn::Ident> {
+        bound_names(&self.pattern)
+    }
+
     /// Reads the loop. Its `for` comes next.
     pub(super) fn read(
         input: ParseStream<'_>,

@@ -36,6 +36,14 @@ impl Tag {
         }
     }
 
+    /// The code of a tag that is no template.
+    pub(crate) fn expression(&self) -> Option<&Expr> {
+        match self {
+            Self::Template { .. } => None,
+            Self::Expr(expr) | Self::List(expr) => Some(expr),
+        }
+    }
+
     /// Whether the tag is known only after the function has run.
     pub(crate) fn needs_result(&self) -> bool {
         match self {
