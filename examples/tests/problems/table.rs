@@ -45,6 +45,8 @@ rows! {
     HiddenEntity, hidden_entity, OldValues, "`floor:{id}` in the writes", rows::list_in_entity;
     UnreachedSummary, unreached_summary, OldValues, "`sales` by `sale:*`", setup::unreached_summary;
     TwoSpellings, two_spellings, OldValues, "`Tag::entity(\"shelf\", id)`", setup::two_spellings;
+    ConstantKey, constant_key, OldValues, "`skip(..)`", setup::constant_key;
+    LiteralPlaceholder, literal_placeholder, OldValues, "`Tag::entity(", setup::literal_placeholder;
     LocalCache, local_cache, OldValues, "`.standalone()`", setup::local_cache;
     OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;
     UndecidedWrite, undecided_write, OldValues, "Pass the pool", databases::undecided_write;
@@ -79,6 +81,7 @@ rows! {
     LostLoad, lost_load, Loads, "`adopt = \"clone\"`", calls::lost_load;
     UnknownCondition, unknown_condition, Loads, "remove `entries`", calls::unknown_condition;
     UnaskedKey, unasked_key, Loads, "the key that was requested", calls::unasked_key;
+    SeveralRows, several_rows, Loads, "`HashMap<K, Vec<V>>`", calls::several_rows;
     OversizedBatch, oversized_batch, Loads, "lower `batch`", calls::oversized_batch;
     WaitTimeout, wait_timeout, Loads, "`single_flight = false`", calls::waits_for_its_waiter;
     ExtraLoads, extra_loads, Loads, "raise `max_extra_loads`", calls::many_slow_loads;
