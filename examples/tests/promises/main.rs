@@ -9,7 +9,9 @@
 //! `PROMISES_CELL="read_back/bulk"` runs only the cells whose name contains this text.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod bulk_histories;
 mod cycles;
+mod distant_redis;
 mod entity_histories;
 mod entrances;
 mod histories;

@@ -59,7 +59,7 @@ impl Place {
     }
 }
 
-fn redis() -> Option<String> {
+pub(crate) fn redis() -> Option<String> {
     let url = std::env::var("HYDRACACHE_TEST_REDIS").ok().filter(|url| !url.is_empty());
     let is_required = std::env::var("HYDRACACHE_TEST_SERVERS").is_ok_and(|servers| servers == "required");
     assert!(

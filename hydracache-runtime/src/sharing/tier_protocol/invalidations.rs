@@ -19,7 +19,7 @@ use super::overwrite::Overwrites;
 use super::{SecondTier, TierConfig};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, AtomicU64, PlainMutex, block_on};
-use crate::base::time::clock::{SystemClock, Tick};
+use crate::base::time::clock::SystemClock;
 use crate::engine::{Engine, Frame, Initiator};
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
 use crate::lease::NearCopies;
@@ -129,9 +129,7 @@ impl SecondTier {
         }
         let unchanged = self.change_large_writes().await;
         self.keep_expired(what, &mut markers).await;
-        // Also while the circuit breaker is open: this is how the cache learns that the tier is back.
-        let changed =
-            self.observe(Tick::of(&self.clock), self.change_markers(markers, self.config.marker_ttl())).await;
+        let changed = self.change_markers(markers, self.config.marker_ttl()).await;
         if changed.is_err() {
             self.large_writes.lock().extend(unchanged);
         }

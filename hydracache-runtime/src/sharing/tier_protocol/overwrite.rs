@@ -17,6 +17,7 @@ use super::SecondTier;
 use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
 use crate::lease::Marker;
 
@@ -136,16 +137,31 @@ impl SecondTier {
                 false
             });
         }
-        let (epochs, compared) = compared.into_iter().partition(|(marker, _)| self.names.is_epoch(marker));
-        try_join(self.compare_and_change(epochs, ttl), self.change_unseen(&markers, ttl)).await?;
-        self.compare_and_change(compared, ttl).await?;
+        let (epochs, compared): (Vec<_>, Vec<_>) =
+            compared.into_iter().partition(|(marker, _)| self.names.is_epoch(marker));
+        // A step without markers is left out, because its success would close the circuit breaker.
+        if !epochs.is_empty() || !markers.is_empty() {
+            self.step(try_join(self.compare_and_change(epochs, ttl), self.change_unseen(&markers, ttl)))
+                .await?;
+        }
+        if !compared.is_empty() {
+            self.step(self.compare_and_change(compared, ttl)).await?;
+        }
+        // Between the steps, another process may have rebuilt a total from a row that had not had its turn.
+        // And the marker of a tag must change after its epoch.
         if is_one_write {
-            // Between the steps, another process may have rebuilt a total from a row that had not had its
-            // turn. And the marker of a tag must change after its epoch.
             markers.retain(|marker| !self.names.is_epoch(marker));
-            self.change_unseen(&markers, ttl).await?;
+            if !markers.is_empty() {
+                self.step(self.change_unseen(&markers, ttl)).await?;
+            }
         }
         Ok(())
+    }
+
+    /// One round trip, with a timeout of its own. It also runs while the circuit breaker is open: this is how
+    /// the cache learns that the tier is back.
+    async fn step<T>(&self, change: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+        self.observe(Tick::of(&self.clock), change).await
     }
 
     async fn change_unseen(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
