@@ -10,6 +10,8 @@ mod background;
 mod nats_bus;
 #[cfg(any(feature = "nats", feature = "redis"))]
 mod numbered_stream;
+#[cfg(feature = "tls")]
+mod pem_errors;
 #[cfg(feature = "redis")]
 mod redis_bus;
 #[cfg(feature = "redis")]
@@ -25,6 +27,8 @@ mod tls_provider;
 #[doc(hidden)]
 pub mod __private {
     pub use crate::background::Background;
+    #[cfg(feature = "tls")]
+    pub use crate::pem_errors::pem_problem;
     #[cfg(feature = "tls")]
     pub use crate::tls_provider::provider;
 }

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use hydracache_cluster_clients::__private::provider;
+use hydracache_cluster_clients::__private::{pem_problem, provider};
 use rustls::client::ResolvesClientCert;
-use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::{ClientHello, ResolvesServerCert, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
@@ -58,6 +58,14 @@ pub(super) struct Configs {
 impl Configs {
     /// Reads the files. An error says which one is wrong.
     pub(super) fn new(tls: &ClusterTls, cluster: &str) -> Result<Self, String> {
+        // The errors below name the paths.
+        if [&tls.certificate, &tls.key, &tls.authority].iter().any(|path| is_content(path)) {
+            return Err(
+                "`ClusterTls::from_files` takes paths, but has got the content of a PEM file; write that \
+                        to a file, and pass its path"
+                    .to_owned(),
+            );
+        }
         let name = ServerName::try_from(cluster.to_owned());
         let name =
             name.map_err(|_| format!("`{cluster}` is no DNS name, so certificates cannot contain it"))?;
@@ -75,14 +83,32 @@ impl Configs {
     }
 }
 
+fn is_content(path: &Path) -> bool {
+    path.to_string_lossy().contains("-----BEGIN")
+}
+
 fn authorities(path: &Path) -> Result<RootCertStore, String> {
-    let wrong =
-        |error: &dyn fmt::Display| format!("the authority `{}` cannot be read: {error}", path.display());
     let mut roots = RootCertStore::empty();
-    for authority in CertificateDer::pem_file_iter(path).map_err(|error| wrong(&error))? {
-        roots.add(authority.map_err(|error| wrong(&error))?).map_err(|error| wrong(&error))?;
+    for authority in certificates(path).map_err(|problem| format!("the authority {problem}"))? {
+        roots
+            .add(authority)
+            .map_err(|error| format!("the authority `{}` is invalid: {error}", path.display()))?;
     }
-    if roots.is_empty() { Err(wrong(&"it contains no certificate")) } else { Ok(roots) }
+    Ok(roots)
+}
+
+/// All certificates of a file. It must have one.
+fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    let error = match CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
+        Ok(all) if !all.is_empty() => return Ok(all),
+        Ok(_) => pem::Error::NoItemsFound,
+        Err(error) => error,
+    };
+    Err(unreadable(path, &error, "certificate"))
+}
+
+fn unreadable(path: &Path, error: &pem::Error, item: &str) -> String {
+    format!("`{}` cannot be read: {}", path.display(), pem_problem(error, item))
 }
 
 /// The certificate of this node, as its files contain it now.
@@ -113,14 +139,9 @@ impl Certificate {
 }
 
 fn read_certificate(files: &ClusterTls) -> Result<Arc<CertifiedKey>, String> {
-    let wrong =
-        |path: &Path, error: &dyn fmt::Display| format!("`{}` cannot be read: {error}", path.display());
-    let chain = CertificateDer::pem_file_iter(&files.certificate).and_then(Iterator::collect);
-    let chain: Vec<_> = chain.map_err(|error| wrong(&files.certificate, &error))?;
-    if chain.is_empty() {
-        return Err(wrong(&files.certificate, &"it contains no certificate"));
-    }
-    let key = PrivateKeyDer::from_pem_file(&files.key).map_err(|error| wrong(&files.key, &error))?;
+    let chain = certificates(&files.certificate)?;
+    let key = PrivateKeyDer::from_pem_file(&files.key);
+    let key = key.map_err(|error| unreadable(&files.key, &error, "private key"))?;
     let certified = CertifiedKey::from_der(chain, key, &*provider()?);
     certified.map(Arc::new).map_err(|error| {
         let (certificate, key) = (files.certificate.display(), files.key.display());
@@ -173,6 +194,25 @@ mod tests {
         assert_ne!(first.cert, second.cert);
         fs::write(&files.key, "noise").unwrap();
         assert!(Arc::ptr_eq(&second, &certificate.at(start + RELOAD * 4)));
+    }
+
+    #[test]
+    fn a_reload_logs_nothing_of_a_key_without_line_breaks() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name);
+        let files = ClusterTls::from_files(path("node.pem"), path("key.pem"), "");
+        let log_of_reload = || {
+            write(&files);
+            let certificate = Certificate::read(&files).unwrap();
+            fs::write(&files.key, fs::read_to_string(&files.key).unwrap().replace('\n', "\\n")).unwrap();
+            let log = Arc::new(fs::File::create(path("log")).unwrap());
+            let subscriber = tracing_subscriber::fmt().without_time().with_writer(log).finish();
+            tracing::subscriber::with_default(subscriber, || certificate.at(Instant::now() + RELOAD));
+            fs::read_to_string(path("log")).unwrap()
+        };
+        let log = log_of_reload();
+        assert!(log.contains("line breaks"), "{log}");
+        assert_eq!(log, log_of_reload(), "another key gives the same text");
     }
 
     #[test]

@@ -53,3 +53,38 @@ async fn only_nodes_of_the_same_authority_meet() {
     assert_eq!(a.cache.cluster_diagnostics().unwrap().participant_count(), 2);
     assert_eq!(log::count(&["without a valid certificate"]), 1);
 }
+
+/// Whether a text has a part of the key, as it is or as a list of bytes.
+fn shows(text: &str, key: &str) -> bool {
+    let bytes: Vec<u8> =
+        text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse().ok()).collect();
+    let part = &key.lines().nth(2).unwrap()[..16];
+    text.contains(part) || String::from_utf8_lossy(&bytes).contains(part)
+}
+
+#[tokio::test]
+async fn the_error_for_a_key_without_line_breaks_shows_nothing_of_it() {
+    for line_break in ["\\n", " "] {
+        // The key may also be in the same file as a certificate.
+        for file in ["key.pem", "node.pem", "authority.pem"] {
+            let folder = tempfile::tempdir().unwrap();
+            let tls = certificates(folder.path());
+            let key = fs::read_to_string(folder.path().join("key.pem")).unwrap();
+            fs::write(folder.path().join(file), key.replace('\n', line_break)).unwrap();
+            let error = settings("a", &[]).tls(tls).start().await.unwrap_err().to_string();
+            assert!(!shows(&error, &key), "{error}");
+            assert!(error.contains(file) && error.contains("line breaks"), "{error}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_error_for_a_key_in_place_of_its_path_shows_nothing_of_it() {
+    let folder = tempfile::tempdir().unwrap();
+    certificates(folder.path());
+    let key = fs::read_to_string(folder.path().join("key.pem")).unwrap();
+    let tls =
+        ClusterTls::from_files(folder.path().join("node.pem"), &key, folder.path().join("authority.pem"));
+    let error = settings("a", &[]).tls(tls).start().await.unwrap_err().to_string();
+    assert!(!shows(&error, &key) && error.contains("takes paths"), "{error}");
+}

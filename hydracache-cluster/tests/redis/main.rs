@@ -7,6 +7,7 @@
 
 mod bad_input;
 mod bus;
+mod closed_connections;
 mod cluster;
 mod conformance;
 mod credentials;
@@ -24,6 +25,7 @@ mod race;
 #[path = "../simulation/random.rs"]
 mod random;
 mod reports;
+mod secrets;
 mod server;
 mod shared;
 mod short_jobs;

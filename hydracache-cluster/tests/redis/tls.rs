@@ -1,13 +1,15 @@
 //! Servers with TLS.
 
+use std::process::Command;
 use std::sync::Arc;
 
 use hydracache_cluster::{RedisServer, RedisTier};
+use hydracache_runtime::HydraCache;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 
 use crate::cluster::Cluster;
-use crate::process::{Process, run};
+use crate::process::{PATIENT, Process, run};
 use crate::server::{Server, free_port, unique};
 use crate::topology::{assert_shared, problem};
 use crate::turn;
@@ -165,4 +167,59 @@ fn insecure_also_holds_for_the_server_to_which_a_cluster_or_a_sentinel_refers() 
     let url = format!("rediss-sentinel://127.0.0.1:{}#main", ports[3]);
     assert_works(|| RedisTier::connect(format!("{url}#insecure")).prefix(&prefix));
     assert!(problem(RedisTier::connect(url)).contains("certificate"));
+}
+
+/// The variable with a URL. It marks the process that prints why it cannot connect.
+const IN_SLIM_IMAGE: &str = "HYDRACACHE_IN_SLIM_IMAGE";
+
+/// It does nothing unless the test below has started it.
+#[test]
+fn in_slim_image() {
+    if let Ok(url) = std::env::var(IN_SLIM_IMAGE) {
+        let cache = HydraCache::local().tier(RedisTier::connect(url)).tier_timeout(PATIENT).build();
+        println!("{:?}", cache.invalidate_tag("any").wait_blocking().map_err(|error| error.to_string()));
+    }
+}
+
+/// A server with a certificate of `authority`, and its port for TLS. Clients need no certificate.
+fn encrypted_server(authority: &Authority) -> Option<(Server, u16)> {
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
+    let mut arguments = authority.equip(&folder, "127.0.0.1", port);
+    arguments.extend(["--tls-auth-clients", "no"].map(str::to_owned));
+    Some((Server::with(folder, &arguments.iter().map(String::as_str).collect::<Vec<_>>())?, port))
+}
+
+#[test]
+fn a_system_without_authorities_is_told_to_install_them() {
+    let _turn = turn();
+    let Some((server, port)) = encrypted_server(&Authority::new()) else { return };
+    let empty = tempfile::tempdir().unwrap();
+    let answer_with = |trusted: &str| {
+        let mut process = Command::new(std::env::current_exe().unwrap());
+        process.args(["--exact", "tls::in_slim_image", "--nocapture"]);
+        process.env(IN_SLIM_IMAGE, format!("rediss://127.0.0.1:{port}"));
+        process.env("SSL_CERT_FILE", server.folder.path().join(trusted)).env("SSL_CERT_DIR", empty.path());
+        String::from_utf8(process.output().unwrap().stdout).unwrap()
+    };
+    let refused = answer_with("missing");
+    assert!(refused.contains("`ca-certificates`") && !refused.contains("#insecure"), "{refused}");
+    let cured = answer_with("ca-cert");
+    assert!(cured.contains("Ok(())"), "{cured}");
+}
+
+#[test]
+fn a_url_without_tls_for_an_encrypted_port_is_told_the_scheme() {
+    let _turn = turn();
+    let Some((_server, port)) = encrypted_server(&Authority::new()) else { return };
+    for (url, cure) in [
+        (format!("redis://127.0.0.1:{port}"), "`rediss://`"),
+        (format!("redis://:password@127.0.0.1:{port}?protocol=resp2"), "`rediss://`"),
+        (format!("redis-sentinel://127.0.0.1:{port}#main"), "`rediss-sentinel://`"),
+    ] {
+        let problem = problem(RedisTier::connect(url));
+        assert!(problem.contains(cure), "{problem}");
+    }
+    let refused = problem(RedisTier::connect(format!("redis://127.0.0.1:{}", free_port())));
+    assert!(!refused.contains("rediss"), "{refused}");
 }

@@ -53,7 +53,9 @@ impl RedisServer {
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
     ) -> Result<Link, String> {
         for _ in 0..REDIRECTIONS {
-            let (mut opened, lost) = in_time(self.connect(&node, config)).await??;
+            let connected = in_time(self.connect(&node, config)).await;
+            let (mut opened, lost) =
+                connected.map_err(|late| self.with_advice_on_tls(&node.info, &late))??;
             match in_time(probe.exec_async(&mut opened.connection)).await? {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
@@ -88,7 +90,7 @@ impl RedisServer {
         match answer {
             Ok(Some((host, port))) => Ok(at(sentinel.clone(), host, port)),
             Ok(None) => Err(format!("this Sentinel does not watch `{name}`")),
-            Err(error) => Err(error.to_string()),
+            Err(error) => Err(self.login_problem(sentinel, &error)),
         }
     }
 }

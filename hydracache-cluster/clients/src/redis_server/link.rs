@@ -1,5 +1,6 @@
 //! An open connection to the server that accepts writes.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use redis::aio::MultiplexedConnection;
@@ -21,6 +22,8 @@ pub(crate) struct Link {
     _task: JoinSet<()>,
     /// Notified when the connection closes, or leads to the wrong server.
     pub(crate) lost: Arc<Notify>,
+    /// A command has found the connection closed.
+    is_broken: AtomicBool,
     /// Whether the server can report changes on this connection.
     pub(crate) has_resp3: bool,
     takes_info: bool,
@@ -49,6 +52,7 @@ impl Link {
             connection,
             _task: task,
             lost,
+            is_broken: AtomicBool::new(false),
             has_resp3,
             takes_info,
             identity,
@@ -59,6 +63,11 @@ impl Link {
 
     pub(crate) fn identity(&self) -> Identity {
         *self.identity.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a command has failed because of the connection. Then [`lost`](Self::lost) is notified.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.is_broken.load(Ordering::Relaxed)
     }
 
     /// Asks for the identity again. A living primary takes a new one when its first replica attaches, and
@@ -75,7 +84,15 @@ impl Link {
     /// Sends the commands in one piece. The answers may contain errors of single commands.
     pub(crate) async fn send(&self, pipeline: &Pipeline) -> Result<Vec<Value>, String> {
         let sent = self.connection.clone().send_packed_commands(pipeline, 0, pipeline.len()).await;
-        let answers = sent.map_err(|error| format!("the connection to Redis has failed: {error}"))?;
+        let answers = match sent {
+            Ok(answers) => answers,
+            Err(error) => {
+                self.is_broken.store(true, Ordering::Relaxed);
+                // With RESP2, the client does not report the loss by itself.
+                self.lost.notify_one();
+                return Err(format!("the connection to Redis has failed: {error}"));
+            }
+        };
         if answers.iter().any(|answer| is_refused(answer, "MOVED")) {
             self.lost.notify_one();
         }

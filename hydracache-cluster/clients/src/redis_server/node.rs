@@ -66,7 +66,7 @@ impl RedisServer {
     ) -> Result<(Opened, Arc<Notify>), String> {
         let problem = match self.greet(node.info.clone(), None, config).await {
             Ok(connected) => return Ok(connected),
-            Err(error) => error.to_string(),
+            Err(error) => self.login_problem(&node.info, &error),
         };
         if tls_address(&node.info).is_some_and(|(host, _)| host.parse::<IpAddr>().is_ok()) {
             for alias in &node.aliases {
@@ -76,6 +76,25 @@ impl RedisServer {
             }
         }
         Err(problem)
+    }
+
+    /// Why a server has not taken the first commands.
+    pub(super) fn login_problem(&self, to: &ConnectionInfo, error: &RedisError) -> String {
+        let text = error.to_string();
+        // A server that does not know `HELLO` or `AUTH` repeats their arguments, and so the password.
+        let text = text.split(", with args beginning with").next().unwrap_or_default();
+        let was_closed = error.is_connection_dropped() && !error.is_connection_refusal();
+        if was_closed { self.with_advice_on_tls(to, text) } else { text.to_owned() }
+    }
+
+    /// A port for TLS closes a plain connection, or never answers on it.
+    pub(super) fn with_advice_on_tls(&self, to: &ConnectionInfo, problem: &str) -> String {
+        if !matches!(to.addr(), ConnectionAddr::Tcp(..)) {
+            return problem.to_owned();
+        }
+        let has_sentinels = self.url.as_ref().is_ok_and(|url| url.watched_as.is_some());
+        let scheme = if has_sentinels { "rediss-sentinel" } else { "rediss" };
+        format!("{problem} (if this port expects TLS, begin the URL with `{scheme}://`)")
     }
 
     /// Connects with the newest protocol that the server has.

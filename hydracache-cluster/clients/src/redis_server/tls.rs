@@ -6,14 +6,18 @@
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use crate::pem_errors::pem_problem;
 use crate::tls_provider::provider;
+
+const NO_AUTHORITIES: &str = "this system trusts no authority at all: install the package `ca-certificates`, or pass \
+    the authority that has signed the certificate to `RedisServer::authority`";
 
 /// The contents of PEM files.
 #[derive(Clone, Default)]
@@ -43,7 +47,7 @@ impl Certificates {
             stream.set_nodelay(true)?;
             connector.connect(name, stream).await
         };
-        connected.await.map_err(|error| with_advice(&error))
+        connected.await.map_err(|error| self.with_advice(&error))
     }
 
     pub(super) fn config(&self, insecure: bool) -> Result<ClientConfig, String> {
@@ -58,7 +62,7 @@ impl Certificates {
         };
         let Some((chain, key)) = &self.own else { return Ok(config.with_no_client_auth()) };
         let key = PrivateKeyDer::from_pem_slice(key)
-            .map_err(|error| format!("the private key is not in the PEM format: {error}"))?;
+            .map_err(|error| format!("the key cannot be read: {}", pem_problem(&error, "private key")))?;
         config.with_client_auth_cert(read(chain, "chain")?, key).map_err(|error| error.to_string())
     }
 
@@ -73,28 +77,32 @@ impl Certificates {
         }
         Ok(roots)
     }
-}
 
-fn with_advice(error: &std::io::Error) -> String {
-    use rustls::CertificateError::{NotValidForName, NotValidForNameContext, Other, UnknownIssuer};
-    let Some(rustls::Error::InvalidCertificate(cause)) =
-        error.get_ref().and_then(|cause| cause.downcast_ref())
-    else {
-        return error.to_string();
-    };
-    // rustls has no variants for these errors of webpki.
-    let is = |name: &str| matches!(cause, Other(other) if format!("{other:?}").contains(name));
-    let cure = if is("CaUsedAsEndEntity") {
-        "give the server a certificate with `CA:FALSE` and pass its authority to `RedisServer::authority`"
-    } else if is("UnsupportedCertVersion") || matches!(cause, NotValidForName | NotValidForNameContext { .. })
-    {
-        "give the server a certificate with the host of the URL in its `subjectAltName`"
-    } else if matches!(cause, UnknownIssuer | Other(_)) {
-        "pass the authority that has signed it to `RedisServer::authority`"
-    } else {
-        return error.to_string();
-    };
-    format!("{error}; {cure}, or end the URL with `#insecure` to accept any certificate")
+    fn with_advice(&self, error: &std::io::Error) -> String {
+        use rustls::CertificateError::{NotValidForName, NotValidForNameContext, Other, UnknownIssuer};
+        let Some(rustls::Error::InvalidCertificate(cause)) =
+            error.get_ref().and_then(|cause| cause.downcast_ref())
+        else {
+            return error.to_string();
+        };
+        if matches!(cause, UnknownIssuer) && self.roots().is_ok_and(|roots| roots.is_empty()) {
+            return format!("{error}; {NO_AUTHORITIES}");
+        }
+        // rustls has no variants for these errors of webpki.
+        let is = |name: &str| matches!(cause, Other(other) if format!("{other:?}").contains(name));
+        let cure = if is("CaUsedAsEndEntity") {
+            "give the server a certificate with `CA:FALSE` and pass its authority to `RedisServer::authority`"
+        } else if is("UnsupportedCertVersion")
+            || matches!(cause, NotValidForName | NotValidForNameContext { .. })
+        {
+            "give the server a certificate with the host of the URL in its `subjectAltName`"
+        } else if matches!(cause, UnknownIssuer | Other(_)) {
+            "pass the authority that has signed it to `RedisServer::authority`"
+        } else {
+            return error.to_string();
+        };
+        format!("{error}; {cure}, or end the URL with `#insecure` to accept any certificate")
+    }
 }
 
 /// The verifier of `#insecure`.
@@ -139,10 +147,11 @@ impl ServerCertVerifier for AnyCertificate {
     }
 }
 
-fn read(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, String> {
-    match CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>() {
-        Ok(all) if !all.is_empty() => Ok(all),
-        Ok(_) => Err(format!("the {what} contains no certificate in the PEM format")),
-        Err(error) => Err(format!("the {what} is not in the PEM format: {error}")),
-    }
+fn read(text: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+    let error = match CertificateDer::pem_slice_iter(text).collect::<Result<Vec<_>, _>>() {
+        Ok(all) if !all.is_empty() => return Ok(all),
+        Ok(_) => pem::Error::NoItemsFound,
+        Err(error) => error,
+    };
+    Err(format!("the {what} cannot be read: {}", pem_problem(&error, "certificate")))
 }

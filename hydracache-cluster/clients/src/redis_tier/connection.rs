@@ -37,7 +37,19 @@ enum State {
     /// The first attempt to connect is still running.
     Starting,
     Connected(Arc<Session>),
+    /// The connection is lost, and the first attempt to replace it has not ended.
+    Reconnecting(Error),
     Failed(Error),
+}
+
+impl State {
+    fn is_connecting(&self) -> bool {
+        matches!(self, Self::Starting | Self::Reconnecting(_))
+    }
+
+    fn has(&self, session: &Arc<Session>) -> bool {
+        matches!(self, Self::Connected(present) if Arc::ptr_eq(present, session))
+    }
 }
 
 /// The thread of a connection. Dropping it stops the thread.
@@ -60,11 +72,33 @@ impl Connector {
 
     /// The present connection. Waits only for the first attempt to connect.
     pub(super) async fn session(&self) -> CacheResult<Arc<Session>> {
+        self.session_after(|state| matches!(state, State::Starting)).await
+    }
+
+    /// Changes markers, on a new connection if the present one is lost. Changing them twice does no harm.
+    ///
+    /// Servers close idle connections, and a host may freeze the process as soon as the write has returned. So
+    /// the change cannot be left to a later attempt. During an outage, it waits for one attempt to connect.
+    pub(super) async fn change<T, F>(&self, change: impl Fn(Arc<Session>) -> F) -> CacheResult<T>
+    where
+        F: Future<Output = Result<T, String>>,
+    {
+        let first = self.session_after(State::is_connecting).await?;
+        match change(Arc::clone(&first)).await {
+            Err(_) if first.link.is_broken() => {}
+            changed => return changed.map_err(Error::Backend),
+        }
+        let second = self.session_after(|state| state.is_connecting() || state.has(&first)).await?;
+        change(second).await.map_err(Error::Backend)
+    }
+
+    /// The connection of the first state for which `waits` is false.
+    async fn session_after(&self, waits: impl Fn(&State) -> bool) -> CacheResult<Arc<Session>> {
         let mut state = self.state.clone();
-        let state = state.wait_for(|state| !matches!(state, State::Starting)).await;
+        let state = state.wait_for(|state| !waits(state)).await;
         match state.as_deref() {
             Ok(State::Connected(session)) => Ok(Arc::clone(session)),
-            Ok(State::Failed(error)) => Err(error.clone()),
+            Ok(State::Reconnecting(error) | State::Failed(error)) => Err(error.clone()),
             Ok(State::Starting) | Err(_) => Err(Error::Backend("the connection to Redis was closed")),
         }
     }
@@ -91,7 +125,7 @@ impl Keeper {
     async fn run(&self) {
         let (mut retry_delay, mut has_warned) = (FIRST_RETRY_DELAY, false);
         loop {
-            let problem = match self.connect().await {
+            let next = match self.connect().await {
                 Ok((session, queue)) => {
                     (retry_delay, has_warned) = (FIRST_RETRY_DELAY, false);
                     self.publish.send_replace(State::Connected(Arc::clone(&session)));
@@ -100,7 +134,7 @@ impl Keeper {
                         () = session.link.lost.notified() => "the server has closed the connection or moved the names".to_owned(),
                     };
                     session.tracking.give_up();
-                    problem
+                    State::Reconnecting(no_connection(&problem))
                 }
                 Err(problem) => {
                     if !std::mem::replace(&mut has_warned, true) {
@@ -109,12 +143,10 @@ impl Keeper {
                             "cannot connect to Redis; values are not shared until that succeeds"
                         );
                     }
-                    problem
+                    State::Failed(no_connection(&problem))
                 }
             };
-            tracing::debug!(problem, "there is no connection to Redis; it will be retried");
-            let error = Error::Backend(format!("there is no connection to Redis: {problem}"));
-            self.publish.send_replace(State::Failed(error));
+            self.publish.send_replace(next);
             sleep(retry_delay).await;
             retry_delay = (2 * retry_delay).min(MAX_RETRY_DELAY);
         }
@@ -220,6 +252,12 @@ impl Keeper {
     async fn pause(&self) {
         sleep(self.commands.near.lease_length() / 4).await;
     }
+}
+
+/// Logs why there is no connection, and returns the error for calls.
+fn no_connection(problem: &str) -> Error {
+    tracing::debug!(problem, "there is no connection to Redis; it will be retried");
+    Error::Backend(format!("there is no connection to Redis: {problem}"))
 }
 
 fn config(tracking: &Arc<Tracking>, lost: &Arc<Notify>) -> AsyncConnectionConfig {
