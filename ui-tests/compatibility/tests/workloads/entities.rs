@@ -1,11 +1,12 @@
-//! Absent rows and long lists of entities, whose tags are known only after the load.
+//! Absent rows, long lists and nested entities, whose tags are known only after the load.
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
+use fastrand::Rng;
 use hydracache::{HydraCacheEntity, Runtime, cached, invalidates};
 use serde::{Deserialize, Serialize};
 
-use crate::meter::{Figures, Meter, problems};
+use crate::meter::{Figures, Meter, popular, problems};
 use crate::replicas::{LEASE, Place, Replicas};
 
 #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
@@ -163,4 +164,58 @@ pub(crate) async fn long_list() -> Figures {
     figures.push(("sum of their lifetimes, h", hours.iter().sum::<u64>() / PAGES));
     figures.extend([meter.wrong_answers(), meter.loads(), problems(&replicas.runtimes)]);
     figures
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "post", collection = "posts")]
+struct Post {
+    #[hydracache(id)]
+    id: u64,
+    revision: u64,
+    author: User,
+}
+
+const POSTS: u64 = 100;
+
+/// The revision of each post.
+struct Blog(Vec<AtomicU64>);
+
+impl Blog {
+    fn revision(&self, id: u64) -> &AtomicU64 {
+        &self.0[usize::try_from(id).unwrap()]
+    }
+
+    fn post(&self, id: u64) -> Post {
+        Post { id, revision: self.revision(id).load(SeqCst), author: User(id % 10) }
+    }
+}
+
+/// The tag is for 0.1.13, which does not take it from the entity.
+#[cached(skip(meter, blog), tags = ["post:{id}"], ttl = "1h")]
+async fn post(meter: &Meter, blog: &Blog, id: u64) -> Post {
+    meter.load();
+    blog.post(id)
+}
+
+#[invalidates(tags = ["post:{id}"])]
+async fn edit_post(blog: &Blog, id: u64) {
+    blog.revision(id).fetch_add(1, SeqCst);
+}
+
+/// Each tenth request edits a post, which must not end the other posts of its author. No user changes.
+#[tokio::main(flavor = "current_thread")]
+pub(crate) async fn posts_with_authors() -> Figures {
+    let replicas = Replicas::start(Place::Redis).await;
+    let meter = Meter::default();
+    let blog = Blog((0..POSTS).map(|_| AtomicU64::new(0)).collect());
+    let mut random = Rng::with_seed(1);
+    for request in 0..600 {
+        let id = popular(&mut random, POSTS);
+        if random.u8(..10) == 0 {
+            replicas.write(request, edit_post(&blog, id)).await;
+        } else {
+            meter.compare(replicas.read(request, post(&meter, &blog, id)).await, blog.post(id));
+        }
+    }
+    replicas.figures(&meter)
 }

@@ -13,6 +13,7 @@ mod server;
 mod shop;
 mod simulation;
 mod table;
+mod traffic;
 mod writes;
 
 use meter::Figures;
@@ -36,6 +37,7 @@ const WORKLOADS: &[Workload] = &[
     ("list beside other writes, Redis", entities::list_beside_writes),
     ("list with a closure for tags, Redis", entities::tagged_list_beside_writes),
     ("list of 500 rows, Redis", entities::long_list),
+    ("post with its author, Redis", entities::posts_with_authors),
     ("write that stores and invalidates", || writes::store_and_invalidate(Memory)),
     ("write that stores and invalidates, Redis", || writes::store_and_invalidate(Redis)),
     ("write with two attributes, Redis bus", writes::two_attributes),
@@ -49,7 +51,21 @@ const WORKLOADS: &[Workload] = &[
     ("50 hosts, all hang", || refreshes::hosts(50, simulation::HANGS)),
     ("50 hosts, all refuse", || refreshes::hosts(50, simulation::REFUSES)),
     ("soft timeout, one loop, slow source", refreshes::loop_over_a_slow_source),
+    ("soft timeout, one loop, 10 % of the keys are slow", refreshes::loop_over_some_slow_keys),
     ("soft timeout, 100 callers, healthy source", refreshes::callers_of_a_healthy_source),
+    ("traffic, light", || traffic::LIGHT.run()),
+    ("traffic, overload", || traffic::OVERLOAD.run()),
+    ("traffic, overload with Zipf keys", || traffic::ZIPF_OVERLOAD.run()),
+    ("traffic beside an export", || traffic::EXPORT.run()),
+    ("traffic beside a crawler", || traffic::CRAWLER.run()),
+    ("traffic, 10 % slow", || traffic::ZIPF.slow(10).run()),
+    ("traffic, 10 % hang", || traffic::FEW_KEYS.hung(10).run()),
+    ("traffic, soft timeout, healthy", || traffic::SOFT.run()),
+    ("traffic, soft timeout, 10 % slow", || traffic::SOFT.slow(10).run()),
+    ("traffic, soft timeout, 40 % slow", || traffic::SOFT.slow(40).run()),
+    ("traffic, soft timeout, all slow", || traffic::SOFT.slow(100).run()),
+    ("traffic, soft timeout, 5 % hang", || traffic::SOFT.hung(5).run()),
+    ("traffic, soft timeout, 10 % slow, pool of 20", || traffic::SOFT.slow(10).pool(20).run()),
     ("cache of 100", computations::small_cache),
     ("recursion without reuse, cache of 100", computations::tiles),
     ("recursion on a grid, cache of 100", computations::grid),

@@ -136,6 +136,19 @@ pub(crate) fn loop_over_a_slow_source() -> Figures {
     })
 }
 
+/// One loop reads 2,000 expired keys, of which each tenth takes four seconds.
+pub(crate) fn loop_over_some_slow_keys() -> Figures {
+    simulate(async {
+        let source = warm(2, 2_000, row).await;
+        let read = async |source: &Source, id| {
+            let millis = if id % 10 == 0 { 4_000 } else { 2 };
+            source.change(|health| health.query_time = Duration::from_millis(millis));
+            row(source, id).await
+        };
+        poll(&source, 2_000, &[Duration::from_mins(2)], read).await
+    })
+}
+
 /// Each caller reads another expired key, and the source answers within the soft timeout.
 pub(crate) fn callers_of_a_healthy_source() -> Figures {
     simulate(async {
