@@ -8,10 +8,13 @@ const MAX_RUNNING: u32 = 2;
 /// One quick failure may be chance. A refresh that hangs counts as this many.
 const LASTING_FAILURES: u32 = 2;
 
-/// The counts only order the work, so a race costs at most one needless place in a queue.
+/// The counts only order the work, so a race costs at most one needless place in a queue, or one read
+/// that counts for another key.
 #[derive(Debug, Default)]
 pub(crate) struct Refreshes {
     queued: AtomicU32,
+    /// What the queue of the function calls the latest refresh that has waited there.
+    number_in_queue: AtomicU64,
     running: AtomicU32,
     failures: AtomicU32,
     /// The sequence number of the latest `expire` of the entry. Used under the lock of its key.
@@ -21,6 +24,15 @@ pub(crate) struct Refreshes {
 impl Refreshes {
     pub(crate) fn allow_another(&self) -> bool {
         self.queued.load(Relaxed) == 0 && self.running.load(Relaxed) < MAX_RUNNING
+    }
+
+    /// `None` if no refresh waits.
+    pub(crate) fn number_in_queue(&self) -> Option<u64> {
+        if self.queued.load(Relaxed) > 0 { Some(self.number_in_queue.load(Relaxed)) } else { None }
+    }
+
+    pub(crate) fn set_number_in_queue(&self, number: u64) {
+        self.number_in_queue.store(number, Relaxed);
     }
 
     pub(crate) fn is_running(&self) -> bool {

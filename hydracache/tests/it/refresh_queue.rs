@@ -85,6 +85,16 @@ async fn soft(source: Arc<Source>, id: u64) -> Result<Instant, String> {
     source.query(id).await
 }
 
+#[cached(name = "queue.prices", bulk = ids, skip(source), ttl = "10s", stale_while_revalidate = "1h")]
+async fn prices(source: Arc<Source>, ids: Vec<u64>) -> Result<HashMap<u64, Instant>, String> {
+    let read_at = source.query(ids[0]).await?;
+    Ok(ids.into_iter().map(|id| (id, read_at)).collect())
+}
+
+async fn price_in_bulk(source: Arc<Source>, id: u64) -> Result<Instant, String> {
+    Ok(prices(source, vec![id]).await?[&id])
+}
+
 /// Reads the keys one after the other, and returns the age of the oldest answer.
 async fn view(
     function: impl AsyncFn(Arc<Source>, u64) -> Result<Instant, String>,
@@ -141,6 +151,59 @@ fn a_key_is_queued_once_and_its_miss_does_not_wait_for_the_queue() {
         sleep(60 * SECOND).await;
         assert_eq!((price::stats().deferred_loads, price::stats().loads), (96, 200));
         assert!(is_budget_reported(), "the last ones have waited longer than they live");
+    });
+}
+
+/// The refreshes of the export take 50 s.
+async fn read_a_page_after_an_export(
+    function: impl AsyncFn(Arc<Source>, u64) -> Result<Instant, String>,
+    source: &Arc<Source>,
+) {
+    view(&function, source, 0..410).await;
+    sleep(20 * SECOND).await;
+    source.delay(0..410, SECOND / 2);
+    let exported_at = Instant::now();
+    view(&function, source, 0..410).await;
+    for second in 0..70 {
+        let oldest = view(&function, source, 400..410).await;
+        assert!(second < 5 || oldest < 15 * SECOND, "{oldest:?} old, {second} s after the export");
+        sleep(SECOND).await;
+    }
+    assert!(view(&function, source, 0..400).await < exported_at.elapsed(), "the export is refreshed too");
+    assert_eq!(source.most_at_once.load(SeqCst), 4);
+}
+
+#[test]
+fn keys_that_are_read_again_pass_those_of_an_export() {
+    simulate(async |source| read_a_page_after_an_export(price, source).await);
+    simulate(async |source| read_a_page_after_an_export(price_in_bulk, source).await);
+}
+
+#[test]
+fn the_most_read_key_and_the_longest_waiting_one_take_turns() {
+    #[cached(name = "queue.ordered", key = "{id}", ttl = "10s", stale_while_revalidate = "1h")]
+    fn ordered(id: u8, started: mpsc::Sender<u8>, answer: Arc<Mutex<()>>) -> u8 {
+        started.send(id).unwrap();
+        drop(answer.lock());
+        id
+    }
+    let clock = ManualClock::new();
+    let cache = HydraCache::local().clock(clock.clone()).max_extra_loads(1);
+    let runtime = Runtime::builder().cache(cache).named("side", HydraCache::local()).build().unwrap();
+    runtime.sync_scope(|| {
+        let (started, loads) = mpsc::channel();
+        let answer = Arc::new(Mutex::new(()));
+        let unanswered = answer.lock();
+        (0..8).for_each(|id| ordered::put(id, id).fire());
+        clock.advance(20 * SECOND);
+        for ids in [&[0, 1, 2, 3, 4, 5, 6, 7][..], &[7, 6, 5], &[6]] {
+            for &id in ids {
+                ordered(id, started.clone(), answer.clone());
+            }
+            clock.advance(2 * SECOND);
+        }
+        drop(unanswered);
+        assert_eq!(loads.iter().take(8).collect::<Vec<_>>(), [0, 6, 1, 5, 2, 7, 3, 4]);
     });
 }
 
@@ -273,5 +336,39 @@ fn callers_of_healthy_keys_with_a_soft_timeout_are_not_limited() {
             let ages = join_all((12..100).map(|id| view(soft, source, [id]))).await;
             assert_eq!(ages, [Duration::ZERO; 88]);
         }
+    });
+}
+
+/// Reads 1,000 expired keys, of which each `nth` takes `delay`. Returns how many of the others were stale.
+async fn stale_beside_slow_keys(source: &Arc<Source>, nth: usize, delay: Duration) -> usize {
+    view(soft, source, 0..1_000).await;
+    sleep(100 * SECOND).await;
+    source.delay((0..1_000).step_by(nth), delay);
+    let mut stale = 0;
+    for (at, id) in (0..1_000).enumerate() {
+        let age = view(soft, source, [id]).await;
+        stale += usize::from(at % nth != 0 && age > Duration::ZERO);
+    }
+    stale
+}
+
+#[test]
+fn callers_ask_the_source_while_at_most_a_quarter_of_the_loads_are_late() {
+    for (nth, delay) in [(10, 4 * SECOND), (4, 4 * SECOND), (20, FOREVER)] {
+        simulate(async |source| {
+            assert_eq!(stale_beside_slow_keys(source, nth, delay).await, 0, "one of {nth} takes {delay:?}");
+            assert!(source.most_at_once.load(SeqCst) > 17, "the late loads have filled the budget");
+        });
+    }
+}
+
+#[test]
+fn a_source_of_which_a_third_is_late_is_spared_until_it_recovers() {
+    simulate(async |source| {
+        assert!(stale_beside_slow_keys(source, 3, 4 * SECOND).await > 500);
+        assert!(source.most_at_once.load(SeqCst) <= 25, "{:?} at once", source.most_at_once);
+        source.delay([], QUERY);
+        sleep(100 * SECOND).await;
+        assert_eq!(stale_beside_slow_keys(source, 10, 4 * SECOND).await, 0);
     });
 }

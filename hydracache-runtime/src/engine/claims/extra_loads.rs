@@ -4,7 +4,7 @@
 //! | extra load | without a permit |
 //! |---|---|
 //! | a background refresh | It waits in a queue, once for each value. It has no claim yet, so no miss waits for it. |
-//! | a load that goes on after its soft timeout | It counts anyway. Further callers get their stale value at once, and queue a refresh. |
+//! | a load that goes on after its soft timeout | It counts anyway. If many loads are late, further callers get their stale value at once, and queue a refresh. |
 //! | a hedged load | Its caller goes on waiting, at most until its wait timeout. |
 //! | the own query of a member of a slow batch | The same. |
 
@@ -65,12 +65,16 @@ impl Refreshing {
     pub(crate) fn when_permitted(mut self, start: Box<dyn FnOnce(Self) + Send>) {
         let Some(claim) = self.wait.as_ref().map(|wait| Arc::clone(&wait.claim)) else { return start(self) };
         let kind = self.kind;
+        let entries = self.entries.clone();
         let permitted = move |permit| {
             self.end_wait(permit);
             start(self);
         };
         claim.count(Count::DeferredLoad);
-        claim.budget().queue(kind, claim.engine.config.max_extra_loads, Box::new(permitted));
+        let number = claim.budget().queue(kind, claim.engine.config.max_extra_loads, Box::new(permitted));
+        for entry in entries.iter().filter_map(Weak::upgrade) {
+            entry.refreshes().set_number_in_queue(number);
+        }
     }
 
     fn end_wait(&mut self, permit: Permit) {
@@ -109,9 +113,19 @@ fn kind_of_refresh(entry: &Entry) -> ExtraLoad {
 }
 
 impl Claim {
+    /// Counts the read of a due entry for its queued refresh. Returns whether the entry may get another one.
+    ///
+    /// Only one read in each `retry_after` gets here, so a busy key does not contend for the budget's lock.
+    pub(crate) fn record_due_read(&self, entry: &Entry) -> bool {
+        if let Some(number) = entry.refreshes().number_in_queue() {
+            self.budget().record_read(number);
+        }
+        entry.refreshes().allow_another()
+    }
+
     /// `None` if the entries have their refresh already, or are left to later hits.
     pub(crate) fn ask_to_refresh(&self, entries: &[Arc<Entry>]) -> Option<Refreshing> {
-        let wanting = entries.iter().filter(|entry| entry.refreshes().allow_another());
+        let wanting = entries.iter().filter(|entry| self.record_due_read(entry));
         let kind = wanting.map(|entry| kind_of_refresh(entry)).min()?;
         if let Some(permit) = self.try_permit(kind) {
             return Some(Refreshing::new(entries, kind, Some(self.timed(permit)), None));
@@ -144,7 +158,8 @@ impl Claim {
     /// For a load that goes on after its caller has left with the value of `stale`.
     pub(crate) fn outlast_soft_timeout(&self, stale: &Arc<Entry>) -> Refreshing {
         let kind = kind_of_refresh(stale);
-        let permit = self.timed(self.budget().take_after_soft_timeout(kind));
+        let limit = self.engine.config.max_extra_loads;
+        let permit = self.timed(self.budget().take_after_soft_timeout(kind, limit));
         Refreshing::new(std::slice::from_ref(stale), kind, Some(permit), None)
     }
 
