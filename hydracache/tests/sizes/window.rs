@@ -159,3 +159,22 @@ fn the_window_shrinks_when_popular_values_need_its_room() {
         assert!(misses <= 70, "{misses} misses in 700 reads");
     });
 }
+
+/// Zipf 0.8 over 4,000 keys. LRU hits 17 % of these reads, and the 64 most popular keys get 32 %.
+#[test]
+fn a_small_cache_keeps_the_values_that_are_always_popular() {
+    const READS: u64 = 30_000;
+    let mut total = 0.0;
+    let mut limits = Vec::new();
+    for rank in 1..=4_000 {
+        total += f64::from(rank).powf(-0.8);
+        limits.push(total);
+    }
+    let mut random = fastrand::Rng::with_seed(1);
+    let ids = (0..READS).map(|_| {
+        let point = random.f64() * total;
+        limits.partition_point(|limit| *limit < point) as u64
+    });
+    let hits = READS - runtime(HydraCache::local().max_capacity(64)).sync_scope(|| loads(ids));
+    assert!(100 * hits > 26 * READS, "{hits} hits in {READS} reads");
+}
