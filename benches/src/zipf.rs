@@ -12,7 +12,12 @@ pub(crate) fn ids(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
 
 /// The same by their popularity, from 0.
 pub(crate) fn ranks(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
-    let weights = (1..=keys).map(|rank| as_f64(rank).powf(-EXPONENT));
+    ranks_with(EXPONENT, keys, seed)
+}
+
+/// Ranks with another skew. A lower exponent spreads the requests over more keys.
+pub(crate) fn ranks_with(exponent: f64, keys: u64, seed: u64) -> impl Iterator<Item = u64> {
+    let weights = (1..=keys).map(|rank| as_f64(rank).powf(-exponent));
     let sums: Vec<f64> =
         weights.scan(0.0, |sum, weight| Some(*sum + weight).inspect(|next| *sum = *next)).collect();
     let (mut random, total) = (fastrand::Rng::with_seed(seed), sums[sums.len() - 1]);

@@ -1,4 +1,5 @@
-//! Hit ratios on real traces at several capacities: HydraCache with each of its stores, and other caches.
+//! Hit ratios on real traces and on Zipf keys, at several capacities: HydraCache with each of its stores, and
+//! other caches.
 
 use ::cached::{Cached as _, LruCache};
 use foyer_memory::{
@@ -13,6 +14,7 @@ use crate::rounds::Effort;
 use crate::table::Section;
 use crate::trace::{OLTP, Source, Trace};
 use crate::workload::key;
+use crate::zipf;
 
 /// The disk requests of a workstation.
 const P3: Source = Source { name: "P3", compressed: include_bytes!("../../../examples/data/P3.lis.zst") };
@@ -60,34 +62,59 @@ const TRACES: [(Source, [usize; 4]); 2] =
 /// Sizes that functions often state.
 const SMALL_SIZES: [usize; 4] = [16, 64, 256, 1_024];
 
+/// The Zipf keys of small caches.
+const ZIPF_KEYS: u32 = 4_000;
+const ZIPF_REQUESTS: usize = 100_000;
+
+/// A named trace, and the capacities at which it is replayed.
+type Case = (String, Trace, [usize; 4]);
+
 pub(crate) fn measure(effort: Effort) -> Section {
-    compare("Hit ratio on real traces", if effort.quick { &TRACES[..1] } else { &TRACES })
+    compare("Hit ratio on real traces", &read_all(if effort.quick { &TRACES[..1] } else { &TRACES }))
 }
 
 pub(crate) fn measure_small(_: Effort) -> Section {
-    compare("Hit ratio of small caches", &[(ORM, SMALL_SIZES), (WEB, SMALL_SIZES)])
+    compare("Hit ratio of small caches", &read_all(&[(ORM, SMALL_SIZES), (WEB, SMALL_SIZES)]))
 }
 
-fn compare(title: &str, sources: &[(Source, [usize; 4])]) -> Section {
+/// Each request is drawn by itself, so a recent key is no more likely than before. That is the worst case for
+/// a window of new entries.
+pub(crate) fn measure_zipf(_: Effort) -> Section {
+    let cases = [0.8, zipf::EXPONENT].map(|skew| (format!("Zipf {skew}"), zipf_trace(skew), SMALL_SIZES));
+    compare("Hit ratio of small caches with Zipf keys", &cases)
+}
+
+fn zipf_trace(exponent: f64) -> Trace {
+    let ranks = zipf::ranks_with(exponent, ZIPF_KEYS.into(), 1).take(ZIPF_REQUESTS);
+    let requests = ranks.map(|rank| rank.try_into().expect("a rank is below the number of keys")).collect();
+    Trace { requests, pages: ZIPF_KEYS }
+}
+
+fn read_all(sources: &[(Source, [usize; 4])]) -> Vec<Case> {
+    let read = |(source, capacities): &(Source, [usize; 4])| {
+        (source.name.to_owned(), source.read().expect("the trace is part of the program"), *capacities)
+    };
+    sources.iter().map(read).collect()
+}
+
+fn compare(title: &str, cases: &[Case]) -> Section {
     let mut section = Section::new(title);
     section.note(
         "Percentage of requests that were hits, by trace and capacity in entries. The rows with TinyLFU and mini-moka are \
          medians of three runs, because they depend on a random seed.",
     );
-    let (mut header, mut traces) = (vec![String::new(), "mean".to_owned()], Vec::new());
-    for (source, capacities) in sources {
-        let trace = source.read().expect("the trace is part of the program");
+    let mut header = vec![String::new(), "mean".to_owned()];
+    for (name, trace, capacities) in cases {
         let (requests, pages) = (whole(trace.requests.len() as u64), whole(u64::from(trace.pages)));
-        section.note(format!("{}: {requests} requests for {pages} keys.", source.name));
-        header.extend(capacities.map(|capacity| format!("{} {}", source.name, whole(capacity as u64))));
-        traces.push((trace, *capacities));
+        section.note(format!("{name}: {requests} requests for {pages} keys."));
+        header.extend(capacities.map(|capacity| format!("{name} {}", whole(capacity as u64))));
     }
     section.table(&header.iter().map(String::as_str).collect::<Vec<_>>());
     let mut add_line = |(name, play, runs): (&str, Replay, usize)| {
         let ratio = |trace, capacity| median((0..runs).map(|_| percent(trace, capacity, play)).collect());
-        let ratios: Vec<f64> = traces
+        let ratios: Vec<f64> = cases
             .iter()
-            .flat_map(|(trace, capacities)| capacities.map(|capacity| ratio(trace, capacity)))
+            .flat_map(|(_, trace, capacities)| capacities.map(|capacity| ratio(trace, capacity)))
             .collect();
         let mean = ratios.iter().sum::<f64>() / as_f64(ratios.len() as u64);
         let figures = [&mean].into_iter().chain(&ratios).map(|ratio| format!("{ratio:.2}"));

@@ -1,7 +1,7 @@
 //! Heap memory per entry.
 
 use foyer_memory::{Cache as Foyer, CacheBuilder, S3FifoConfig};
-use hydracache::{CacheOptions, Eviction, HydraCache};
+use hydracache::{CacheOptions, Eviction, HydraCache, HydraCacheEntity};
 use mini_moka::sync::ConcurrentCacheExt as _;
 
 use crate::allocator::Watch;
@@ -15,14 +15,15 @@ use crate::workload::{Record, capacity_for, key};
 /// Fills a cache with this many entries. Returns the cache and the number of entries that it holds.
 type Fill = fn(u64) -> (Box<dyn Send>, u64);
 
-const FILLS: [(&str, Fill); 8] = [
+const FILLS: [(&str, Fill); 9] = [
     ("HydraCache, one shared tag", |entries| {
         ours(entries, Eviction::Clock, |_| CacheOptions::new().tag("all"))
     }),
     ("HydraCache, one unique tag per entry", |entries| {
         ours(entries, Eviction::Clock, |id| CacheOptions::new().tag(format!("user:{id}")))
     }),
-    ("`#[cached]`, one shared tag, the default name", annotated),
+    ("`#[cached]`, one shared tag, the default name", |entries| annotated(entries, |id| _ = record(id))),
+    ("`#[cached]`, a derived entity with a collection", |entries| annotated(entries, |id| _ = customer(id))),
     ("HydraCache, one shared tag, TinyLFU", |entries| {
         ours(entries, Eviction::TinyLfu, |_| CacheOptions::new().tag("all"))
     }),
@@ -71,10 +72,24 @@ fn record(id: u64) -> Record {
     Record::of(id)
 }
 
-fn annotated(entries: u64) -> (Box<dyn Send>, u64) {
+/// As large as a [`Record`]. The derive gives its entry the tags.
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(crate = ::hydracache, entity = "customer", collection = "customers")]
+struct Customer {
+    #[hydracache(id)]
+    id: u64,
+    _fields: [u64; 7],
+}
+
+#[hydracache::cached(crate = ::hydracache)]
+fn customer(id: u64) -> Customer {
+    Customer { id, _fields: [id; 7] }
+}
+
+fn annotated(entries: u64, call: fn(u64)) -> (Box<dyn Send>, u64) {
     let cache = HydraCache::local().max_capacity(capacity_for(entries) as u64).build();
     let runtime = runtime_with(cache.clone()).build().expect("all functions have a cache");
-    runtime.sync_scope(|| (0..entries).for_each(|id| _ = record(id)));
+    runtime.sync_scope(|| (0..entries).for_each(call));
     let held = block_on(cache.diagnostics()).live_entries;
     (Box::new(cache), held)
 }

@@ -32,7 +32,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 21] = [
+pub(crate) const ROWS: [Row; 22] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
@@ -57,6 +57,7 @@ pub(crate) const ROWS: [Row; 21] = [
     Row { name: "states", about: "a recursion beyond the capacity", measure: states::measure },
     Row { name: "hit-ratio", about: "hit ratio on real traces", measure: hit_ratio::measure },
     Row { name: "small-sizes", about: "hit ratio of small caches", measure: hit_ratio::measure_small },
+    Row { name: "small-zipf", about: "the same with Zipf keys", measure: hit_ratio::measure_zipf },
     Row {
         name: "instructions",
         about: "instructions of nested calls and the audit",
