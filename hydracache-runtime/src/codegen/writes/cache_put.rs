@@ -25,7 +25,6 @@ use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::StoreKey;
 use crate::key::tag::EntryTags;
-use crate::sharing::tier_protocol::before_write;
 
 /// What a write needs from the second tier to share its result.
 #[derive(Clone)]
@@ -56,9 +55,10 @@ impl InTier {
     fn ask(&self) -> BoxFuture<'static, ()> {
         let Self { engine, key, values, tags, answer } = self.clone();
         Box::pin(async move {
+            let Some(remote) = engine.remote() else { return };
             let fingerprint = values.format.fingerprint(values.site.version());
             let write =
-                before_write(&engine, (key.as_str(), &tags), fingerprint, values.may_add_tags()).await;
+                remote.before_write(&engine, (key.as_str(), &tags), fingerprint, values.may_add_tags()).await;
             *answer.lock() = write;
         })
     }

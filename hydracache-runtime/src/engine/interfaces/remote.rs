@@ -12,6 +12,8 @@ use crate::entry::cached::Source;
 use crate::entry::value::Format;
 use crate::entry::{Entry, Unfinished};
 use crate::invalidation::{CacheInvalidation, Ticket};
+use crate::key::KeyRef;
+use crate::key::tag::EntryTags;
 use crate::lease::{CopyUse, SeenMarkers};
 
 /// The other processes of a cache. No method is called under a lock of the engine.
@@ -21,6 +23,19 @@ pub(crate) trait Remote: Any + Send + Sync {
 
     /// Publishes an invalidation that was applied here. `None` if nobody would get it.
     fn publish(&self, engine: &Engine, what: CacheInvalidation) -> Option<Ticket>;
+
+    /// Stores the value of a `put` in the second tier, after the invalidation of its key. Returns the ticket
+    /// for both, which is `invalidated` without a tier.
+    fn put(&self, engine: &Arc<Engine>, key: KeyRef<'_>, entry: Arc<Entry>, invalidated: Ticket) -> Ticket;
+
+    /// Asks the second tier whether it will take the result of a write. `None` if it cannot be used.
+    fn before_write<'a>(
+        &self,
+        engine: &'a Engine,
+        key_and_tags: (&'a str, &'a EntryTags),
+        fingerprint: Option<u64>,
+        may_add_tags: bool,
+    ) -> BoxFuture<'a, Option<RemoteWrite>>;
 
     /// For the latest invalidation that is not published yet.
     fn last_ticket(&self) -> Option<Ticket>;

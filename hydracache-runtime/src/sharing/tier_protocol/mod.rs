@@ -86,9 +86,9 @@ pub(crate) use found::FoundInTier;
 pub(super) use found::{Outdated, Reader};
 pub(crate) use identity::{Taken, Taker};
 pub(crate) use invalidations::join_tier;
-pub(crate) use look::before_write;
+pub(super) use look::before_write;
 pub(super) use look::{TierAnswer, TierLookup};
-pub(crate) use put::put_in_tier;
+pub(super) use put::put_in_tier;
 
 /// The log filters of users name this.
 const LOG_TARGET: &str = "hydracache_runtime::sharing::second_tier";
