@@ -269,6 +269,8 @@ pub(crate) fn preview(text: &str) -> String {
 /// The same for a key or a tag, without escapes. The name of a function does not count, so that a long module
 /// path does not hide the arguments.
 pub(crate) fn key_preview(key: &str) -> String {
+    // Far more than is shown. Unescaping copies the text, which may have megabytes.
+    let key = &key[..key.floor_char_boundary(4096)];
     let function = key.split(':').next().filter(|name| name.contains('@') && name.len() <= 256);
     let (function, rest) = key.split_at(function.map_or(0, str::len));
     unescaped(function) + &preview(&unescaped(rest))

@@ -17,6 +17,9 @@ const NAME_BYTES: usize = 4096;
 /// bytes of a UUID in a list become 40, with two `%`.
 const GROWTH: usize = 16;
 
+/// No key with a longer text is accepted, whatever it consists of.
+pub(super) const LONGEST_TEXT: usize = GROWTH * (MAX_KEY_BYTES + NAME_BYTES);
+
 /// Whether a string may have been written from at most `limit` bytes.
 pub(crate) fn is_within(text: &str, limit: usize) -> bool {
     text.len() <= limit
@@ -40,12 +43,14 @@ pub(crate) fn check_key(text: &str, writer: Writer) -> Result<(), Error> {
     if is_within(text, MAX_KEY_BYTES) || (has_names() && is_within(text, MAX_KEY_BYTES + NAME_BYTES)) {
         return Ok(());
     }
+    // The key of a call is not written to its end.
+    let length =
+        if text.len() > LONGEST_TEXT { format!("over {LONGEST_TEXT}") } else { text.len().to_string() };
     Err(Error::new(
         ErrorKind::KeyTooLong,
         format!(
-            "the key has {} bytes, but at most {MAX_KEY_BYTES} are allowed; it starts with `{}`; \
+            "the key has {length} bytes, but at most {MAX_KEY_BYTES} are allowed; it starts with `{}`; \
              use a hash of the long part instead",
-            text.len(),
             key_preview(text),
         ),
     ))

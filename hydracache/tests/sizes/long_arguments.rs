@@ -46,3 +46,30 @@ fn each_kind_of_invalidation_ends_the_hits() {
         });
     }
 }
+
+#[cached]
+fn last_byte(upload: &[u8]) -> u8 {
+    upload[upload.len() - 1]
+}
+
+#[test]
+fn the_longest_key_is_complete_and_longer_ones_stay_apart() {
+    runtime(HydraCache::local()).sync_scope(|| {
+        // Each of these bytes takes 7 in the key, which may have a little over 16 MiB.
+        let upload = |length: usize, last| [vec![200; length], vec![last]].concat();
+        let longest = upload(2_400_000, 1);
+        let key = last_byte::key(&longest);
+        assert!(key.as_str().ends_with(&format!(":{}%+1%,%-", "%+200%,".repeat(2_400_000))));
+        last_byte(&longest);
+        assert_eq!(last_byte::stats().bypassed, 0);
+
+        let [one, other] = [1, 2].map(|last| upload(2_500_000, last));
+        assert_eq!([last_byte(&one), last_byte(&other)], [1, 2]);
+        assert_eq!(last_byte::stats().bypassed, 2);
+        // `assert_ne` would print the keys.
+        let are_apart = last_byte::key(&one) != last_byte::key(&other);
+        assert!(are_apart);
+        let error = last_byte::invalidate(&one).local().unwrap_err().to_string();
+        assert!(error.contains("the key has over 16842752 bytes"), "{error}");
+    });
+}

@@ -50,6 +50,7 @@ impl<F: CachedFn> Entries<'_, F> {
                 break;
             }
         }
+        written.finish();
         let key = CallKey::new(&written, stem);
         EntryRef {
             function: self.function,
