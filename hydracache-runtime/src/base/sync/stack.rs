@@ -2,7 +2,8 @@
 //!
 //! Nested loads first use a quarter of what the thread has left, because an embedded interpreter such as V8
 //! takes any other stack for an overflow. A loader on a segment has at least the stack that the outermost
-//! loader had on its thread.
+//! loader had on its thread. A large segment is half as large again, and nested loads use that part, so that
+//! the addresses stay in proportion to the depth.
 
 use std::cell::Cell;
 
@@ -14,11 +15,14 @@ const ON_THREAD: usize = 32 << 10;
 /// What a thread is assumed to have if the system does not say: the default of macOS, which is the least.
 const ASSUMED_STACK: usize = 512 << 10;
 
-/// How much of each stack segment they use.
-const ON_SEGMENT: usize = 2 << 20;
+/// How much of a stack segment they take at a time.
+const PORTION: usize = 2 << 20;
 
 /// An endless recursion overflows the last stack instead of taking all memory.
-const MAX_SEGMENTS: usize = 512;
+const MAX_PORTIONS: usize = 512;
+
+/// What a loader on a segment gets if the stack of its thread has no known limit.
+const UNLIMITED_STACK: usize = 1 << 30;
 
 /// About the smallest stack frame of a function that calls itself.
 const SMALLEST_FRAME: usize = 32;
@@ -40,13 +44,26 @@ const HAS_SEGMENTS: bool = cfg!(all(
 struct Nesting {
     /// The address of the outermost loader, on the stack of the thread.
     outermost: usize,
-    /// A load below this address needs a new segment.
+    /// A load below this address needs a new portion.
     limit: usize,
-    segments: usize,
+    /// How many portions of segments are in use. 0 on the stack of the thread.
+    portions: usize,
 }
 
 thread_local! {
     static NESTING: Cell<Option<Nesting>> = const { Cell::new(None) };
+    /// The addresses of the current segment at which a further portion may begin.
+    static ROOM: Cell<(usize, usize)> = const { Cell::new((0, 0)) };
+    /// The most portions that were in use since the latest segment began.
+    static DEEPEST: Cell<usize> = const { Cell::new(0) };
+}
+
+struct RestoreRoom((usize, usize));
+
+impl Drop for RestoreRoom {
+    fn drop(&mut self) {
+        ROOM.set(self.0);
+    }
 }
 
 struct Restore(Option<Nesting>);
@@ -58,7 +75,7 @@ impl Drop for Restore {
     }
 }
 
-/// Runs a loader: on a new stack segment if the enclosing loaders have used their share of this one.
+/// Runs a loader: on a new portion of a stack segment if the enclosing loaders have used up theirs.
 ///
 /// Each cached function has many instances of this, so all that is not generic is in other functions.
 #[inline]
@@ -81,44 +98,59 @@ pub(crate) fn is_exhausted_by(levels: u32) -> bool {
     if cfg!(any(hydracache_shuttle, miri)) {
         return true;
     }
-    let Some(Nesting { outermost, segments, .. }) = NESTING.get() else { return false };
+    let Some(Nesting { outermost, portions, .. }) = NESTING.get() else { return false };
     if !HAS_SEGMENTS {
         let used = outermost.saturating_sub(here());
         return thread_stack::below(outermost).map_or(used > 8 * ON_THREAD, |all| used > all / 2);
     }
     let survived = || thread_stack::below(outermost).unwrap_or(USUAL_STACK) / SMALLEST_FRAME;
-    segments == MAX_SEGMENTS || (segments > 0 && levels as usize > survived())
+    portions == MAX_PORTIONS || (portions > 0 && levels as usize > survived())
 }
 
-/// `None` if the loader needs a new segment.
+/// `None` if the loader needs a new portion.
 #[inline]
 #[allow(clippy::option_option, reason = "only the outermost loader has something to restore")]
 fn stay_on_segment() -> Option<Option<Restore>> {
     let Some(outer) = NESTING.get() else { return Some(Some(nest(here(), ON_THREAD, 0))) };
-    let is_full = HAS_SEGMENTS && here() < outer.limit && outer.segments < MAX_SEGMENTS;
+    let is_full = HAS_SEGMENTS && here() < outer.limit && outer.portions < MAX_PORTIONS;
     (!is_full).then_some(None)
 }
 
 #[cold]
 fn nest_beyond_limit(work: &mut dyn FnMut()) {
-    let Nesting { outermost, segments, .. } =
+    let Nesting { outermost, portions, .. } =
         NESTING.get().expect("the outermost loader stays on its thread");
     let limit = outermost.saturating_sub(thread_stack::below(outermost).unwrap_or(ASSUMED_STACK) / 4);
-    if segments == 0 && (limit..outermost).contains(&here()) {
-        NESTING.set(Some(Nesting { outermost, limit, segments }));
+    if portions == 0 && (limit..outermost).contains(&here()) {
+        NESTING.set(Some(Nesting { outermost, limit, portions }));
         return work();
     }
-    // Memory that is never touched costs only addresses.
-    let of_thread = thread_stack::below(outermost).unwrap_or(1 << 30);
-    on_new_segment(of_thread.next_multiple_of(ON_SEGMENT) + ON_SEGMENT, &mut || {
-        let _restore = nest(outermost, ON_SEGMENT, segments + 1);
+    let mut in_next_portion = || {
+        let _restore = nest(outermost, PORTION, portions + 1);
         work();
+    };
+    let (floor, top) = ROOM.get();
+    if (floor..top).contains(&here()) {
+        DEEPEST.set(DEEPEST.get().max(portions + 1));
+        return in_next_portion();
+    }
+    // Memory that is never touched costs only addresses.
+    let of_thread = thread_stack::below(outermost).unwrap_or(UNLIMITED_STACK).next_multiple_of(PORTION);
+    let room = if of_thread > USUAL_STACK { of_thread / 2 } else { 0 };
+    let size = of_thread + room + PORTION;
+    on_new_segment(size, &mut |granted| {
+        let top = here();
+        let room = if granted == 0 { 0 } else { room / size.div_ceil(granted) };
+        let _restore = RestoreRoom(ROOM.replace((top.saturating_sub(room), top)));
+        DEEPEST.set(portions + 1);
+        in_next_portion();
+        DEEPEST.get().saturating_sub(portions) * PORTION
     });
 }
 
 #[inline]
-fn nest(outermost: usize, budget: usize, segments: usize) -> Restore {
-    Restore(NESTING.replace(Some(Nesting { outermost, limit: here().saturating_sub(budget), segments })))
+fn nest(outermost: usize, budget: usize, portions: usize) -> Restore {
+    Restore(NESTING.replace(Some(Nesting { outermost, limit: here().saturating_sub(budget), portions })))
 }
 
 #[inline]
@@ -127,9 +159,11 @@ fn here() -> usize {
     std::ptr::from_ref(&marker).addr()
 }
 
+/// `work` gets the size of its segment, which is 0 if there is none. It returns how many bytes nested loads
+/// have taken.
 #[cold]
 #[allow(unused_variables, reason = "some platforms have no segments")]
-fn on_new_segment(size: usize, work: &mut dyn FnMut()) {
+fn on_new_segment(size: usize, work: &mut dyn FnMut(usize) -> usize) {
     #[cfg(any(
         all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")),
         target_os = "macos",
@@ -142,25 +176,42 @@ fn on_new_segment(size: usize, work: &mut dyn FnMut()) {
 
         /// A deep async recursion needs its segments for each poll, and a new one costs page faults.
         const SPARE_SEGMENTS: usize = 2;
-        thread_local!(static SPARE: RefCell<Vec<(usize, DefaultStack)>> = const { RefCell::new(Vec::new()) });
+
+        /// A segment keeps the memory that was touched, so one that was used further is given back.
+        const MOST_USE_OF_SPARE: usize = 2 * PORTION;
+
+        struct Segment {
+            wanted: usize,
+            granted: usize,
+            stack: DefaultStack,
+        }
+
+        /// A system that refuses the size may still grant a part of it.
+        fn new_segment(wanted: usize) -> Option<Segment> {
+            let mut granted = wanted;
+            while granted > PORTION {
+                if let Ok(stack) = DefaultStack::new(granted) {
+                    return Some(Segment { wanted, granted, stack });
+                }
+                granted /= 2;
+            }
+            None
+        }
+
+        thread_local!(static SPARE: RefCell<Vec<Segment>> = const { RefCell::new(Vec::new()) });
 
         let spare = SPARE.try_with(|spare| spare.borrow_mut().pop()).ok().flatten();
-        // A system that refuses the size may still grant a part of it.
-        let sizes = std::iter::successors(Some(size), |size| Some(size / 2));
-        let new =
-            || sizes.take_while(|size| *size > ON_SEGMENT).find_map(|size| DefaultStack::new(size).ok());
-        if let Some((size, mut stack)) =
-            spare.filter(|(has, _)| *has >= size).or_else(|| Some((size, new()?)))
-        {
-            corosensei::on_stack(&mut stack, work);
+        if let Some(mut segment) = spare.filter(|spare| spare.wanted >= size).or_else(|| new_segment(size)) {
+            let granted = segment.granted;
+            let used = corosensei::on_stack(&mut segment.stack, || work(granted));
             let _ = SPARE.try_with(|spare| {
                 let mut spare = spare.borrow_mut();
-                if spare.len() < SPARE_SEGMENTS {
-                    spare.push((size, stack));
+                if spare.len() < SPARE_SEGMENTS && used <= MOST_USE_OF_SPARE {
+                    spare.push(segment);
                 }
             });
             return;
         }
     }
-    work();
+    work(0);
 }
