@@ -3,6 +3,8 @@
 //! The names and labels are fixed. Labels contain names of caches and functions, which are known at start-up,
 //! and never keys.
 
+use std::collections::{HashMap, HashSet};
+
 use super::numbers::float;
 use super::subject::Subject;
 use super::totals::Totals;
@@ -90,17 +92,16 @@ impl Insight {
 
     /// The load times of all functions that have loaded.
     pub fn load_times_of_all(&self) -> Vec<LoadTimes> {
-        let times =
-            |subject: &Subject| Some(LoadTimes::new(names(subject), &subject.counters()?.profile()?.loads));
-        self.subjects.iter().filter_map(times).collect()
+        let rows = self.named_rows().into_iter();
+        rows.filter_map(|(subject, names)| Some(LoadTimes::new(names, &subject.counters()?.profile()?.loads)))
+            .collect()
     }
 
     /// Reads and loads of all functions that were called, and invalidations of all caches.
     pub fn activities(&self) -> Vec<Activity> {
         let mut all = Vec::new();
-        for (subject, counters) in
-            self.subjects.iter().filter_map(|subject| Some((subject, subject.counters()?)))
-        {
+        for (subject, names) in self.named_rows() {
+            let Some(counters) = subject.counters() else { continue };
             let totals = Totals::of(counters);
             let mut stats = CacheStats::default();
             counters.add_to(&mut stats);
@@ -111,7 +112,7 @@ impl Insight {
                 ("cache.load", "cache.ok", counters.sum(Count::LoadSuccess) + stats.bypassed),
                 ("cache.load", "cache.error", totals.failures),
             ] {
-                let (cache, function) = names(subject);
+                let (cache, function) = names.clone();
                 all.push(Activity { cache, function, operation, activity, count });
             }
         }
@@ -155,13 +156,13 @@ impl Insight {
             Kind::Counter,
             "Refreshes and hedged loads that were put off because of max_extra_loads.",
         );
-        for subject in &self.subjects {
+        for (subject, names) in self.named_rows() {
             let counters = subject.counters();
             if subject.site().is_none() && counters.is_none_or(|counters| Totals::of(counters).calls == 0) {
                 continue;
             }
             let labels = || -> Labels {
-                let (cache, function) = names(subject);
+                let (cache, function) = names.clone();
                 vec![("cache", cache), ("function", function)]
             };
             let with = |name, value: &str| {
@@ -197,6 +198,32 @@ impl Insight {
             }
         }
         vec![gets, misses, loads, times, stale, deferred]
+    }
+
+    /// The rows with their cache and function. A monitoring system refuses two series with the same labels,
+    /// so further functions with the same name get `-2`, `-3` and so on, in the order of their source.
+    fn named_rows(&self) -> Vec<(&Subject, (String, String))> {
+        let exists = |subject: &&Subject| subject.site().is_some() || subject.counters().is_some();
+        let mut rows: Vec<_> = self.subjects.iter().filter(exists).map(|row| (row, names(row))).collect();
+        let original: HashSet<_> = rows.iter().map(|(_, names)| names.clone()).collect();
+        if original.len() == rows.len() {
+            return rows;
+        }
+        let mut last_numbers = HashMap::<_, usize>::new();
+        for (_, names) in &mut rows {
+            let number = last_numbers.entry(names.clone()).or_default();
+            *number += 1;
+            if *number == 1 {
+                continue;
+            }
+            let function = names.1.clone();
+            names.1 = format!("{function}-{number}");
+            while original.contains(names) {
+                *number += 1;
+                names.1 = format!("{function}-{number}");
+            }
+        }
+        rows
     }
 }
 

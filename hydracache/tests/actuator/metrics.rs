@@ -6,6 +6,7 @@ use std::collections::HashSet;
 
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::{CacheOptions, HydraCache, HydraCacheRegistry};
+use hydracache_runtime::insight::Insight;
 use prometheus_parse::{Sample, Scrape, Value};
 
 use super::client::{Client, Shelf, Shop, change_price, price};
@@ -134,6 +135,64 @@ async fn a_used_up_budget_is_counted_and_shown() {
                 "{metrics}"
             );
             assert!(client.get_text("/health").await.1.contains("raise `max_extra_loads`"));
+        })
+        .await;
+}
+
+/// Calls three functions with the same default name: once, twice and three times.
+fn call_namesakes() {
+    {
+        #[hydracache::cached]
+        fn solve() -> u8 {
+            1
+        }
+        solve();
+    }
+    {
+        #[hydracache::cached]
+        fn solve() -> u8 {
+            2
+        }
+        assert_eq!([solve(), solve()], [2; 2]);
+    }
+    {
+        #[hydracache::cached]
+        fn solve() -> u8 {
+            3
+        }
+        assert_eq!([solve(), solve(), solve()], [3; 3]);
+    }
+}
+
+#[hydracache::cached(name = "actuator::metrics::solve-2")]
+fn named_like_a_namesake() -> u8 {
+    4
+}
+
+#[tokio::test]
+async fn functions_with_the_same_name_have_series_of_their_own() {
+    let shelf = Shelf::new(100);
+    shelf
+        .with(async |client| {
+            let insight = Insight::start(&shelf.runtime.clone().into());
+            call_namesakes();
+            named_like_a_namesake();
+            let (_, text) = client.get_text("/metrics").await;
+            let mut seen = HashSet::new();
+            for line in text.lines().filter(|line| !line.starts_with('#')) {
+                assert!(seen.insert(line.rsplit_once(' ').unwrap().0), "twice: {line}");
+            }
+            let samples = scrape(&client).await;
+            let (activities, times) = (insight.activities(), insight.load_times_of_all());
+            for (suffix, hits) in [("", 0.0), ("-2", 0.0), ("-3", 1.0), ("-4", 2.0)] {
+                let name = format!("actuator::metrics::solve{suffix}");
+                let labels = [("function", name.as_str()), ("result", "hit")];
+                assert_eq!(number(&samples, "hydracache_gets_total", &labels), hits, "{name}");
+                // The other exports read these two lists.
+                assert_eq!(times.iter().filter(|times| times.function == name).count(), 1);
+                let named = activities.iter().filter(|activity| activity.function == name);
+                assert_eq!(named.filter(|activity| activity.activity == "cache.hit").count(), 1);
+            }
         })
         .await;
 }
