@@ -109,6 +109,9 @@ const MYSQL: Kind = Kind {
 const PGBOUNCER: Kind = Kind::tool("PgBouncer", "pgbouncer", "pgbouncer", || has_program("pgbouncer"));
 const TWEMPROXY: Kind = Kind::tool("twemproxy", "nutcracker", "nutcracker", || has_program("nutcracker"));
 
+/// The tests of the page start it.
+const NGINX: Kind = Kind::tool("nginx", "nginx-light", "nginx", || has_program("nginx"));
+
 /// The tests of Diesel link it.
 const LIBPQ: Kind =
     Kind::tool("libpq", "libpq-dev", "of its development files", postgres::has_client_library);
@@ -133,7 +136,7 @@ impl Servers {
         for kind in running {
             println!("{}: using the server in {}", kind.name, kind.variable);
         }
-        install(&[&wanted[..], &[&LIBPQ]].concat())?;
+        install(&[&wanted[..], &[&LIBPQ, &NGINX]].concat())?;
         for proxy in [&PGBOUNCER, &TWEMPROXY] {
             if install(&[proxy]).is_err() {
                 eprintln!("warning: the package {} cannot be installed; its test is left out", proxy.package);

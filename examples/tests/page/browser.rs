@@ -102,8 +102,7 @@ impl Browser {
         let driver = WebDriver::new(driver, wanted).await.unwrap();
         let browser = Self { driver, page };
         browser.resize(1440, 1000).await;
-        browser.driver.goto(&browser.page).await.unwrap();
-        browser.until(LOADED).await;
+        browser.visit(&browser.page).await;
         test(&browser, &service).await;
         assert_eq!(browser.console().await, Vec::<String>::new(), "the page wrote to the console");
         browser.driver.quit().await.unwrap();
@@ -114,6 +113,12 @@ impl Browser {
         // A window cannot be as narrow as a telephone.
         let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
         self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", screen).await.unwrap();
+    }
+
+    /// Opens the page at this address, and waits until it has its data.
+    pub(crate) async fn visit(&self, page: &str) {
+        self.driver.goto(page).await.unwrap();
+        self.until(LOADED).await;
     }
 
     pub(crate) async fn reload(&self) {

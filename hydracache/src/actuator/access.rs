@@ -2,11 +2,18 @@
 
 use std::fmt;
 
+use axum::http::HeaderValue;
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use subtle::ConstantTimeEq;
 
+/// Has the token if a login in front of the application needs `Authorization` for itself.
+const TOKEN_HEADER: &str = "x-hydracache-token";
+
 /// Decides who may change caches through the actuator.
+///
+/// A token in the header `x-hydracache-token` arrives as `Authorization: Bearer <token>`. The page uses that
+/// header behind a Basic login.
 ///
 /// [`BearerToken`] is the simplest form. To use the accounts of your application, pass a closure that returns
 /// the name of the caller:
@@ -31,6 +38,15 @@ pub trait WriteAccess: Send + Sync + 'static {
     ///
     /// [`Denied`], if the caller may not change anything.
     fn check(&self, request: &Parts) -> Result<String, Denied>;
+}
+
+/// Shows a token in [`TOKEN_HEADER`] as a bearer token, so that a [`WriteAccess`] looks in one place.
+pub(super) fn present_token(request: &mut Parts) {
+    let Some(token) = request.headers.get(TOKEN_HEADER) else { return };
+    let mut bearer = HeaderValue::from_bytes(&[b"Bearer ", token.as_bytes()].concat())
+        .expect("the token is the value of a header");
+    bearer.set_sensitive(true);
+    request.headers.insert(AUTHORIZATION, bearer);
 }
 
 /// Why a caller may not change anything.

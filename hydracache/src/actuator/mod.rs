@@ -41,7 +41,7 @@
 //!
 //! | route | returns |
 //! |---|---|
-//! | `GET /` | links, and the caches |
+//! | `GET /`, `/application` | links, and the caches |
 //! | `GET /ui/` | the live page |
 //! | `GET /health` | checks, and warnings with a fix |
 //! | `GET /functions`, `/functions/{name}` | calls, hits, load times, time saved and lost, why calls missed |
@@ -73,6 +73,9 @@
 //!
 //! - **Protect it.** Keys can contain personal data, and anybody who reaches the routes can read them. Put
 //!   them behind the authentication of your application, or serve them on a port of their own with [`serve`].
+//! - **Behind a proxy.** The page asks only below its own prefix, so `location /cache/ { proxy_pass
+//!   http://127.0.0.1:9000/; }` is enough for nginx. A Basic login takes the header `Authorization`. Behind
+//!   one, the page sends its token as `x-hydracache-token: <token>`, and a script can do the same.
 //! - **Limits.** At most 64 reports are created at a time, and 64 event streams are open. Additional requests
 //!   get the status 503.
 //! - **Cost.** A hit costs the same with and without an actuator. Counters are summed when somebody reads

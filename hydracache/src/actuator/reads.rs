@@ -37,7 +37,14 @@ const GRAFANA: &str = include_str!("grafana.json");
 
 pub(super) fn routes() -> Router<Arc<Shared>> {
     Router::new()
-        .route("/", get(root))
+        .route(
+            "/",
+            get(async |State(shared): Shares, OriginalUri(uri): OriginalUri| {
+                root(&shared, base_of(uri.path())).await
+            }),
+        )
+        // For the page. Whether `/` has a slash at its end depends on the router or proxy in front.
+        .route("/application", get(async |State(shared): Shares| root(&shared, ".".to_owned()).await))
         .route(
             "/health",
             get(async |State(shared): Shares| report(&shared, |insight| Ok(insight.health())).await),
@@ -107,14 +114,18 @@ struct Root {
     links: BTreeMap<&'static str, String>,
 }
 
-async fn root(State(shared): Shares, OriginalUri(uri): OriginalUri) -> Result<Response, Problem> {
-    // Links are relative, so that they work behind a proxy. They replace what follows the last slash.
-    let base = match uri.path().rsplit('/').next() {
+/// What the links of `/` begin with. They are relative, so that they work behind a proxy, and replace what
+/// follows the last slash.
+fn base_of(path: &str) -> String {
+    match path.rsplit('/').next() {
         None | Some("") => ".".to_owned(),
         Some(last) => format!("./{last}"),
-    };
+    }
+}
+
+async fn root(shared: &Shared, base: String) -> Result<Response, Problem> {
     let (application, writes) = (shared.application.clone(), shared.access.is_some());
-    report(&shared, move |insight| {
+    report(shared, move |insight| {
         let started = insight.started_at().duration_since(UNIX_EPOCH).unwrap_or_default();
         let tier_name = insight.tier().map(|tier| tier.name().to_owned());
         Ok(Root {

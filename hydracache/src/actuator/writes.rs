@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 
 use super::Shared;
-use super::access::Denied;
+use super::access::{Denied, present_token};
 use super::parameters::{Name, of_write};
 use super::problem::Problem;
 use super::reads::no_cache;
@@ -56,6 +56,7 @@ impl<T: DeserializeOwned> FromRequest<Arc<Shared>> for Write<T> {
         }
         let access =
             shared.access.as_ref().ok_or_else(|| Problem::forbidden("the application allows no writes"))?;
+        present_token(&mut parts);
         let who = access.check(&parts).map_err(|denied| match denied {
             Denied::Unknown => Problem::unknown_caller(),
             Denied::Forbidden => Problem::forbidden("you may not change caches"),

@@ -92,6 +92,26 @@ async fn an_application_can_use_its_own_accounts() {
         .await;
 }
 
+#[tokio::test]
+async fn a_token_beside_a_login_counts_as_a_bearer_token() {
+    Shelf::new(10)
+        .with(async |client| {
+            let own = |request: &Parts| {
+                let is_right = request.headers["authorization"] == format!("Bearer {TOKEN}");
+                if is_right { Ok("ada".to_owned()) } else { Err(Denied::Unknown) }
+            };
+            for client in [client, Client::of(HydraCacheActuator::discover().writes(own))] {
+                for (token, status) in [(TOKEN, 200), ("wrong", 401), ("", 401)] {
+                    let request = Client::write(Method::POST, "/caches/main/flush")
+                        .header("authorization", "Basic b3BzOnNlc2FtZQ==")
+                        .header("x-hydracache-token", token);
+                    assert_eq!(client.send(request.body(Body::empty()).unwrap()).await.0, status, "{token}");
+                }
+            }
+        })
+        .await;
+}
+
 #[test]
 #[should_panic(expected = "has 0 bytes and could be guessed")]
 fn an_empty_token_is_refused() {

@@ -31,6 +31,8 @@ async fn everything_annotated_is_listed_before_its_first_call() {
                 (&json!("shop"), &json!("1.2.3"), &json!(["main"]))
             );
             assert_eq!(root["links"]["ui"], "./hydracache/ui/");
+            let below = client.get("/application").await;
+            assert_eq!((&below["caches"], &below["links"]["ui"]), (&root["caches"], &json!("./ui/")));
             for link in client.get("/").await["links"].as_object().unwrap().values() {
                 let path = link.as_str().unwrap().trim_start_matches('.');
                 // The stream of events never ends.
