@@ -48,3 +48,13 @@ tests:
       - expr: sum by (alertname, missing_node) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: [{ labels: '{alertname="HydraCacheNodeMissing",missing_node="c"}', value: 1 }]
+  # `c` returns. `export_metrics` cannot remove its series, and sets it to 0.
+  - interval: 1m
+    input_series:
+      - { series: 'hydracache_cluster_node_missing{instance="a",missing_node="c"}', values: 1 1 1 0 0 }
+      - { series: 'hydracache_cluster_spare_voters{instance="a"}', values: 0 0 0 1 1 }
+      - { series: 'hydracache_cluster_has_lease{instance="a"}', values: 1x4 }
+    promql_expr_test:
+      - expr: count(ALERTS)
+        eval_time: 4m
+        exp_samples: []

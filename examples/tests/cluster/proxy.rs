@@ -48,6 +48,11 @@ impl Proxy {
         self.address
     }
 
+    #[allow(dead_code, reason = "not each program that includes this file asks")]
+    pub(crate) fn target(&self) -> Option<SocketAddr> {
+        self.state.lock().unwrap().target
+    }
+
     /// Accepts connections and never answers, so callers wait as they do behind a firewall that drops
     /// packets.
     pub(crate) fn swallow(&self) {

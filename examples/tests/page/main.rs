@@ -13,6 +13,8 @@ mod audit;
 mod behind_proxy;
 mod browser;
 mod cluster;
+mod gauges;
+mod nginx;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;

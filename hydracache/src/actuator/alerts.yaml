@@ -18,7 +18,7 @@ groups:
       - alert: HydraCacheNodeMissing
         expr: >
           min by (job, namespace, cluster_name, missing_node) (
-            hydracache_cluster_node_missing * ignoring (missing_node) group_left ()
+            (hydracache_cluster_node_missing == 1) * ignoring (missing_node) group_left ()
             (hydracache_cluster_spare_voters and hydracache_cluster_has_lease == 1))
         for: 1m
         labels: { severity: warning }

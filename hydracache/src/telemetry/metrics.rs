@@ -1,6 +1,6 @@
 //! The numbers for the crate `metrics`.
 
-use std::sync::Arc;
+use std::collections::HashSet;
 
 use hydracache_runtime::HydraCacheRegistry;
 use hydracache_runtime::insight::{Insight, Kind, Sample};
@@ -12,7 +12,8 @@ use super::load_times::Exported;
 /// Passes all numbers on to the recorder of the crate [metrics](https://docs.rs/metrics), and so to its
 /// exporters.
 ///
-/// Names and labels are those of the [actuator](crate::actuator)'s route `/metrics`.
+/// Names and labels are those of the [actuator](crate::actuator)'s route `/metrics`. A recorder cannot
+/// remove a series, so a gauge that leaves that route, such as that of a node that has returned, is set to 0.
 ///
 /// ```
 /// use hydracache::{Runtime, telemetry};
@@ -24,10 +25,19 @@ use super::load_times::Exported;
 pub fn export_metrics(registry: impl Into<HydraCacheRegistry>) -> Export {
     let insight = Insight::start(&registry.into());
     let (mut loads, mut writes) = (Exported::default(), Exported::default());
-    Export::start(move || step(&insight, &mut loads, &mut writes))
+    let mut gauges = HashSet::new();
+    Export::start(move || {
+        export_numbers(&insight, &mut gauges);
+        export_times(&insight, &mut loads, &mut writes);
+    })
 }
 
-fn step(insight: &Arc<Insight>, loads: &mut Exported, writes: &mut Exported) {
+/// The name and the labels of a gauge.
+type Gauge = (&'static str, Vec<Label>);
+
+/// `gauges` are those of the last export.
+fn export_numbers(insight: &Insight, gauges: &mut HashSet<Gauge>) {
+    let mut present = HashSet::new();
     for family in insight.measurements() {
         for Sample { labels, value, .. } in family.samples {
             let labels: Vec<_> = labels.into_iter().map(|(name, value)| Label::new(name, value)).collect();
@@ -38,11 +48,21 @@ fn step(insight: &Arc<Insight>, loads: &mut Exported, writes: &mut Exported) {
                     reason = "a counter is a whole number"
                 )]
                 Kind::Counter => metrics::counter!(family.name, labels).absolute(value as u64),
-                Kind::Gauge => metrics::gauge!(family.name, labels).set(value),
+                Kind::Gauge => {
+                    present.insert((family.name, labels.clone()));
+                    metrics::gauge!(family.name, labels).set(value);
+                }
                 Kind::Histogram => {}
             }
         }
     }
+    for (name, labels) in gauges.difference(&present) {
+        metrics::gauge!(*name, labels.clone()).set(0.0);
+    }
+    *gauges = present;
+}
+
+fn export_times(insight: &Insight, loads: &mut Exported, writes: &mut Exported) {
     loads.new_times(insight.load_times_of_all(), |cache, function, seconds, count| {
         let labels = vec![Label::new("cache", cache.to_owned()), Label::new("function", function.to_owned())];
         let count = usize::try_from(count).unwrap_or(usize::MAX);

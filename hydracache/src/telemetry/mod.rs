@@ -3,7 +3,7 @@
 //! | you use | call | feature |
 //! |---|---|---|
 //! | the crate [metrics] with any exporter | [`export_metrics`] | `metrics` |
-//! | [OpenTelemetry] metrics | [`observe_with`] | `opentelemetry` |
+//! | [OpenTelemetry] metrics, without the health of tier, bus and cluster | [`observe_with`] | `opentelemetry` |
 //! | OpenTelemetry traces | nothing: each load is a [tracing] span, see below | |
 //! | Prometheus, without another library | the route `/metrics` of the [actuator](crate::actuator) | `actuator` |
 //!

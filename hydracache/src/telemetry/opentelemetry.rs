@@ -10,7 +10,10 @@ use opentelemetry::metrics::Meter;
 use super::Export;
 use super::load_times::Exported;
 
-/// Reports all numbers to an OpenTelemetry meter.
+/// Reports calls, loads, invalidations and sizes to an OpenTelemetry meter.
+///
+/// The health of a second tier, a bus or a cluster is not among them. To alert on that, let your collector
+/// scrape the route `/metrics` of the [actuator](crate::actuator).
 ///
 /// | instrument | kind | unit | attributes |
 /// |---|---|---|---|

@@ -1,0 +1,45 @@
+//! What `export_metrics` says while a node of a real cluster goes and returns.
+
+use std::time::{Duration, Instant};
+
+use hydracache::{HydraCacheRegistry, telemetry};
+use metrics_util::debugging::{DebugValue, DebuggingRecorder};
+
+use crate::behind_proxy;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Exports until the gauge says that the node `orders-2` is missing, or that it is not.
+async fn until_missing_is(wanted: bool, export: &telemetry::Export) {
+    let started = Instant::now();
+    while next_gauge(export) != Some(wanted) {
+        assert!(started.elapsed() < TIMEOUT, "the gauge was not set to {}", u8::from(wanted));
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Whether the next export sets the gauge to 1. `None` if it leaves the gauge as it is.
+fn next_gauge(export: &telemetry::Export) -> Option<bool> {
+    let recorder = DebuggingRecorder::new();
+    metrics::with_local_recorder(&recorder, || export.flush());
+    for (key, _, _, value) in recorder.snapshotter().snapshot().into_vec() {
+        let is_meant = key.key().name() == "hydracache_cluster_node_missing"
+            && key.key().labels().any(|label| label.value() == "orders-2");
+        if is_meant && let DebugValue::Gauge(value) = value {
+            return Some(*value > 0.0);
+        }
+    }
+    None
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_gauge_of_a_missing_node_falls_to_zero_when_it_returns() {
+    let (nodes, proxy) = behind_proxy::three(["orders-0", "orders-1", "orders-2"]).await;
+    let export =
+        telemetry::export_metrics(HydraCacheRegistry::new().with_cache("main", nodes[0].cache.clone()));
+    let target = proxy.target();
+    proxy.set_target(None);
+    until_missing_is(true, &export).await;
+    proxy.set_target(target);
+    until_missing_is(false, &export).await;
+}
