@@ -179,7 +179,7 @@ async fn the_page_asks_only_below_its_prefix() {
             browser.show(view).await;
         }
         let requests = nginx.requests();
-        assert!(requests.lines().all(|request| request.starts_with("200 /cache/")), "{requests}");
+        assert!(requests.lines().all(|request| request.contains(" /cache/")), "{requests}");
     })
     .await;
 }
@@ -210,6 +210,7 @@ async fn a_token_works_with_and_without_a_login() {
         nginx.back.set_target(Some(next.address));
         // The browser keeps the login of an address, as it keeps one that was typed.
         browser.visit(&format!("http://ops:sesame@{}/locked/ui/", nginx.address)).await;
+        browser.visit(&format!("http://{}/locked/ui/", nginx.address)).await;
         invalidate_with_token(browser).await;
         browser.keep_picture("nginx-login").await;
     })

@@ -23,6 +23,9 @@ use super::reads::no_cache;
 /// Other web sites cannot send this header, so the cookies of a visitor are not enough for a write.
 const HEADER: &str = "x-hydracache";
 
+/// The value of that header in the requests of the page.
+const FROM_PAGE: &str = "ui";
+
 /// How long the body of a request may take.
 const BODY: Duration = Duration::from_secs(10);
 
@@ -58,6 +61,8 @@ impl<T: DeserializeOwned> FromRequest<Arc<Shared>> for Write<T> {
             shared.access.as_ref().ok_or_else(|| Problem::forbidden("the application allows no writes"))?;
         present_token(&mut parts);
         let who = access.check(&parts).map_err(|denied| match denied {
+            // After a 401, a browser forgets the Basic login that it has sent, and asks for it again.
+            Denied::Unknown if parts.headers[HEADER] == FROM_PAGE => Problem::forbidden("send a valid token"),
             Denied::Unknown => Problem::unknown_caller(),
             Denied::Forbidden => Problem::forbidden("you may not change caches"),
         })?;
