@@ -15,7 +15,7 @@ use crate::functions::call_site::CallSite;
 use crate::functions::submitted;
 use crate::functions::tag_template::TagTemplate;
 use crate::observe::journal::{self, Author, Happened, JournalEvent};
-use crate::observe::observe;
+use crate::observe::{Removed, observe};
 
 /// A file and a line.
 type Place = (&'static str, u32);
@@ -33,6 +33,45 @@ pub(super) struct InvalidatedBy {
     pub(super) per_minute: f64,
     /// How many of the latest invalidated entries of the function it has ended.
     pub(super) entries_ended: u64,
+    /// What `target` has done to these entries.
+    #[serde(skip)]
+    pub(super) ended: Ended,
+}
+
+/// The entries that some invalidations have ended.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Ended {
+    /// The age of each entry at its end, in nanoseconds.
+    ages: Vec<u64>,
+    /// The number of invalidations that have ended any.
+    writes: u64,
+    /// The entries that did not have the invalidated tag, but depended on any row of its entity.
+    of_other_rows: u64,
+}
+
+impl Ended {
+    fn entries(&self) -> u64 {
+        self.ages.len() as u64
+    }
+
+    fn add(&mut self, more: &Self) {
+        self.ages.extend(&more.ages);
+        self.writes += more.writes;
+        self.of_other_rows += more.of_other_rows;
+    }
+
+    /// In nanoseconds.
+    pub(super) fn mean_age(&self) -> f64 {
+        self.ages.iter().copied().map(float).sum::<f64>() / float(self.entries().max(1))
+    }
+
+    pub(super) fn are_several_for_each_write(&self) -> bool {
+        self.entries() >= 2 * self.writes
+    }
+
+    pub(super) fn are_mostly_of_other_rows(&self) -> bool {
+        2 * self.of_other_rows > self.entries()
+    }
 }
 
 /// A target of a write, whatever its ids are.
@@ -44,7 +83,7 @@ struct Target {
     /// Whether an attribute spells it out. If not, the invalidation that has ended the most entries is shown.
     is_written: bool,
     times: u64,
-    entries_ended: u64,
+    ended: Ended,
     /// The most entries that one invalidation has ended.
     most_ended: u64,
 }
@@ -59,7 +98,7 @@ impl Target {
             template,
             is_written: true,
             times: 0,
-            entries_ended: 0,
+            ended: Ended::default(),
             most_ended: 0,
         }
     }
@@ -77,7 +116,7 @@ impl Target {
             template,
             is_written: false,
             times: 0,
-            entries_ended: 0,
+            ended: Ended::default(),
             most_ended: 0,
         }
     }
@@ -89,7 +128,7 @@ struct Targets(Vec<Target>);
 
 impl Targets {
     /// Counts an invalidation of `text`.
-    fn count(&mut self, scope: &'static str, text: &str, shown: &str, entries_ended: u64) {
+    fn count(&mut self, scope: &'static str, text: &str, shown: &str, ended: &Ended) {
         let exact = TagTemplate::exact(text);
         let fitting =
             self.0.iter().enumerate().filter(|(_, one)| one.scope == scope && one.template.meets(&exact));
@@ -101,15 +140,15 @@ impl Targets {
         });
         let target = &mut self.0[at];
         target.times += 1;
-        target.entries_ended += entries_ended;
-        if !target.is_written && entries_ended > target.most_ended {
-            (target.shown, target.most_ended) = (shown.to_owned(), entries_ended);
+        target.ended.add(ended);
+        if !target.is_written && ended.entries() > target.most_ended {
+            (target.shown, target.most_ended) = (shown.to_owned(), ended.entries());
         }
     }
 
     fn report(self, (file, line): Place, minutes: f64) -> Option<InvalidatedBy> {
-        let entries_ended = self.0.iter().map(|one| one.entries_ended).sum();
-        let main = self.0.into_iter().rev().max_by_key(|one| (one.entries_ended, one.times))?;
+        let entries_ended = self.0.iter().map(|one| one.ended.entries()).sum();
+        let main = self.0.into_iter().rev().max_by_key(|one| (one.ended.entries(), one.times))?;
         Some(InvalidatedBy {
             function: function_at(file, line),
             target: main.shown,
@@ -118,6 +157,7 @@ impl Targets {
             line,
             per_minute: rounded(float(main.times) / minutes),
             entries_ended,
+            ended: main.ended,
         })
     }
 }
@@ -150,38 +190,60 @@ impl Insight {
                 places.entry((writer.file(), writer.line())).or_default().0.push(Target::of_attribute(link));
             }
         }
-        let (tags, ended) = (site.carried_tags(), self.entries_ended(site, events));
+        let (tags, mut ended) = (site.carried_tags(), self.entries_ended(site, events));
         let is_watched = |cache| self.caches.iter().any(|known| known.cache.engine.id() == cache);
         for event in events.iter().filter(|event| is_watched(event.cache)) {
             let Happened::Invalidated { scope, target, by: Author::Code(place), .. } = &event.what else {
                 continue;
             };
-            let ended = ended.get(&event.id).copied().unwrap_or(0);
-            if ended > 0 || concerns(site, &tags, *scope, target) {
+            let ended = ended.remove(&event.id).unwrap_or_default();
+            if ended.entries() > 0 || concerns(site, &tags, *scope, target) {
                 let shown = if *scope == Scope::Namespace { site.name() } else { self.keys.shown(target) };
                 let targets = places.entry((place.file(), place.line())).or_default();
-                targets.count(scope_name(*scope), target, shown, ended);
+                targets.count(scope_name(*scope), target, shown, &ended);
             }
         }
         places
     }
 
-    /// How many entries of a function each event has ended, by its id. Tags have no list of their entries, so
+    /// The entries of a function that each event has ended, by its id. Tags have no list of their entries, so
     /// each entry that was found invalid is traced to the first event that has reached it.
-    fn entries_ended(&self, site: &CallSite, events: &[Arc<JournalEvent>]) -> HashMap<u64, u64> {
-        let (mut ended, mut seen) = (HashMap::new(), HashSet::new());
+    fn entries_ended(&self, site: &CallSite, events: &[Arc<JournalEvent>]) -> HashMap<u64, Ended> {
+        let (mut ended, mut seen) = (HashMap::<u64, Ended>::new(), HashSet::new());
         for engine in self.caches.iter().map(|known| &known.cache.engine) {
             let own = observe(engine).invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
             for one in own.iter().filter(|one| seen.insert((one.key.clone(), one.entry.created.raw()))) {
-                let mut since_load = events
-                    .iter()
-                    .filter(|event| event.cache == engine.id() && event.tick >= one.entry.created);
-                if let Some(event) = since_load.find(|event| event.reaches(&one.key, &one.entry)) {
-                    *ended.entry(event.id).or_default() += 1;
-                }
+                let Some(event) = end_of(one, engine.id(), events) else { continue };
+                let of_event = ended.entry(event.id).or_default();
+                of_event.writes = 1;
+                of_event.ages.push(event.tick.nanos_since(one.entry.created));
+                of_event.of_other_rows += u64::from(is_of_other_row(event, one));
             }
         }
         ended
+    }
+}
+
+/// The event that has invalidated an entry of this cache.
+fn end_of<'a>(removed: &Removed, cache: u64, events: &'a [Arc<JournalEvent>]) -> Option<&'a JournalEvent> {
+    let Removed { key, entry, at, .. } = removed;
+    let in_its_life =
+        events.iter().filter(|event| event.cache == cache && (entry.created..=*at).contains(&event.tick));
+    let mut reaching = in_its_life.filter(|event| event.reaches(key, entry));
+    let first = reaching.next()?;
+    // With a coarse clock, the write that has caused the load has the same time as the load.
+    if first.tick == entry.created {
+        return Some(reaching.find(|event| event.tick > entry.created).unwrap_or(first));
+    }
+    Some(first)
+}
+
+fn is_of_other_row(event: &JournalEvent, removed: &Removed) -> bool {
+    match &event.what {
+        Happened::Invalidated { scope: Scope::Tag, target, .. } => {
+            removed.entry.tags.names().all(|tag| tag != target)
+        }
+        _ => false,
     }
 }
 

@@ -12,6 +12,7 @@ use super::contents::Share;
 use super::functions::FunctionReport;
 use super::invalidated_by::InvalidatedBy;
 use super::numbers::{float, spell, unix_millis};
+use super::reach::Reach;
 use super::subject::Subject;
 use super::totals::Totals;
 use crate::event::{Count, LoadFailure, MissReason};
@@ -228,15 +229,14 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     {
         return None;
     }
-    let lives = spell(60e9 / by.per_minute);
+    let reach = Reach::of(by, facts.subject.site()?);
+    // Such misses are the price of right answers, and nothing to mend while the cache still helps.
+    if reach.is_exact() && totals.misses * 2 <= totals.calls {
+        return None;
+    }
+    let lives = spell(by.ended.mean_age());
     let text = format!("Invalidated {:.0} times a minute; entries live {lives}", by.per_minute);
-    let InvalidatedBy { function, target, file, line, .. } = by;
-    let cure = match by.scope {
-        "tag" => format!(
-            "{function} clears the tag `{target}` each time ({file}:{line}). A narrower tag would keep other entries"
-        ),
-        _ => format!("{function} invalidates `{target}` each time ({file}:{line})"),
-    };
+    let cure = reach.cure(by);
     Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
 }
 

@@ -19,18 +19,19 @@ pub(crate) async fn cures(runtime: &Runtime) -> Cures {
 
 /// The same for rules about rates: those count only the calls since the start of the actuator.
 pub(crate) async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Cures {
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let warnings = warnings_after(runtime, work).await;
+    warnings.iter().map(|one| (text(&one["kind"]), text(&one["cure"]))).collect()
+}
+
+/// The whole warnings of `/health`.
+pub(crate) async fn warnings_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Vec<Value> {
     let routes = runtime.sync_scope(|| HydraCacheActuator::discover().routes());
     work.await;
     let answer = routes.oneshot(Request::get("/health").body(Body::empty()).unwrap()).await.unwrap();
     let body = to_bytes(answer.into_body(), 1 << 24).await.unwrap();
     let health: Value = serde_json::from_slice(&body).unwrap();
-    let text = |value: &Value| value.as_str().unwrap().to_owned();
-    health["warnings"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|one| (text(&one["kind"]), text(&one["cure"])))
-        .collect()
+    health["warnings"].as_array().unwrap().clone()
 }
 
 /// Fails unless the first workload has the warning with this advice, and the second has none of its kind.

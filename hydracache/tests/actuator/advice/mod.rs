@@ -1,6 +1,7 @@
 //! Follows the advice of the page: a workload gets a warning, and the same with its cure gets none.
 
 mod cures;
+mod invalidations;
 mod second_tier;
 
 use std::collections::HashMap;

@@ -1,0 +1,104 @@
+//! Whether a frequent write ends more entries of a function than it must, and what would help.
+
+use super::invalidated_by::InvalidatedBy;
+use crate::functions::call_site::CallSite;
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::submitted;
+
+/// What one write ends.
+#[derive(Clone, Copy)]
+pub(super) enum Reach {
+    /// Only entries that it can change.
+    Exact {
+        /// The entries get their tags from their entities, so the function cannot do without them.
+        has_entities: bool,
+    },
+    /// Each entry that any row of this entity could change. `narrower` is a tag of its derive.
+    AnyRow { entity: &'static EntityDescriptor, narrower: Option<&'static str> },
+    /// All entries with a tag that names no row.
+    SharedTag,
+    /// All entries of the function, or all with a prefix.
+    Function,
+}
+
+impl Reach {
+    pub(super) fn of(by: &InvalidatedBy, site: &'static CallSite) -> Self {
+        let exact = Self::Exact { has_entities: site.entity().is_some() };
+        match by.scope {
+            "tag" => {}
+            "key" => return exact,
+            _ => return Self::Function,
+        }
+        let has_arguments = site.key_template().contains('{') || by.ended.are_several_for_each_write();
+        let of_row =
+            entity_where(|entity| by.target.split_once(':').is_some_and(|(name, _)| name == entity.entity()));
+        let of_collection = entity_where(|entity| {
+            entity.collection() == Some(&by.target)
+                && site.entity().is_some_and(|own| own.name == entity.entity())
+        });
+        match (of_row, of_collection) {
+            (Some(entity), _) if has_arguments && by.ended.are_mostly_of_other_rows() => {
+                Self::any_row(entity, site)
+            }
+            (Some(_), _) => exact,
+            (None, Some(entity)) if has_arguments => Self::any_row(entity, site),
+            (None, Some(_)) => exact,
+            (None, None) if by.target.contains(':') && !by.ended.are_several_for_each_write() => exact,
+            (None, None) => Self::SharedTag,
+        }
+    }
+
+    fn any_row(entity: &'static EntityDescriptor, site: &CallSite) -> Self {
+        let of_parents = entity.tags().iter().copied().filter(|tag| tag.contains('{'));
+        let fits = |tag: &&str| site.arguments().iter().any(|argument| tag.contains(argument));
+        Self::AnyRow { entity, narrower: of_parents.clone().find(fits).or(of_parents.clone().next()) }
+    }
+
+    pub(super) fn is_exact(self) -> bool {
+        matches!(self, Self::Exact { .. })
+    }
+
+    pub(super) fn cure(self, by: &InvalidatedBy) -> String {
+        let InvalidatedBy { function, target, file, line, .. } = by;
+        let invalidates = format!("{function} invalidates `{target}` each time ({file}:{line})");
+        match self {
+            Self::Exact { has_entities: false } => format!(
+                "{invalidates}, before most entries are read again. If the value may be a little old, give it a `ttl` and \
+                 no invalidation"
+            ),
+            Self::Exact { has_entities: true } => format!(
+                "{invalidates}, before most entries are read again. Each such write can change them, so `#[cached]` saves \
+                 little here"
+            ),
+            Self::AnyRow { entity, narrower } => format!("{invalidates}. {}", narrowing(entity, narrower)),
+            Self::SharedTag => format!(
+                "{function} clears the tag `{target}` each time ({file}:{line}). A narrower tag would keep the entries \
+                 that it does not change"
+            ),
+            Self::Function => invalidates,
+        }
+    }
+}
+
+/// Of several types for one entity, the one whose derive has the most tags.
+fn entity_where(is_wanted: impl Fn(&EntityDescriptor) -> bool) -> Option<&'static EntityDescriptor> {
+    submitted::entities()
+        .into_iter()
+        .filter(|entity| is_wanted(entity))
+        .max_by_key(|entity| entity.tags().len())
+}
+
+fn narrowing(entity: &EntityDescriptor, narrower: Option<&str>) -> String {
+    let name = entity.entity();
+    let advice = match narrower {
+        Some(tag) => format!("If each depends only on rows with one such tag, state `{tag}` instead"),
+        None => {
+            "If each depends only on the rows of one parent, state a tag of that parent instead".to_owned()
+        }
+    };
+    let not_all = entity.collection().map(|all| format!(", but not `{all}`")).unwrap_or_default();
+    format!(
+        "The write of any `{name}` ends all entries. {advice}. With that narrower tag, each write of a row must name its \
+         old and its new one{not_all}"
+    )
+}

@@ -1,0 +1,93 @@
+//! The advice on frequent invalidations follows from the entries that each write ends.
+
+use hydracache::HydraCacheEntity;
+
+use super::*;
+use crate::advice::cures::warnings_after;
+
+#[cached(tags = ["ware:{id}"])]
+fn stock(id: u64) -> u64 {
+    id
+}
+
+#[invalidates(tags = ["ware:{id}"])]
+fn sell(id: u64) {}
+
+/// The warnings when 200 rows are written in turn, four a second, and each is then read `reads` times.
+async fn with_single_rows(reads: usize) -> Vec<serde_json::Value> {
+    let clock = ManualClock::new();
+    let runtime = Runtime::builder().cache(local().clock(clock.clone())).build().unwrap();
+    let _cache = runtime.enter();
+    let mut warnings = warnings_after(&runtime, async {
+        for id in (0..200).cycle().take(800) {
+            sell(id);
+            (0..reads).for_each(|_| _ = stock(id));
+            clock.advance(SECOND / 4);
+        }
+    })
+    .await;
+    warnings.retain(|warning| warning["kind"] == "invalidated_often");
+    warnings
+}
+
+#[tokio::test]
+async fn writes_that_end_one_entry_are_no_mistake_while_most_calls_hit() {
+    assert_eq!(with_single_rows(3).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn the_tag_of_one_row_is_not_called_too_wide_and_its_entries_have_their_own_age() {
+    let warning = with_single_rows(1).await.remove(0);
+    let cure = warning["cure"].as_str().unwrap();
+    assert!(warning["text"].as_str().unwrap().ends_with("entries live 50 s"), "{warning}");
+    assert!(!cure.contains("narrower") && cure.contains("a `ttl` and no invalidation"), "{cure}");
+}
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "bill", collection = "bills", tags = ["payer:{payer}"])]
+struct Bill {
+    #[hydracache(id)]
+    id: u64,
+    payer: u64,
+}
+
+#[cached(tags = ["bills"])]
+fn open_list(payer: u64) -> Vec<Bill> {
+    vec![Bill { id: payer, payer }]
+}
+
+#[cached(tags = ["payer:{payer}"])]
+fn narrow_list(payer: u64) -> Vec<Bill> {
+    vec![Bill { id: payer, payer }]
+}
+
+#[cached]
+fn whole_list() -> Vec<Bill> {
+    vec![Bill { id: 0, payer: 0 }]
+}
+
+#[invalidates(tags = ["bill:{id}", "payer:{id}"])]
+fn save(id: u64) {}
+
+async fn with_lists(list: fn(u64) -> Vec<Bill>) -> Cures {
+    advice(local(), async |round, clock| {
+        (0..20).for_each(|payer| _ = list(payer));
+        clock.advance(SECOND);
+        save(round % 20);
+    })
+    .await
+}
+
+#[tokio::test]
+async fn lists_that_any_row_ends_are_cured_by_the_tag_of_the_derive() {
+    let (before, after) = (with_lists(open_list).await, with_lists(narrow_list).await);
+    assert_cured("invalidated_often", "state `payer:{payer}`", [&before, &after]);
+    assert!(before["invalidated_often"].contains("its old and its new"), "{before:?}");
+}
+
+#[tokio::test]
+async fn the_list_of_all_rows_cannot_be_narrowed() {
+    let cures = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
+    let cure = &cures["invalidated_often"];
+    assert!(!cure.contains("narrower") && !cure.contains("payer:"), "{cure}");
+}
