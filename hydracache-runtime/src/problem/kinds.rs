@@ -97,6 +97,14 @@ kinds! {
         "Run `install_triggers` again after replacing a table or adding a partition. If they are disabled, run \
          `alter table .. enable trigger user`";
 
+    FeedMissesTag => "feed_misses_tag", OldValues,
+        "the write of another program may leave old values",
+        "Add the tag to the triggers with `with_tag`";
+
+    FeedMissesFunction => "feed_misses_function", OldValues,
+        "the write of another program may leave old values",
+        "State the rows that the function depends on, as in `tags = [\"user:*\"]`";
+
     InvalidCall => "bypassed", Loads,
         "the call bypasses the cache",
         "Correct the key, the tags or the options of the call";
