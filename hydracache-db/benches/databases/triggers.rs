@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use hydracache_db::{CacheEntity, postgres};
-use sqlx::{PgPool, Postgres};
+use sqlx::{AssertSqlSafe, PgPool, Postgres};
 
 use crate::commits::median;
 use crate::database::{ROWS, Server};
@@ -52,5 +52,65 @@ pub(crate) async fn measure(pool: &PgPool) {
             "PostgreSQL, fsync {fsync}, {rows} outbox rows: an update takes {plain:.0} µs, with triggers {with:.0} µs: {:.2} ×",
             with / plain
         );
+    }
+    measure_options(pool).await;
+}
+
+/// Each case: its name, its table, and the column that it changes. The first is the base of the ratios.
+const CASES: [(&str, &str, &str); 6] = [
+    ("no triggers", "plain_files", "size"),
+    ("the triggers of an entity", "files", "size"),
+    ("these and one tag", "tagged_files", "size"),
+    ("one tag without an entity", "untyped_files", "size"),
+    ("an entity with an ignored column; another changes", "counted_files", "size"),
+    ("an entity with an ignored column; only that changes", "counted_files", "downloads"),
+];
+
+macro_rules! entities {
+    ($($name:ident in $table:literal),*) => {$(
+        struct $name;
+
+        impl CacheEntity for $name {
+            type Id = i64;
+            const ENTITY: &'static str = "file";
+            const COLLECTION: Option<&'static str> = Some($table);
+            const TABLE: Option<&'static str> = Some($table);
+            const ID_COLUMN: Option<&'static str> = Some("id");
+        }
+    )*};
+}
+entities!(File in "files", TaggedFile in "tagged_files", CountedFile in "counted_files");
+
+/// The cases take turns, so that other work on the machine slows all alike.
+async fn measure_options(pool: &PgPool) {
+    for table in ["plain_files", "files", "tagged_files", "untyped_files", "counted_files"] {
+        let create = format!(
+            "drop table if exists {table};
+            create table {table} (id bigint primary key, release_id bigint, name text, size bigint, downloads bigint);
+            insert into {table} select id, id / 10, repeat('x', 200), 0, 0 from generate_series(0, {ROWS}) id"
+        );
+        Postgres::run(pool, &create).await;
+    }
+    for triggers in [
+        postgres::triggers::<File>(),
+        postgres::triggers::<TaggedFile>().unwrap().with_tag("release:{release_id}"),
+        postgres::table_triggers("untyped_files", "release:{release_id}"),
+        postgres::triggers::<CountedFile>().unwrap().ignore_columns(["downloads"]),
+    ] {
+        triggers.unwrap().install(pool).await.unwrap();
+    }
+    let mut connection = pool.acquire().await.unwrap();
+    let mut micros = CASES.map(|_| Vec::new());
+    for round in 0..3_000 {
+        for (micros, (_, table, column)) in micros.iter_mut().zip(CASES) {
+            let update = AssertSqlSafe(format!("update {table} set {column} = {column} + 1 where id = $1"));
+            let begin = Instant::now();
+            sqlx::query(update).bind(round * 7_919 % ROWS).execute(&mut *connection).await.unwrap();
+            micros.push(begin.elapsed().as_secs_f64() * 1e6);
+        }
+    }
+    let medians = micros.map(median);
+    for ((name, ..), with) in CASES.into_iter().zip(medians) {
+        println!("PostgreSQL, {name}: an update takes {with:.0} µs: {:.2} ×", with / medians[0]);
     }
 }

@@ -90,6 +90,7 @@ impl DbCache {
             let begun = C::TransactionManager::begin_transaction(connection).await;
             begun.map_err(|error| DbError::from_statement("begin", error))?;
             let mut invalidations = Invalidations::new(self, may_commit_early::<C::Backend>());
+            let _open = invalidations.collect_writes_on(connection);
             let value = match catch_panic(body(&mut *connection, &mut invalidations)).await {
                 Ok(Ok(value)) => value,
                 Ok(Err(error)) => {

@@ -75,6 +75,7 @@ impl DbCache {
         let begun = C::TransactionManager::begin_transaction(connection);
         begun.map_err(|error| DbError::from_statement("begin", error))?;
         let mut invalidations = Invalidations::new(self, may_commit_early::<C::Backend>());
+        let _open = invalidations.collect_writes_on(connection);
         // Unwind safe: the rollback resets the connection.
         let value = match catch_unwind(AssertUnwindSafe(|| body(connection, &mut invalidations))) {
             Ok(Ok(value)) => value,

@@ -46,6 +46,8 @@ pub enum DbErrorKind {
     /// The database has moved to another server, or into an earlier state: after a failover or a restore.
     /// Everything that follows its outbox was invalidated.
     ServerChanged,
+    /// A tag or an ignored column of the triggers of PostgreSQL could not work. The message names the fix.
+    InvalidTriggers,
 }
 
 impl DbErrorKind {

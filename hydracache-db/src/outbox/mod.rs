@@ -67,6 +67,7 @@ mod reader;
 mod record;
 #[cfg(feature = "sqlx")]
 mod relay;
+mod reported_tag;
 #[cfg(feature = "sqlx")]
 mod statement;
 #[cfg(feature = "sqlx")]
@@ -94,5 +95,6 @@ pub(crate) use own_pool::own_pool;
 pub use record::{OutboxKind, OutboxRecord};
 #[cfg(feature = "sqlx")]
 pub use relay::{OutboxRelay, Relayed};
+pub(crate) use reported_tag::MAX_SEGMENTS;
 #[cfg(feature = "sqlx")]
 pub use trim::trim;

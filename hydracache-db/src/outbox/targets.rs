@@ -4,12 +4,13 @@ use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
     apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, in_any_namespace,
-    is_same_cache, request,
+    is_same_cache, lists_of_row, request,
 };
 use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteReceipt};
 
 use super::origin::is_already_applied;
 use super::reader::Row;
+use super::reported_tag::case_variants_by_segment;
 use super::{OutboxKind, OutboxRecord};
 use crate::cache::DbCache;
 use crate::entity_tags::Written;
@@ -244,8 +245,21 @@ fn written(record: &OutboxRecord) -> Written {
     let id = record.name.split_once(':').map(|(_, id)| id);
     let by_table = record.collection.as_ref().zip(id).map(|(collection, id)| format!("{collection}:{id}"));
     let names = std::iter::once(record.name.clone()).chain(by_table);
-    Written {
-        tags: names.flat_map(|name| Tag::from(name).with_case_variants()).collect(),
-        collection: record.collection.clone(),
+    let mut tags: Vec<_> = names.flat_map(|name| Tag::from(name).with_case_variants()).collect();
+    if record.collection.is_none() {
+        add_meanings_of_tag(&mut tags, &record.name);
+    }
+    Written { tags, collection: record.collection.clone() }
+}
+
+/// A row without a collection may be a tag of `with_tag`. It reaches what that tag reaches in an attribute:
+/// the tag of an entity also means the lists that queries have cached.
+fn add_meanings_of_tag(tags: &mut Vec<Tag>, tag: &str) {
+    // `with_tenant` reports a tag for each write, and has never meant the list of all tenants.
+    let lists = lists_of_row(tag).filter(|_| !tag.starts_with("tenant:"));
+    for meaning in case_variants_by_segment(tag).into_iter().chain(lists) {
+        if !tags.contains(&meaning) {
+            tags.push(meaning);
+        }
     }
 }

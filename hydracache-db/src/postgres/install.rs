@@ -21,12 +21,33 @@ const OUTBOX_SCHEMA: &str = "select nspname::text from pg_class join pg_namespac
 /// [`NoTable`](DbErrorKind::NoTable) as for [`triggers`], and [`Outbox`](DbErrorKind::Outbox) with the error
 /// of the database as its source. Nothing is installed then.
 pub async fn install_triggers<E: CacheEntity>(pool: &PgPool) -> Result<()> {
-    install(pool, triggers::<E>()?).await.map_err(|error| {
+    install(pool, &triggers::<E>()?).await.map_err(|error| {
         DbError::caused_by(DbErrorKind::Outbox, Context::of_entity("install_triggers", E::ENTITY), error)
     })
 }
 
-async fn install(pool: &PgPool, triggers: Triggers) -> ::sqlx::Result<()> {
+impl Triggers {
+    /// Installs these triggers as [`install_triggers`] does. The outbox in the `search_path` of `pool` comes
+    /// before that of [`outbox_schema`](Self::outbox_schema).
+    ///
+    /// ```
+    /// # async fn example(pool: sqlx::PgPool) -> hydracache_db::Result<()> {
+    /// hydracache_db::postgres::table_triggers("roles", "film:{film_id}")?.install(&pool).await
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Outbox`](DbErrorKind::Outbox), with the error of the database as its source. Nothing is installed
+    /// then.
+    pub async fn install(&self, pool: &PgPool) -> Result<()> {
+        let installed = install(pool, self).await;
+        installed
+            .map_err(|error| DbError::caused_by(DbErrorKind::Outbox, self.context("install_triggers"), error))
+    }
+}
+
+async fn install(pool: &PgPool, triggers: &Triggers) -> ::sqlx::Result<()> {
     // Not prepared, so that it passes every pooler.
     let sql = match ::sqlx::raw_sql(OUTBOX_SCHEMA).fetch_all(pool).await?.first() {
         Some(row) => {

@@ -31,6 +31,10 @@
 //! # }
 //! # example().unwrap();
 //! ```
+//!
+//! These triggers report the row and the lists of its collection. [`Triggers::with_tag`] adds the tag of a
+//! parent, [`table_triggers`] covers a table without a type, and [`Triggers::ignore_columns`] leaves out
+//! counters.
 
 #[cfg(feature = "sqlx-postgres")]
 mod feed;
@@ -44,4 +48,4 @@ mod triggers;
 pub use feed::change_feed;
 #[cfg(feature = "sqlx-postgres")]
 pub use install::install_triggers;
-pub use triggers::{Triggers, triggers};
+pub use triggers::{Triggers, table_triggers, triggers};

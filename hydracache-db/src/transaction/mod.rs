@@ -9,7 +9,7 @@ mod outside;
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
-use hydracache_runtime::db_support::{adoptable, read_stamp};
+use hydracache_runtime::db_support::{OpenTransaction, adoptable, read_stamp};
 use hydracache_runtime::{AtCommit, CommitList, WriteReceipt};
 
 use crate::cache::DbCache;
@@ -33,6 +33,8 @@ use invalidations::invalidates_methods;
 /// first and then invalidates. After a rollback or a refused commit, or if the transaction is dropped,
 /// nothing is invalidated, because nothing has changed. A commit with an unknown outcome invalidates.
 ///
+/// An annotated write that gets this connection adds its targets to the list, as with `at = commit(tx)`.
+///
 /// In MySQL and MariaDB a statement such as `ALTER TABLE` commits, and MyISAM has no transactions. So there
 /// [`rollback`](Self::rollback) asks the server whether changes remain, and invalidates if so. A dropped
 /// transaction and a refused commit cannot ask. They always invalidate, but do not write the outbox.
@@ -40,8 +42,11 @@ use invalidations::invalidates_methods;
 /// With [`DbCache::with_outbox`], the list is also written to the database in the same transaction. So other
 /// processes receive the invalidations, even if this process dies right after the commit.
 pub struct DbTransaction<X> {
+    /// First, so that it is dropped before the connection is.
+    open: OpenTransaction,
     invalidations: Invalidations,
-    transaction: X,
+    /// Boxed, because `open` knows the connection by its address, and a pooled one is a part of `X`.
+    transaction: Box<X>,
     fills: Fills,
     detached_commit: Option<DetachedCommit<X>>,
 }
@@ -57,9 +62,11 @@ impl DbCache {
     pub async fn begin<B: BeginTransaction>(&self, on: B) -> Result<DbTransaction<B::Transaction>> {
         // Taken before the transaction can have a snapshot: what it reads is cached as of this moment.
         let since = read_stamp(self.cache());
-        let transaction = on.begin_transaction().await?;
+        let transaction = Box::new(on.begin_transaction().await?);
+        let invalidations = Invalidations::new(self, transaction.may_commit_early());
         Ok(DbTransaction {
-            invalidations: Invalidations::new(self, transaction.may_commit_early()),
+            open: invalidations.collect_writes_on(transaction.connection()),
+            invalidations,
             transaction,
             fills: Fills { cache: self.cache().clone(), since, list: Vec::new() },
             detached_commit: B::DETACHED_COMMIT,
@@ -105,11 +112,12 @@ impl<X: DriverTransaction> DbTransaction<X> {
             }
             return Err(error);
         }
-        let Self { invalidations, transaction, fills, detached_commit } = self;
+        let Self { open, invalidations, transaction, fills, detached_commit } = self;
+        drop(open);
         let cache = invalidations.db().cache().clone();
         let after = AfterCommit { pending: invalidations.into_pending_commit(), fills };
         let invalidated = match detached_commit {
-            Some(commit) => adoptable(&cache, after.run(commit(transaction))).await,
+            Some(commit) => adoptable(&cache, after.run(commit(*transaction))).await,
             None => after.run(transaction.commit()).await,
         };
         wait_for_other_processes(invalidated?).await;
@@ -124,9 +132,11 @@ impl<X: DriverTransaction> DbTransaction<X> {
     pub async fn rollback(mut self) -> Result<()> {
         if !self.leaves_changes().await {
             self.invalidations.roll_back();
+            drop(self.open);
             return self.transaction.rollback().await;
         }
         let written = self.write_outbox().await;
+        drop(self.open);
         let rolled_back = self.transaction.rollback().await;
         wait_for_other_processes(self.invalidations.apply()).await;
         rolled_back.and(written)
@@ -152,7 +162,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
     /// [`CommitList::roll_back`]. The outbox is not written, and rows that were read in the transaction are
     /// not cached.
     pub fn into_inner(self) -> (X, CommitList) {
-        (self.transaction, self.invalidations.into_list())
+        (*self.transaction, self.invalidations.into_list())
     }
 
     /// The connection, and the list for values to cache after the commit.

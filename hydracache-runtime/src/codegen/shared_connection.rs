@@ -21,14 +21,14 @@ pub trait AskShared {
 impl<C> AskShared for &Shared<'_, C> {
     #[inline]
     fn __state(&self, is_connection: bool) -> TransactionState {
-        state(type_name::<C>(), Some(variant_of(self.0)), is_connection)
+        state(type_name::<C>(), Some(variant_of(self.0)), is_connection).of_connection(self.0)
     }
 }
 
 impl<C: ?Sized> AskShared for Shared<'_, C> {
     #[inline]
     fn __state(&self, is_connection: bool) -> TransactionState {
-        state(type_name::<C>(), None, is_connection)
+        state(type_name::<C>(), None, is_connection).of_connection(self.0)
     }
 }
 
@@ -38,7 +38,7 @@ pub fn state_by_size<Pool, Transaction>(connection: &(impl ?Sized + Sync)) -> Tr
     match (size_of_val(connection) == size_of::<Pool>(), size_of_val(connection) == size_of::<Transaction>())
     {
         (true, false) => TransactionState::Closed,
-        (false, true) => TransactionState::Transaction,
+        (false, true) => TransactionState::Transaction.of_connection(connection),
         _ => TransactionState::Undecided(std::any::type_name_of_val(connection)),
     }
 }

@@ -60,11 +60,11 @@ kind!(&&&Probe<C> where [C: sqlx::Connection] => |connection| open_if(connection
 // The connections of pools, and types of the program around a connection.
 #[cfg(feature = "diesel")]
 kind!(&&Probe<C> where [C: std::ops::DerefMut<Target: diesel::Connection + Sized>] => |outer| {
-    super::of_diesel::state(&mut **outer)
+    super::of_diesel::state(&mut **outer).of_connection(&**outer)
 });
 #[cfg(feature = "sqlx")]
 kind!(&Probe<C> where [C: std::ops::Deref<Target: sqlx::Connection>] => |outer| {
-    open_if(sqlx::Connection::is_in_transaction(&**outer))
+    open_if(sqlx::Connection::is_in_transaction(&**outer)).of_connection(&**outer)
 });
 
 impl<C: ?Sized> Recognise for Probe<C> {
@@ -122,7 +122,7 @@ impl<C: ?Sized> CanTell<C> for Known<C> {
 
 /// The state of an argument of a write.
 pub fn state_of<C: ?Sized>(kind: impl Ask<C>, argument: &mut C) -> TransactionState {
-    kind.ask(argument)
+    kind.ask(argument).of_connection(argument)
 }
 
 /// Whether a read on this connection may use the cache.

@@ -1,9 +1,14 @@
 //! The triggers that write the changes of a table to the outbox.
 
+mod changes;
+mod column_tag;
+mod function;
 mod sql;
+mod text;
 
 use hydracache_runtime::{CacheEntity, CacheKeyBuilder};
 
+use self::column_tag::ColumnTag;
 use crate::error::{Context, DbError, DbErrorKind, Result};
 
 /// The default of [`Triggers::row_limit`].
@@ -11,12 +16,12 @@ const ROW_LIMIT: u32 = 1000;
 
 /// The SQL of the triggers that write the changes of a table to the outbox.
 ///
-/// `Display` writes the SQL, for `install_triggers` or for a migration tool. Run it in one transaction; then
+/// `Display` writes the SQL, for `install` or for a migration tool. Run it in one transaction; then
 /// several programs can do it at the same time.
 ///
 /// - It fails, and names the fix, if the triggers could not work: without the table `hydracache_outbox` in
-///   [`outbox_schema`](Self::outbox_schema), without the right to insert there, or without a column of the
-///   entity.
+///   [`outbox_schema`](Self::outbox_schema), without the right to insert there, or without a column that
+///   they name.
 /// - If the triggers exist, it only replaces their function, and waits for nobody who uses the table.
 /// - New triggers need a moment without writers. Each attempt delays other writers for at most 100 ms. After
 ///   five minutes it fails.
@@ -33,7 +38,7 @@ const ROW_LIMIT: u32 = 1000;
 ///
 /// The trigger function is `security definer`, so writers need no rights on the outbox tables. Only its owner
 /// may attach it to a table, and it calls no cast or other code of a writer. It reads no table, so it causes
-/// no serialization failures. If a column of the entity is renamed or dropped, each write invalidates the
+/// no serialization failures. If a column that it names is renamed or dropped, each write invalidates the
 /// whole table.
 ///
 /// The partitions of the table get the triggers too, and so do the tables of which it is a partition. The
@@ -48,17 +53,32 @@ const ROW_LIMIT: u32 = 1000;
 #[derive(Debug, Clone)]
 #[must_use = "the SQL of the triggers must be run"]
 pub struct Triggers {
-    /// The name of the entity, escaped as in keys.
-    entity: String,
+    table: String,
+    /// `None` for a table without a type.
+    entity: Option<EntityRows>,
+    tags: Vec<ColumnTag>,
+    ignored: Vec<String>,
+    schema: String,
+    limit: u32,
+}
+
+/// How the rows of an entity are reported.
+#[derive(Debug, Clone)]
+struct EntityRows {
+    /// Escaped as in keys.
+    name: String,
     /// See [`CacheEntity::IGNORE_CASE`].
     ignore_case: bool,
     collection: Option<String>,
-    table: &'static str,
     id: &'static str,
     tenant: Option<&'static str>,
     with_tenant: bool,
-    schema: String,
-    limit: u32,
+}
+
+impl EntityRows {
+    fn reported_tenant(&self) -> Option<&'static str> {
+        self.tenant.filter(|_| self.with_tenant)
+    }
 }
 
 /// Returns the triggers for the table of an entity.
@@ -67,17 +87,33 @@ pub struct Triggers {
 ///
 /// [`NoTable`](DbErrorKind::NoTable) if the entity does not name its table or its id column.
 pub fn triggers<E: CacheEntity>() -> Result<Triggers> {
-    Ok(Triggers {
-        entity: CacheKeyBuilder::new().segment(E::ENTITY).build_string(),
+    let table = E::TABLE.ok_or_else(|| missing::<E>("table", "table = \"users\""))?;
+    let entity = EntityRows {
+        name: CacheKeyBuilder::new().segment(E::ENTITY).build_string(),
         ignore_case: E::IGNORE_CASE,
         collection: E::collection_tag(),
-        table: E::TABLE.ok_or_else(|| missing::<E>("table", "table = \"users\""))?,
         id: E::ID_COLUMN.ok_or_else(|| missing::<E>("id column", "id_column = \"id\""))?,
         tenant: E::TENANT_COLUMN,
         with_tenant: false,
-        schema: "public".to_owned(),
-        limit: ROW_LIMIT,
-    })
+    };
+    Ok(Triggers::new(table, Some(entity)))
+}
+
+/// Returns triggers that report a tag for a table without a type, such as a join table.
+///
+/// `table` may begin with its schema. [`Triggers::with_tag`] describes `tag`, and adds more.
+///
+/// ```
+/// let roles = hydracache_db::postgres::table_triggers("roles", "film:{film_id}")?;
+/// println!("{}", roles.with_tag("actor:{actor_id}")?);
+/// # Ok::<(), hydracache_db::DbError>(())
+/// ```
+///
+/// # Errors
+///
+/// As [`Triggers::with_tag`].
+pub fn table_triggers(table: &str, tag: &str) -> Result<Triggers> {
+    Triggers::new(table, None).with_tag(tag)
 }
 
 fn missing<E: CacheEntity>(what: &str, attribute: &str) -> DbError {
@@ -86,13 +122,24 @@ fn missing<E: CacheEntity>(what: &str, attribute: &str) -> DbError {
 }
 
 impl Triggers {
+    fn new(table: &str, entity: Option<EntityRows>) -> Self {
+        Self {
+            table: table.to_owned(),
+            entity,
+            tags: Vec::new(),
+            ignored: Vec::new(),
+            schema: "public".to_owned(),
+            limit: ROW_LIMIT,
+        }
+    }
+
     /// Sets the schema of the outbox tables. The default is `public`.
     pub fn outbox_schema(mut self, schema: impl Into<String>) -> Self {
         self.schema = schema.into();
         self
     }
 
-    /// Sets how many ids one statement may change before it invalidates the whole table. The default is
+    /// Sets how many ids, or values of one tag, a statement may change before it invalidates the whole table. The default is
     /// 1,000.
     pub fn row_limit(mut self, limit: u32) -> Self {
         self.limit = limit;
@@ -104,39 +151,108 @@ impl Triggers {
     ///
     /// # Errors
     ///
-    /// [`NoTable`](DbErrorKind::NoTable) if the entity does not name its tenant column.
+    /// [`NoTable`](DbErrorKind::NoTable) if the entity does not name its tenant column, and
+    /// [`InvalidTriggers`](DbErrorKind::InvalidTriggers) if that column is ignored.
     pub fn with_tenant(mut self) -> Result<Self> {
-        if self.tenant.is_none() {
-            let message = "the entity has no tenant column: mark the field with `#[hydracache(tenant)]`";
-            let context = Context::of_entity("triggers", self.entity.clone());
-            return Err(DbError::new(DbErrorKind::NoTable, context, message));
+        match &mut self.entity {
+            Some(entity) if entity.tenant.is_some() => entity.with_tenant = true,
+            _ => {
+                let message = "the entity has no tenant column: mark the field with `#[hydracache(tenant)]`";
+                return Err(DbError::new(DbErrorKind::NoTable, self.context("triggers"), message));
+            }
         }
-        self.with_tenant = true;
+        self.checked()
+    }
+
+    /// Also invalidates a tag that is made of columns, for the old and the new row. So a row that moves to
+    /// another parent invalidates both.
+    ///
+    /// Each column stands alone between colons, and is written as an attribute writes the same value: `NULL`
+    /// as `None`, and text with its escapes. The tag also reaches the case variants of
+    /// [`IgnoreCase`](hydracache_runtime::IgnoreCase). The column must be an integer, `text`, `varchar`,
+    /// `citext`, `uuid`, `boolean`, or a domain of these. The SQL refuses other types, because their text
+    /// differs. If the column gets such a type later, each write invalidates the whole table.
+    ///
+    /// Each tag has its own function and triggers. They stay if a program installs the table without the tag.
+    /// To remove them, drop the function whose source has the tag, with `cascade`.
+    ///
+    /// ```
+    /// use hydracache_db::{HydraCacheEntity, postgres};
+    ///
+    /// #[derive(HydraCacheEntity)]
+    /// #[hydracache(entity = "chapter", table = "chapters", tags = ["book:{book_id}"])]
+    /// struct Chapter {
+    ///     #[hydracache(id)]
+    ///     id: i64,
+    ///     book_id: i64,
+    /// }
+    ///
+    /// println!("{}", postgres::triggers::<Chapter>()?.with_tag("book:{book_id}")?);
+    /// # Ok::<(), hydracache_db::DbError>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`InvalidTriggers`](DbErrorKind::InvalidTriggers) if the tag is empty, has more than eight parts
+    /// between colons, has a column that is not alone in its part, or names an ignored column.
+    pub fn with_tag(mut self, template: &str) -> Result<Self> {
+        match ColumnTag::parse(template) {
+            Ok(tag) => self.tags.push(tag),
+            Err(mistake) => return Err(self.invalid(format!("the tag `{template}` {mistake}"))),
+        }
+        self.checked()
+    }
+
+    /// Does not report a row if an update leaves all its other columns as they were. Use it for a counter
+    /// that may be a little old, and give the values that show it a `ttl`. By default, each updated row is
+    /// reported.
+    ///
+    /// Inserts and deletes are still reported, and so are columns that are added later. The last installation
+    /// decides, so all programs that install these triggers must ignore the same columns. The SQL refuses a
+    /// column whose type is a domain.
+    ///
+    /// ```
+    /// let files = hydracache_db::postgres::table_triggers("files", "release:{release_id}")?;
+    /// println!("{}", files.ignore_columns(["downloads", "last_download"])?);
+    /// # Ok::<(), hydracache_db::DbError>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`InvalidTriggers`](DbErrorKind::InvalidTriggers) for a column that the triggers report: the id, the
+    /// tenant, or a part of a tag.
+    pub fn ignore_columns(mut self, columns: impl IntoIterator<Item = impl Into<String>>) -> Result<Self> {
+        self.ignored.extend(columns.into_iter().map(Into::into));
+        self.checked()
+    }
+
+    fn checked(self) -> Result<Self> {
+        let conflict = self
+            .columns_of_entity()
+            .chain(self.tags.iter().flat_map(ColumnTag::columns))
+            .find(|column| self.ignored.iter().any(|ignored| ignored == column));
+        if let Some(column) = conflict {
+            return Err(self.invalid(format!(
+                "the column `{column}` is a part of a reported tag, so a row could move unnoticed: remove it from \
+                 `ignore_columns`"
+            )));
+        }
         Ok(self)
     }
 
-    /// The start of the names of the function and the triggers: unique for a table, entity and outbox, and
-    /// the same in each run of a program. It is short, because PostgreSQL cuts names off at 63 bytes.
-    fn name(&self) -> String {
-        let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' };
-        let table: String = self.table.chars().map(plain).collect();
-        let identity = [self.table, &self.entity, &self.schema].join("\0");
-        format!("hydracache_{table:.20}_{:016x}", fnv1a(identity.as_bytes()))
+    fn columns_of_entity(&self) -> impl Iterator<Item = &str> {
+        self.entity.iter().flat_map(|entity| [Some(entity.id), entity.reported_tenant()]).flatten()
     }
 
-    /// The name under which SeaORM caches the rows, if a follower cannot derive it from the collection: that
-    /// of the table.
-    fn other_name(&self) -> Option<String> {
-        let table = self.table.rsplit('.').next().unwrap_or(self.table);
-        let name = CacheKeyBuilder::new().segment(table).build_string();
-        (self.collection.as_ref() != Some(&name)).then_some(name)
+    fn invalid(&self, message: String) -> DbError {
+        DbError::new(DbErrorKind::InvalidTriggers, self.context("triggers"), message)
     }
-}
 
-/// The FNV-1a hash. Unlike the hashes of the standard library, its result never changes.
-fn fnv1a(bytes: &[u8]) -> u64 {
-    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-    bytes.iter().fold(0xcbf2_9ce4_8422_2325, step)
+    /// A table without a type stands for its entity.
+    pub(super) fn context(&self, operation: &'static str) -> Context {
+        let name = self.entity.as_ref().map_or(&self.table, |entity| &entity.name);
+        Context::of_entity(operation, name.clone())
+    }
 }
 
 #[cfg(test)]
@@ -160,26 +276,33 @@ mod tests {
         const ENTITY: &'static str = "unknown";
     }
 
+    fn name(triggers: &Triggers) -> String {
+        triggers.functions().next().unwrap().name()
+    }
+
     #[test]
     fn each_table_entity_and_outbox_has_its_own_trigger_names() {
         let order = triggers::<Order>().unwrap();
+        let card = EntityRows { name: "order-card".to_owned(), ..order.entity.clone().unwrap() };
         let names = [
             order.clone(),
-            Triggers { entity: "order-card".to_owned(), ..order.clone() },
-            Triggers { table: "app_Orders \"2\"", ..order.clone() },
+            Triggers { entity: Some(card), ..order.clone() },
+            Triggers { table: "app_Orders \"2\"".to_owned(), ..order.clone() },
+            table_triggers(&order.table, "o'rder").unwrap(),
             order.clone().outbox_schema("app"),
         ]
-        .map(|triggers| triggers.name());
-        assert_eq!(names.iter().collect::<std::collections::HashSet<_>>().len(), 4, "{names:?}");
+        .map(|triggers| name(&triggers));
+        assert_eq!(names.iter().collect::<std::collections::HashSet<_>>().len(), 5, "{names:?}");
         assert!(names.iter().all(|name| name.len() <= 63 - "_truncate".len()), "{names:?}");
-        assert_eq!(order.name(), triggers::<Order>().unwrap().name());
+        assert_eq!(name(&order), name(&triggers::<Order>().unwrap()));
     }
 
     #[test]
     fn rows_are_also_reported_under_another_name_of_their_table() {
         let order = triggers::<Order>().unwrap();
-        assert_eq!(order.other_name().as_deref(), Some("Orders \"2\""));
-        assert_eq!(Triggers { table: "app.orders", ..order }.other_name(), None);
+        let entity = order.entity.unwrap();
+        assert_eq!(function::other_name(&order.table, &entity).as_deref(), Some("Orders \"2\""));
+        assert_eq!(function::other_name("app.orders", &entity), None);
     }
 
     #[test]

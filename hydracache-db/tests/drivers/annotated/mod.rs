@@ -1,6 +1,7 @@
 //! The attributes on functions that take a connection of a driver.
 
 mod behind_generics;
+mod in_db_transaction;
 mod on_diesel;
 mod on_diesel_async;
 mod on_sqlx;

@@ -1,9 +1,13 @@
 //! The change feed of PostgreSQL.
 #![cfg(all(unix, feature = "sqlx-postgres"))]
 
+mod audit;
 mod delivery;
+mod history;
+mod ignored_columns;
 mod installation;
 mod lost_login;
+mod missed_functions;
 mod other_programs;
 mod own_server;
 mod poolers;
@@ -11,6 +15,7 @@ mod restore;
 mod schema_changes;
 mod socket;
 use crate::servers;
+mod tags;
 mod tenants;
 mod tls;
 mod triggers;

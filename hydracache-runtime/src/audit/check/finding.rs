@@ -10,13 +10,20 @@ use crate::base::sync::Arc;
 use crate::engine::Scope;
 use crate::entry::StoredBy;
 use crate::entry::cached::Source;
+use crate::key::case_variant;
+use crate::key::tag::is_internal;
 use crate::observe::journal::{self, Author, Happened, JournalEvent};
+use crate::sharing::has_triggers;
 
 /// The most writes that a message lists.
 const MAX_WRITES: usize = 8;
 
 /// A load this soon after an invalidation may have read a replica that lacked the write.
 const USUAL_LAG: Duration = Duration::from_secs(10);
+
+const TRIGGERS: &str = "if another program has written, the triggers of that table must report a tag of this entry: \
+    install them, add the tag with `with_tag`, or state one that they report, as in `user:*`; they report no change of \
+    a column in `ignore_columns`";
 
 pub(super) struct Finding<'a> {
     pub(super) answer: &'a Answer,
@@ -76,6 +83,9 @@ impl Finding<'_> {
     /// The likeliest comes first.
     fn cures(&self) -> Vec<String> {
         let (mut cures, is_annotated) = (vec![self.invalidation()], self.answer.function.is_some());
+        if has_triggers(&self.answer.claim.engine) {
+            cures.push(TRIGGERS.to_owned());
+        }
         if let Some(lag) = self.lag() {
             cures.insert(usize::from(self.writes().next().is_some()), lag);
         }
@@ -117,26 +127,43 @@ impl Finding<'_> {
         cures
     }
 
-    /// The fix for an entry that was loaded shortly after it was invalidated.
+    /// The fix for an entry that was loaded shortly after a write had invalidated it.
     fn lag(&self) -> Option<String> {
-        let Answer { claim, entry, .. } = self.answer;
-        let (all, facts) = (journal::after(0), entry.facts());
+        let Answer { claim, entry, audit_scope, .. } = self.answer;
+        // A replay finds what the write just before it has changed, and no lag outlasts a forgotten tag.
+        if entry.stored_by() == StoredBy::Put || audit_scope.is_replay() {
+            return None;
+        }
+        let all = journal::after(0);
+        let facts = entry.facts();
         let mut before =
             all.iter().rev().filter(|event| event.cache == claim.engine.id() && event.tick <= entry.created);
-        let after = entry.created.since(before.find(|event| event.reaches(&claim.key, &facts))?.tick);
+        let write = before.find(|event| follows_a_write(event) && event.reaches(&claim.key, &facts))?;
+        let after = entry.created.since(write.tick);
         let lag = Duration::from_nanos(claim.settings.lag);
+        if !(lag..lag + USUAL_LAG).contains(&after) {
+            return None;
+        }
         let enough = after.as_secs() * 2 + 2;
-        ((lag..lag + USUAL_LAG).contains(&after) && entry.stored_by() != StoredBy::Put).then(|| {
-            let fix = if lag.is_zero() { format!("add `lag = \"{enough}s\"`") } else { format!("raise its `lag` of {lag:?}") };
-            format!("it was loaded {after:.1?} after its invalidation; if its source lags, as a read replica does, {fix}")
-        })
+        let fix = match self.answer.function {
+            _ if !lag.is_zero() => format!("raise its `lag` of {lag:?}"),
+            Some(_) => format!("add `lag = \"{enough}s\"`"),
+            None => {
+                format!("give its options a `lag` of {enough} s, or its `DbCache` that `with_replica_lag`")
+            }
+        };
+        Some(format!(
+            "it was loaded {after:.1?} after its invalidation; if its source lags, as a read replica does, {fix}"
+        ))
     }
 
     /// The invalidations of the cache since the load. The latest comes first.
     fn writes(&self) -> impl Iterator<Item = Arc<JournalEvent>> {
         let (cache, loaded) = (self.answer.claim.engine.id(), self.answer.entry.created);
         let all = journal::after(0).into_iter().rev();
-        all.filter(move |event| event.cache == cache && event.tick >= loaded && target_of(event).is_some())
+        all.filter(move |event| {
+            event.cache == cache && event.tick >= loaded && target_of(event).is_some_and(is_for_people)
+        })
     }
 
     fn sentence(&self, event: &JournalEvent) -> String {
@@ -169,8 +196,8 @@ impl Finding<'_> {
             (None, None) => format!("call `invalidate_key({key:?})` after the write"),
         };
         let prefix = in_db.map_or_else(String::new, |(namespace, _)| format!("db:{namespace}:"));
-        let tags = self.answer.entry.tags.names().filter_map(|tag| tag.strip_prefix(&prefix));
-        let mut tags: Vec<_> = tags.filter(|tag| !tag.starts_with("%list:")).collect();
+        let tags = self.answer.entry.tags.given_names().filter_map(|tag| tag.strip_prefix(&prefix));
+        let mut tags: Vec<_> = tags.filter(|tag| is_for_people(tag)).collect();
         self.clues(&prefix).sort(&mut tags);
         let tags: Vec<_> = tags.into_iter().map(|tag| format!("`{}`", unescaped(tag))).collect();
         if tags.is_empty() {
@@ -199,6 +226,21 @@ impl Finding<'_> {
                 .collect(),
         }
     }
+}
+
+/// Whether the source has changed before an invalidation. A follower that starts or lags, a bus that has lost
+/// messages and an operator all invalidate without a write.
+fn follows_a_write(event: &JournalEvent) -> bool {
+    match &event.what {
+        Happened::Invalidated { by: Author::Code(_), .. } => true,
+        Happened::Invalidated { by: Author::Node(name), .. } => name != "outbox",
+        _ => false,
+    }
+}
+
+/// Whether a write can name this tag or key. The cache derives the others.
+fn is_for_people(name: &str) -> bool {
+    !is_internal(name) && !name.contains("%list:") && !name.contains(case_variant::TAG)
 }
 
 fn target_of(event: &JournalEvent) -> Option<&str> {

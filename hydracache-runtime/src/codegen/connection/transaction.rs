@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::connection_types::ConnectionType;
 use crate::cache::commit_list::CommitList;
+use crate::cache::open_transactions::{address_of, commit_list_at};
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::InDoubtWrite;
 use crate::engine::context::frame;
@@ -27,6 +28,8 @@ pub enum TransactionState {
     Closed,
     /// In a transaction whose end nobody reports.
     Open,
+    /// In a transaction of `hydracache-db`, whose commit applies this list.
+    Listed(CommitList),
     /// A connection that reports its transactions, with its phase when it was asked.
     Watched(TransactionWatch, u64),
     /// In the transaction around a test, which is never committed.
@@ -49,6 +52,18 @@ impl TransactionState {
         if is_transaction && !name.starts_with("core::") { Self::Transaction } else { Self::Unknown(name) }
     }
 
+    /// Finds out whether `hydracache-db` has begun the open transaction of this connection.
+    #[inline]
+    #[must_use]
+    pub fn of_connection<C: ?Sized>(self, connection: &C) -> Self {
+        match self {
+            Self::Open | Self::Transaction => {
+                commit_list_at(address_of(connection)).map_or(self, Self::Listed)
+            }
+            _ => self,
+        }
+    }
+
     /// Whether a read on the connection may use the cache.
     #[inline]
     pub fn is_closed(&self) -> bool {
@@ -58,7 +73,7 @@ impl TransactionState {
     #[inline]
     pub(in crate::codegen) fn may_be_in_transaction(&self) -> bool {
         match self {
-            Self::Open | Self::OfTest | Self::Transaction | Self::Undecided(_) => true,
+            Self::Open | Self::Listed(_) | Self::OfTest | Self::Transaction | Self::Undecided(_) => true,
             Self::Watched(_, phase) => is_open(*phase),
             Self::Closed | Self::Unknown(_) | Self::NoConnection => false,
         }
@@ -120,6 +135,7 @@ fn is_open(phase: u64) -> bool {
 #[derive(Debug, Default)]
 pub(in crate::codegen) struct Connections {
     watched: Vec<(TransactionWatch, u64)>,
+    lists: Vec<CommitList>,
     is_any_open: bool,
     /// The same for arguments that are not asked again.
     has_transaction: bool,
@@ -134,6 +150,11 @@ impl Connections {
         match state {
             TransactionState::Closed | TransactionState::OfTest => self.is_any_other = true,
             TransactionState::Open => (self.is_any_open, self.is_any_other) = (true, true),
+            TransactionState::Listed(list) => {
+                self.lists.push(list);
+                // In MySQL, a statement such as `ALTER TABLE` commits at once.
+                self.is_any_other = true;
+            }
             TransactionState::Watched(watch, phase) => self.watched.push((watch, phase)),
             TransactionState::Transaction => (self.has_transaction, self.is_any_other) = (true, true),
             TransactionState::Undecided(name) => (self.undecided, self.is_any_other) = (Some(name), true),
@@ -162,6 +183,9 @@ impl Connections {
     fn schedule(&self, pending: &PendingInvalidation, place: &'static Location<'static>) {
         for (watch, _) in self.watched.iter().filter(|(watch, _)| is_open(watch.phase())) {
             watch.invalidations.add_pending(pending.clone(), place);
+        }
+        for list in &self.lists {
+            list.add_pending(pending.clone(), place);
         }
         let is_repeated =
             || pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true));

@@ -1,0 +1,194 @@
+//! The function that the triggers call.
+//!
+//! It runs inside the transactions of other programs. It must not fail, wait, or read a table.
+
+use hydracache_runtime::CacheKeyBuilder;
+
+use super::column_tag::ColumnTag;
+use super::text::{as_text, identifier, literal};
+use super::{EntityRows, Triggers};
+use crate::notifier::NOTIFY_EVERY;
+
+/// A random id above those of the outbox's sequence. Using the sequence would change `lastval()` of the
+/// writer.
+const ID: &str = "uuid_hash_extended(gen_random_uuid(), 0) & 9223372036854775807 | 4611686018427387904";
+
+/// One function, with four triggers.
+///
+/// Each tag has a function of its own. Otherwise a process that installs the triggers of the table without
+/// the tag, such as the previous release during a deploy, would remove it.
+#[derive(Clone, Copy)]
+pub(super) struct TriggerFunction<'a> {
+    pub(super) triggers: &'a Triggers,
+    pub(super) reports: Reports<'a>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Reports<'a> {
+    Rows(&'a EntityRows),
+    Tag(&'a ColumnTag),
+}
+
+/// The statements in which the functions differ.
+struct Steps {
+    /// Fills the variables `ids` and `tenants`.
+    collect: String,
+    /// A further condition under which the whole table is reported.
+    is_unknown: String,
+    /// The name and the collection in the outbox row for the whole table.
+    whole_table: String,
+    insert_rows: String,
+}
+
+impl TriggerFunction<'_> {
+    /// The start of the names of the function and the triggers: unique for a table, an entity or a tag, and
+    /// an outbox, and the same in each run of a program. It is short, because PostgreSQL cuts names off at
+    /// 63 bytes.
+    pub(super) fn name(&self) -> String {
+        let Triggers { table, schema, .. } = self.triggers;
+        let identity = match self.reports {
+            Reports::Rows(entity) => format!("{table}\0{}\0{schema}", entity.name),
+            Reports::Tag(tag) => format!("{table}\0tag\0{}\0{schema}", tag.template),
+        };
+        let plain = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' };
+        let table: String = table.chars().map(plain).collect();
+        format!("hydracache_{table:.20}_{:016x}", fnv1a(identity.as_bytes()))
+    }
+
+    pub(super) fn quoted_name(&self) -> String {
+        format!("{}.{}", identifier(&self.triggers.schema), self.name())
+    }
+
+    pub(super) fn sequence(&self) -> String {
+        self.quoted_name() + "_notified"
+    }
+
+    pub(super) fn definition(&self) -> String {
+        let Steps { collect, is_unknown, whole_table, insert_rows } = match self.reports {
+            Reports::Rows(entity) => self.steps_of_entity(entity),
+            Reports::Tag(tag) => self.steps_of_tag(tag),
+        };
+        let sequence = self.sequence();
+        format!(
+            "-- The period in which a write has last notified the change feeds. Unlike a row, a sequence is not part of transactions.
+create sequence if not exists {sequence};
+create or replace function {function}() returns trigger
+language plpgsql security definer set search_path = pg_catalog, pg_temp
+as {quote}
+declare
+    ids text[];
+    tenants text[];
+    period bigint := date_part('epoch', clock_timestamp()) * 1000 / {period};
+begin
+    begin
+{collect}    exception when undefined_column then
+        ids := null;
+    end;
+    if ids is null or cardinality(ids) > {limit} or {is_unknown} then
+        {insert} values ({ID}, 'table', {whole_table});
+    elsif cardinality(ids) = 0 then
+        return null;
+    else
+{insert_rows}    end if;
+    -- Change feeds poll while there are changes, so one notification in a period is enough.
+    begin
+        if period is distinct from pg_sequence_last_value({name}) then
+            perform setval({name}, period);
+            -- A transaction that has notified cannot be prepared.
+            if current_setting('max_prepared_transactions') = '0' then
+                perform pg_notify('hydracache_outbox', '');
+            end if;
+        end if;
+    exception when undefined_table or insufficient_privilege then
+        -- Without the sequence, the change waits for the regular poll.
+    end;
+    return null;
+end;
+{quote};",
+            function = self.quoted_name(),
+            quote = self.triggers.dollar_quote(),
+            limit = self.triggers.limit,
+            period = NOTIFY_EVERY.as_millis(),
+            insert = self.insert(),
+            name = literal(&sequence),
+        )
+    }
+
+    fn steps_of_entity(&self, entity: &EntityRows) -> Steps {
+        let collection = entity.collection.as_deref().map_or("null".to_owned(), literal);
+        let fold = if entity.ignore_case { "lower" } else { "" };
+        let mut collect = self.collect_column("ids", entity.id);
+        let mut insert_rows = self.insert_rows("ids", fold, &entity.name, &collection);
+        if let Some(name) = other_name(&self.triggers.table, entity) {
+            insert_rows += &self.insert_rows("ids", "", &name, &literal(&name));
+        }
+        if let Some(tenant) = entity.reported_tenant() {
+            collect += &self.collect_column("tenants", tenant);
+            insert_rows += &self.insert_rows("tenants", "", "tenant", "null");
+        }
+        Steps {
+            collect,
+            is_unknown: format!("cardinality(tenants) > {}", self.triggers.limit),
+            whole_table: format!("{}, {collection}", literal(&entity.name)),
+            insert_rows,
+        }
+    }
+
+    /// A tag is a row without a collection, as that of a tenant is, so followers of earlier releases apply it.
+    fn steps_of_tag(&self, tag: &ColumnTag) -> Steps {
+        // Followers read this comment from the catalog.
+        let comment = format!("        -- Reports the tag {}\n", tag.template);
+        Steps {
+            collect: comment + &self.triggers.collect("ids", |rows| tag.of_row(rows)),
+            is_unknown: "array_position(ids, null) is not null".to_owned(),
+            whole_table: format!("{}, null", literal(&self.triggers.table)),
+            insert_rows: format!(
+                "        {} select {ID}, 'row', one, null from unnest(ids) one;\n",
+                self.insert()
+            ),
+        }
+    }
+
+    fn collect_column(&self, into: &str, column: &str) -> String {
+        self.triggers.collect(into, |rows| as_text(&format!("{rows}.{}", identifier(column))))
+    }
+
+    /// Inserts a row for each value in the variable `values`. `fold` is a function that is applied to them,
+    /// or empty.
+    fn insert_rows(&self, values: &str, fold: &str, name: &str, collection: &str) -> String {
+        // Escapes an id as in cache keys.
+        let row = |id: &str| {
+            format!(
+                "{ID}, 'row', {} || ':' || replace(replace({fold}({id}), '%', '%25'), ':', '%3A'), {collection}",
+                literal(name)
+            )
+        };
+        let (insert, only, each) = (self.insert(), row(&format!("{values}[1]")), row("one"));
+        format!(
+            "        if cardinality({values}) = 1 and {values}[1] is not null then
+            {insert} values ({only});
+        else
+            {insert} select {each} from unnest({values}) one where one is not null;
+        end if;
+"
+        )
+    }
+
+    fn insert(&self) -> String {
+        format!("insert into {} (id, kind, name, collection) overriding system value", self.triggers.outbox())
+    }
+}
+
+/// The name under which SeaORM caches the rows, if a follower cannot derive it from the collection: that of
+/// the table.
+pub(super) fn other_name(table: &str, entity: &EntityRows) -> Option<String> {
+    let table = table.rsplit('.').next().unwrap_or(table);
+    let name = CacheKeyBuilder::new().segment(table).build_string();
+    (entity.collection.as_ref() != Some(&name)).then_some(name)
+}
+
+/// The FNV-1a hash. Unlike the hashes of the standard library, its result never changes.
+fn fnv1a(bytes: &[u8]) -> u64 {
+    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
+    bytes.iter().fold(0xcbf2_9ce4_8422_2325, step)
+}

@@ -1,0 +1,142 @@
+//! Compares the attributes with the triggers of a change feed: which function would a foreign write miss?
+//!
+//! The cache does not know the queries. So a function counts only if the program itself connects it with a
+//! table, and no trigger can be its source.
+
+use super::call_site::CallSite;
+use super::entity::EntityDescriptor;
+use super::feed_checks::ReportedTag;
+use super::invalidator::Invalidator;
+use super::submitted;
+use super::tag_template::TagTemplate;
+use crate::problem::ProblemKind;
+
+/// A function that the writes of a table do not reach.
+#[derive(Debug, PartialEq)]
+pub(super) struct Gap {
+    pub(super) kind: ProblemKind,
+    /// The cause, a semicolon and the fix.
+    pub(super) message: String,
+}
+
+/// An entity whose table has its triggers.
+struct Followed<'a> {
+    entity: &'static EntityDescriptor,
+    table: &'static str,
+    row_tag: String,
+    /// All that a write of the table invalidates.
+    tags: Vec<&'a str>,
+}
+
+/// The triggers, as far as they concern the entities of this program.
+pub(super) struct Feed<'a> {
+    followed: Vec<Followed<'a>>,
+    /// All that a write of any table invalidates.
+    tags: Vec<&'a str>,
+    writes: Vec<&'static Invalidator>,
+}
+
+impl<'a> Feed<'a> {
+    pub(super) fn new(reported: &'a [ReportedTag]) -> Self {
+        let entities = submitted::entities().into_iter();
+        let followed: Vec<_> = entities.filter_map(|entity| Followed::new(entity, reported)).collect();
+        let collections = followed.iter().filter_map(|one| one.entity.collection());
+        let tags = reported.iter().map(|tag| tag.template.as_str()).chain(collections).collect();
+        Self { followed, tags, writes: submitted::invalidators() }
+    }
+
+    pub(super) fn gaps_of(&self, site: &CallSite) -> Vec<Gap> {
+        let has_computed_tags =
+            site.has_tags_of_value() || stated(site).any(|tag| TagTemplate::new(tag).is_unknown());
+        // A generic function may return any entity.
+        if has_computed_tags || site.value_type().is_none() || site.shares_entries() {
+            return Vec::new();
+        }
+        self.followed.iter().filter_map(|followed| self.gap(site, followed)).collect()
+    }
+
+    fn gap(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
+        if states_any(site, &followed.tags) {
+            return None;
+        }
+        match site.entity() {
+            Some(own) if own.name != followed.entity.entity() => None,
+            // The triggers report the collection, whose tag each list has.
+            Some(own) if own.is_list && followed.entity.collection().is_some() => None,
+            Some(_) => followed.missing_tag(site),
+            // The title of a book states `book:{id}` for the table of books, and not for that of chapters.
+            None if states_any(site, &self.tags) && !followed.is_inside_value_of(site) => None,
+            None => followed.missing_tag(site).or_else(|| self.named_only_by_a_write(site, followed)),
+        }
+    }
+
+    fn named_only_by_a_write(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
+        let mut of_table = self.writes.iter().filter(|write| self.changes_table(write, followed));
+        let (write, target) = of_table.find_map(|write| {
+            Some((write, write.targets().iter().find(|target| submitted::means(write, target, site))?))
+        })?;
+        let message = format!(
+            "{site} is invalidated by `{target}` of {write}, but not by the triggers of `{}`; state `{}:*` in the \
+             `tags` of `{}`, or `{}` if it depends on one row",
+            followed.table,
+            followed.entity.entity(),
+            site.function(),
+            followed.row_tag,
+        );
+        Some(Gap { kind: ProblemKind::FeedMissesFunction, message })
+    }
+
+    /// Whether an attribute of the same function names a row of the table, or its collection.
+    fn changes_table(&self, write: &Invalidator, followed: &Followed<'_>) -> bool {
+        let attributes = self
+            .writes
+            .iter()
+            .filter(|other| other.module() == write.module() && other.function() == write.function());
+        attributes
+            .flat_map(|attribute| attribute.tags())
+            .any(|tag| may_be_same(tag, &followed.row_tag) || followed.entity.collection() == Some(tag))
+    }
+}
+
+impl<'a> Followed<'a> {
+    fn new(entity: &'static EntityDescriptor, reported: &'a [ReportedTag]) -> Option<Self> {
+        let table = entity.table()?.rsplit('.').next()?;
+        let row_tag = format!("{}:{{id}}", entity.entity());
+        let of_table = reported.iter().filter(|tag| tag.table == table).map(|tag| tag.template.as_str());
+        let tags: Vec<_> = of_table.chain(entity.collection()).collect();
+        tags.contains(&row_tag.as_str()).then_some(Self { entity, table, row_tag, tags })
+    }
+
+    /// For a function that states none of the reported tags.
+    fn missing_tag(&self, site: &CallSite) -> Option<Gap> {
+        let tag = self.entity.tags().iter().find(|tag| states_any(site, &[tag]))?;
+        let message = format!(
+            "{site} states the tag `{tag}` of `{name}`, but the triggers of `{}` do not report it; install \
+             `triggers::<{name}>()?.with_tag({tag:?})?`, with the names of the columns in the braces",
+            self.table,
+            name = self.entity.type_name(),
+        );
+        Some(Gap { kind: ProblemKind::FeedMissesTag, message })
+    }
+
+    /// Whether the value is a type such as `Page<Chapter>`.
+    fn is_inside_value_of(&self, site: &CallSite) -> bool {
+        let path = format!("{}::{}", self.entity.module(), self.entity.type_name());
+        let is_punctuation = |character: char| "<>()[],; &".contains(character);
+        site.value_type().unwrap_or_default().split(is_punctuation).any(|part| part == path)
+    }
+}
+
+fn stated(site: &CallSite) -> impl Iterator<Item = &'static str> {
+    site.tag_templates().iter().chain(site.module_tags()).copied()
+}
+
+fn states_any(site: &CallSite, templates: &[&str]) -> bool {
+    stated(site).any(|own| templates.iter().any(|template| may_be_same(own, template)))
+}
+
+/// Values are escaped, so `book:{id}` is never `book:{id}:reviews`.
+fn may_be_same(one: &str, other: &str) -> bool {
+    one.matches(':').count() == other.matches(':').count()
+        && TagTemplate::new(one).meets(&TagTemplate::new(other))
+}
