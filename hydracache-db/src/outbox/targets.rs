@@ -3,8 +3,8 @@
 use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
-    apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, in_any_namespace,
-    is_same_cache, lists_of_row, request,
+    apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, collection_of_any_row,
+    in_any_namespace, is_same_cache, lists_of_row, request,
 };
 use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteReceipt};
 
@@ -257,7 +257,8 @@ fn written(record: &OutboxRecord) -> Written {
 fn add_meanings_of_tag(tags: &mut Vec<Tag>, tag: &str) {
     // `with_tenant` reports a tag for each write, and has never meant the list of all tenants.
     let lists = lists_of_row(tag).filter(|_| !tag.starts_with("tenant:"));
-    for meaning in case_variants_by_segment(tag).into_iter().chain(lists) {
+    let collection = collection_of_any_row(tag).map(Tag::from);
+    for meaning in case_variants_by_segment(tag).into_iter().chain(lists).chain(collection) {
         if !tags.contains(&meaning) {
             tags.push(meaning);
         }

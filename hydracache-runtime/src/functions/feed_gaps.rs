@@ -7,6 +7,7 @@ use super::call_site::CallSite;
 use super::entity::EntityDescriptor;
 use super::feed_checks::ReportedTag;
 use super::invalidator::Invalidator;
+use super::shown::ShownField;
 use super::submitted;
 use super::tag_template::TagTemplate;
 use crate::problem::ProblemKind;
@@ -47,7 +48,7 @@ impl<'a> Feed<'a> {
 
     pub(super) fn gaps_of(&self, site: &CallSite) -> Vec<Gap> {
         let has_computed_tags =
-            site.has_tags_of_value() || stated(site).any(|tag| TagTemplate::new(tag).is_unknown());
+            site.has_tags_of_value() || site.stated_tags().any(|tag| TagTemplate::new(tag).is_unknown());
         // A generic function may return any entity.
         if has_computed_tags || site.value_type().is_none() || site.shares_entries() {
             return Vec::new();
@@ -58,6 +59,9 @@ impl<'a> Feed<'a> {
     fn gap(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
         if states_any(site, &followed.tags) {
             return None;
+        }
+        if let Some(gap) = followed.missing_holder(site) {
+            return Some(gap);
         }
         match site.entity() {
             Some(own) if own.name != followed.entity.entity() => None,
@@ -110,13 +114,36 @@ impl<'a> Followed<'a> {
     /// For a function that states none of the reported tags.
     fn missing_tag(&self, site: &CallSite) -> Option<Gap> {
         let tag = self.entity.tags().iter().find(|tag| states_any(site, &[tag]))?;
+        Some(self.gap_of_tag(tag, &format!("{site} states")))
+    }
+
+    /// A list inside an entity gets a new row only through the tag of that entity.
+    fn missing_holder(&self, site: &CallSite) -> Option<Gap> {
+        let mut fields = site.shown_fields();
+        fields.retain(|field| field.is_list && field.entity == self.entity.entity());
+        for ShownField { holder, name, .. } in fields {
+            let of_holder = format!("{holder}:{{id}}");
+            let Some(tag) = self.entity.tags().iter().find(|tag| may_be_same(tag, &of_holder)) else {
+                continue;
+            };
+            let is_reported = self.tags.iter().any(|own| **own != self.row_tag && may_be_same(own, tag));
+            if !is_reported {
+                return Some(
+                    self.gap_of_tag(tag, &format!("{site} returns the list `{name}`, whose new rows need")),
+                );
+            }
+        }
+        None
+    }
+
+    fn gap_of_tag(&self, tag: &str, who_needs: &str) -> Gap {
         let message = format!(
-            "{site} states the tag `{tag}` of `{name}`, but the triggers of `{}` do not report it; install \
+            "{who_needs} the tag `{tag}` of `{name}`, but the triggers of `{}` do not report it; install \
              `triggers::<{name}>()?.with_tag({tag:?})?`, with the names of the columns in the braces",
             self.table,
             name = self.entity.type_name(),
         );
-        Some(Gap { kind: ProblemKind::FeedMissesTag, message })
+        Gap { kind: ProblemKind::FeedMissesTag, message }
     }
 
     /// Whether the value is a type such as `Page<Chapter>`.
@@ -127,12 +154,8 @@ impl<'a> Followed<'a> {
     }
 }
 
-fn stated(site: &CallSite) -> impl Iterator<Item = &'static str> {
-    site.tag_templates().iter().chain(site.module_tags()).copied()
-}
-
 fn states_any(site: &CallSite, templates: &[&str]) -> bool {
-    stated(site).any(|own| templates.iter().any(|template| may_be_same(own, template)))
+    site.stated_tags().any(|own| templates.iter().any(|template| may_be_same(own, template)))
 }
 
 /// Values are escaped, so `book:{id}` is never `book:{id}:reviews`.

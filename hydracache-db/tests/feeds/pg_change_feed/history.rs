@@ -74,6 +74,19 @@ reads! {
         query_scalar("select count(*) from shelved join chapters using (book_id) where shelf = $1").fetch_one;
 }
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "book", collection = "books")]
+struct Book {
+    #[hydracache(id)]
+    id: i32,
+    chapters: Vec<Chapter>,
+}
+
+#[cached(skip(pool))]
+async fn whole_book(pool: &PgPool, id: i32) -> Book {
+    Book { id, chapters: uncached::contents(pool, id).await }
+}
+
 const SHELVES: [&str; 2] = ["new", "50%:off"];
 
 macro_rules! compare {
@@ -88,6 +101,11 @@ async fn compare_all(pool: &PgPool, history: &[String]) {
     }
     for book in 0..BOOKS {
         compare!(pool, history, contents(book), last(book), length(Some(book)), shelves(book));
+        assert_eq!(
+            whole_book(pool, book).await.chapters,
+            uncached::contents(pool, book).await,
+            "{history:#?}"
+        );
     }
     compare!(pool, history, length(None), longer_than(4), on_shelf(SHELVES[0]), on_shelf(SHELVES[1]));
 }

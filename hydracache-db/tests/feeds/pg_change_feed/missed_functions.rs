@@ -22,6 +22,19 @@ struct Album {
     id: i32,
 }
 
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "album", collection = "albums")]
+struct WholeAlbum {
+    #[hydracache(id)]
+    id: i32,
+    tracks: Vec<Track>,
+}
+
+#[cached]
+fn whole_album(id: i32) -> WholeAlbum {
+    WholeAlbum { id, tracks: Vec::new() }
+}
+
 #[cached(tags = ["album:{album}"])]
 fn album_length(album: i32) -> u32 {
     1
@@ -109,7 +122,7 @@ impl Program {
         self.feed.caught_up().await.unwrap();
         self.runtime.sync_scope(|| {
             add_track(1);
-            _ = (album_length(1), last_track(1), track_count());
+            _ = (album_length(1), last_track(1), track_count(), whole_album(1));
             _ = (right::made_of_the_list(1), right::album(1), right::reviews(1));
             _ = (right::with_collection(), right::with_any_row(), right::with_closure());
         });
@@ -129,7 +142,7 @@ async fn a_missed_function_is_named_with_its_cure_until_the_triggers_reach_it() 
     let Some(program) = Program::start().await else { return };
     let tracks = postgres::triggers::<Track>().unwrap();
     let problems = program.migrate(tracks.clone()).await;
-    assert_named(&problems, &["album_length", "last_track", "track_count"]);
+    assert_named(&problems, &["album_length", "last_track", "track_count", "whole_album"]);
     let text = problems.concat();
     assert!(text.contains(r#"`triggers::<Track>()?.with_tag("album:{album_id}")?`"#), "{text}");
     assert!(text.contains("`all(track_count)`") && text.contains("state `track:*`"), "{text}");
@@ -144,6 +157,6 @@ async fn a_tag_that_another_table_reports_is_named_only_for_a_value_with_rows() 
     assert_named(&program.migrate(postgres::triggers::<Album>().unwrap()).await, &[]);
     assert_named(
         &program.migrate(postgres::triggers::<Track>().unwrap()).await,
-        &["last_track", "track_count"],
+        &["last_track", "track_count", "whole_album"],
     );
 }

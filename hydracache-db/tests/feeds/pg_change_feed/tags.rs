@@ -84,7 +84,7 @@ async fn partitions_report_the_tag() {
     let Some(service) = with_roles(create).await else { return };
     assert_eq!(service.reached("insert into first values (1)", FILMS).await, ["film:1"]);
     assert_eq!(service.reached("update roles set film_id = 3", FILMS).await, ["film:1", "film:3"]);
-    assert_eq!(service.feed.status().limitation, None);
+    assert!(!service.lacks_triggers());
 }
 
 #[tokio::test]
@@ -165,6 +165,10 @@ async fn a_tag_reaches_queries_and_the_lists_of_its_entity() {
     service.write("insert into roles values (1)").await;
     feed.caught_up().await.unwrap();
     assert_eq!([read(&service.users).await, read(&unnamed).await], [(1, 1); 2]);
+
+    run(&service.pool, "create table genres (name text)").await;
+    table_triggers("genres", "film:*").unwrap().install(&service.pool).await.unwrap();
+    assert_eq!(service.reached("insert into genres values ('noir')", ["films", "other"]).await, ["films"]);
 }
 
 #[tokio::test]
@@ -182,7 +186,7 @@ async fn a_program_that_installs_the_table_without_the_tag_leaves_it() {
     let function: String = sqlx::query_scalar(function).fetch_one(&service.pool).await.unwrap();
     run(&service.pool, &format!("drop function {function} cascade")).await;
     assert_eq!(service.reached(update, tags).await, ["user:1", "stats"]);
-    assert_eq!(service.feed.status().limitation, None);
+    assert!(!service.lacks_triggers());
 }
 
 #[tokio::test]
