@@ -3,6 +3,7 @@
 use hydracache::prelude::*;
 use hydracache_db::DbCache;
 use hydracache_db::outbox::{self, OutboxFollower};
+use hydracache_db::postgres::{Triggers, triggers};
 use hydracache_db::sqlite::SqliteFeed;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{Connection as _, Executor as _, SqliteConnection, SqliteExecutor, SqlitePool};
@@ -174,4 +175,59 @@ pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
     follower.stop().await;
     admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();
     runtime
+}
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "verse", table = "verses", tags = ["poem:{poem_id}"])]
+struct Verse {
+    #[hydracache(id)]
+    id: i64,
+    poem_id: i64,
+}
+
+/// Runs `read` beside a follower of these triggers.
+async fn followed(triggers: Triggers, read: fn() -> u8) -> Runtime {
+    let runtime = installed(local());
+    let name = format!("problems_{}", fastrand::u64(..));
+    let options: sqlx::postgres::PgConnectOptions = postgres().unwrap().parse().unwrap();
+    let mut admin = sqlx::PgConnection::connect_with(&options).await.unwrap();
+    admin.execute(sqlx::AssertSqlSafe(format!("create database {name}"))).await.unwrap();
+    let pool = sqlx::PgPool::connect_with(options.database(&name)).await.unwrap();
+    pool.execute("create table verses (id bigint, poem_id bigint)").await.unwrap();
+    outbox::migrate(&pool).await.unwrap();
+    triggers.install(&pool).await.unwrap();
+    let follower = OutboxFollower::new(pool).apply_to_cache(runtime.default_cache()).start().await.unwrap();
+    read();
+    follower.caught_up().await.unwrap();
+    follower.stop().await;
+    admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();
+    runtime
+}
+
+pub(crate) async fn feed_misses_tag(cured: bool) -> Runtime {
+    #[cached(tags = ["poem:{poem}"])]
+    fn poem_length(poem: i64) -> u8 {
+        1
+    }
+
+    let verses = triggers::<Verse>().unwrap();
+    followed(if cured { verses.with_tag("poem:{poem_id}").unwrap() } else { verses }, || poem_length(1)).await
+}
+
+pub(crate) async fn feed_misses_function(cured: bool) -> Runtime {
+    #[cached]
+    fn verses_before() -> u8 {
+        1
+    }
+
+    #[cached(tags = ["verse:*"])]
+    fn verses_after() -> u8 {
+        1
+    }
+
+    #[invalidates(tags = ["verse:{id}"], all(verses_before), all(verses_after))]
+    fn add_verse(id: i64) {}
+
+    add_verse(1);
+    followed(triggers::<Verse>().unwrap(), if cured { verses_after } else { verses_before }).await
 }

@@ -91,8 +91,10 @@ async fn assert_shown(browser: &Browser, warnings: &[&Value]) {
 
 #[tokio::test]
 async fn each_problem_reaches_each_place_and_is_cured() {
+    let needs_postgres =
+        |row: &Row| ["MissingTriggers", "FeedMissesTag", "FeedMissesFunction"].contains(&row.kind);
     let rows: Vec<_> =
-        ROWS.iter().filter(|row| row.kind != "MissingTriggers" || databases::postgres().is_some()).collect();
+        ROWS.iter().filter(|row| !needs_postgres(row) || databases::postgres().is_some()).collect();
     let mut warnings = Vec::new();
     for some in rows.chunks(4) {
         let threads: Vec<_> = some.iter().map(|&row| std::thread::spawn(|| provoke_and_cure(row))).collect();

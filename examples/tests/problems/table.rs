@@ -54,6 +54,8 @@ rows! {
     TwoStatements, two_statements, OldValues, "its own `key`", databases::two_statements;
     DroppedFollower, dropped_follower, OldValues, "call `stop`", databases::dropped_follower;
     MissingTriggers, missing_triggers, OldValues, "enable trigger user", databases::missing_triggers;
+    FeedMissesTag, feed_misses_tag, OldValues, "with_tag(", databases::feed_misses_tag;
+    FeedMissesFunction, feed_misses_function, OldValues, "`verse:*`", databases::feed_misses_function;
 
     InvalidSetup, invalid_setup, Loads, "Did you mean `enabled`?", setup::switched_off,
         "HYDRACACHE_ENABLE=false", "HYDRACACHE_ENABLED=false";
