@@ -6,7 +6,7 @@
 //!
 //! The servers come from `HYDRACACHE_TEST_POSTGRES` and `HYDRACACHE_TEST_MARIADB`. Use servers that flush
 //! each commit: those of `cargo xtask servers` do not. Without a name, all measurements run: `commits`,
-//! `latency`, `relay`, `misses`, `triggers`.
+//! `latency`, `relay`, `misses`, `triggers`, `trigger_options`.
 #![allow(clippy::unwrap_used, reason = "a benchmark stops at an error")]
 #![allow(clippy::cast_precision_loss, reason = "the numbers are small")]
 
@@ -26,17 +26,20 @@ fn main() {
         if wanted("misses") {
             Box::pin(misses::measure()).await;
         }
-        if let Some(pool) = run::<sqlx::Postgres>("HYDRACACHE_TEST_POSTGRES", &wanted).await
-            && wanted("triggers")
-        {
-            triggers::measure(&pool).await;
+        if let Some(pool) = run::<sqlx::Postgres>("HYDRACACHE_TEST_POSTGRES", &wanted).await {
+            if wanted("triggers") {
+                triggers::measure(&pool).await;
+            }
+            if wanted("trigger_options") {
+                triggers::measure_options(&pool).await;
+            }
         }
         run::<sqlx::MySql>("HYDRACACHE_TEST_MARIADB", &wanted).await;
     });
 }
 
 async fn run<DB: Server>(variable: &str, wanted: &impl Fn(&str) -> bool) -> Option<sqlx::Pool<DB>> {
-    if !["commits", "latency", "relay", "triggers"].into_iter().any(wanted) {
+    if !["commits", "latency", "relay", "triggers", "trigger_options"].into_iter().any(wanted) {
         return None;
     }
     let Ok(url) = std::env::var(variable) else {

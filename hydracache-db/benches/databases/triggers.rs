@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use hydracache_db::{CacheEntity, postgres};
-use sqlx::{AssertSqlSafe, PgPool, Postgres};
+use sqlx::{AssertSqlSafe, PgConnection, PgPool, Postgres};
 
 use crate::commits::median;
 use crate::database::{ROWS, Server};
@@ -53,7 +53,6 @@ pub(crate) async fn measure(pool: &PgPool) {
             with / plain
         );
     }
-    measure_options(pool).await;
 }
 
 /// Each case: its name, its table, and the column that it changes. The first is the base of the ratios.
@@ -81,8 +80,14 @@ macro_rules! entities {
 }
 entities!(File in "files", TaggedFile in "tagged_files", CountedFile in "counted_files");
 
-/// The cases take turns, so that other work on the machine slows all alike.
-async fn measure_options(pool: &PgPool) {
+/// The processor time of the server's process so far, in microseconds. It needs Linux and a superuser.
+async fn server_time(connection: &mut PgConnection) -> f64 {
+    let sql = "select split_part(pg_read_file('/proc/self/schedstat'), ' ', 1)::float8 / 1000";
+    sqlx::query_scalar(sql).fetch_one(connection).await.unwrap()
+}
+
+/// Processor time hardly depends on the disk. The cases take turns, so other work slows all alike.
+pub(crate) async fn measure_options(pool: &PgPool) {
     for table in ["plain_files", "files", "tagged_files", "untyped_files", "counted_files"] {
         let create = format!(
             "drop table if exists {table};
@@ -101,16 +106,23 @@ async fn measure_options(pool: &PgPool) {
     }
     let mut connection = pool.acquire().await.unwrap();
     let mut micros = CASES.map(|_| Vec::new());
-    for round in 0..3_000 {
+    for round in 0..15 {
         for (micros, (_, table, column)) in micros.iter_mut().zip(CASES) {
-            let update = AssertSqlSafe(format!("update {table} set {column} = {column} + 1 where id = $1"));
-            let begin = Instant::now();
-            sqlx::query(update).bind(round * 7_919 % ROWS).execute(&mut *connection).await.unwrap();
-            micros.push(begin.elapsed().as_secs_f64() * 1e6);
+            let update = format!("update {table} set {column} = {column} + 1 where id = $1");
+            let before = server_time(&mut connection).await;
+            for nth in 0..100 {
+                let query =
+                    sqlx::query(AssertSqlSafe(update.as_str())).bind((100 * round + nth) * 7_919 % ROWS);
+                query.execute(&mut *connection).await.unwrap();
+            }
+            micros.push((server_time(&mut connection).await - before) / 100.0);
         }
     }
     let medians = micros.map(median);
     for ((name, ..), with) in CASES.into_iter().zip(medians) {
-        println!("PostgreSQL, {name}: an update takes {with:.0} µs: {:.2} ×", with / medians[0]);
+        println!(
+            "PostgreSQL, {name}: an update takes {with:.0} µs of the server: {:.2} ×",
+            with / medians[0]
+        );
     }
 }
