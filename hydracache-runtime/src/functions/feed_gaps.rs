@@ -5,9 +5,9 @@
 
 use super::call_site::CallSite;
 use super::entity::EntityDescriptor;
+use super::entity::shown::ShownField;
 use super::feed_checks::ReportedTag;
 use super::invalidator::Invalidator;
-use super::shown::ShownField;
 use super::submitted;
 use super::tag_template::TagTemplate;
 use crate::problem::ProblemKind;
@@ -69,7 +69,7 @@ impl<'a> Feed<'a> {
             Some(own) if own.is_list && followed.entity.collection().is_some() => None,
             Some(_) => followed.missing_tag(site),
             // The title of a book states `book:{id}` for the table of books, and not for that of chapters.
-            None if states_any(site, &self.tags) && !followed.is_inside_value_of(site) => None,
+            None if states_any(site, &self.tags) && !site.has_in_its_type(followed.entity) => None,
             None => followed.missing_tag(site).or_else(|| self.named_only_by_a_write(site, followed)),
         }
     }
@@ -144,13 +144,6 @@ impl<'a> Followed<'a> {
             name = self.entity.type_name(),
         );
         Gap { kind: ProblemKind::FeedMissesTag, message }
-    }
-
-    /// Whether the value is a type such as `Page<Chapter>`.
-    fn is_inside_value_of(&self, site: &CallSite) -> bool {
-        let path = format!("{}::{}", self.entity.module(), self.entity.type_name());
-        let is_punctuation = |character: char| "<>()[],; &".contains(character);
-        site.value_type().unwrap_or_default().split(is_punctuation).any(|part| part == path)
     }
 }
 

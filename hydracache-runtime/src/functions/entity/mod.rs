@@ -244,6 +244,11 @@ impl EntityDescriptor {
         self.facts.type_name
     }
 
+    /// The name of the type, with its module.
+    pub(super) fn path(&self) -> String {
+        format!("{}::{}", self.module(), self.type_name())
+    }
+
     source_location!("type", "derive");
 }
 

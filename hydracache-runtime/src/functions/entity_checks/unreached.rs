@@ -48,7 +48,9 @@ fn check_signature(site: &CallSite) -> Box<[Suspect]> {
     for entity in submitted::entities() {
         read.check_lists(entity);
         match read.suspect(entity) {
-            Some(suspect) if names_type(site, entity) => report_hidden(site, &suspect),
+            Some(suspect) if site.entity().is_none() && site.has_in_its_type(entity) => {
+                report_hidden(site, &suspect)
+            }
             suspect => {
                 read.check_summary(entity);
                 suspects.extend(suspect);
@@ -140,22 +142,11 @@ impl<'a> Read<'a> {
     }
 }
 
-/// Whether the type of the value has the entity as a type argument, or in a tuple.
-fn names_type(site: &CallSite, entity: &EntityDescriptor) -> bool {
-    let path = path_of(entity);
-    let mut parts = site.value_type().unwrap_or_default().split(|it: char| "<>()[],; &".contains(it));
-    site.entity().is_none() && parts.any(|part| part == path)
-}
-
-fn path_of(entity: &EntityDescriptor) -> String {
-    format!("{}::{}", entity.module(), entity.type_name())
-}
-
 fn report_hidden(site: &CallSite, Suspect { entity, write }: &Suspect) {
     let missed = write.as_ref().map(|write| format!(", and {write} does not reach them")).unwrap_or_default();
     let message = format!(
         "{site} returns `{}` inside another type, so its entries lack the tags of that entity{missed}; add `{}:*` to its tags",
-        path_of(entity),
+        entity.path(),
         entity.entity(),
     );
     report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
