@@ -89,7 +89,9 @@ fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_
             concerns(engine, &home, &suspect.entry)
                 && (scope == Scope::Everything || change.reach_entry(suspect.key.as_key(), &suspect.entry))
         };
-        auditor(&home).inspect(|auditor| auditor.excuse(home.now(), is_reached));
+        if let Some(auditor) = auditor(&home) {
+            auditor.excuse(home.now(), is_reached);
+        }
     }
 }
 

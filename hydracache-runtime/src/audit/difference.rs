@@ -142,7 +142,8 @@ fn differ(path: &str, cached: Option<&Tree>, now: Option<&Tree>, found: &mut Vec
             let [cached, now] =
                 [cached, now].map(|tree| tree.map_or_else(|| "nothing".to_owned(), Tree::to_string));
             let part = Part::new(path, &cached, &now);
-            found.push(Part { looks_like: part.looks_like.filter(|_| are_leaves), ..part });
+            let looks_like = if are_leaves { part.looks_like } else { None };
+            found.push(Part { looks_like, ..part });
         }
     }
 }

@@ -10,7 +10,10 @@ pub(crate) fn without_modules(name: &str, separator: &str) -> String {
 
 /// For a generic type of the standard library: its bare name, and the text after its `<`.
 pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
-    let (path, arguments) = name.split_once('<').filter(|_| is_of_std(name))?;
+    if !is_of_std(name) {
+        return None;
+    }
+    let (path, arguments) = name.split_once('<')?;
     Some((path.rsplit(':').next()?, arguments))
 }
 

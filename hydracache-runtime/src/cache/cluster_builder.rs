@@ -216,8 +216,8 @@ impl ClusterBuilder {
             .lease(lease)
             .near_ttl(self.near_ttl)
             .try_build()?;
-        match link(&cache.engine).filter(|_| self.joins_in_background || cache.engine.validity.is_off()) {
-            Some(link) => {
+        match link(&cache.engine) {
+            Some(link) if self.joins_in_background || cache.engine.validity.is_off() => {
                 // While there was no cluster, nobody could tell this node of writes.
                 let engine = Arc::downgrade(&cache.engine);
                 let flush = move || {
@@ -227,7 +227,7 @@ impl ClusterBuilder {
                 };
                 link.continue_in_background(Arc::clone(&session).keep_joining(self.candidate, flush));
             }
-            None => session.join(self.candidate).await?,
+            _ => session.join(self.candidate).await?,
         }
         enter_cluster(&cache.engine, session);
         Ok(cache)

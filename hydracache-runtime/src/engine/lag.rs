@@ -192,6 +192,7 @@ impl Engine {
     fn changes_of(&self, key: &str, tags: &EntryTags, has_markers: bool) -> impl Iterator<Item = Changed> {
         let changes = self.version_table().recent_changes();
         let of_tags = tags.names().flat_map(|tag| changes.of(Kind::Tag, tag));
-        changes.of(Kind::Key, key).chain(of_tags).chain(changes.start().filter(|_| !has_markers))
+        let start = if has_markers { None } else { changes.start() };
+        changes.of(Kind::Key, key).chain(of_tags).chain(start)
     }
 }

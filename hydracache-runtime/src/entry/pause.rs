@@ -26,7 +26,9 @@ impl Entry {
 
     /// Ends the refreshes that are queued. Call it under the lock of the key.
     pub(crate) fn outdate_refreshes(&self, seq: u64) {
-        self.rare().inspect(|rare| rare.refreshes.record_expiry(seq));
+        if let Some(rare) = self.rare() {
+            rare.refreshes.record_expiry(seq);
+        }
     }
 
     pub(crate) fn refreshes(&self) -> &Refreshes {

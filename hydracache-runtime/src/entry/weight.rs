@@ -278,7 +278,9 @@ impl ser::Serializer for Scale {
         let (mut parts, mut elements) = (self.begin(Layout::of::<I>()), elements.into_iter());
         // A file in a `Vec<u8>` need not be read byte by byte.
         if type_name::<I::Item>() == type_name::<&u8>() {
-            elements.next().inspect(|first| parts.add_part(first));
+            if let Some(first) = elements.next() {
+                parts.add_part(&first);
+            }
             parts.count += elements.count();
         } else {
             elements.for_each(|element| parts.add_part(&element));

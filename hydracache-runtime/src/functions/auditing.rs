@@ -30,7 +30,7 @@ static OF_ENVIRONMENT: LazyLock<Option<Audit>> = LazyLock::new(|| {
 pub(super) fn start(engine: &Arc<Engine>, configured: Option<&Audit>) {
     let of_test = OF_TEST.try_with(|audit| audit.borrow().clone()).ok().flatten();
     let of_process =
-        || OF_PROCESS.get().or(OF_ENVIRONMENT.as_ref()).filter(|_| !engine.config().is_standalone);
+        || if engine.config().is_standalone { None } else { OF_PROCESS.get().or(OF_ENVIRONMENT.as_ref()) };
     if let Some(audit) = configured.or(of_test.as_ref()).or_else(of_process) {
         start_audit(engine, audit);
     }

@@ -90,9 +90,10 @@ impl HydraCacheRegistry {
             if self.caches().any(|(_, known)| known.engine.id() == cache.engine.id()) {
                 continue;
             }
-            let namespace =
-                cache.engine.db_namespaces.lock().first().filter(|_| cache.name() == "default").cloned();
-            let name = namespace.unwrap_or_else(|| cache.name().to_owned());
+            let name = match cache.engine.db_namespaces.lock().first() {
+                Some(namespace) if cache.name() == "default" => namespace.clone(),
+                _ => cache.name().to_owned(),
+            };
             let mut names =
                 std::iter::once(name.clone()).chain((2..usize::MAX).map(|number| format!("{name}-{number}")));
             let free = names.find(|name| self.cache(name).is_none()).unwrap_or_default();

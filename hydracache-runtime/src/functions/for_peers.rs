@@ -38,7 +38,9 @@ impl PeerFunctions for Registry {
 
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
         let (runtime, loading) = self.begin_load(function, version, arguments).inspect_err(|error| {
-            if let Some(loader) = self.loader(function).filter(|_| error.kind() == ErrorKind::Decode) {
+            if error.kind() == ErrorKind::Decode
+                && let Some(loader) = self.loader(function)
+            {
                 let report = || report_problem(loader.function(), ProblemKind::Arguments, error);
                 self.runtime().task_scope().enter(report);
             }

@@ -29,17 +29,19 @@ impl RuntimeBuilder {
         refuse(&problems)?;
         let installed =
             Installed { runtime: runtime.clone(), by: format!("the first one was installed at {caller}") };
-        let installed = INSTALLED.set(installed).map(|()| runtime);
-        installed.inspect(Runtime::switch_other_caches).inspect(Runtime::serve_peers).map_err(|_| {
+        if INSTALLED.set(installed).is_err() {
             let by = INSTALLED.get().map_or("", |installed| &installed.by);
-            Error::new(
+            return Err(Error::new(
                 ErrorKind::AlreadyInstalled,
                 format!(
                     "a second runtime cannot be installed: {by}; call `install` once, at start-up and \
                      before the first call of an annotated function, and use `Runtime::scope` in tests"
                 ),
-            )
-        })
+            ));
+        }
+        runtime.switch_other_caches();
+        runtime.serve_peers();
+        Ok(runtime)
     }
 }
 

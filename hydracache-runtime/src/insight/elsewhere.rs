@@ -98,7 +98,10 @@ impl Insight {
         let weights: u64 = nodes.owners().map(|owner| u64::from(owner.weight())).sum();
         let members = nodes.all().map(|node| {
             let is_member = node.role() == ClusterRole::Member;
-            let lease = log.as_ref().filter(|_| node.node_id() == own.node_id).map(|log| log.lease);
+            let lease = match &log {
+                Some(log) if node.node_id() == own.node_id => Some(log.lease),
+                _ => None,
+            };
             NodeReport {
                 node: node.node_id().to_owned(),
                 generation: node.generation().get(),

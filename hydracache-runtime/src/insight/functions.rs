@@ -197,7 +197,7 @@ impl Insight {
         let subject = &self.subjects[at];
         let (function, totals) = self.row(at)?;
         // Queries share a namespace, so the entries of one of them are unknown.
-        let cache = subject.cache.as_deref().filter(|_| subject.query().is_none());
+        let cache = if subject.query().is_some() { None } else { subject.cache.as_deref() };
         let cache = cache.and_then(|cache| self.cache(cache));
         let contents = cache.map(|cache| cache.contents.of(&cache.cache.engine));
         let namespace = subject.site().map_or("", CallSite::escaped_namespace);

@@ -89,7 +89,10 @@ impl Insight {
             .as_ref()
             .zip(site)
             .and_then(|(all, site)| all.by_namespace.get(site.escaped_namespace()));
-        let invalidated_by = site.filter(|_| report.counts.calls > 0).map(|site| self.invalidated_by(site));
+        let invalidated_by = match site {
+            Some(site) if report.counts.calls > 0 => Some(self.invalidated_by(site)),
+            _ => None,
+        };
         let failure = subject.counters().and_then(|counters| counters.profile()?.last_failure());
         let is_own = |miss: &Missed| {
             miss.broken.is_some() && site.is_some_and(|site| miss.key.as_str().starts_with(site.prefix()))

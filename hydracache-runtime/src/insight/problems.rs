@@ -48,7 +48,9 @@ impl Insight {
         }
         // A function with `entries` is no subject.
         for (site, state) in self.runtime.iter().flat_map(Runtime::functions) {
-            if let Some(counters) = state.known_counters().filter(|_| site.shares_entries()) {
+            if site.shares_entries()
+                && let Some(counters) = state.known_counters()
+            {
                 all.extend(counters.problems().iter().map(|problem| listed(problem, site.name(), 0.0)));
             }
         }

@@ -32,7 +32,9 @@ pub(crate) struct Listed {
 impl Overrides {
     /// `cache` is the id of an engine, or `None` for a function that may use any.
     pub(crate) fn list(self, cache: Option<u64>, namespace: &'static str) -> Option<Arc<Listed>> {
-        (self != Self::default()).then_some(())?;
+        if self == Self::default() {
+            return None;
+        }
         let listed = Arc::new(Listed { cache, function: function_of(namespace)?, overrides: self });
         let mut all = ALL.lock();
         all.retain(|earlier| earlier.strong_count() > 0);

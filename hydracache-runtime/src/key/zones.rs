@@ -76,7 +76,10 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
 
 /// `None` also for a manual key that only resembles one with marks.
 pub(super) fn remove_marks(text: &str) -> Option<String> {
-    let without_types = remove_all(text, BEGIN_OF_TYPE).filter(|_| function_of(text).is_some());
+    let without_types = match remove_all(text, BEGIN_OF_TYPE) {
+        Some(without_types) if function_of(text).is_some() => Some(without_types),
+        _ => None,
+    };
     let instants = remove_all(without_types.as_deref().unwrap_or(text), BEGIN);
     instants.filter(|instants| may_have_marks(instants)).or(without_types)
 }

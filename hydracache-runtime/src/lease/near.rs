@@ -38,7 +38,9 @@ impl SeenMarkers {
     /// Gives unread markers those of the tags of a loaded value, under the bare tags.
     #[cold]
     pub(crate) fn add_unread<'a>(&mut self, tags: impl Iterator<Item = &'a str>) {
-        if let Some(&(_, unread)) = self.0.first().filter(|_| self.is_unread()) {
+        if let Some(&(_, unread)) = self.0.first()
+            && self.is_unread()
+        {
             self.0 = self.0.iter().copied().chain(tags.map(|tag| (Self::hash(tag), unread))).collect();
         }
     }

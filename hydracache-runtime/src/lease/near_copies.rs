@@ -46,7 +46,9 @@ impl NearCopies {
     }
 
     pub(crate) fn end_standby(&self) {
-        self.standby.upgrade().inspect(|standby| standby.end());
+        if let Some(standby) = self.standby.upgrade() {
+            standby.end();
+        }
     }
 
     /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between

@@ -150,7 +150,9 @@ pub(crate) fn result_of<T: MemoryValue, E>(
 #[inline]
 fn origin_of(answer: &Answer, report: Option<fn(Origin)>) -> Origin {
     let origin = answer.as_ref().map_or(Origin::LOADED, |loaded| loaded.origin);
-    report.inspect(|report| report(origin));
+    if let Some(report) = report {
+        report(origin);
+    }
     origin
 }
 

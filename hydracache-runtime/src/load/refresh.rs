@@ -80,7 +80,11 @@ impl Call {
         let entry = refreshing.entries().next()?;
         let extras = self.extras.get_or_insert_default();
         extras.refreshing = Some(refreshing);
-        extras.same_key.as_ref().is_none_or(|same_key| has_its_key(same_key, &self.own)).then_some(())?;
+        if let Some(same_key) = &extras.same_key
+            && !has_its_key(same_key, &self.own)
+        {
+            return None;
+        }
         // The closure may have read the source before the wait. A valid entry proves that its key and its
         // tags were not invalidated since, but the new value may have other tags.
         let needs_first_stamp = self.request.value_hook.is_some() && !self.is_lazy();

@@ -163,8 +163,12 @@ impl Memory {
     #[allow(clippy::inline_always, reason = "without a recursion, only a test remains")]
     #[inline(always)]
     fn unpin(&self, key: KeyRef<'_>, displaced: &mut Displaced) -> Option<Arc<Entry>> {
-        let pinned = self.pinned().filter(|_| !planted(PlantedBug::WriteLeavesPinned))?;
-        pinned.remove(key).inspect(|entry| displaced.take(Arc::clone(entry)))
+        if planted(PlantedBug::WriteLeavesPinned) {
+            return None;
+        }
+        let entry = self.pinned()?.remove(key)?;
+        displaced.take(Arc::clone(&entry));
+        Some(entry)
     }
 
     /// Returns the entry that the key had. That may be the last reference.
@@ -180,6 +184,9 @@ impl Memory {
             }
         };
         let stored = common.or_else(|| self.partitions.of(key.as_key())?.store.take(key));
-        stored.inspect(|entry| self.hot_caches.release(entry)).or(pinned)
+        if let Some(entry) = &stored {
+            self.hot_caches.release(entry);
+        }
+        stored.or(pinned)
     }
 }

@@ -114,7 +114,9 @@ impl Pins {
 
     /// Unpins all but its `latest` entries. Stops at one that has had a hit, and returns whether it has.
     pub(crate) fn trim_unread(&mut self, latest: usize, mut unpinned: impl FnMut(Arc<Entry>)) -> bool {
-        while let Some(oldest) = self.own.front().filter(|_| self.own.len() > latest) {
+        while self.own.len() > latest
+            && let Some(oldest) = self.own.front()
+        {
             let was_read = |one: &Keyed| oldest.is_of(one) && one.entry.hits() > 0;
             if self.table.shard(oldest.hash).lock().find(oldest.hash, was_read).is_some() {
                 return true;

@@ -145,7 +145,8 @@ impl Dependencies {
             let all = cache.all().flat_map(move |one| changes.of(one.kind, one.version.text()));
             let is_known = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
             let is_told = has_markers && Arc::ptr_eq(home, table) && cache.copies().all(is_known);
-            let all = all.chain(changes.start().filter(|_| !is_told && cache.all().next().is_some()));
+            let needs_start = !is_told && cache.all().next().is_some();
+            let all = all.chain(if needs_start { changes.start() } else { None });
             all.map(move |one| Changed { latest: at_home(one.latest), previous: one.previous.map(at_home) })
         })
     }

@@ -91,7 +91,9 @@ impl RecentChanges {
                 let prefix = without_version(prefix);
                 set(Kind::Namespace, first_segment(&prefix));
                 set(Kind::KeyPrefix, name_prefix(&prefix));
-                stored::cut_first_segment(&prefix).inspect(|cut| set(Kind::Namespace, first_segment(cut)));
+                if let Some(cut) = stored::cut_first_segment(&prefix) {
+                    set(Kind::Namespace, first_segment(cut));
+                }
             }
             Written::Tag(tag) => {
                 set(Kind::Tag, tag);

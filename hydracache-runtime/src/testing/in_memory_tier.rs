@@ -167,8 +167,10 @@ impl InMemoryTier {
         for connection in connections {
             let near = {
                 let connection = lock(&connection);
-                let reports = connection.state == State::Connected;
-                connection.near.as_ref().filter(|_| reports).map(|(near, _)| near.clone())
+                match &connection.near {
+                    Some((near, _)) if connection.state == State::Connected => Some(near.clone()),
+                    _ => None,
+                }
             };
             if let Some(near) = near {
                 for marker in markers {

@@ -6,7 +6,9 @@ use crate::entry::content::AnyValue;
 
 impl Answer {
     pub(super) fn record_not_comparable(&self) {
-        self.function.inspect(|function| process::record_not_comparable(function.name()));
+        if let Some(function) = self.function {
+            process::record_not_comparable(function.name());
+        }
     }
 
     /// `None` if the value shows no data, or if values of its function change while they are cached.

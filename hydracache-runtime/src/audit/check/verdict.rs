@@ -42,7 +42,9 @@ impl Answer {
                 (Comparison::gone(&format!("the error `{}`", error.text)), Some(error))
             }
         };
-        self.function.inspect(|function| process::record_check(function.name()));
+        if let Some(function) = self.function {
+            process::record_check(function.name());
+        }
         match comparison {
             Comparison::Same => None,
             Comparison::Differs(parts) if is_repeatable != Some(false) => {

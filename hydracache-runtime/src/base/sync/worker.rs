@@ -83,7 +83,9 @@ pub(super) mod release {
 
     fn park_for(limit: Duration, is_woken: &dyn Fn() -> bool) {
         let began = Instant::now();
-        while let Some(left) = limit.checked_sub(began.elapsed()).filter(|_| !is_woken()) {
+        while let Some(left) = limit.checked_sub(began.elapsed())
+            && !is_woken()
+        {
             thread::park_timeout(left);
         }
     }

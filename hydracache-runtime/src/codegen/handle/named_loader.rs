@@ -92,8 +92,11 @@ impl Asked {
     fn of(site: &'static CallSite) -> Self {
         let around = with_reads(Arc::clone);
         let is_peer = around.is_none() && TaskScope::answers_peer();
-        let by_peer_of =
-            with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref().filter(|_| is_peer)?.engine)));
+        let by_peer_of = if is_peer {
+            with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref()?.engine)))
+        } else {
+            None
+        };
         Self {
             reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table())).or(around),
             by_peer_of,

@@ -58,7 +58,9 @@ impl<F: CachedFn, R> Load<F, R> {
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         let Pending { values, miss, request } = &mut self.pending;
         // A refresh wants a new value.
-        if let Some(missed) = miss.as_mut().ok().filter(|_| *request != Some(Request::Refresh)) {
+        if let Ok(missed) = miss
+            && *request != Some(Request::Refresh)
+        {
             Request::report_key(*request, missed.claim.key.as_key());
             missed.find_owner(values.site, write);
         }

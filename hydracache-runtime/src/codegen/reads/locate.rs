@@ -58,7 +58,10 @@ impl Miss {
 
     #[inline]
     pub(in crate::codegen) fn audited_call(&self, site: &CallSite) -> Option<AuditedCall> {
-        let auditor = auditor(&self.claim.engine).filter(|_| site.is_audited())?;
+        let auditor = auditor(&self.claim.engine)?;
+        if !site.is_audited() {
+            return None;
+        }
         Some(AuditedCall {
             arguments: Arguments::default(),
             keeps: auditor.is_test() && !auditor.settings.only_hits,

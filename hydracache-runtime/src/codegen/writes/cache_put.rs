@@ -166,7 +166,9 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
             Ok((engine, intent)) => (Arc::clone(engine), intent),
         };
         if let Some(mut all) = self.instead.take() {
-            intent.take().inspect(|intent| engine.cancel_intent(intent));
+            if let Some(intent) = intent.take() {
+                engine.cancel_intent(&intent);
+            }
             return Published(self.stack.finish(Some(all.take_part())));
         }
         // The value hook is user code. If it panics, the intent is still in `self`, and its drop removes the

@@ -46,7 +46,9 @@ impl Stack {
 
     /// Lets the next inner attribute find the stack.
     pub(in crate::codegen) fn show_in(&self, write: &Write) {
-        if let Some(parts) = self.parts.as_ref().filter(|_| self.has_inner) {
+        if self.has_inner
+            && let Some(parts) = &self.parts
+        {
             *write.stack.lock() = Some(Arc::clone(parts) as _);
         }
     }
@@ -56,7 +58,9 @@ impl Stack {
         let mut all = Vec::new();
         if let Some(parts) = self.parts.take() {
             let mut parts = parts.lock();
-            if let Some(parts) = parts.as_mut().filter(|_| !self.is_outermost) {
+            if !self.is_outermost
+                && let Some(parts) = parts.as_mut()
+            {
                 parts.extend(own);
                 return WriteReceipt::new(Ok(()));
             }

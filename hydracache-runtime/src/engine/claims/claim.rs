@@ -276,7 +276,9 @@ impl Claim {
 
     /// Call it before the loader of this claim reads the source for `other` too.
     pub(crate) fn load_for(&self, other: &Self) {
-        self.choice().zip(other.choice()).inspect(|(own, other)| own.include(other));
+        if let (Some(own), Some(other)) = (self.choice(), other.choice()) {
+            own.include(other);
+        }
     }
 
     /// Call it after `loader` has returned the outcome of this claim, which then depends on all that it has
@@ -285,7 +287,9 @@ impl Claim {
         if let Some(reads) = loader.reads.get() {
             self.reads.get_or_init(|| Arc::clone(reads));
         }
-        self.choice().zip(loader.choice()).inspect(|(own, of_loader)| own.follow(of_loader));
+        if let (Some(own), Some(of_loader)) = (self.choice(), loader.choice()) {
+            own.follow(of_loader);
+        }
         self.share.store(loader.share.load(Ordering::Relaxed), Ordering::Relaxed);
     }
 
@@ -320,7 +324,10 @@ impl Claim {
 
     /// The parent, or the load that has started the task of this one and may wait for it.
     pub(in crate::engine) fn waiting_load(&self) -> Option<Arc<Self>> {
-        self.parent.as_ref().filter(|_| self.cancellation().is_none())?.upgrade()
+        if self.cancellation().is_some() {
+            return None;
+        }
+        self.parent.as_ref()?.upgrade()
     }
 
     /// Whether the load of another process may be waiting for this one, although its data does not depend on
@@ -376,7 +383,8 @@ impl Claim {
 
     /// `None` if the load has a task or a thread of its own.
     pub(crate) fn progress(&self) -> Option<&Progress> {
-        self.progress.get().filter(|_| self.cancellation().is_none()).map(|progress| &**progress)
+        let progress = self.progress.get()?;
+        if self.cancellation().is_some() { None } else { Some(progress) }
     }
 
     /// See [`Engine::report_problem`].

@@ -82,7 +82,7 @@ impl<'a> Completion<'a> {
             claim.pin_state(entry, displaced);
             true
         });
-        if let Some(reason) = absence.filter(|_| !stored) {
+        if !stored && let Some(reason) = absence {
             engine.tell(&Fact::NotStored { key, reason });
         }
         stored
@@ -95,8 +95,8 @@ impl<'a> Completion<'a> {
         if let (Some(result), Some(flight)) = (self.result.take(), self.claim.flight.get()) {
             flight.finish(result);
         }
-        if let Some(concurrent_load) =
-            self.concurrent_load.take().filter(|_| !planted(PlantedBug::SilentConcurrentLoad))
+        if let Some(concurrent_load) = self.concurrent_load.take()
+            && !planted(PlantedBug::SilentConcurrentLoad)
         {
             concurrent_load.wake_waiters();
         }

@@ -123,7 +123,8 @@ impl Engine {
         // Dropped after the lock, because that wakes a task.
         let mut permit = None;
         let start = lock(self.flights.shard(own.key.as_ref()), &mut displaced, |shard, displaced| {
-            if let Some(entry) = request.rejected.as_ref().filter(|_| request.late_stamp.is_some())
+            if let Some(entry) = &request.rejected
+                && request.late_stamp.is_some()
                 && !self.still_holds(own, entry, displaced)
             {
                 return FlightStart::Found(Arc::clone(entry));
@@ -154,10 +155,10 @@ impl Engine {
             if let Some(overdue) = &overdue {
                 let _ = claim.rare_or_new().overdue.set(overdue.oldest_beside());
             }
-            let overdue = overdue.filter(|_| request.mode == LoadMode::Shared);
+            let overdue = if request.mode == LoadMode::Shared { overdue } else { None };
             claim.begin(slot, now, overdue.is_some());
             claim.read_stamp.stamp = request.late_stamp.unwrap_or(claim.read_stamp.stamp);
-            surplus = overdue.filter(|_| slot.is_crowded());
+            surplus = if overdue.is_some() && slot.is_crowded() { overdue } else { None };
             // A load that everybody may join stays current beside one inside a write.
             let yields = own.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
             if request.mode != LoadMode::Unshared && !yields {

@@ -76,7 +76,9 @@ impl State {
     /// Asks for a pass now.
     pub(in crate::engine) fn hurry(&self) {
         if !self.is_urgent.swap(true, Ordering::AcqRel) {
-            THREAD.lock().as_ref().inspect(|thread| thread.unpark());
+            if let Some(thread) = THREAD.lock().as_ref() {
+                thread.unpark();
+            }
         }
     }
 
@@ -253,8 +255,12 @@ fn visit_all() -> bool {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.expire_in_doubt_writes();
-    engine.remote().inspect(|remote| remote.tick());
-    engine.checker().inspect(|checker| checker.tick(&engine));
+    if let Some(remote) = engine.remote() {
+        remote.tick();
+    }
+    if let Some(checker) = engine.checker() {
+        checker.tick(&engine);
+    }
     drop(engine.memory.hot_caches.take_removed());
     let (state, began) = (&engine.sweep, Instant::now());
     let is_urgent = state.is_urgent.swap(false, Ordering::AcqRel) && engine.validity.tags.is_full();

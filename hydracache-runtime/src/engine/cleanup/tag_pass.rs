@@ -27,8 +27,10 @@ impl TagPass {
         let checkpoint = engine.validity.checkpoint();
         // Before the visit, so that each load is either counted here or found there. A load that hangs must
         // not keep the record full.
-        let oldest_load = engine.flights.oldest_stamp().filter(|_| !engine.validity.tags.is_full());
-        let until = oldest_load.map_or(checkpoint, |stamp| stamp.min(checkpoint));
+        let until = match engine.flights.oldest_stamp() {
+            Some(oldest_load) if !engine.validity.tags.is_full() => oldest_load.min(checkpoint),
+            _ => checkpoint,
+        };
         Self { until, stage: Stage::Checking(Cursor::default()) }
     }
 

@@ -98,14 +98,15 @@ impl Frame {
 
     fn copy_current() -> Self {
         let copy = |frame: &Self| {
-            let is_own = frame.is_of_this_task();
+            // What belongs to a load counts only in the task of that load.
+            let own = frame.is_of_this_task().then_some(frame);
             Self {
-                load: frame.load.clone().filter(|_| is_own),
-                spawner: frame.spawner.clone().filter(|_| is_own),
-                reads: frame.reads.clone().filter(|_| is_own),
-                is_tracked: frame.is_tracked && is_own,
+                load: own.and_then(|own| own.load.clone()),
+                spawner: own.and_then(|own| own.spawner.clone()),
+                reads: own.and_then(|own| own.reads.clone()),
+                is_tracked: own.is_some_and(|own| own.is_tracked),
                 task: None,
-                choice: frame.choice.clone().filter(|_| is_own),
+                choice: own.and_then(|own| own.choice.clone()),
                 writes: frame.writes.running(),
                 audit: frame.audit.clone(),
                 scope: frame.scope.clone(),
@@ -161,7 +162,8 @@ impl Frame {
     /// task, so it is not the parent of its calls.
     pub(in crate::engine) fn for_other_task(self) -> Self {
         let is_needed = self.is_tracked || !self.writes.is_empty();
-        let reads = self.record().filter(|_| is_needed).cloned();
+        let record = self.record();
+        let reads = if is_needed { record.cloned() } else { None };
         let spawner = self.load.as_ref().map(Arc::downgrade).or(self.spawner);
         Self { load: None, spawner, reads, audit: None, ..self }
     }

@@ -93,7 +93,9 @@ static ON_CHANGE: OnceLock<OnChange> = OnceLock::new();
 impl Engine {
     /// Only the first call has an effect. Returns whether the cache has got this checker.
     pub(crate) fn set_checker(&self, checker: Option<Box<dyn Checker>>, on_change: OnChange) -> bool {
-        checker.as_ref().inspect(|_| _ = ON_CHANGE.set(on_change));
+        if checker.is_some() {
+            ON_CHANGE.get_or_init(|| on_change);
+        }
         self.checker.set(checker).is_ok() && self.checker().is_some()
     }
 

@@ -63,8 +63,9 @@ impl Engine {
 impl Drop for Engine {
     /// Entries of other caches may keep the key version table alive.
     fn drop(&mut self) {
-        if let Some(version_table) =
-            self.version_table.get().filter(|_| !std::thread::panicking() && !self.has_bus())
+        if let Some(version_table) = self.version_table.get()
+            && !std::thread::panicking()
+            && !self.has_bus()
         {
             version_table.close();
         }

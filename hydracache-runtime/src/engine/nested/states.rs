@@ -219,7 +219,10 @@ impl Claim {
     #[inline]
     pub(super) fn version_of_all_keys(&self, engine: &Engine, key: &str) -> Option<&Arc<TagVersion>> {
         let mut all = self.recursions.get()?.states_in(engine.id());
-        all.find_map(|(prefix, states)| states.all_keys.get().filter(|_| has_prefix(key, prefix)))
+        all.find_map(|(prefix, states)| match states.all_keys.get() {
+            Some(version) if has_prefix(key, prefix) => Some(version),
+            _ => None,
+        })
     }
 
     /// Returns those of an earlier state instead, if they are the same.

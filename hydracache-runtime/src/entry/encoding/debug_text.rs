@@ -89,7 +89,9 @@ fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
             ' ' if item.text.is_empty() => {}
             _ => item.text.push_str(token),
         }
-        if let Some(close) = closing(next).filter(|_| depth < MAX_DEPTH) {
+        if depth < MAX_DEPTH
+            && let Some(close) = closing(next)
+        {
             item.lists.push(list(rest, Some(close), depth + 1));
         }
     }

@@ -114,7 +114,7 @@ impl Kind {
     pub(super) fn of_visitor(name: &str) -> Option<Self> {
         let (visitor, element) = name.strip_suffix('>')?.rsplit_once('<')?;
         let is_of_serde = visitor.starts_with("serde::") || visitor.starts_with("serde_core::");
-        Self::named(element).filter(|_| is_of_serde && visitor.ends_with("::VecVisitor"))
+        if is_of_serde && visitor.ends_with("::VecVisitor") { Self::named(element) } else { None }
     }
 
     /// Calls `ask`, which asks a codec for a list.

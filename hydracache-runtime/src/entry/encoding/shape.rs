@@ -33,7 +33,7 @@ pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Op
     if numbers > 0 {
         without_panic(&mut || lists.hash(value).map(|hash| outline = Some(hash))).ok()?;
     }
-    outline.filter(|_| lists.numbers.get() == numbers)
+    if lists.numbers.get() == numbers { outline } else { None }
 }
 
 /// The names of the fields that `skip_serializing_if` leaves out somewhere in the value.

@@ -83,7 +83,8 @@ pub(super) fn refuse(
 impl Skipped {
     fn of(within: Measured) -> Option<Self> {
         let mut entities = inventory::iter::<StoredEntity>.into_iter();
-        let field = entities.find_map(|entity| entity.skipped_field.filter(|_| entity.has_path(within.path)));
+        let entity = entities.find(|entity| entity.skipped_field.is_some() && entity.has_path(within.path));
+        let field = entity.and_then(|entity| entity.skipped_field);
         (within.has_room || field.is_some()).then_some(Self { within, field })
     }
 

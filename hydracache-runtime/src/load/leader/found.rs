@@ -67,8 +67,10 @@ impl Leader {
         };
         described.spec.life = Some(found.life);
         let has_caller = self.claim.refreshes.is_none();
-        let due =
-            self.extras.as_ref().and_then(|extras| extras.looking.due.clone()).filter(|_| !may_continue);
+        let due = match &self.extras {
+            Some(extras) if !may_continue => extras.looking.due.clone(),
+            _ => None,
+        };
         let may_refresh = has_caller && (may_continue || due.is_some());
         let decision =
             match decide(described.spec.times(self.claim.read_stamp), &self.claim.policy, found.life.read_at)
@@ -125,7 +127,9 @@ impl Leader {
             self.claim.record_shared_value();
         }
         let entry = commit(self, record);
-        id.inspect(|id| entry.set_record(*id));
+        if let Some(id) = id {
+            entry.set_record(id);
+        }
         self.with_age(entry, source)
     }
 
@@ -141,8 +145,11 @@ impl Leader {
         let built = self.user_code(|| {
             claim.engine.entry(claim.key.as_key(), value, claim.stamp_of_older_value(), &mut spec)
         });
-        let (entry, fits) = built.map_or_else(|(entry, _)| (entry, false), |entry| (entry, true));
-        found.record.inspect(|id| entry.set_record(*id));
+        let fits = built.is_ok();
+        let (Ok(entry) | Err((entry, _))) = built;
+        if let Some(id) = found.record {
+            entry.set_record(id);
+        }
         if found.life.is_manually_expired {
             entry.end_freshness(found.life.fresh_until);
         }

@@ -124,9 +124,9 @@ impl TinyLfuStore {
 
     /// Marks the entry of `key` as removed by request. Returns whether there is one.
     fn mark_removed(&self, key: KeyRef<'_>) -> bool {
-        self.existing_slot(key)
-            .inspect(|slot| slot.removed_by_request.store(true, Ordering::Relaxed))
-            .is_some()
+        let Some(slot) = self.existing_slot(key) else { return false };
+        slot.removed_by_request.store(true, Ordering::Relaxed);
+        true
     }
 
     /// The slot of `key`. `get` counts as a use even if the key is missing, and would make a rarely used key

@@ -222,7 +222,9 @@ impl SecondTier {
                 && let Some(Record::Claim(claim)) = Record::read(&stored)
                 && self.is_alive(claim, remaining).await
             {
-                wait.pause(self, &token).await.then_some(())?;
+                if !wait.pause(self, &token).await {
+                    return None;
+                }
             } else if let Some(held) = self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
                 return Some(held);
             } else {

@@ -49,7 +49,9 @@ impl SecondTier {
         if seen.copied().collect::<HashSet<_>>() == current {
             for near in entry.copies() {
                 near.confirm(since.at.plus(nanos(self.config.near_lease)), since.stamp);
-                read.lease.as_ref().inspect(|lease| near.begin_lease(lease.end()));
+                if let Some(lease) = &read.lease {
+                    near.begin_lease(lease.end());
+                }
             }
         }
     }

@@ -51,7 +51,9 @@ impl SecondTier {
             if history.fresh_for == history.kept_for {
                 continue;
             }
-            self.change_key_from(key, &mut markers).await?.then_some(())?;
+            if !self.change_key_from(key, &mut markers).await? {
+                return None;
+            }
             history.fresh_for =
                 history.fresh_for.min(history.kept_for.saturating_sub(nanos(left).saturating_add(ROUNDING)));
             history.replaced_body = EXPIRED;

@@ -138,7 +138,9 @@ impl SecondTier {
     ) -> Option<FoundInTier> {
         let (stored, remaining) = read.value.as_ref()?;
         let life = reader.life_of(&value, *remaining, read_at)?;
-        self.is_own(&value, reader.key, reader.namespace).then_some(())?;
+        if !self.is_own(&value, reader.key, reader.namespace) {
+            return None;
+        }
         self.check(value, (stored, life), markers, read).await
     }
 

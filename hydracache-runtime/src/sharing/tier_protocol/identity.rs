@@ -90,7 +90,10 @@ impl SecondTier {
         if missing.is_empty() || planted(PlantedBug::NoMarkerCheck) {
             return Some(found);
         }
-        note::of(&found.payload).is_none().then_some(())?;
+        // Only a record of a release without notes may lack markers.
+        if note::of(&found.payload).is_some() {
+            return None;
+        }
         let read = self.create(&missing).await.ok()?;
         for (name, marker) in missing.into_iter().zip(read.markers) {
             found.markers.push((name, marker.filter(|marker| !marker.is_change())?));

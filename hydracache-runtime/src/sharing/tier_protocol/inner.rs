@@ -25,9 +25,9 @@ impl SecondTier {
             return Err("it has too many tags for one record");
         }
         let mut markers = BTreeSet::new();
-        let Some(all) = entry.dependencies().filter(|_| !planted(PlantedBug::RecordWithoutDependencies))
-        else {
-            return Ok(markers);
+        let all = match entry.dependencies() {
+            Some(all) if !planted(PlantedBug::RecordWithoutDependencies) => all,
+            _ => return Ok(markers),
         };
         let names = all.exact_names()?;
         for Name { kind, text } in &names {

@@ -144,7 +144,8 @@ impl SecondTier {
         let (mut attempts, mut has_turn, mut replaced_body) = (0, false, 0);
         loop {
             let read_at = engine.now();
-            let read = self.read(name.as_deref().filter(|_| !lookup.overwrites), &markers).await.ok()?;
+            let wanted_value = if lookup.overwrites { None } else { name.as_deref() };
+            let read = self.read(wanted_value, &markers).await.ok()?;
             let replaces = Token::of_present(read.value.as_ref());
             let first_use = is_first_use.then(|| self.first_use(lookup.key, &read));
             let mut present = self.examine((&read, read_at), &markers, lookup).await;
@@ -174,17 +175,19 @@ impl SecondTier {
                 Present::NothingOfUse => !lookup.reloads,
             };
             attempts += 1;
-            let claim_at = name.as_deref().filter(|_| needs_claim && attempts <= CLAIM_ATTEMPTS);
+            let claim_at = if needs_claim && attempts <= CLAIM_ATTEMPTS { name.as_deref() } else { None };
             let read = self.complete(read, &markers, lookup).await?;
-            if let Some(name) = claim_at.filter(|_| !read.markers.contains(&None)) {
+            if let Some(name) = claim_at
+                && !read.markers.contains(&None)
+            {
                 let claim = Claim::new(&read.markers[..markers.len()]);
                 let Some(held) = self.claim((name, &replaces), claim, lookup.is_alone).await.ok()? else {
                     continue;
                 };
                 claims.push(held);
             }
-            let replaces =
-                claims.last().filter(|_| claim_at.is_some()).and_then(HeldClaim::token).unwrap_or(&replaces);
+            let own_claim = if claim_at.is_some() { claims.last() } else { None };
+            let replaces = own_claim.and_then(HeldClaim::token).unwrap_or(&replaces);
             Counts::increment(&self.counts.misses);
             let place =
                 Place { name, replaces: replaces.clone(), claims, replaced_body, overwrite, first_use };
@@ -230,7 +233,10 @@ impl SecondTier {
         markers: &[String],
         lookup: TierLookup<'_>,
     ) -> Option<FoundInTier> {
-        let of_type = (lookup.fingerprint.filter(|_| !lookup.reloads)?, lookup.type_name);
+        if lookup.reloads {
+            return None;
+        }
+        let of_type = (lookup.fingerprint?, lookup.type_name);
         let found = self.find_moved(engine, of_type, lookup.reader, markers).await?;
         lookup.outdated.is_none_or(|own| own.is_renewed_by(&found)).then_some(found)
     }

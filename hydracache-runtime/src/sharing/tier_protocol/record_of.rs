@@ -64,7 +64,9 @@ impl Encoder {
     pub(super) fn encode(&self, entry: &Entry) -> Option<Bytes> {
         let report = |error: &Error| {
             // A memory-only value is deliberately not encoded.
-            if let Some(engine) = self.engine.upgrade().filter(|_| error.kind() == ErrorKind::Encode) {
+            if error.kind() == ErrorKind::Encode
+                && let Some(engine) = self.engine.upgrade()
+            {
                 let namespace = entry.tags.namespace_name();
                 engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotEncoded, error);
             }

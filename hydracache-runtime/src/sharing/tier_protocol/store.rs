@@ -90,7 +90,9 @@ impl TierWritePermit for Target {
     fn expect_overwrite(&mut self) {
         let overwrites = std::mem::take(&mut self.overwrite);
         for overwrite in &overwrites {
-            self.read_before(&overwrite.marker).inspect(|before| overwrite.expect(**before));
+            if let Some(before) = self.read_before(&overwrite.marker) {
+                overwrite.expect(*before);
+            }
         }
         self.overwrite = overwrites;
     }
@@ -167,7 +169,9 @@ impl Target {
         claim: Option<&Claim>,
         entry: &Entry,
     ) -> Option<(BTreeSet<String>, Encoder)> {
-        (self.name.is_some() && !stays_here(entry)).then_some(())?;
+        if self.name.is_none() || stays_here(entry) {
+            return None;
+        }
         let stays_out = |why: &&str| {
             if let Some(claim) = claim {
                 claim.report_problem(
@@ -200,7 +204,9 @@ impl Target {
                 self.write(&entry, shared, copy_use, kept).await
             } else {
                 // Nothing can be made of a value without markers, so the next load should come soon.
-                entry.near().inspect(|near| near.limit_to(by.now.plus(nanos(self.tier.config.near_lease))));
+                if let Some(near) = entry.near() {
+                    near.limit_to(by.now.plus(nanos(self.tier.config.near_lease)));
+                }
                 Ok(false)
             };
             match stored {
@@ -290,7 +296,7 @@ impl Target {
         } else if lacks_markers {
             entry.begin_lease(None, SeenMarkers::new(&markers));
         }
-        let Some((inner, payload)) = shared.filter(|_| self.name.is_some()) else {
+        let (Some((inner, payload)), Some(_)) = (shared, &self.name) else {
             return self.give_back().await.map(|_| false);
         };
         if let Some(all) = entry.dependencies()

@@ -42,7 +42,10 @@ impl Group {
 
     /// See `moved.rs`. A manual key has none, because it may have values of two types with one name.
     pub(super) fn family(self, type_name: &str) -> Option<u64> {
-        let function = self.function.filter(|_| type_name.contains("::"))?;
+        let function = self.function?;
+        if !type_name.contains("::") {
+            return None;
+        }
         Some(xxh3_64_with_seed(without_modules(type_name, "::").as_bytes(), function))
     }
 }

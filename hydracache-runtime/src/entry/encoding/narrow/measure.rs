@@ -60,7 +60,9 @@ impl<'a> Fields<'a> {
     /// `are_all`: the parts are the fields of the struct, which is not so with `flatten`.
     fn record(&self, Made { layout, visitor }: &Made, are_all: bool) -> Option<()> {
         let (visitor, mut all) = ((*visitor)?(), self.run.structs.borrow_mut());
-        all.iter().all(|known| known.visitor != visitor).then_some(())?;
+        if all.iter().any(|known| known.visitor == visitor) {
+            return None;
+        }
         // A visitor that is written by hand may compute further fields.
         let (_, name) = visitor.split_once("::__Visitor")?.0.rsplit_once(" for ")?;
         let needed = self.bytes.get().next_multiple_of(layout.align());

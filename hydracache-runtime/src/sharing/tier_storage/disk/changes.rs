@@ -99,7 +99,10 @@ impl Changes {
         let end = file.metadata().ok()?.len();
         let length = end.checked_sub(from.offset).filter(|length| *length <= 2 * self.max_bytes)?;
         let mut records = vec![0; usize::try_from(length).ok()?];
-        read_at(file, &mut records, from.offset).ok().filter(|_| from.is_in(file))?;
+        read_at(file, &mut records, from.offset).ok()?;
+        if !from.is_in(file) {
+            return None;
+        }
         let mut rest = &records[..];
         while !rest.is_empty() {
             let (writer, name) = read_record(&mut rest)?;
@@ -128,7 +131,9 @@ pub(super) fn read_record<'a>(bytes: &mut &'a [u8]) -> Option<(u64, &'a str)> {
     let (name, rest) = rest.get(8..)?.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
     let (checked, (checksum, rest)) = (&bytes[..bytes.len() - rest.len()], rest.split_first_chunk()?);
     *bytes = rest;
-    let name =
-        std::str::from_utf8(name).ok().filter(|_| xxh3_64(checked) == u64::from_le_bytes(*checksum))?;
+    if xxh3_64(checked) != u64::from_le_bytes(*checksum) {
+        return None;
+    }
+    let name = std::str::from_utf8(name).ok()?;
     Some((u64::from_le_bytes(*writer), name))
 }

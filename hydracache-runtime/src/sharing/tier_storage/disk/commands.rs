@@ -72,7 +72,9 @@ impl DiskTier {
             folder.sync()?;
             remove_unless(files, WITH_NAME, &|name, _| Names::is_types(name))
         });
-        self.folder.get().inspect(|folder| folder.near.all_changed());
+        if let Some(folder) = self.folder.get() {
+            folder.near.all_changed();
+        }
         removed
     }
 
@@ -165,7 +167,9 @@ fn remove_unless(files: &Files, most: u64, keeps: &dyn Fn(&str, &Bytes) -> bool)
         values.visit(subfolder, most, &mut |file, bytes| {
             let bytes = Bytes::from(bytes);
             if !(file.is_alive && ValueFile::name_in(&bytes).is_some_and(|(name, _)| keeps(name, &bytes))) {
-                function_of(&bytes).inspect(|_| removed.add(file.bytes));
+                if function_of(&bytes).is_some() {
+                    removed.add(file.bytes);
+                }
                 useless.push(file);
             }
         })?;

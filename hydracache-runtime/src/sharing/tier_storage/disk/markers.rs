@@ -190,7 +190,9 @@ impl Markers {
             return Ok(None);
         };
         Ok(self.advance(&place, slot, locked)?.map(|(new, mut bucket)| {
-            place.id.inspect(|id| bucket.pin(*id));
+            if let Some(id) = place.id {
+                bucket.pin(id);
+            }
             bucket.write();
             place.marker(new)
         }))

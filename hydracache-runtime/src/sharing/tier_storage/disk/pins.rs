@@ -74,7 +74,9 @@ impl Pins {
     pub(super) fn bucket(&self, in_table: u64, slot: Slot) -> Bucket<'_> {
         let number = xxh3_64(&in_table.to_le_bytes()).checked_rem(self.bytes / BUCKET as u64);
         let (offset, mut bytes) = (number.map(|number| number * BUCKET as u64), [0; BUCKET]);
-        offset.inspect(|offset| drop(read_at(&self.named.file, &mut bytes, *offset)));
+        if let Some(offset) = offset {
+            drop(read_at(&self.named.file, &mut bytes, offset));
+        }
         Bucket { pins: self, offset, slot, bytes }
     }
 }
@@ -139,6 +141,8 @@ impl Bucket<'_> {
 
     /// Hold the lock since the bucket was read, or the pins of another writer are lost.
     pub(super) fn write(&self) {
-        self.offset.inspect(|offset| drop(write_at(&self.pins.named.file, &self.bytes, *offset)));
+        if let Some(offset) = self.offset {
+            drop(write_at(&self.pins.named.file, &self.bytes, offset));
+        }
     }
 }

@@ -81,7 +81,7 @@ impl Present {
             Err(_) => (fs::symlink_metadata(path).ok(), None),
         };
         let Some(metadata) = metadata else { return Ok(None) };
-        let file = file.filter(|_| metadata.is_file());
+        let file = if metadata.is_file() { file } else { None };
         Ok(Some(Self { file, access, length: metadata.len(), used: metadata.modified()? }))
     }
 

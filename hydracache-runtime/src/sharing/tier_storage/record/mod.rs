@@ -257,8 +257,10 @@ impl Types {
         let by_group = take_list(rest, |rest| Some((take(rest, 1)?[0], take_word(rest)?)));
         let by_family =
             take_list(rest, |rest| Some((take_word(rest)?, take_word(rest)?))).unwrap_or_default();
-        let by_group = by_group.filter(|_| stored.first() == Some(&Self::LETTER));
-        by_group.map(|by_group| Self { by_group, by_family }).unwrap_or_default()
+        match by_group {
+            Some(by_group) if stored.first() == Some(&Self::LETTER) => Self { by_group, by_family },
+            _ => Self::default(),
+        }
     }
 
     /// Returns whether it is new.

@@ -37,7 +37,9 @@ impl Owner {
 
     /// The root of a container may lack the right. The owner then replaces the file.
     fn give(self, new: File) -> File {
-        self.0.inspect(|(user, group)| drop(fchown(&new, Some(*user), Some(*group))));
+        if let Some((user, group)) = self.0 {
+            drop(fchown(&new, Some(user), Some(group)));
+        }
         new
     }
 
