@@ -228,6 +228,8 @@ pub(crate) async fn feed_misses_function(cured: bool) -> Runtime {
     #[invalidates(tags = ["verse:{id}"], all(verses_before), all(verses_after))]
     fn add_verse(id: i64) {}
 
+    let runtime =
+        followed(triggers::<Verse>().unwrap(), if cured { verses_after } else { verses_before }).await;
     add_verse(1);
-    followed(triggers::<Verse>().unwrap(), if cured { verses_after } else { verses_before }).await
+    runtime
 }
