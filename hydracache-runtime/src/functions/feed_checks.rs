@@ -80,7 +80,8 @@ impl Suspect {
         std::ptr::eq(self.site, other.site) && self.gaps == other.gaps
     }
 
-    /// Only a load shows whether the function reads other cached values, through which the triggers may reach it.
+    /// Only a load shows whether the function reads other cached values, through which the triggers may reach
+    /// it.
     fn examine(&self, runtime: &Runtime) {
         let counters = runtime.functions().nth(self.position).and_then(|(_, state)| state.known_counters());
         match counters.and_then(|counters| counters.loaded_values.any_is_made_of_others()) {

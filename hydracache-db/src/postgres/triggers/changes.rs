@@ -36,7 +36,8 @@ impl Triggers {
     ///
     /// Rows are paired by their position. If PostgreSQL listed them in different orders, more pairs would
     /// differ, but no change would be lost. A full join is never a nested loop, which matters because the
-    /// plan for one row is kept for a million. `*=` compares bytes, so it needs no operator of a column's type.
+    /// plan for one row is kept for a million. `*=` compares bytes, so it needs no operator of a column's
+    /// type.
     fn updated_elsewhere(&self, value_in: impl Fn(&str) -> String) -> String {
         let [old, new] = ["old_rows", "new_rows"].map(|rows| {
             let rest = self.without_ignored(rows);

@@ -134,7 +134,8 @@ end;
         }
     }
 
-    /// A tag is a row without a collection, as that of a tenant is, so followers of earlier releases apply it.
+    /// A tag is a row without a collection, as that of a tenant is, so followers of earlier releases apply
+    /// it.
     fn steps_of_tag(&self, tag: &ColumnTag) -> Steps {
         // Followers read this comment from the catalog.
         let comment = format!("        -- Reports the tag {}\n", tag.template);

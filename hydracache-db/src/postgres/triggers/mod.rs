@@ -139,8 +139,8 @@ impl Triggers {
         self
     }
 
-    /// Sets how many ids, or values of one tag, a statement may change before it invalidates the whole table. The default is
-    /// 1,000.
+    /// Sets how many ids, or values of one tag, a statement may change before it invalidates the whole table.
+    /// The default is 1,000.
     pub fn row_limit(mut self, limit: u32) -> Self {
         self.limit = limit;
         self
