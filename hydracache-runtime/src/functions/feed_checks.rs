@@ -1,21 +1,12 @@
 //! Reports the functions that a change feed misses, and withdraws that when the triggers are completed.
 
 use super::call_site::CallSite;
-use super::feed_gaps::{Feed, Gap};
+use super::feed_gaps::{Feed, Gap, ReportedTag};
 use super::runtime::{INSTALLED, Runtime, scoped};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::problem::report;
 use crate::sharing::add_triggers;
-
-/// A tag that the triggers of a table invalidate.
-#[derive(Debug, PartialEq, Eq)]
-pub struct ReportedTag {
-    /// The name without its schema.
-    pub table: String,
-    /// Such as `book:{book_id}`. The rows of an entity are `user:{id}`.
-    pub template: String,
-}
 
 /// What one follower knows of the annotated functions on its caches.
 #[derive(Debug)]

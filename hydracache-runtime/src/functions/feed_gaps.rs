@@ -6,11 +6,19 @@
 use super::call_site::CallSite;
 use super::entity::EntityDescriptor;
 use super::entity::shown::ShownField;
-use super::feed_checks::ReportedTag;
 use super::invalidator::Invalidator;
 use super::submitted;
 use super::tag_template::TagTemplate;
 use crate::problem::ProblemKind;
+
+/// A tag that the triggers of a table invalidate.
+#[derive(Debug, PartialEq, Eq)]
+pub struct ReportedTag {
+    /// The name without its schema.
+    pub table: String,
+    /// Such as `book:{book_id}`. The rows of an entity are `user:{id}`.
+    pub template: String,
+}
 
 /// A function that the writes of a table do not reach.
 #[derive(Debug, PartialEq)]
