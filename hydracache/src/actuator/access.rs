@@ -52,7 +52,8 @@ pub(super) fn present_token(request: &mut Parts) {
 /// Why a caller may not change anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Denied {
-    /// Nobody knows who asks. The status is 401. The page gets 403, which keeps the login of a browser, and asks for a token.
+    /// Nobody knows who asks. The status is 401. The page gets 403, which keeps the login of a browser, and
+    /// asks for a token.
     Unknown,
     /// The caller is known and not allowed to. The status is 403.
     Forbidden,

@@ -137,7 +137,8 @@ impl DiskTier {
     /// Sets how many bytes the files may take (default 1 GiB, at least 1 MiB). Each value counts in whole
     /// blocks of 4 KiB.
     ///
-    /// A full folder loses its expired values first, and then those whose files were not written or read for the longest time. A hit in memory does not count.
+    /// A full folder loses its expired values first, and then those whose files were not written or read for
+    /// the longest time. A hit in memory does not count.
     #[must_use]
     pub fn max_bytes(self, max_bytes: u64) -> Self {
         Self { max_bytes, ..self }
