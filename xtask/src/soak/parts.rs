@@ -137,7 +137,9 @@ const TIERS: &[Job] = &[
     Job::tests("deep recursions with each outcome in each place", "promises", &["table::deep_recursion"])
         .count("HYDRACACHE_ALL_CELLS", 1),
     Job::tests("random histories of entities in each place", "promises", &["entity_histories::"])
-        .count("HYDRACACHE_ENTITY_HISTORIES", 90),
+        .count("HYDRACACHE_ENTITY_HISTORIES", 170),
+    Job::tests("random histories of bulk calls", "promises", &["bulk_histories::"])
+        .count("HYDRACACHE_BULK_HISTORIES", 200),
     Job::tests("a long chain of dependent values", "second_tier", LONG_CHAIN),
     Job::tests("reads over a Redis that loses keys", "redis", &["race::reads_with"])
         .count("HYDRACACHE_TIER_READS", 100_000),
