@@ -54,7 +54,7 @@ jobs:
       - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
       - run: cargo xtask test --quick
       # A new compiler must not warn about generated code.
-      - run: .ci/check-packages
+      - run: .ci/check-packages readme
 
   other-systems:
     strategy:

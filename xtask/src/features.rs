@@ -8,15 +8,10 @@ use cargo_metadata::Package;
 
 use crate::workspace;
 
-/// The features that CI builds for each change, as `package/feature`. Each line is one call of cargo, so that
-/// the runtime is compiled once for it. No crate has more than one feature in a line.
-const MAIN_FEATURES: [&[&str]; 5] = [
-    &[],
-    &["hydracache/actuator", "hydracache-db/sqlx-postgres", "hydracache-cluster/http"],
-    &["hydracache/disk", "hydracache-db/diesel-sqlite", "hydracache-cluster/redis"],
-    &["hydracache-db/diesel-async-postgres", "hydracache-cluster/nats"],
-    &["hydracache/redis", "hydracache-db/sea-orm-sqlite"],
-];
+/// The features that CI builds for each change, as `package/feature`; the soak builds all. Each line is one call of
+/// cargo, so that the runtime is compiled once for it. No crate has more than one feature in a line.
+const MAIN_FEATURES: [&[&str]; 2] =
+    [&[], &["hydracache/actuator", "hydracache-db/sqlx-postgres", "hydracache-cluster/http"]];
 
 /// Runs `cargo check` without features, with the default features, and with each single feature.
 pub(crate) fn check_all() -> anyhow::Result<()> {

@@ -198,6 +198,8 @@ const fn timed(what: &'static str, program: &'static str, filters: &'static [&'s
 
 const BENCHMARKS: &[Job] = &[
     Job::xtask("the limits on instructions and on the size of a program", &["check-costs"]),
+    Job::xtask("the limits on code for each function", &["build-time", "--check"]),
+    Job::script("clippy on the benchmarks", &[".ci/lint-benchmarks"]),
     Job::tests("the harness of the benchmarks", "hydracache-benches", &[]),
     Job::tests("what the page on moving over says of other caches", "moving_over", &[]),
 ];
