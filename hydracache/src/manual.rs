@@ -32,5 +32,5 @@ pub mod reference {
 
 /// Running Redis, a cluster or a database with the cache, and upgrading.
 pub mod operations {
-    pages!(docs/operations: cluster, databases, redis, upgrading);
+    pages!(docs/operations: cluster, databases, older_releases, redis, upgrading);
 }
