@@ -8,8 +8,8 @@ use cargo_metadata::Package;
 
 use crate::workspace;
 
-/// The features that CI builds for each change, as `package/feature`; the soak builds all. Each line is one call of
-/// cargo, so that the runtime is compiled once for it. No crate has more than one feature in a line.
+/// The features that CI builds for each change, as `package/feature`; the soak builds all. Each line is one
+/// call of cargo, so that the runtime is compiled once for it. No crate has more than one feature in a line.
 const MAIN_FEATURES: [&[&str]; 2] =
     [&[], &["hydracache/actuator", "hydracache-db/sqlx-postgres", "hydracache-cluster/http"]];
 

@@ -194,3 +194,27 @@ fn a_packed_struct_is_still_an_entity() {
     let Packet(is_set, _) = Packet(true, 0.0);
     assert!(is_set && Packet::entity_tag(&1) == "packet:1");
 }
+
+#[derive(Serialize)]
+struct Locked(std::sync::Mutex<u8>);
+
+#[cached(skip(source), memory_only)]
+fn locked(source: &Arc<Locked>) -> LockedHandle {
+    LockedHandle(Arc::clone(source))
+}
+
+#[derive(Clone)]
+struct LockedHandle(Arc<Locked>);
+
+impl Serialize for LockedHandle {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Locked::serialize(&self.0, serializer)
+    }
+}
+
+#[hydracache::test(audit = false)]
+async fn the_search_for_hidden_rows_does_not_wait_for_a_lock_of_the_caller() {
+    let source = Arc::new(Locked(0.into()));
+    let _held = source.0.lock().unwrap();
+    assert!(Arc::ptr_eq(&locked(&source).0, &source));
+}

@@ -62,6 +62,26 @@ fn a_written_value_ends_with_what_a_load_of_another_key_has_read() {
 }
 
 #[cached]
+fn offer(id: u64) -> Option<u64> {
+    (id > 0).then(|| id * rate())
+}
+
+#[cache_put(offer(id))]
+fn create_offer(id: u64) -> Option<u64> {
+    Some(id * rate())
+}
+
+#[test]
+fn a_none_does_not_prove_that_the_function_reads_nothing() {
+    with_rate(|| {
+        offer(0);
+        create_offer(10);
+        set_rate(2);
+        assert_eq!(offer(10), Some(20));
+    });
+}
+
+#[cached]
 fn net(id: u64) -> u64 {
     id
 }

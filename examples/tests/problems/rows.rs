@@ -165,10 +165,23 @@ fn run_right_programs() {
     enum Visitor {
         Lodger(u64),
         Note(String),
+        Elsewhere(other::Lodger),
+    }
+    mod other {
+        #[derive(Debug, Clone)]
+        #[allow(dead_code, reason = "only `Debug` shows the parts")]
+        pub(super) struct Lodger {
+            pub(super) id: u64,
+            pub(super) hotel: u64,
+        }
     }
     #[cached]
-    fn names_alike() -> [Visitor; 2] {
-        [Visitor::Lodger(7), Visitor::Note("Lodger { id: 7 }".to_owned())]
+    fn names_alike() -> [Visitor; 3] {
+        [
+            Visitor::Lodger(7),
+            Visitor::Elsewhere(other::Lodger { id: 7, hotel: 1 }),
+            Visitor::Note("Lodger { id: 7 }".to_owned()),
+        ]
     }
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "room")]

@@ -1,7 +1,7 @@
 //! Random histories of bulk functions that return a list, compared with the program without a cache.
 //!
-//! A post has no comment, one or several, and calls repeat ids. `HYDRACACHE_BULK_HISTORIES` sets the number of
-//! histories for each place.
+//! A post has no comment, one or several, and calls repeat ids. `HYDRACACHE_BULK_HISTORIES` sets the number
+//! of histories for each place.
 
 use std::sync::{Arc, Mutex};
 

@@ -57,7 +57,7 @@ impl QueryOptions {
     pub(crate) fn list_hook<T: CacheValue>(&self) -> Option<ValueHook> {
         let shown_tags = self.shown_tags?;
         Some(ValueHook::of(move |list: &Vec<T>, overrides: &mut EntryOverrides| {
-            overrides.tags(shown_tags(list))
+            overrides.tags(shown_tags(list));
         }))
     }
 

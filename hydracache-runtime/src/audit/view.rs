@@ -33,16 +33,18 @@ impl View {
         Some(Self { tree, is_partial })
     }
 
-    /// Whether `Debug` has shown a struct with this name and, if given, this field. Without the field, it
-    /// could be the variant of an enum, as in `Owner::User(7)`.
-    pub(crate) fn has_struct(&self, name: &str, field: Option<&str>) -> bool {
-        let step = field.filter(|field| field.parse::<u8>().is_err()).map(|field| format!(".{field}"));
+    /// Whether `Debug` has shown a struct with this name and exactly these fields.
+    pub(crate) fn has_struct(&self, name: &str, fields: &[&str]) -> bool {
+        // The only field of a tuple struct has no step.
+        let is_field = |step: &str| fields.contains(&step.strip_prefix('.').unwrap_or("0"));
         let mut pending = vec![&self.tree];
         while let Some(tree) = pending.pop() {
             match tree {
                 Tree::Parts(own, parts) => {
-                    let has_field = |step: &String| parts.iter().any(|part| part.0 == *step);
-                    if own == name && step.as_ref().is_none_or(has_field) {
+                    if own == name
+                        && parts.len() == fields.len()
+                        && parts.iter().all(|(step, _)| is_field(step))
+                    {
                         return true;
                     }
                     pending.extend(parts.iter().map(|(_, part)| part));

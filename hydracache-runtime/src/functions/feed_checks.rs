@@ -35,7 +35,9 @@ impl FeedCheck {
     /// Brings the problems of `caches` up to date with the triggers that the database has now.
     pub fn run(&mut self, reported: Vec<ReportedTag>, caches: &[HydraCache]) {
         if !reported.is_empty() {
-            caches.iter().for_each(|cache| add_triggers(&cache.engine));
+            for cache in caches {
+                add_triggers(&cache.engine);
+            }
         }
         let installed = INSTALLED.get().map(|installed| &installed.runtime);
         let Some(runtime) = self.runtime.as_ref().or(installed).cloned() else { return };

@@ -1,11 +1,18 @@
 //! Looks for an entity in a value whose type hides it.
 
 use std::fmt::Debug;
+use std::sync::mpsc;
+use std::time::Duration;
 
 use crate::audit::View;
+use crate::base::sync::{Arc, start_thread};
+use crate::entry::Entry;
 use crate::entry::content::AnyValue;
-use crate::entry::encoding::struct_names;
+use crate::entry::encoding::structs_in;
 use crate::functions::entity::EntityDescriptor;
+
+/// How long one caller of a function waits for a value to show its parts.
+const PATIENCE: Duration = Duration::from_secs(1);
 
 /// How a value shows its parts.
 #[derive(Debug, Clone, Copy)]
@@ -22,10 +29,27 @@ impl ValueView {
         if first.is_some() { first } else { second }
     }
 
-    pub(super) fn parts_of(self, value: &AnyValue) -> Parts {
+    /// `None` if there are no threads, or if the value does not answer in time.
+    ///
+    /// The program may never call these traits itself, and they may take a lock that the caller holds. So
+    /// they run on another thread.
+    pub(super) fn parts_of(self, entry: &Arc<Entry>) -> Option<Parts> {
+        let entry = Arc::clone(entry);
+        let (sender, receiver) = mpsc::channel();
+        let work = move || {
+            let parts = self.read(entry.stored.value());
+            // Before the caller goes on, so that this thread does not keep the value alive.
+            drop(entry);
+            drop(sender.send(parts));
+        };
+        start_thread("hydracache-rows", Box::new(work)).ok()?;
+        receiver.recv_timeout(PATIENCE).ok()
+    }
+
+    fn read(self, value: &AnyValue) -> Parts {
         match self {
             Self::Printed(printed) => Parts::Printed(View::printed(printed(value))),
-            Self::Serialized(serialized) => Parts::Structs(struct_names(serialized(value))),
+            Self::Serialized(serialized) => Parts::Structs(structs_in(serialized(value))),
         }
     }
 }
@@ -34,16 +58,18 @@ impl ValueView {
 pub(super) enum Parts {
     /// `None` if the text is too large, or `Debug` has panicked.
     Printed(Option<View>),
-    Structs(Vec<&'static str>),
+    /// Each with the number of its fields.
+    Structs(Vec<(&'static str, usize)>),
 }
 
 impl Parts {
+    /// Another type may have the same name, so the fields must fit too.
     pub(super) fn contain(&self, entity: &EntityDescriptor) -> bool {
+        let name = entity.type_name();
+        let fields = entity.facts.fields;
         match self {
-            Self::Printed(view) => {
-                view.as_ref().is_some_and(|view| view.has_struct(entity.type_name(), entity.id_field()))
-            }
-            Self::Structs(names) => names.contains(&entity.type_name()),
+            Self::Printed(view) => view.as_ref().is_some_and(|view| view.has_struct(name, fields)),
+            Self::Structs(structs) => structs.contains(&(name, fields.len())),
         }
     }
 }

@@ -40,9 +40,9 @@ impl Reach {
             (Some(entity), _) if has_arguments && by.ended.are_mostly_of_other_rows() => {
                 Self::any_row(entity, site)
             }
-            (Some(_), _) => exact,
+
             (None, Some(entity)) if has_arguments => Self::any_row(entity, site),
-            (None, Some(_)) => exact,
+            (Some(_), _) | (None, Some(_)) => exact,
             (None, None) if by.target.contains(':') && !by.ended.are_several_for_each_write() => exact,
             (None, None) => Self::SharedTag,
         }

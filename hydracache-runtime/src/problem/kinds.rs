@@ -55,7 +55,7 @@ kinds! {
 
     ConstantKey => "constant_key", OldValues,
         "calls with different arguments share one entry",
-        "Write the key itself, not its type, as in `key = \"{request.path}\"`. Put an argument that does not \
+        "Name the data in the key, as in `key = \"{request.path}\"`. Put an argument that does not \
          change the result into `skip(..)`";
 
     LiteralPlaceholder => "literal_placeholder", OldValues,
@@ -150,7 +150,7 @@ kinds! {
     AbsenceInTier => "absence_in_tier", Loads,
         "with a second tier, each tag that is invalidated ends a `None` or an empty list",
         "State the tag of the id if the function returns the one row with that id. For another lookup, a list or a \
-         page, state the tag with `*`, in place of `entity_tags`";
+         page, state only the tag with `*`";
 
     Followed => "owner_not_asked", Loads,
         "each node loads the key by itself",

@@ -1,5 +1,5 @@
-//! Writes samples of records with entities inside entities, and with a tag such as `cook:*`. Up to `c446e556`,
-//! they lack the markers of those rows.
+//! Writes samples of records with entities inside entities, and with a tag such as `cook:*`. Up to
+//! `c446e556`, they lack the markers of those rows.
 
 use std::path::Path;
 

@@ -77,8 +77,9 @@ impl Connector {
 
     /// Changes markers, on a new connection if the present one is lost. Changing them twice does no harm.
     ///
-    /// Servers close idle connections, and a host may freeze the process as soon as the write has returned. So
-    /// the change cannot be left to a later attempt. During an outage, it waits for one attempt to connect.
+    /// Servers close idle connections, and a host may freeze the process as soon as the write has returned.
+    /// So the change cannot be left to a later attempt. During an outage, it waits for one attempt to
+    /// connect.
     pub(super) async fn change<T, F>(&self, change: impl Fn(Arc<Session>) -> F) -> CacheResult<T>
     where
         F: Future<Output = Result<T, String>>,

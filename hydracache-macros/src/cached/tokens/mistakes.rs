@@ -77,8 +77,8 @@ impl Expansion<'_> {
     }
 }
 
-/// The item for the first of the expressions that contains a placeholder as plain text. `variables` are in scope
-/// besides the arguments.
+/// The item for the first of the expressions that contains a placeholder as plain text. `variables` are in
+/// scope besides the arguments.
 pub(crate) fn literal_placeholder<'a>(
     signature: &Signature,
     expressions: impl IntoIterator<Item = &'a Expr>,

@@ -46,8 +46,8 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
         self.state.as_ref().is_some_and(|state| matches!(*state.lock(), State::Bypassing(_)))
     }
 
-    /// The rows that the cache may see. `None` if a key has several: then the query must never return, so that
-    /// nothing is stored or shared, and [`watch`](Self::watch) ends the load.
+    /// The rows that the cache may see. `None` if a key has several: then the query must never return, so
+    /// that nothing is stored or shared, and [`watch`](Self::watch) ends the load.
     pub(super) fn admit(&self, rows: Vec<(K, V)>) -> Option<Vec<(K, V)>> {
         let Some(state) = &self.state else { return Some(rows) };
         if self.bypasses() {

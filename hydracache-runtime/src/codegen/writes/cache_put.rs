@@ -223,7 +223,7 @@ impl<V> CachePutGuard<V> {
 fn may_be_made_of_others(site: &'static CallSite, body: Option<&Arc<Write>>) -> bool {
     let of_loads =
         with_function(site, |state| state?.known_counters()?.loaded_values.any_is_made_of_others());
-    of_loads.unwrap_or_else(|| body.is_some_and(|body| body.has_read()))
+    of_loads.unwrap_or_else(|| !site.is_independent() && body.is_some_and(|body| body.has_read()))
 }
 
 /// Removes the key of a write that may still happen.

@@ -75,10 +75,10 @@ impl State {
 
     /// Asks for a pass now.
     pub(in crate::engine) fn hurry(&self) {
-        if !self.is_urgent.swap(true, Ordering::AcqRel) {
-            if let Some(thread) = THREAD.lock().as_ref() {
-                thread.unpark();
-            }
+        if !self.is_urgent.swap(true, Ordering::AcqRel)
+            && let Some(thread) = THREAD.lock().as_ref()
+        {
+            thread.unpark();
         }
     }
 

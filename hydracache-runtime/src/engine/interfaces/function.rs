@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use crate::entry::content::AnyValue;
+use crate::base::sync::Arc;
+use crate::entry::Entry;
 use crate::key::tag::Tag;
 use crate::problem::Problems;
 
@@ -21,7 +22,7 @@ pub(crate) trait Function: fmt::Debug + fmt::Display + Sync {
     fn tags_of_absence(&self, stated: &[Tag]) -> Option<Vec<Tag>>;
 
     /// Reports the rows whose writes do not reach a value, which is made of no other cached value.
-    fn check_rows(&self, value: &AnyValue);
+    fn check_rows(&self, entry: &Arc<Entry>);
 
     /// Whether no statement of its body runs before its future is polled.
     fn is_lazy(&self) -> bool;

@@ -43,8 +43,8 @@ pub(super) fn omitted_fields(value: &dyn erased_serde::Serialize) -> Vec<Name> {
     lists.omitted.unwrap_or_default().into_inner()
 }
 
-/// The names of the structs in a value, as far as it can be serialized.
-pub(crate) fn struct_names(value: &dyn erased_serde::Serialize) -> Vec<Name> {
+/// The name and the number of fields of each struct in a value, as far as it can be serialized.
+pub(crate) fn structs_in(value: &dyn erased_serde::Serialize) -> Vec<(Name, usize)> {
     let lists = Lists { structs: Some(RefCell::default()), ..Lists::default() };
     drop(without_panic(&mut || lists.hash(value).map(drop)));
     lists.structs.unwrap_or_default().into_inner()
@@ -69,15 +69,15 @@ struct Lists {
     skipped: Cell<Option<u64>>,
     /// Set if the caller wants the [`omitted_fields`].
     omitted: Option<RefCell<Vec<Name>>>,
-    /// Set if the caller wants the [`struct_names`].
-    structs: Option<RefCell<Vec<Name>>>,
+    /// Set if the caller wants the [`structs_in`] a value.
+    structs: Option<RefCell<Vec<(Name, usize)>>>,
 }
 
-fn add_once(names: Option<&RefCell<Vec<Name>>>, name: Name) {
-    if let Some(all) = names
-        && !all.borrow().contains(&name)
+fn add_once<T: PartialEq>(list: Option<&RefCell<Vec<T>>>, item: T) {
+    if let Some(all) = list
+        && !all.borrow().contains(&item)
     {
-        all.borrow_mut().push(name);
+        all.borrow_mut().push(item);
     }
 }
 
@@ -223,7 +223,7 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: Name, value: &T) -> Hashed {
-        add_once(self.lists.structs.as_ref(), name);
+        add_once(self.lists.structs.as_ref(), (name, 1));
         self.with(name).around(value)
     }
 
@@ -249,8 +249,8 @@ impl<'a> ser::Serializer for Shape<'a> {
         Ok(self.with("tuple"))
     }
 
-    fn serialize_tuple_struct(self, name: Name, _: usize) -> Begun<'a> {
-        add_once(self.lists.structs.as_ref(), name);
+    fn serialize_tuple_struct(self, name: Name, fields: usize) -> Begun<'a> {
+        add_once(self.lists.structs.as_ref(), (name, fields));
         Ok(self.with(name))
     }
 
@@ -262,8 +262,8 @@ impl<'a> ser::Serializer for Shape<'a> {
         Ok(self.with("map"))
     }
 
-    fn serialize_struct(self, name: Name, _: usize) -> Begun<'a> {
-        add_once(self.lists.structs.as_ref(), name);
+    fn serialize_struct(self, name: Name, fields: usize) -> Begun<'a> {
+        add_once(self.lists.structs.as_ref(), (name, fields));
         Ok(self.with(name))
     }
 

@@ -8,7 +8,8 @@ use std::fmt;
 
 pub use self::containers::Entities;
 use self::shown::Walk;
-use crate::entry::content::AnyValue;
+use crate::base::sync::Arc;
+use crate::entry::Entry;
 use crate::functions::source_location::source_location;
 use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
@@ -167,8 +168,8 @@ pub struct EntityDescriptor {
     pub(super) facts: EntityFacts,
     /// Pointers, so that a program without entities does not link their checks.
     pub(super) check_writes: fn(&Problems),
-    /// Takes the position of a function in the registry, and one of its values.
-    pub(super) check_value: fn(usize, &AnyValue),
+    /// Takes the position of a function in the registry, and the entry of one of its values.
+    pub(super) check_value: fn(usize, &Arc<Entry>),
 }
 
 /// The compile-time facts about an entity, written by the derive.
@@ -184,6 +185,8 @@ pub struct EntityFacts {
     pub id_column: Option<&'static str>,
     pub tenant_column: Option<&'static str>,
     pub tags: &'static [&'static str],
+    /// The names of the fields of a struct, or their positions. Empty for an enum.
+    pub fields: &'static [&'static str],
     pub type_name: &'static str,
     pub package: &'static str,
     pub module: &'static str,

@@ -1,6 +1,7 @@
 //! Tags such as `usr:*` that reach less than their author expects.
 
 use super::{report, writes};
+use crate::engine::collection_of_any_row;
 use crate::functions::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::submitted;
@@ -8,7 +9,7 @@ use crate::functions::suggestion::did_you_mean;
 use crate::functions::tag_template::TagTemplate;
 use crate::problem::{ProblemKind, Problems};
 
-pub(super) fn check(problems: &Problems) {
+pub(super) fn check_reads(problems: &Problems) {
     let entities = submitted::entities();
     for site in submitted::functions() {
         for name in site.entities_of_any_row() {
@@ -17,18 +18,34 @@ pub(super) fn check(problems: &Problems) {
             }
         }
     }
-    for entity in entities.iter().filter(|entity| lacks_collection(entity, &entities)) {
-        let tag = format!("{}:*", entity.entity());
-        for write in writes().filter(|write| write.tags().any(|named| named == tag)) {
-            let message = format!(
-                "{} invalidates `{tag}`, which reaches single rows only through their collection; add a `collection` to \
-                 the derive of `{}`",
-                write.0[0],
-                entity.type_name(),
-            );
-            report(problems, ProblemKind::UnknownTag, write.0[0].function(), &message);
+}
+
+/// On a write, `user:*` reaches the tag of a single user only through the collection of a derived entity.
+pub(super) fn check_writes(problems: &Problems) {
+    for write in writes() {
+        for tag in write.tags() {
+            let Some(name) = tag.strip_suffix(":*") else { continue };
+            if collection_of_any_row(tag).is_none() && is_only_on_single_rows(name) {
+                let message = format!(
+                    "{} invalidates `{tag}`, which does not reach the tags of single rows; give a derived `{name}` a \
+                     `collection`, or name the functions with `all(..)`",
+                    write.0[0],
+                );
+                report(problems, ProblemKind::UnknownTag, write.0[0].function(), &message);
+            }
         }
     }
+}
+
+/// A program whose reads state `name:*` uses that tag as its own.
+fn is_only_on_single_rows(name: &str) -> bool {
+    let has_row = |site: &&CallSite| {
+        let is_of_row = |tag: &str| tag.strip_prefix(name).is_some_and(|rest| rest.starts_with(":{"));
+        site.entity().is_some_and(|own| own.name == name) || site.stated_tags().any(is_of_row)
+    };
+    let is_stated = |site: &&CallSite| site.entities_of_any_row().any(|stated| stated == name);
+    let functions = submitted::functions();
+    functions.iter().any(has_row) && !functions.iter().any(is_stated)
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
@@ -49,12 +66,4 @@ fn misspelled(site: &CallSite, name: &str, entities: &[&EntityDescriptor]) -> Op
 
 fn has_tag(entity: &EntityDescriptor, wanted: &TagTemplate) -> bool {
     entity.tags().iter().any(|tag| TagTemplate::new(tag).meets(wanted))
-}
-
-/// Several types may be views of one entity. A program whose reads state the tag uses it as its own.
-fn lacks_collection(entity: &EntityDescriptor, all: &[&EntityDescriptor]) -> bool {
-    let name = entity.entity();
-    let has_collection = all.iter().any(|view| view.entity() == name && view.collection().is_some());
-    let is_stated = submitted::functions().iter().any(|site| site.entities_of_any_row().any(|it| it == name));
-    !has_collection && !is_stated
 }

@@ -64,6 +64,7 @@ impl EntityDescriptor {
 
 /// The checks at the start.
 pub(super) fn check(problems: &Problems) {
+    any_row::check_writes(problems);
     if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next() {
         (any.check_writes)(problems);
     }
@@ -77,7 +78,7 @@ fn check_all_writes(problems: &Problems) {
             }
         }
     }
-    any_row::check(problems);
+    any_row::check_reads(problems);
 }
 
 fn report(problems: &Problems, kind: ProblemKind, subject: &str, message: &str) {

@@ -1,9 +1,11 @@
 //! Values that depend on rows, although the writes of those rows do not reach them.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{LazyLock, OnceLock};
 
 use super::{Write, report, writes};
-use crate::entry::content::AnyValue;
+use crate::base::sync::Arc;
+use crate::entry::Entry;
 use crate::functions::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
@@ -19,21 +21,31 @@ struct Suspect {
     write: Option<String>,
 }
 
-/// For each function of the registry. They are found at its first value.
-static SUSPECTS: LazyLock<Vec<OnceLock<Box<[Suspect]>>>> =
+/// What the values of one function are searched for.
+struct Search {
+    suspects: Box<[Suspect]>,
+    /// A value has not shown its parts in time, so no further caller waits for one.
+    is_given_up: AtomicBool,
+}
+
+/// For each function of the registry. They begin at its first value.
+static SEARCHES: LazyLock<Vec<OnceLock<Search>>> =
     LazyLock::new(|| submitted::functions().iter().map(|_| OnceLock::new()).collect());
 
 /// Checks a value of the function at this position, which is made of no other cached value.
-pub(super) fn check(position: usize, value: &AnyValue) {
+pub(super) fn check(position: usize, entry: &Arc<Entry>) {
     let site = submitted::functions()[position];
-    let suspects = SUSPECTS[position].get_or_init(|| check_signature(site));
+    let search = SEARCHES[position]
+        .get_or_init(|| Search { suspects: check_signature(site), is_given_up: false.into() });
     // The view runs code of the user, so a function that all writes reach is left alone.
-    if suspects.is_empty() {
+    if search.suspects.is_empty() || search.is_given_up.load(Ordering::Relaxed) {
         return;
     }
     let Some(view) = site.facts.view else { return };
-    let parts = view.parts_of(value);
-    for suspect in suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
+    let Some(parts) = view.parts_of(entry) else {
+        return search.is_given_up.store(true, Ordering::Relaxed);
+    };
+    for suspect in search.suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
         report_hidden(site, suspect);
     }
 }
@@ -49,7 +61,7 @@ fn check_signature(site: &CallSite) -> Box<[Suspect]> {
         read.check_lists(entity);
         match read.suspect(entity) {
             Some(suspect) if site.entity().is_none() && site.has_in_its_type(entity) => {
-                report_hidden(site, &suspect)
+                report_hidden(site, &suspect);
             }
             suspect => {
                 read.check_summary(entity);

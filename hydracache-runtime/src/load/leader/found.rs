@@ -140,7 +140,7 @@ impl Leader {
         described: Described,
         found: RemoteValue,
     ) -> (Arc<Entry>, bool) {
-        let (Described { mut spec, wanted, lacks_tags }, claim) = (described, &self.claim);
+        let (Described { mut spec, wanted, lacks_tags, .. }, claim) = (described, &self.claim);
         (found.limit)(claim, &mut spec, false);
         let built = self.user_code(|| {
             claim.engine.entry(claim.key.as_key(), value, claim.stamp_of_older_value(), &mut spec)
