@@ -138,9 +138,9 @@ pub(crate) async fn wide_write_of_shown_rows(cured: bool) -> Runtime {
     let runtime = installed(local());
     dish();
     if cured {
-        hire(2)
+        hire(2);
     } else {
-        planted_hire(2)
+        planted_hire(2);
     }
     assert_eq!(dish::peek().is_some(), cured);
     runtime

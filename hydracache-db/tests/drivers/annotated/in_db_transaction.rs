@@ -5,6 +5,11 @@
     feature = "diesel-sqlite",
     feature = "diesel-async-postgres"
 ))]
+#![allow(
+    clippy::used_underscore_binding,
+    clippy::no_effect_underscore_binding,
+    reason = "the attributes ask unused connections"
+)]
 
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 

@@ -41,6 +41,7 @@ fn album_length(album: i32) -> u32 {
 }
 
 #[cached(tags = ["album:{album}"])]
+#[allow(clippy::unnecessary_wraps, reason = "it stands for a lookup")]
 fn last_track(album: i32) -> Option<Track> {
     Some(Track { id: 1, album_id: album })
 }
