@@ -37,7 +37,7 @@ impl ValueView {
         let entry = Arc::clone(entry);
         let (sender, receiver) = mpsc::channel();
         let work = move || {
-            let parts = self.read(entry.stored.value());
+            let parts = self.read(entry.value());
             // Before the caller goes on, so that this thread does not keep the value alive.
             drop(entry);
             drop(sender.send(parts));

@@ -43,7 +43,7 @@ fn is_only_on_single_rows(name: &str) -> bool {
         let is_of_row = |tag: &str| tag.strip_prefix(name).is_some_and(|rest| rest.starts_with(":{"));
         site.entity().is_some_and(|own| own.name == name) || site.stated_tags().any(is_of_row)
     };
-    let is_stated = |site: &&CallSite| site.entities_of_any_row().any(|stated| stated == name);
+    let is_stated = |site: &&CallSite| site.entities_of_any_row().contains(&name);
     let functions = submitted::functions();
     functions.iter().any(has_row) && !functions.iter().any(is_stated)
 }

@@ -101,13 +101,9 @@ impl<'a> Read<'a> {
     /// A function with tags of its own is right as long as each write of a row also names one of them.
     fn suspect(&self, entity: &'static EntityDescriptor) -> Option<Suspect> {
         let write = self.missing_write(entity);
-        let is_never_reached = self.reaching.is_empty() && !self.has_tags();
+        let is_never_reached = self.reaching.is_empty() && !self.site.has_tags();
         let is_suspect = !self.finds(entity) && (write.is_some() || is_never_reached);
         is_suspect.then(|| Suspect { entity, write: write.map(|write| write.0[0].to_string()) })
-    }
-
-    fn has_tags(&self) -> bool {
-        self.site.stated_tags().next().is_some() || self.site.entity().is_some()
     }
 
     /// A function such as a count has the tag of the collection, although the writes name only rows.

@@ -21,7 +21,7 @@ enum Need {
 }
 
 fn need_of(site: &CallSite, entity: &EntityDescriptor, collection: &str) -> Need {
-    if site.entities_of_any_row().any(|name| name == entity.entity()) {
+    if site.entities_of_any_row().contains(&entity.entity()) {
         return Need::Nothing;
     }
     let stated = || site.stated_tags().filter(|tag| !shorthand::is_shorthand(tag));
@@ -50,7 +50,7 @@ fn has_single_rows(site: &CallSite, entity: &EntityDescriptor, collection: &str)
         return matches!(need, Need::OwnRow | Need::Unknown);
     }
     let shows_rows = site.shown_fields().iter().any(|field| field.entity == entity.entity());
-    let takes_any_row = site.entities_of_any_row().any(|name| name == entity.entity());
+    let takes_any_row = site.entities_of_any_row().contains(&entity.entity());
     shows_rows && !takes_any_row && need != Need::Invalidation
 }
 

@@ -28,6 +28,7 @@ pub(crate) fn is_shorthand(tag: &str) -> bool {
 /// `user` for `user:*`, also in the namespace of a `DbCache`.
 ///
 /// Only the first segment of a tag is followed, so `shop:7:order:*` means `shop:*`.
+#[inline(never)]
 pub(crate) fn entity_of_any_row(tag: &str) -> Option<&str> {
     let start = tag.strip_suffix(ANY_ID)?;
     let name = in_db(start).unwrap_or(start).split(':').next()?;
@@ -61,7 +62,7 @@ pub(super) fn expand(tags: &[Tag]) -> Vec<Tag> {
         }
         all.push(tag.clone());
         if let Some(entity) = entity_of_any_row(tag.as_str()) {
-            all.extend(Implied::named(entity).tags_of_any_row());
+            all.append(&mut Implied::named(entity).tags_of_any_row());
         }
     }
     all

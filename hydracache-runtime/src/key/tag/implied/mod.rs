@@ -72,11 +72,13 @@ impl Implied {
     }
 
     /// The entity of the tag `name:*`. From now on, the invalidations of its rows end its implied tags.
+    #[inline(never)]
     pub(crate) fn named(name: &str) -> &'static Self {
         entities().find(|one| one.is_named(name)).unwrap_or_else(|| learned::learn(name))
     }
 
     /// `name` may be escaped, as in a tag.
+    #[inline(never)]
     pub(crate) fn is_named(&self, name: &str) -> bool {
         self.start_of_ids.strip_suffix(':') == Some(&forms::plain(name))
     }
@@ -84,9 +86,11 @@ impl Implied {
     /// The tags that a list needs so that any row can enter it. On a second tier, writers before 0.1.16
     /// change only the first.
     pub(crate) fn tags_of_open_list(&self) -> Vec<Tag> {
-        let of_lists =
-            self.collection.map(|collection| [ANY_DB, list_tag(collection).as_str()].concat().into());
-        of_lists.into_iter().chain([self.any_row.clone()]).collect()
+        let any_row = self.any_row.clone();
+        match self.collection {
+            Some(collection) => vec![[ANY_DB, list_tag(collection).as_str()].concat().into(), any_row],
+            None => vec![any_row],
+        }
     }
 
     /// What `user:*` stands for.
@@ -96,7 +100,11 @@ impl Implied {
             // marker for it. But the marker of an absence is made of the epochs, which every writer changes.
             return vec![self.absence.clone()];
         }
-        self.collection.map(Tag::from).into_iter().chain(self.tags_of_open_list()).collect()
+        let mut all = self.tags_of_open_list();
+        if let Some(collection) = self.collection {
+            all.push(collection.into());
+        }
+        all
     }
 
     /// The entity whose absence a tag stands for.
@@ -124,7 +132,9 @@ pub(crate) fn typed() -> &'static [Implied] {
 }
 
 fn entities() -> impl Iterator<Item = &'static Implied> {
-    typed().iter().chain(learned::all())
+    let (mut typed, mut learned) = (typed().iter(), learned::all());
+    // A `chain` would compile the body of each loop twice.
+    std::iter::from_fn(move || typed.next().or_else(|| learned.next()))
 }
 
 /// The tag of the lists of a collection. No escaped name begins like it.
