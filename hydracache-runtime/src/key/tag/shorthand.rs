@@ -6,7 +6,7 @@
 //! | `user:*` | that tag, and [those that the write of any user ends](Implied::tags_of_any_row) |
 //! | a *shown* tag, of a row inside an entity | the tag itself. The reserved form exists so that a write with `entity_tags` leaves such rows alone |
 
-use foldhash::HashSet;
+use std::collections::HashSet;
 
 use super::implied::Implied;
 use super::{Tag, in_db, is_internal};
@@ -87,7 +87,7 @@ fn widened(tag: Tag) -> Tag {
 }
 
 fn without_repeated_shorthands(tags: impl Iterator<Item = Tag>) -> Vec<Tag> {
-    let mut seen = HashSet::default();
+    let mut seen = HashSet::new();
     tags.filter(|tag| !is_shorthand(tag.as_str()) || seen.insert(tag.clone())).collect()
 }
 
