@@ -1,7 +1,7 @@
 //! Looks for an entity in a value whose type hides it.
 
 use std::fmt::Debug;
-use std::sync::mpsc;
+use std::sync::{Condvar, Mutex};
 use std::time::Duration;
 
 use crate::audit::View;
@@ -35,15 +35,23 @@ impl ValueView {
     /// they run on another thread.
     pub(super) fn parts_of(self, entry: &Arc<Entry>) -> Option<Parts> {
         let entry = Arc::clone(entry);
-        let (sender, receiver) = mpsc::channel();
+        // A channel would park the caller, and could swallow the wake-up of an executor that parks too.
+        let answer = Arc::new((Mutex::new(None), Condvar::new()));
+        let of_thread = Arc::clone(&answer);
         let work = move || {
             let parts = self.read(entry.value());
             // Before the caller goes on, so that this thread does not keep the value alive.
             drop(entry);
-            drop(sender.send(parts));
+            if let Ok(mut slot) = of_thread.0.lock() {
+                *slot = Some(parts);
+            }
+            of_thread.1.notify_one();
         };
         start_thread("hydracache-rows", Box::new(work)).ok()?;
-        receiver.recv_timeout(PATIENCE).ok()
+        let (slot, is_filled) = &*answer;
+        let (mut slot, _) =
+            is_filled.wait_timeout_while(slot.lock().ok()?, PATIENCE, |slot| slot.is_none()).ok()?;
+        slot.take()
     }
 
     fn read(self, value: &AnyValue) -> Parts {
