@@ -7,6 +7,7 @@ mod invalidations;
 mod outside;
 
 use std::fmt;
+use std::marker::PhantomData;
 use std::ops::{Deref, DerefMut};
 
 use hydracache_runtime::db_support::{OpenTransaction, adoptable, read_stamp};
@@ -49,6 +50,8 @@ pub struct DbTransaction<X> {
     transaction: Box<X>,
     fills: Fills,
     detached_commit: Option<DetachedCommit<X>>,
+    /// `Unpin` follows `X`, so that the box is no promise.
+    unboxed: PhantomData<X>,
 }
 
 impl DbCache {
@@ -70,6 +73,7 @@ impl DbCache {
             transaction,
             fills: Fills { cache: self.cache().clone(), since, list: Vec::new() },
             detached_commit: B::DETACHED_COMMIT,
+            unboxed: PhantomData,
         })
     }
 }
@@ -112,7 +116,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
             }
             return Err(error);
         }
-        let Self { open, invalidations, transaction, fills, detached_commit } = self;
+        let Self { open, invalidations, transaction, fills, detached_commit, .. } = self;
         drop(open);
         let cache = invalidations.db().cache().clone();
         let after = AfterCommit { pending: invalidations.into_pending_commit(), fills };
