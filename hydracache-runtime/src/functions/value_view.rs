@@ -24,11 +24,6 @@ pub enum ValueView {
 }
 
 impl ValueView {
-    /// The first of two answers of a probe. Only its code is compiled.
-    pub const fn either(first: Option<Self>, second: Option<Self>) -> Option<Self> {
-        if first.is_some() { first } else { second }
-    }
-
     /// `None` if there are no threads, or if the value does not answer in time.
     ///
     /// The program may never call these traits itself, and they may take a lock that the caller holds. So

@@ -216,6 +216,11 @@ impl<E> ErrorProbe<E> {
     }
 }
 
+/// A probe for `E`, in the few tokens that each cached function can afford.
+pub const fn error_probe<E>() -> ErrorProbe<E> {
+    ErrorProbe::new()
+}
+
 #[allow(clippy::unnecessary_wraps, reason = "the signature of `Sharing::share`")]
 fn share_clone<E: Clone + Send + Sync + 'static>(error: &E) -> Option<SharedError> {
     Some(Arc::new(error.clone()))

@@ -113,6 +113,11 @@ impl<T: ?Sized> CannotPrint for &Printed<'_, T> {}
 #[derive(Debug)]
 pub struct Keeping<F>(pub PhantomData<F>);
 
+/// The probe behind the reference that method resolution starts from.
+pub const fn keeping<'a, F>() -> &'a Keeping<F> {
+    &Keeping(PhantomData)
+}
+
 /// `fn(&T)` for a `T` without an elided lifetime.
 pub trait OfOneType {
     /// The `T`.

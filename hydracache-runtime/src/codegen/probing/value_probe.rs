@@ -73,6 +73,11 @@ impl<V: Serialize + 'static> ValueProbe<V> {
     pub const SERIALIZED: Option<ValueView> = Some(ValueView::Serialized(serializable::<V>));
 }
 
+/// The first view that the value has. Only its code is compiled.
+pub const fn view(printed: Option<ValueView>, serialized: Option<ValueView>) -> Option<ValueView> {
+    if printed.is_some() { printed } else { serialized }
+}
+
 /// A `Result` that a generic function may store whole, because earlier releases did.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` would be cached with its errors",
