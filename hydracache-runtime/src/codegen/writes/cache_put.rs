@@ -219,7 +219,7 @@ impl<V> CachePutGuard<V> {
 /// Whether the function reads other cached values. A loaded value ends with them, but a written one would
 /// not.
 ///
-/// Until this process has a value of the function, the body of the write stands in for its loader.
+/// Before this process has a value of the function, the cached reads of the write decide instead.
 fn may_be_made_of_others(site: &'static CallSite, body: Option<&Arc<Write>>) -> bool {
     let of_loads =
         with_function(site, |state| state?.known_counters()?.loaded_values.any_is_made_of_others());
