@@ -5,12 +5,12 @@ use std::sync::Weak;
 
 use super::{Audit, AuditReport, Auditor, Mode, Suspect, open_writes};
 use crate::base::sync::{Arc, PlainMutex};
+use crate::dependency::Kind;
 use crate::engine::Scope;
 use crate::engine::{Engine, Initiator, Target, Write, Writes};
 use crate::entry::Entry;
 use crate::key::tag::implied;
 use crate::key::without_version;
-use crate::nested::Kind;
 use crate::observe::observe;
 use crate::sharing::has_follower;
 

@@ -5,7 +5,7 @@ use std::future::Future;
 
 use crate::audit::Audit;
 use crate::functions::auditing;
-use crate::functions::call_site::Facts;
+use crate::functions::descriptors::call_site::Facts;
 use crate::functions::runtime::Runtime;
 use crate::key::KeyBuf;
 use crate::key::tag::Tag;

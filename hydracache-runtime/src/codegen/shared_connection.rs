@@ -5,7 +5,7 @@ use std::any::type_name;
 use super::connection::connection_types::ConnectionType;
 use super::connection::transaction::TransactionState;
 use super::reads::locate::report_undecided;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::variant_of;
 
 /// An argument. A method call on two references takes the first [`AskShared`] that applies.

@@ -5,7 +5,7 @@
 use std::any::{type_name, type_name_of_val};
 
 use super::connection::connection_types::ConnectionType;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{KeyBuf, Through, type_arguments};
 
 /// Writes a type parameter, as a segment.

@@ -3,7 +3,7 @@
 //! A value is *provisional* if its load began less than `lag` after a change of its key, tags, function,
 //! cache or dependencies, unless [`choose_source`] has given its loader the primary.
 //!
-//! 1. **Each cache remembers when its names last changed**, see `nested/recent_changes.rs`. With a second
+//! 1. **Each cache remembers when its names last changed**, see `dependency/recent_changes.rs`. With a second
 //!    tier the markers tell that too, because the tier reports only those that this process has read.
 //! 2. **A provisional value ends `lag` after the first such change.** That is a limit of use and no expiry,
 //!    so no stale window follows it. It is in the [`Near`](crate::lease::Near) of the entry, and so passes to
@@ -17,9 +17,9 @@ use super::context::frame;
 use super::{Claim, Engine, EntrySpec, SourceChoice};
 use crate::base::sync::Arc;
 use crate::base::time::clock::{Clock, Tick, nanos};
+use crate::dependency::{Changed, Kind};
 use crate::key::tag::EntryTags;
 use crate::lease::{Marker, SeenMarkers};
-use crate::nested::{Changed, Kind};
 use crate::problem::{ProblemKind, report};
 
 /// Only two changes of a name are known. If both are recent, an earlier one may be missing too, and its lag

@@ -9,9 +9,9 @@ use super::holders::Holders;
 use super::{Entry, Extras, Rare, StoredBy, Unfinished};
 use crate::base::sync::{Arc, AtomicU64};
 use crate::base::time::clock::Tick;
+use crate::dependency::Dependencies;
 use crate::key::tag::EntryTags;
 use crate::lease::Near;
-use crate::nested::Dependencies;
 
 /// The fields of an [`Entry`] besides its value.
 #[derive(Debug)]

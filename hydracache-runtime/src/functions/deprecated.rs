@@ -2,7 +2,7 @@
 
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::invalidation::receipt::WriteReceipt;
 
 /// The former name of [`WriteReceipt`].

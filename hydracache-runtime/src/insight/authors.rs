@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::engine::Scope;
-use crate::functions::invalidator::Invalidator;
-use crate::functions::submitted;
+use crate::functions::descriptors::invalidator::Invalidator;
+use crate::functions::registry::submitted;
 use crate::observe::journal::Author;
 
 /// A place in the source code that invalidates.

@@ -15,7 +15,7 @@ use super::{Insight, Watched};
 use crate::base::time::clock::Tick;
 use crate::engine::RunningLoad;
 use crate::event::{CacheDiagnostics, CacheStats, MissReason};
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::observe::Missed;
 use crate::observe::observe;
 

@@ -8,7 +8,7 @@ use super::Insight;
 use super::authors::{AuthorReport, scope_name};
 use super::numbers::unix_millis;
 use crate::engine::Scope;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::observe::journal::{self, Happened, JournalEvent};
 
 /// One event, for a stream.

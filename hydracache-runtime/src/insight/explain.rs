@@ -14,7 +14,7 @@ use crate::engine::Scope;
 use crate::engine::{Engine, EntryState, RunningLoad};
 use crate::entry::{EntryFacts, StoredBy};
 use crate::event::MissReason;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::tag::{forms, implied};
 use crate::key::zones::without_zones;
 use crate::key::{KeyRef, covers};

@@ -17,8 +17,8 @@ use super::totals::Totals;
 use super::{Insight, Mark};
 use crate::base::time::text::read_duration;
 use crate::event::MissReason;
-use crate::functions::call_site::CallSite;
-use crate::functions::loader::loaders;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::loader::loaders;
 
 /// The number of points of the small plot in each row.
 const RATIOS: usize = 30;

@@ -5,12 +5,12 @@ use serde::Serialize;
 
 use super::Insight;
 use super::authors::name_of;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::invalidator::Invalidator;
+use crate::functions::descriptors::loader::loaders;
+use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::invalidator::Invalidator;
-use crate::functions::loader::loaders;
-use crate::functions::submitted;
-use crate::functions::tag_template::TagTemplate;
+use crate::functions::registry::submitted;
 
 /// A write that invalidates or stores results of a cached function.
 #[derive(Debug, Serialize)]

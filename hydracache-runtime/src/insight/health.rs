@@ -9,7 +9,7 @@ use super::{Insight, Watched};
 use crate::audit::AuditReport;
 use crate::base::time::clock::nanos;
 use crate::engine::Engine;
-use crate::functions::coverage::AuditCoverage;
+use crate::functions::auditing::coverage::AuditCoverage;
 use crate::observe::Missed;
 use crate::observe::{observe, without_secrets};
 use crate::sharing::bus_worker::Link;

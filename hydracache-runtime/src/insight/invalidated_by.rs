@@ -11,9 +11,9 @@ use super::graph::{Link, links};
 use super::numbers::{float, rounded};
 use crate::base::sync::Arc;
 use crate::engine::Scope;
-use crate::functions::call_site::CallSite;
-use crate::functions::submitted;
-use crate::functions::tag_template::TagTemplate;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::registry::submitted;
 use crate::observe::journal::{self, Author, Happened, JournalEvent};
 use crate::observe::{Removed, observe};
 

@@ -7,8 +7,8 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
-use crate::functions::call_site::CallSite;
-use crate::functions::tag_template::TagTemplate;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::key::digest::head_of;
 use crate::key::stored;
 
@@ -111,7 +111,7 @@ impl KeyTemplate {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::functions::call_site::Facts;
+    use crate::functions::descriptors::call_site::Facts;
 
     fn site(name: &'static str, key: &'static str) -> &'static CallSite {
         Box::leak(Box::new(CallSite::new(Facts { name, key, ..Facts::of("test", "test") })))

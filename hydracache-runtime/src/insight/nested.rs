@@ -4,9 +4,9 @@ use serde::Serialize;
 
 use super::Insight;
 use super::subject::Subject;
-use crate::functions::call_site::CallSite;
+use crate::dependency::{Kind, Name};
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::in_all_versions;
-use crate::nested::{Kind, Name};
 
 /// The cached calls that a function was seen to make, and the functions that were seen to call it.
 #[derive(Debug, Serialize)]

@@ -4,9 +4,9 @@ use super::totals::Totals;
 use crate::cache::HydraCache;
 use crate::event::Counters;
 use crate::event::queries::{QUERIES, Query};
-use crate::functions::call_site::CallSite;
-use crate::functions::function_state::FunctionState;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::Runtime;
+use crate::functions::runtime::function_state::FunctionState;
 use crate::sharing::link;
 
 /// An annotated function, a database query, or the other calls of a cache.

@@ -16,9 +16,9 @@ use super::reach::Reach;
 use super::subject::Subject;
 use super::totals::Totals;
 use crate::event::{Count, LoadFailure, MissReason};
-use crate::functions::call_site::CallSite;
 use crate::functions::config::variable_of_function;
-use crate::functions::submitted::functions;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::registry::submitted::functions;
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;

@@ -28,10 +28,10 @@ mod seen_tags;
 use std::sync::OnceLock;
 
 use crate::base::time::clock::Tick;
+use crate::dependency::Name;
 use crate::entry::EntryFacts;
 use crate::event::MissReason;
 use crate::key::StoreKey;
-use crate::nested::Name;
 
 pub(crate) use absences::{Absence, Absences};
 pub(crate) use accesses::{Access, AccessLog};

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::terms::Terms;
+use crate::dependency::{Kind, Name};
 use crate::key::Definition;
 use crate::key::definitions::Declared;
 use crate::key::overrides::Overrides;
-use crate::nested::{Kind, Name};
 
 /// The high half of the words that carry definitions. Earlier releases search all words as sorted terms.
 /// These come after every term, so that search still works.

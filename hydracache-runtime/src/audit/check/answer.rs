@@ -4,6 +4,7 @@ use crate::audit::caches::{auditor, has_open_write, is_explained};
 use crate::audit::{Auditor, Comparison, Fingerprint, KeyGap, Suspect};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
+use crate::dependency::{Kind, Reads, name_prefix};
 use crate::engine::Function;
 use crate::engine::context::frame::audit_scope;
 use crate::engine::{AuditScope, Purpose};
@@ -11,7 +12,6 @@ use crate::engine::{Claim, SourceChoice};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::key::{covers, without_version};
-use crate::nested::{Kind, Reads, name_prefix};
 
 /// The name under which the answers for a key are counted.
 pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &'a str {

@@ -9,12 +9,12 @@ use std::panic::resume_unwind;
 
 use crate::audit::process;
 use crate::base::sync::PlainMutex;
+use crate::dependency::Kind;
 use crate::engine::Engine;
 use crate::engine::Function;
 use crate::engine::context::frame::audit_scope;
 use crate::entry::Entry;
 use crate::key::{covers, in_all_versions, without_version};
-use crate::nested::Kind;
 
 /// The functions with `audit = false` that have missed so far.
 static UNAUDITED: PlainMutex<Vec<&'static dyn Function>> = PlainMutex::new(Vec::new());

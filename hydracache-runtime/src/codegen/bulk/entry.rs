@@ -14,7 +14,7 @@ use crate::entry::options::CacheOptions;
 use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
 use crate::entry::{Entry, Unfinished};
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
 use crate::load::{Absence, Bypass, Miss, ReadAction, decide, look_up};

@@ -9,7 +9,7 @@ use super::several_rows::RowCheck;
 use crate::base::platform::{MaybeSend, sendable};
 use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::return_type::Returned;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::load::batching::{MovableQuery, MovableSource, Reason};
 use crate::load::bulk::Values;
 

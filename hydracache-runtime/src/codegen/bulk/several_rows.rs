@@ -12,8 +12,8 @@ use super::forms::BulkArgument;
 use crate::base::sync::PlainMutex;
 use crate::cache::bulk::distinct;
 use crate::codegen::reads::locate::warn_of;
-use crate::functions::call_site::CallSite;
-use crate::functions::function_state::FunctionState;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::runtime::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::problem::ProblemKind;
 

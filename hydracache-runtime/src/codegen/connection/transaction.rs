@@ -14,8 +14,8 @@ use crate::cache::open_transactions::{address_of, commit_list_at};
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::engine::InDoubtWrite;
 use crate::engine::context::frame;
+use crate::functions::checks::test_failure;
 use crate::functions::runtime::with_problems;
-use crate::functions::test_failure;
 use crate::problem::{ProblemKind, report};
 
 /// The log filters of users name this.

@@ -6,7 +6,7 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::reads::locate::{no_cache, with};
 use crate::engine::Initiator;
 use crate::event::CacheStats;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;

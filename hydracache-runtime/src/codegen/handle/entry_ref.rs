@@ -16,7 +16,7 @@ use crate::codegen::writes::invalidates::Guard;
 use crate::codegen::{CachedFn, Description, Entries, ValueOf};
 use crate::engine::Initiator;
 use crate::entry::options::CacheOptions;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::{CacheKey, CallKey, Key, KeyBuf, OwnedKey, Through};

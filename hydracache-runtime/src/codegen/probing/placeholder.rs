@@ -3,7 +3,7 @@
 
 use std::fmt::{Display, Write as _};
 
-use crate::functions::tags::may_be_formatted;
+use crate::functions::checks::tags::may_be_formatted;
 use crate::key::tag::{forms, spelling};
 use crate::key::{KeyBuf, KeySegment};
 

@@ -15,7 +15,7 @@ use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::{CachedFn, Description, OutputOf, Returned};
 use crate::engine::{Claim, LoadMode};
 use crate::entry::options::CacheOptions;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::Key;
 use crate::key::KeyBuf;
 use crate::key::tag::Tag;

@@ -14,7 +14,7 @@ use crate::codegen::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Re
 use crate::engine::interfaces::loader::ErrorSlot;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef};
 use crate::load::driver::result_of;
 use crate::load::error_sharing::Slot;

@@ -11,7 +11,7 @@ use std::pin::pin;
 use crate::base::sync::thread_local;
 use crate::codegen::{CachedFn, Entries, OutputOf, Returned};
 use crate::entry::cached::Origin;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::key::Key;
 use crate::sharing::cluster::PeerValue;
 

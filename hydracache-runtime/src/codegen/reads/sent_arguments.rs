@@ -9,8 +9,8 @@ use serde::Serialize;
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::codegen::diagnostics::bounds::GivenSent;
 use crate::entry::encoding::{CacheCodec as _, MessagePackCodec, ReadValue};
-use crate::functions::call_site::CallSite;
-use crate::functions::loader::{decode_first, loaders, no_rest};
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::loader::{decode_first, loaders, no_rest};
 use crate::functions::runtime::Runtime;
 
 /// Begins arguments in MessagePack, each with its length. It is too long for any number or length of

@@ -19,7 +19,7 @@ use crate::codegen::function::{Values, ops_of_site};
 use crate::engine::{Engine, InDoubtWrite, Intent, RemoteWrite, Write, WrittenValue};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
-use crate::functions::call_site::CallSite;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::with_function;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;

@@ -13,7 +13,7 @@ use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::connection::transaction::{Connections, TransactionState};
 use crate::engine::InDoubtWrite;
-use crate::functions::call_site::{CacheChoice, CallSite};
+use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
 use crate::functions::runtime::Runtime;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::tag::Tag;

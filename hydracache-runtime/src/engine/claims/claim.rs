@@ -12,6 +12,7 @@ use once_cell::race::OnceBox;
 use super::recursion::Recursions;
 use crate::base::sync::{Arc, AtomicBool, Ordering, PlainMutex};
 use crate::base::time::clock::Tick;
+use crate::dependency::Reads;
 use crate::engine::flights::{Cancellation, Flight, Progress};
 use crate::engine::{Engine, EntrySettings, SourceChoice};
 use crate::entry::load_policy::LoadPolicy;
@@ -20,7 +21,6 @@ use crate::event::{Count, Counters};
 use crate::key::tag::{EntryTags, TagVersion};
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::InsertionCount;
-use crate::nested::Reads;
 use crate::problem::ProblemKind;
 
 /// The loads around a load.
@@ -89,7 +89,7 @@ pub(crate) struct Claim {
     pub(in crate::engine) recursions: OnceBox<Recursions>,
     /// The claim that stands for its bulk loader, unless that is its own.
     pub(in crate::engine) loader: OnceLock<Weak<Claim>>,
-    /// See [`deadlock`](crate::engine::nested::deadlock).
+    /// See [`deadlock`](crate::engine::nested_calls::deadlock).
     pub(in crate::engine) lowered_rank: AtomicU64,
     /// It stands for a bulk loader.
     is_bulk: std::sync::atomic::AtomicBool,

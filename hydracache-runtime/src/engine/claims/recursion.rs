@@ -1,4 +1,4 @@
-//! What the claims of a recursion share. `nested/states.rs` has the rules.
+//! What the claims of a recursion share. `engine/nested_calls/states.rs` has the rules.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use foldhash::HashSet;
 
 use crate::base::sync::{Arc, PlainMutex};
+use crate::dependency::Dependencies;
 use crate::entry::Entry;
 use crate::key::tag::TagVersion;
 use crate::memory::Pins;
-use crate::nested::Dependencies;
 
-pub(in crate::engine) type Recursions = crate::nested::Recursions<Arc<Entry>, States>;
+pub(in crate::engine) type Recursions = crate::dependency::Recursions<Arc<Entry>, States>;
 
 /// What the loads of one function in one recursion share.
 #[derive(Default)]

@@ -13,11 +13,11 @@ use std::sync::Weak;
 use tokio::task;
 
 use crate::base::sync::{Arc, thread_local};
+use crate::dependency::Reads;
 use crate::engine::claims::claim::Claim;
 use crate::engine::claims::source_choice::SourceChoice;
 use crate::engine::write_targets::{Write, Writes};
 use crate::engine::{AuditScope, Checker, Purpose};
-use crate::nested::Reads;
 
 thread_local! {
     /// It has no destructor, because those of other thread-locals may still call cached functions. Outside

@@ -8,6 +8,7 @@ use std::iter;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
+use crate::dependency::Written;
 use crate::engine::{AtomicInvalidation, Change, Engine, Fact, Initiator, ReadStamp, Scope, Shard};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
@@ -16,7 +17,6 @@ use crate::key::Key;
 use crate::key::tag;
 use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
 use crate::memory::store::Displaced;
-use crate::nested::Written;
 
 impl Engine {
     /// Removes a key. Returns its entry if it was valid and fresh.

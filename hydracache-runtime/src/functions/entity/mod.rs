@@ -2,6 +2,7 @@
 
 mod containers;
 pub(crate) mod fields;
+pub(crate) mod in_values;
 pub(crate) mod shown;
 
 use std::fmt;
@@ -10,7 +11,7 @@ pub use self::containers::Entities;
 use self::shown::Walk;
 use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::functions::source_location::source_location;
+use crate::functions::descriptors::source_location::source_location;
 use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
 use crate::problem::Problems;

@@ -11,12 +11,12 @@ use foldhash::HashMap;
 use super::SecondTier;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::time::clock::{Tick, nanos};
+use crate::dependency::Name;
 use crate::engine::{Engine, EntrySpec, Life};
 use crate::entry::Entry;
 use crate::key::Definition;
 use crate::key::tag::{MAX_TAGS, counted, is_internal};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
-use crate::nested::Name;
 use crate::sharing::tier_storage::{History, Record, TierRead, Token, Value};
 
 /// A valid value.

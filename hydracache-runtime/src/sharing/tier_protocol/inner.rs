@@ -6,9 +6,9 @@ use std::time::Duration;
 use super::SecondTier;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::time::sleep::system_sleep;
+use crate::dependency::{Dependencies, Kind, Name, name_prefix};
 use crate::entry::Entry;
 use crate::lease::{Marker, Near, SeenMarkers};
-use crate::nested::{Dependencies, Kind, Name, name_prefix};
 use crate::sharing::tier_storage::Names;
 
 /// A record counts its markers in 16 bits, and those of inner values need room too.

@@ -8,10 +8,10 @@ use super::SecondTier;
 use crate::base::error::CacheResult;
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::type_names::without_modules;
+use crate::dependency::name_prefix;
 use crate::entry::Entry;
 use crate::key::definitions::Declared;
 use crate::key::{type_arguments, without_version};
-use crate::nested::name_prefix;
 use crate::sharing::tier_storage::{Token, Types};
 
 /// Other processes may change the list at the same time.

@@ -10,9 +10,9 @@ use std::collections::{BTreeSet, HashMap};
 
 use super::SecondTier;
 use super::look::TierLookup;
+use crate::dependency::Dependencies;
 use crate::engine::RemoteWrite;
 use crate::lease::{CopyUse, Marker, Near, SeenMarkers};
-use crate::nested::Dependencies;
 
 impl SecondTier {
     /// Lets a load begin without a call of the tier. `None` if it needs its markers now.

@@ -1,0 +1,119 @@
+//! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
+
+use crate::base::sync::Arc;
+use crate::dependency::{Dependencies, name_prefix};
+use crate::engine::claims::claim::Claim;
+use crate::engine::claims::recursion::Recursions;
+use crate::engine::context::frame::keep_private;
+use crate::entry::Entry;
+use crate::key::version_of;
+use crate::problem::ProblemKind;
+
+/// From this many queries of one function in one loader, the live page warns.
+const MANY_QUERIES: u32 = 10;
+
+impl Claim {
+    /// For a bulk load. Each key is charged for all dependencies, and takes them to the second tier.
+    pub(crate) fn divide_dependency_limit(&self, keys: usize) {
+        if let Some(reads) = self.reads.get() {
+            reads.track(|all| all.divide_limit(keys));
+        }
+    }
+
+    /// What the loader has read. Call it after the loader has returned.
+    #[inline]
+    pub(crate) fn dependencies(&self) -> Option<Arc<Dependencies>> {
+        let all = self.share_dependencies(self.reads.get()?.seal());
+        for other in all.others() {
+            other.add_dependent(self.engine.id(), || Arc::downgrade(&self.engine) as _);
+        }
+        Some(all)
+    }
+
+    /// Tracks a call that missed, for the loader around it.
+    #[inline]
+    pub(crate) fn track_miss(&self, parent: Option<&Arc<Self>>) {
+        if let Some(stamp) = self.engine.begin_read() {
+            self.engine.track_key(stamp, self.key.as_str(), None);
+            self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tags);
+        }
+        // A write reads its own result back, so it takes nothing from a recursion around it.
+        if let Some(parent) = parent.filter(|parent| parent.write == self.write) {
+            self.recursions_in(Some(parent.recursions_in(None)));
+        }
+    }
+
+    /// Counts a query for the loader around it. Many of one function are the pattern "N+1".
+    #[inline]
+    pub(crate) fn count_query(&self) {
+        if self.is_in_its_task && self.engine.observer().is_some() {
+            self.count_inner_query();
+        }
+    }
+
+    #[cold]
+    fn count_inner_query(&self) {
+        let Some((outer, counters)) = self.parent().zip(self.counters.as_ref()) else { return };
+        let function = Arc::as_ptr(counters).addr();
+        let mut all = outer.rare_or_new().inner_queries.lock();
+        let at = all.iter().position(|(known, _)| *known == function).unwrap_or_else(|| {
+            all.push((function, 0));
+            all.len() - 1
+        });
+        all[at].1 = all[at].1.saturating_add(1);
+        if all[at].1 >= MANY_QUERIES {
+            counters.recorded_profile().record_many_queries(outer.tags.namespace_name(), all[at].1);
+        }
+    }
+
+    /// Warns about a key whose loader invalidates what it has read, each time.
+    #[inline]
+    pub(crate) fn check_own_writes(&self, is_stored: bool) {
+        let Some(reads) = self.reads.get() else { return };
+        let has_done_so = !is_stored && reads.has_written();
+        if self.engine.version_table().always_invalidates_itself(self.key.hash_value(), has_done_so) {
+            self.report_problem(
+                ProblemKind::InvalidatesItself,
+                &"that has happened in several loads in a row",
+            );
+        }
+    }
+
+    fn recursions_in(&self, outer: Option<&Recursions>) -> &Recursions {
+        self.recursions.get_or_init(|| {
+            Box::new(Recursions::new(outer, self.engine.id(), name_prefix(self.key.as_str())))
+        })
+    }
+
+    #[inline]
+    pub(super) fn recursion(&self) -> Option<&Recursions> {
+        self.recursions
+            .get()
+            .filter(|all| all.is_deep(self.write != 0 && version_of(self.key.as_str()).is_some()))
+    }
+
+    pub(crate) fn is_in_recursion(&self) -> bool {
+        self.recursion().is_some()
+    }
+
+    /// Whether `load` belongs to the recursion around this call. Then its outcome is recent enough for that
+    /// recursion, whatever was invalidated since.
+    pub(crate) fn shares_recursion_with(&self, load: &Self) -> bool {
+        self.recursion().zip(load.recursions.get()).is_some_and(|(own, other)| own.is_same(other))
+    }
+
+    #[inline]
+    pub(crate) fn has_kept_value(&self) -> bool {
+        self.recursion().is_some_and(|recursion| recursion.kept(&self.key).is_some())
+    }
+
+    /// A value that the recursion around the call has loaded, but could not store.
+    #[inline]
+    pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
+        let recursion = self.recursion()?;
+        let entry = recursion.kept(&self.key)?;
+        recursion.outermost_states().reuse.record_hit();
+        keep_private();
+        Some(entry)
+    }
+}

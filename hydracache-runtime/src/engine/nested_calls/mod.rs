@@ -1,0 +1,73 @@
+//! Connects a cache to the tracking of [nested calls](crate::dependency), whose rules are numbered there.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `loading.rs` | the loads of nested calls: what their loaders read, and what the loader around them learns of that |
+//! | `reading.rs` | rule 2: what a call inside a loader tracks |
+//! | `states.rs` | the *states* of a recursion: the values that it has loaded |
+//! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
+//! | `writing.rs` | rule 1: a change of a cache reaches the entries that were made of it |
+//! | `deadlock.rs` | would a wait for another load deadlock? |
+//! | `cycles.rs` | loads that need their own key without end |
+
+pub(super) mod cycles;
+pub(super) mod deadlock;
+mod loading;
+mod reading;
+mod states;
+mod tracking;
+mod writing;
+
+use super::Engine;
+use crate::base::sync::Arc;
+use crate::dependency::{Dependent, KeyVersionTable};
+
+pub(crate) use reading::track_stale;
+pub(crate) use tracking::tracked_in;
+pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
+
+impl Engine {
+    /// From the first call on, each change of the cache is recorded.
+    #[inline]
+    pub(crate) fn version_table(&self) -> &Arc<KeyVersionTable> {
+        self.version_table.get().unwrap_or_else(|| self.open_version_table())
+    }
+
+    #[cold]
+    fn open_version_table(&self) -> &Arc<KeyVersionTable> {
+        // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
+        // `std`.
+        let version_table = KeyVersionTable::new(
+            Arc::clone(&self.config.clock),
+            self.config.lease.as_ref(),
+            Arc::clone(&self.reader_leases),
+        );
+        self.version_table.get_or_init(|| Arc::new(version_table))
+    }
+}
+
+impl Dependent for Engine {
+    fn check_again(&self) {
+        self.validity.check_again();
+        self.sweep.record_dead();
+    }
+}
+
+impl Engine {
+    /// `None` until the cache needs one.
+    pub(crate) fn known_version_table(&self) -> Option<&Arc<KeyVersionTable>> {
+        self.version_table.get()
+    }
+}
+
+impl Drop for Engine {
+    /// Entries of other caches may keep the key version table alive.
+    fn drop(&mut self) {
+        if let Some(version_table) = self.version_table.get()
+            && !std::thread::panicking()
+            && !self.has_bus()
+        {
+            version_table.close();
+        }
+    }
+}

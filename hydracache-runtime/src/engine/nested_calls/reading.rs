@@ -1,0 +1,205 @@
+//! Rule 2: what a call inside a loader tracks. Outside a loader, all of this does nothing.
+
+use std::sync::atomic::{Ordering, fence};
+
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::dependency::{Dependencies, Kind, OfCache, Reads};
+use crate::engine::Engine;
+use crate::engine::context::frame::{
+    is_plain, is_tracked, may_be_in_write, parent, reads_so_far, with_reads, with_writes,
+};
+use crate::engine::write_targets::Writes;
+use crate::entry::Entry;
+use crate::key::Key;
+use crate::key::tag::{EntryTags, TagVersion};
+use crate::key::without_version;
+use crate::lease::{CopyUse, SeenMarkers};
+
+#[inline]
+pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
+    with_reads(|reads| reads.track(work));
+}
+
+/// Tracks that the call returns a stale value.
+pub(crate) fn track_stale(entry: &Entry) {
+    track(|all| all.add_stale(entry.is_manually_expired()));
+}
+
+impl Engine {
+    /// The stamp of a read inside a loader. Take it before looking.
+    #[inline]
+    pub(crate) fn begin_read(&self) -> Option<u64> {
+        if is_plain() { None } else { self.begin_read_in_frame() }
+    }
+
+    /// Not inlined, so that a call outside loaders and writes has only one test.
+    #[inline(never)]
+    fn begin_read_in_frame(&self) -> Option<u64> {
+        if may_be_in_write() {
+            with_writes(Writes::record_read);
+        }
+        is_tracked().then(|| {
+            self.version_table();
+            // Either a writer sees the key version table, or this read sees its change.
+            fence(Ordering::SeqCst);
+            self.validity.seq()
+        })
+    }
+
+    /// Tracks a key and the entry that it had.
+    pub(crate) fn track_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
+        if let Some(all_keys) = parent().as_ref().and_then(|load| load.version_of_all_keys(self, key)) {
+            return self.track_key_version(stamp, key, (Kind::KeyPrefix, all_keys), entry);
+        }
+        let version = || self.version_table().version(Kind::Key, &without_version(key));
+        match entry {
+            Some(entry) => {
+                self.track_key_version(stamp, key, (Kind::Key, entry.key_version(version)), Some(entry));
+            }
+            None => self.track_key_version(stamp, key, (Kind::Key, &version()), None),
+        }
+    }
+
+    /// The same without the whole key. Returns `false` unless a loader has read the entry in the store
+    /// before.
+    #[inline]
+    pub(in crate::engine) fn track_hot_entry(&self, stamp: u64, name: &str, entry: &Entry) -> bool {
+        entry
+            .known_key_version()
+            .map(|version| self.track_key_version(stamp, name, (Kind::Key, version), Some(entry)))
+            .is_some()
+    }
+
+    #[inline]
+    fn track_key_version(
+        &self,
+        stamp: u64,
+        name: &str,
+        (kind, version): (Kind, &Arc<TagVersion>),
+        entry: Option<&Entry>,
+    ) {
+        let stamp = if planted(PlantedBug::StampAfterLook) { self.validity.seq() } else { stamp };
+        track(|all| {
+            let here = all.of_cache(self.version_table());
+            here.add_flush(stamp);
+            here.add(kind, version, stamp);
+            if let Some(entry) = entry {
+                self.add_own_parts(here, entry);
+                self.add_inner_parts(all, entry);
+            }
+        });
+        self.record_nested_read(name);
+    }
+
+    /// Tracks a key that a read without a loader has found absent.
+    pub(crate) fn record_absent(&self, stamp: u64, key: &str) {
+        with_reads(|reads| reads.record_absent(self.version_table(), &without_version(key), stamp));
+        self.track_unreported();
+        self.record_nested_read(key);
+    }
+
+    #[inline]
+    fn record_nested_read(&self, key: &str) {
+        if self.observer().is_some()
+            && let Some(outer) = parent()
+        {
+            outer.engine.record_read(outer.counters.as_ref(), key);
+        }
+    }
+
+    /// Tracks all keys of a function, for a call whose key is not known.
+    pub(crate) fn track_any_key(&self, stamp: u64, namespace: &str) {
+        let (version_table, name) = (self.version_table(), without_version(namespace));
+        track(|all| {
+            all.of_cache(version_table).add_flush(stamp);
+            all.of_cache(version_table).add(
+                Kind::KeyPrefix,
+                &version_table.version(Kind::KeyPrefix, &name),
+                stamp,
+            );
+        });
+    }
+
+    /// Tracks the entry of an already tracked key.
+    #[inline]
+    pub(crate) fn track_entry(&self, key: Key<'_>, entry: &Entry) {
+        if is_tracked() {
+            self.add_entry(key, entry);
+        }
+    }
+
+    #[inline(never)]
+    fn add_entry(&self, key: Key<'_>, entry: &Entry) {
+        track(|all| {
+            self.add_own_parts(all.of_cache(self.version_table()), entry);
+            self.add_inner_parts(all, entry);
+            all.is_incomplete |= self.is_in_doubt(key, &entry.tags);
+        });
+    }
+
+    /// Tracks an entry that the loader stores itself, if it has found the key absent.
+    pub(in crate::engine) fn track_own_entry(&self, key: Key<'_>, entry: &Entry) {
+        if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get())
+            && reads.fills_absent(version_table, &without_version(key.as_str()))
+        {
+            self.track_entry(key, entry);
+        }
+    }
+
+    /// The dependencies of an outcome that lacks the value from which its tags come: `inner`, and every tag.
+    pub(crate) fn with_any_tag(&self, inner: Option<&Dependencies>, stamp: u64) -> Arc<Dependencies> {
+        let (version_table, reads) = (self.version_table(), Reads::new(self.version_table()));
+        reads.track(|all| {
+            if let Some(inner) = inner {
+                all.add_all(inner);
+                all.add_end(version_table, inner.end(true));
+                all.is_private = inner.is_private;
+            }
+            all.of_cache(version_table).add(Kind::AnyTag, &self.validity.any_tag, stamp);
+        });
+        reads.seal()
+    }
+
+    /// Tracks the tags and the namespace of an already tracked key.
+    pub(crate) fn track_versions(&self, stamp: u64, key: &str, tags: &EntryTags) {
+        track(|all| {
+            let here = all.of_cache(self.version_table());
+            if let Some(namespace) = tags.namespace() {
+                here.add(Kind::Namespace, namespace, stamp);
+            }
+            tags.names().for_each(|tag| here.add(Kind::Tag, &self.validity.tags.version(tag), stamp));
+            all.is_incomplete |= self.is_in_doubt(key.into(), tags);
+        });
+    }
+
+    /// Tracks a read that skipped the second tier, which therefore will not report its changes.
+    pub(crate) fn track_unreported(&self) {
+        track(|all| {
+            if let Some(near) = self.near(self.read_stamp(), &CopyUse::Once, Some(SeenMarkers::default())) {
+                all.of_cache(self.version_table()).add_copy(&near);
+            }
+        });
+    }
+
+    #[inline]
+    fn add_own_parts(&self, here: &mut OfCache, entry: &Entry) {
+        if let Some(namespace) = entry.tags.namespace() {
+            here.add(Kind::Namespace, namespace, entry.stamp);
+        }
+        for version in entry.tag_versions(|tag| self.validity.tags.version(tag)) {
+            here.add(Kind::Tag, version, entry.valid_until());
+        }
+        if let Some(near) = entry.near() {
+            here.add_copy(near);
+        }
+    }
+
+    #[inline]
+    fn add_inner_parts(&self, all: &mut Dependencies, entry: &Entry) {
+        all.add_end(self.version_table(), entry.fresh_until());
+        if let Some(inner) = entry.dependencies() {
+            all.add_all(inner);
+        }
+    }
+}

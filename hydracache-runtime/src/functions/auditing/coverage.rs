@@ -1,0 +1,113 @@
+//! [`AuditCoverage`]: what the audit has not seen.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::audit::process;
+use crate::engine::Function;
+use crate::functions::registry::submitted;
+
+/// The most names that a line of the text has.
+const MAX_NAMES: usize = 20;
+
+/// Which annotated functions the [`Audit`](crate::Audit) has checked in this process, and which annotated
+/// writes have run. It can find no mistake in the others.
+///
+/// A process with an audit in test mode prints it when it exits.
+///
+/// ```
+/// let coverage = hydracache_runtime::AuditCoverage::of_this_process();
+/// assert!(coverage.never_checked.is_empty(), "{coverage}");
+/// ```
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct AuditCoverage {
+    /// The answers of annotated functions that were compared with the source.
+    pub checks: u64,
+    /// The number of functions with entries of their own, except those with `audit = false`.
+    pub functions: usize,
+    /// The names of those that had no check.
+    pub never_checked: Vec<String>,
+    /// The names of those with a value that could not be compared, or only in part. Derive `PartialEq` for
+    /// it, or use `audit_by`.
+    pub not_comparable: Vec<String>,
+    /// The number of `#[invalidates]` and `#[cache_put]` attributes.
+    pub writes: usize,
+    /// The functions of those that have not run since the first audit began, each with its module.
+    pub never_run: Vec<String>,
+}
+
+impl AuditCoverage {
+    /// The coverage so far, of all caches and runtimes.
+    pub fn of_this_process() -> Self {
+        let audited =
+            submitted::functions().iter().filter(|site| site.is_audited() && !site.shares_entries());
+        let checks: Vec<_> = audited.map(|site| (site.name(), process::checks_of(site.name()))).collect();
+        let writes = submitted::invalidators();
+        let never_run = writes.iter().filter(|write| !process::has_written(write.file(), write.line()));
+        Self {
+            checks: checks.iter().map(|(_, count)| count).sum(),
+            functions: checks.len(),
+            never_checked: checks
+                .iter()
+                .filter(|(_, count)| *count == 0)
+                .map(|(name, _)| (*name).to_owned())
+                .collect(),
+            not_comparable: checks
+                .iter()
+                .filter(|(name, _)| process::is_not_comparable(name))
+                .map(|(name, _)| (*name).to_owned())
+                .collect(),
+            writes: writes.len(),
+            never_run: never_run.map(|write| format!("{}::{}", write.module(), write.function())).collect(),
+        }
+    }
+}
+
+impl fmt::Display for AuditCoverage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { checks, functions, never_checked, not_comparable, writes, never_run } = self;
+        let plural = if *checks == 1 { "" } else { "s" };
+        let (checked, run) = (functions - never_checked.len(), writes - never_run.len());
+        write!(
+            f,
+            "the audit made {checks} check{plural} in {checked} of {functions} functions; {run} of {writes} writes ran"
+        )?;
+        for (what, names) in [
+            ("never checked", never_checked),
+            ("never ran", never_run),
+            ("not fully compared (derive `PartialEq`, or use `audit_by`)", not_comparable),
+        ] {
+            let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));
+            if !shown.is_empty() {
+                write!(f, "\n  {what}: {}", shown.join(", "))?;
+            }
+            if !rest.is_empty() {
+                write!(f, ", and {} more", rest.len())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Prints the coverage when the process exits. An alarm that no test has taken fails the process.
+pub(in crate::functions) fn report_at_exit() {
+    #[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
+    {
+        use std::io::{Write as _, stderr};
+
+        extern "C" fn report() {
+            let alarms = process::open_alarms();
+            for message in alarms.iter().chain([&AuditCoverage::of_this_process().to_string()]) {
+                let _ = writeln!(stderr(), "hydracache: {message}");
+            }
+            if !alarms.is_empty() {
+                // The exit code is already chosen, and `exit` must not be called again.
+                std::process::abort();
+            }
+        }
+        static REGISTERED: std::sync::Once = std::sync::Once::new();
+        REGISTERED.call_once(|| _ = shutdown_hooks::add_shutdown_hook(report));
+    }
+}

@@ -1,0 +1,86 @@
+//! Compares the reads and writes of each entity: does a write reach too little, or too much?
+//!
+//! | file | reports | when |
+//! |---|---|---|
+//! | `wide_writes.rs` | a write that ends every row | at the start |
+//! | `any_row.rs` | a tag such as `usr:*` that does not do what it seems to | at the start |
+//! | `unreached.rs` | a value that the write of a row misses | at the first values of a function, because only a load shows whether it reads other cached values |
+
+mod any_row;
+mod unreached;
+mod wide_writes;
+
+use std::sync::LazyLock;
+
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::invalidator::Invalidator;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::entity::{EntityDescriptor, EntityFacts};
+use crate::functions::registry::submitted;
+use crate::problem::{ProblemKind, Problems, report};
+
+/// The attributes of one function.
+#[derive(Clone, Copy)]
+struct Write<'a>(&'a [&'static Invalidator]);
+
+impl Write<'_> {
+    fn tags(self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().flat_map(|attribute| attribute.tags()).copied()
+    }
+
+    fn row_tag(self, entity: &EntityDescriptor) -> Option<&'static str> {
+        self.tags().find(|tag| is_row_tag(tag, entity))
+    }
+
+    /// Whether it names the function, or may name one of these tags.
+    fn may_reach(self, site: &CallSite, tags: &[TagTemplate]) -> bool {
+        let names_it = |one: &&Invalidator| one.targets().iter().any(|it| submitted::means(one, it, site));
+        self.0.iter().any(names_it) || self.may_name(tags)
+    }
+
+    fn may_name(self, tags: &[TagTemplate]) -> bool {
+        self.tags().map(TagTemplate::new).any(|tag| tags.iter().any(|other| other.meets(&tag)))
+    }
+}
+
+/// All annotated writes of the program.
+fn writes() -> impl Iterator<Item = Write<'static>> + Clone {
+    static ATTRIBUTES: LazyLock<Vec<&'static Invalidator>> = LazyLock::new(submitted::invalidators);
+    let function = |one: &Invalidator| (one.module(), one.function());
+    ATTRIBUTES.chunk_by(move |one, next| function(one) == function(next)).map(Write)
+}
+
+fn is_row_tag(tag: &str, entity: &EntityDescriptor) -> bool {
+    let id = tag.strip_prefix(entity.entity()).and_then(|rest| rest.strip_prefix(':'));
+    id.is_some_and(|id| id.starts_with('{') && id.ends_with('}'))
+}
+
+impl EntityDescriptor {
+    #[doc(hidden)]
+    pub const fn new(facts: EntityFacts) -> Self {
+        Self { facts, check_writes: check_all_writes, check_value: unreached::check }
+    }
+}
+
+/// The checks at the start.
+pub(in crate::functions) fn check(problems: &Problems) {
+    any_row::check_writes(problems);
+    if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next() {
+        (any.check_writes)(problems);
+    }
+}
+
+fn check_all_writes(problems: &Problems) {
+    for entity in submitted::entities() {
+        for write in writes() {
+            if let Some(message) = wide_writes::ends_every_row(write, entity) {
+                report(problems, ProblemKind::WideWrite, write.0[0].function(), &message);
+            }
+        }
+    }
+    any_row::check_reads(problems);
+}
+
+fn report(problems: &Problems, kind: ProblemKind, subject: &str, message: &str) {
+    report!(target: "hydracache_runtime::functions::tags", problems, kind, subject, message = message);
+}

@@ -1,0 +1,161 @@
+//! Values that depend on rows, although the writes of those rows do not reach them.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{LazyLock, OnceLock};
+
+use super::{Write, report, writes};
+use crate::base::sync::Arc;
+use crate::entry::Entry;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::entity::shown::ShownField;
+use crate::functions::registry::submitted;
+use crate::problem::{OF_PROCESS, ProblemKind};
+
+/// An entity whose writes would miss the function, if its values turned out to contain such rows.
+#[derive(Debug)]
+struct Suspect {
+    entity: &'static EntityDescriptor,
+    /// `None`: the program has no annotated write of a row, and nothing at all reaches the function.
+    write: Option<String>,
+}
+
+/// What the values of one function are searched for.
+struct Search {
+    suspects: Box<[Suspect]>,
+    /// A value has not shown its parts in time, so no further caller waits for one.
+    is_given_up: AtomicBool,
+}
+
+/// For each function of the registry. They begin at its first value.
+static SEARCHES: LazyLock<Vec<OnceLock<Search>>> =
+    LazyLock::new(|| submitted::functions().iter().map(|_| OnceLock::new()).collect());
+
+/// Checks a value of the function at this position, which is made of no other cached value.
+pub(super) fn check(position: usize, entry: &Arc<Entry>) {
+    let site = submitted::functions()[position];
+    let search = SEARCHES[position]
+        .get_or_init(|| Search { suspects: check_signature(site), is_given_up: false.into() });
+    // The view runs code of the user, so a function that all writes reach is left alone.
+    if search.suspects.is_empty() || search.is_given_up.load(Ordering::Relaxed) {
+        return;
+    }
+    let Some(view) = site.facts.view else { return };
+    let Some(parts) = view.parts_of(entry) else {
+        return search.is_given_up.store(true, Ordering::Relaxed);
+    };
+    for suspect in search.suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
+        report_hidden(site, suspect);
+    }
+}
+
+/// Reports what the attribute and the type show. Returns the entities that only a value can show.
+fn check_signature(site: &CallSite) -> Box<[Suspect]> {
+    if site.is_independent() {
+        return Box::default();
+    }
+    let read = Read::of(site);
+    let mut suspects = Vec::new();
+    for entity in submitted::entities() {
+        read.check_lists(entity);
+        match read.suspect(entity) {
+            Some(suspect) if site.entity().is_none() && site.has_in_its_type(entity) => {
+                report_hidden(site, &suspect);
+            }
+            suspect => {
+                read.check_summary(entity);
+                suspects.extend(suspect);
+            }
+        }
+    }
+    suspects.into()
+}
+
+/// A function, and the annotated writes that reach it whatever rows it shows.
+struct Read<'a> {
+    site: &'a CallSite,
+    shown: Vec<ShownField>,
+    reaching: Vec<Write<'static>>,
+    missing: Vec<Write<'static>>,
+}
+
+impl<'a> Read<'a> {
+    fn of(site: &'a CallSite) -> Self {
+        let tags = site.own_tags();
+        let (reaching, missing) = writes().partition(|write| write.may_reach(site, &tags));
+        Self { site, shown: site.shown_fields(), reaching, missing }
+    }
+
+    /// The first write of a row that does not reach the function.
+    fn missing_write(&self, entity: &EntityDescriptor) -> Option<Write<'static>> {
+        self.missing.iter().copied().find(|write| write.row_tag(entity).is_some())
+    }
+
+    /// Whether the entries get the tags of the rows of this entity.
+    fn finds(&self, entity: &EntityDescriptor) -> bool {
+        self.site.entity().is_some_and(|own| own.name == entity.entity())
+            || self.shown.iter().any(|field| field.entity == entity.entity())
+    }
+
+    /// A function with tags of its own is right as long as each write of a row also names one of them.
+    fn suspect(&self, entity: &'static EntityDescriptor) -> Option<Suspect> {
+        let write = self.missing_write(entity);
+        let is_never_reached = self.reaching.is_empty() && !self.site.has_tags();
+        let is_suspect = !self.finds(entity) && (write.is_some() || is_never_reached);
+        is_suspect.then(|| Suspect { entity, write: write.map(|write| write.0[0].to_string()) })
+    }
+
+    /// A function such as a count has the tag of the collection, although the writes name only rows.
+    fn check_summary(&self, entity: &EntityDescriptor) {
+        let Self { site, .. } = self;
+        let Some(collection) = entity.collection() else { return };
+        let Some(write) = self.missing_write(entity) else { return };
+        if site.tag_templates().contains(&collection) && self.reaching.is_empty() && !self.finds(entity) {
+            let message = format!(
+                "{site} has the tag `{collection}`, but returns no `{}`, so {} does not reach it; replace `{collection}` by \
+                 `{}:*` in its tags",
+                entity.type_name(),
+                write.0[0],
+                entity.entity(),
+            );
+            report(&OF_PROCESS, ProblemKind::UnreachedSummary, site.name(), &message);
+        }
+    }
+
+    /// A list inside an entity gets a new member only from a write that names that entity.
+    fn check_lists(&self, entity: &EntityDescriptor) {
+        let Self { site, .. } = self;
+        if !self.reaching.is_empty() {
+            return;
+        }
+        let Some(write) = self.missing_write(entity) else { return };
+        for ShownField { holder, name, .. } in self.lists_of(entity) {
+            let of_holder = [TagTemplate::starting_with(&format!("{holder}:"))];
+            if !writes().any(|write| write.may_name(&of_holder)) {
+                let message = format!(
+                    "{site} returns the list `{name}` inside a `{holder}`, and {} does not reach it when it adds a row; name \
+                     `{holder}:{{id}}` in the writes that add one, or add `{}:*` to the tags of `{}`",
+                    write.0[0],
+                    entity.entity(),
+                    site.function(),
+                );
+                report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+            }
+        }
+    }
+
+    fn lists_of(&self, entity: &EntityDescriptor) -> impl Iterator<Item = &ShownField> {
+        self.shown.iter().filter(|field| field.is_list && field.entity == entity.entity())
+    }
+}
+
+fn report_hidden(site: &CallSite, Suspect { entity, write }: &Suspect) {
+    let missed = write.as_ref().map(|write| format!(", and {write} does not reach them")).unwrap_or_default();
+    let message = format!(
+        "{site} returns `{}` inside another type, so its entries lack the tags of that entity{missed}; add `{}:*` to its tags",
+        entity.path(),
+        entity.entity(),
+    );
+    report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+}

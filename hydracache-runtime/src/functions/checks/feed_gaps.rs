@@ -1,0 +1,166 @@
+//! Compares the attributes with the triggers of a change feed: which function would a foreign write miss?
+//!
+//! The cache does not know the queries. So a function counts only if the program itself connects it with a
+//! table, and no trigger can be its source.
+
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::invalidator::Invalidator;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::entity::shown::ShownField;
+use crate::functions::registry::submitted;
+use crate::problem::ProblemKind;
+
+/// A tag that the triggers of a table invalidate.
+#[derive(Debug, PartialEq, Eq)]
+pub struct ReportedTag {
+    /// The name without its schema.
+    pub table: String,
+    /// Such as `book:{book_id}`. The rows of an entity are `user:{id}`.
+    pub template: String,
+}
+
+/// A function that the writes of a table do not reach.
+#[derive(Debug, PartialEq)]
+pub(in crate::functions) struct Gap {
+    pub(in crate::functions) kind: ProblemKind,
+    /// The cause, a semicolon and the fix.
+    pub(in crate::functions) message: String,
+}
+
+/// An entity whose table has its triggers.
+struct Followed<'a> {
+    entity: &'static EntityDescriptor,
+    table: &'static str,
+    row_tag: String,
+    /// All that a write of the table invalidates.
+    tags: Vec<&'a str>,
+}
+
+/// The triggers, as far as they concern the entities of this program.
+pub(in crate::functions) struct Feed<'a> {
+    followed: Vec<Followed<'a>>,
+    /// All that a write of any table invalidates.
+    tags: Vec<&'a str>,
+    writes: Vec<&'static Invalidator>,
+}
+
+impl<'a> Feed<'a> {
+    pub(in crate::functions) fn new(reported: &'a [ReportedTag]) -> Self {
+        let entities = submitted::entities().into_iter();
+        let followed: Vec<_> = entities.filter_map(|entity| Followed::new(entity, reported)).collect();
+        let collections = followed.iter().filter_map(|one| one.entity.collection());
+        let tags = reported.iter().map(|tag| tag.template.as_str()).chain(collections).collect();
+        Self { followed, tags, writes: submitted::invalidators() }
+    }
+
+    pub(in crate::functions) fn gaps_of(&self, site: &CallSite) -> Vec<Gap> {
+        let has_computed_tags =
+            site.has_tags_of_value() || site.stated_tags().any(|tag| TagTemplate::new(tag).is_unknown());
+        // A generic function may return any entity.
+        if has_computed_tags || site.value_type().is_none() || site.shares_entries() {
+            return Vec::new();
+        }
+        self.followed.iter().filter_map(|followed| self.gap(site, followed)).collect()
+    }
+
+    fn gap(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
+        if states_any(site, &followed.tags) {
+            return None;
+        }
+        if let Some(gap) = followed.missing_holder(site) {
+            return Some(gap);
+        }
+        match site.entity() {
+            Some(own) if own.name != followed.entity.entity() => None,
+            // The triggers report the collection, whose tag each list has.
+            Some(own) if own.is_list && followed.entity.collection().is_some() => None,
+            Some(_) => followed.missing_tag(site),
+            // The title of a book states `book:{id}` for the table of books, and not for that of chapters.
+            None if states_any(site, &self.tags) && !site.has_in_its_type(followed.entity) => None,
+            None => followed.missing_tag(site).or_else(|| self.named_only_by_a_write(site, followed)),
+        }
+    }
+
+    fn named_only_by_a_write(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
+        let mut of_table = self.writes.iter().filter(|write| self.changes_table(write, followed));
+        let (write, target) = of_table.find_map(|write| {
+            Some((write, write.targets().iter().find(|target| submitted::means(write, target, site))?))
+        })?;
+        let message = format!(
+            "{site} is invalidated by `{target}` of {write}, but not by the triggers of `{}`; state `{}:*` in the \
+             `tags` of `{}`, or `{}` if it depends on one row",
+            followed.table,
+            followed.entity.entity(),
+            site.function(),
+            followed.row_tag,
+        );
+        Some(Gap { kind: ProblemKind::FeedMissesFunction, message })
+    }
+
+    /// Whether an attribute of the same function names a row of the table, or its collection.
+    fn changes_table(&self, write: &Invalidator, followed: &Followed<'_>) -> bool {
+        let attributes = self
+            .writes
+            .iter()
+            .filter(|other| other.module() == write.module() && other.function() == write.function());
+        attributes
+            .flat_map(|attribute| attribute.tags())
+            .any(|tag| may_be_same(tag, &followed.row_tag) || followed.entity.collection() == Some(tag))
+    }
+}
+
+impl<'a> Followed<'a> {
+    fn new(entity: &'static EntityDescriptor, reported: &'a [ReportedTag]) -> Option<Self> {
+        let table = entity.table()?.rsplit('.').next()?;
+        let row_tag = format!("{}:{{id}}", entity.entity());
+        let of_table = reported.iter().filter(|tag| tag.table == table).map(|tag| tag.template.as_str());
+        let tags: Vec<_> = of_table.chain(entity.collection()).collect();
+        tags.contains(&row_tag.as_str()).then_some(Self { entity, table, row_tag, tags })
+    }
+
+    /// For a function that states none of the reported tags.
+    fn missing_tag(&self, site: &CallSite) -> Option<Gap> {
+        let tag = self.entity.tags().iter().find(|tag| states_any(site, &[tag]))?;
+        Some(self.gap_of_tag(tag, &format!("{site} states")))
+    }
+
+    /// A list inside an entity gets a new row only through the tag of that entity.
+    fn missing_holder(&self, site: &CallSite) -> Option<Gap> {
+        let mut fields = site.shown_fields();
+        fields.retain(|field| field.is_list && field.entity == self.entity.entity());
+        for ShownField { holder, name, .. } in fields {
+            let of_holder = format!("{holder}:{{id}}");
+            let Some(tag) = self.entity.tags().iter().find(|tag| may_be_same(tag, &of_holder)) else {
+                continue;
+            };
+            let is_reported = self.tags.iter().any(|own| **own != self.row_tag && may_be_same(own, tag));
+            if !is_reported {
+                return Some(
+                    self.gap_of_tag(tag, &format!("{site} returns the list `{name}`, whose new rows need")),
+                );
+            }
+        }
+        None
+    }
+
+    fn gap_of_tag(&self, tag: &str, who_needs: &str) -> Gap {
+        let message = format!(
+            "{who_needs} the tag `{tag}` of `{name}`, but the triggers of `{}` do not report it; install \
+             `triggers::<{name}>()?.with_tag({tag:?})?`, with the names of the columns in the braces",
+            self.table,
+            name = self.entity.type_name(),
+        );
+        Gap { kind: ProblemKind::FeedMissesTag, message }
+    }
+}
+
+fn states_any(site: &CallSite, templates: &[&str]) -> bool {
+    site.stated_tags().any(|own| templates.iter().any(|template| may_be_same(own, template)))
+}
+
+/// Values are escaped, so `book:{id}` is never `book:{id}:reviews`.
+fn may_be_same(one: &str, other: &str) -> bool {
+    one.matches(':').count() == other.matches(':').count()
+        && TagTemplate::new(one).meets(&TagTemplate::new(other))
+}

@@ -1,0 +1,55 @@
+//! Mistakes that an attribute finds in its own options.
+//!
+//! They are problems and not warnings of the compiler, because a program that denies warnings must go on
+//! compiling. A correct attribute submits nothing.
+
+use std::panic::Location;
+
+use crate::problem::{ProblemKind, Problems, report};
+
+/// One mistake in an attribute.
+#[derive(Debug)]
+pub struct Mistake {
+    function: &'static str,
+    location: &'static Location<'static>,
+    found: Found,
+}
+
+#[derive(Debug)]
+enum Found {
+    ConstantKey { key: &'static str, argument: &'static str },
+    LiteralPlaceholder { text: &'static str },
+}
+
+inventory::collect!(Mistake);
+
+impl Mistake {
+    /// A `key` without a placeholder leaves out an argument.
+    #[track_caller]
+    pub const fn constant_key(function: &'static str, key: &'static str, argument: &'static str) -> Self {
+        Self { function, location: Location::caller(), found: Found::ConstantKey { key, argument } }
+    }
+
+    /// A string inside an expression looks like a template.
+    #[track_caller]
+    pub const fn literal_placeholder(function: &'static str, text: &'static str) -> Self {
+        Self { function, location: Location::caller(), found: Found::LiteralPlaceholder { text } }
+    }
+}
+
+pub(in crate::functions) fn report_all(problems: &Problems) {
+    for Mistake { function, location, found } in inventory::iter::<Mistake> {
+        let place = format!("`{function}` ({}:{})", location.file(), location.line());
+        match found {
+            Found::ConstantKey { key, argument } => report!(
+                problems,
+                ProblemKind::ConstantKey,
+                function,
+                "the key of {place} is the fixed text `{key}`, which leaves out `{argument}`"
+            ),
+            Found::LiteralPlaceholder { text } => {
+                report!(problems, ProblemKind::LiteralPlaceholder, function, "{place} has the text `{text}`");
+            }
+        }
+    }
+}

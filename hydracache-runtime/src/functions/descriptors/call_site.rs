@@ -1,0 +1,365 @@
+//! [`CallSite`], the descriptor of a `#[cached]` function.
+
+use std::fmt;
+use std::panic::Location;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use crate::base::time::text::read_duration;
+use crate::entry::load_policy::LoadPolicy;
+use crate::entry::options::{CacheOptions, RefreshOptions};
+use crate::functions::checks::value_view::ValueView;
+use crate::functions::descriptors::module_defaults::{self, Defaults};
+use crate::functions::descriptors::own_size::OwnSize;
+use crate::functions::descriptors::source_location::source_location;
+use crate::functions::entity::in_values::EntityType;
+use crate::functions::runtime::function_state::FunctionState;
+use crate::key::KnownStem;
+use crate::key::definitions::Declared;
+use crate::memory::Size;
+
+/// The compile-time facts about a function, written by the attribute. A plain struct, so that generated code
+/// is a single literal of the facts that differ from [`Facts::of`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "each is an option of the attribute")]
+pub struct Facts {
+    pub name: &'static str,
+    pub function: &'static str,
+    pub version: u32,
+    /// A digest of the body; 0 if the attribute states a `version`.
+    pub body: u64,
+    /// Digests of the options whose change ends stored values.
+    pub terms: &'static [u8],
+    /// How many types each key begins with.
+    pub type_parameters: usize,
+    pub cache: CacheChoice,
+    pub key: &'static str,
+    pub tags: &'static [&'static str],
+    pub ttl: Option<&'static str>,
+    pub arguments: &'static [&'static str],
+    pub value_type: Option<fn() -> &'static str>,
+    pub is_async: bool,
+    /// No statement of the body runs before its future is polled.
+    pub is_lazy: bool,
+    pub memory_only: bool,
+    /// `true` for a generic function.
+    pub has_serde: bool,
+    /// `None` for a generic function.
+    pub entity: Option<&'static EntityType>,
+    /// `None` for a generic function, and for a value with neither `Debug` nor `Serialize`.
+    pub view: Option<ValueView>,
+    pub has_weight: bool,
+    pub size: Option<fn() -> Size>,
+    /// The key is an expression, which may panic for a call that `when` excludes.
+    pub has_guarded_key: bool,
+    pub has_tags_of_value: bool,
+    /// The key may read something other than the arguments, such as a task-local.
+    pub key_reads_context: bool,
+    /// The key may have marks for types that the signature does not name.
+    pub has_type_marks: bool,
+    pub refresh: RefreshOptions,
+    pub settings: &'static [(&'static str, &'static str)],
+    pub package: &'static str,
+    pub package_version: &'static str,
+    pub module: &'static str,
+    /// The path of an item in the function. Unlike the module, it names the functions around it.
+    pub path: fn() -> &'static str,
+    pub file: &'static str,
+    pub line: u32,
+}
+
+impl Facts {
+    /// The usual facts about a function of a module. The source location is that of the caller.
+    #[track_caller]
+    pub const fn of(package: &'static str, module: &'static str) -> Self {
+        let location = Location::caller();
+        Self {
+            name: "",
+            function: "",
+            version: 0,
+            body: 0,
+            terms: &[],
+            type_parameters: 0,
+            cache: CacheChoice::Default,
+            key: "",
+            tags: &[],
+            ttl: None,
+            arguments: &[],
+            value_type: None,
+            is_async: true,
+            is_lazy: true,
+            memory_only: false,
+            has_serde: true,
+            entity: None,
+            view: None,
+            has_weight: false,
+            size: None,
+            has_guarded_key: false,
+            has_tags_of_value: false,
+            key_reads_context: false,
+            has_type_marks: false,
+            refresh: RefreshOptions::new(),
+            settings: &[],
+            package,
+            package_version: "",
+            path: || "",
+            module,
+            file: location.file(),
+            line: location.line(),
+        }
+    }
+}
+
+/// The cache of an annotated function.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CacheChoice {
+    /// The default cache of the runtime.
+    Default,
+    /// The cache with this name in the runtime.
+    Named(&'static str),
+    /// The result of an expression that is evaluated on each call.
+    Expression,
+}
+
+/// Describes one annotated function.
+///
+/// The attribute creates it at compile time and adds it to the [`Registry`](crate::Registry). So a function
+/// is listed even if it was never called.
+pub struct CallSite {
+    pub(in crate::functions) facts: Facts,
+    load_policy: LoadPolicy,
+    defaults: OnceLock<Defaults>,
+    /// The index among all functions. See `submitted::position_of`.
+    pub(in crate::functions) position: OnceLock<Option<usize>>,
+    /// The state in the installed runtime, so that a hit need not search for it.
+    pub(in crate::functions) installed: OnceLock<Option<&'static FunctionState>>,
+    /// See [`prefix`](Self::prefix).
+    pub(in crate::functions) prefix: OnceLock<Box<str>>,
+    pub(crate) stem: KnownStem,
+    has_only_receiver: OnceLock<bool>,
+}
+
+impl CallSite {
+    #[doc(hidden)]
+    pub const fn new(facts: Facts) -> Self {
+        let load_policy = LoadPolicy::of(&facts.refresh);
+        Self {
+            facts,
+            load_policy,
+            defaults: OnceLock::new(),
+            position: OnceLock::new(),
+            installed: OnceLock::new(),
+            prefix: OnceLock::new(),
+            stem: KnownStem::new(),
+            has_only_receiver: OnceLock::new(),
+        }
+    }
+
+    /// The `name` of the attribute. By default package, module and function name.
+    pub fn name(&self) -> &'static str {
+        self.facts.name
+    }
+
+    /// The name of the function in the source code, without its path.
+    pub fn function(&self) -> &'static str {
+        self.facts.function
+    }
+
+    /// The `version` of the attribute. Cached values of other versions are ignored, but invalidations apply
+    /// to all versions.
+    pub fn version(&self) -> u32 {
+        self.facts.version
+    }
+
+    /// The `cache` of the attribute, or of `cached_defaults!` in its module.
+    pub fn cache(&self) -> CacheChoice {
+        match (self.facts.cache, self.defaults().cache) {
+            (CacheChoice::Default, Some(name)) => CacheChoice::Named(name),
+            (cache, _) => cache,
+        }
+    }
+
+    /// The `key` of the attribute. By default the arguments of the function.
+    pub fn key_template(&self) -> &'static str {
+        self.facts.key
+    }
+
+    /// The `tags` of the attribute.
+    pub fn tag_templates(&self) -> &'static [&'static str] {
+        self.facts.tags
+    }
+
+    /// The `ttl` of the attribute, or of `cached_defaults!` in its module.
+    pub fn ttl(&self) -> Option<&'static str> {
+        self.facts.ttl.or_else(|| self.defaults().ttl.map(|(written, _)| written))
+    }
+
+    /// The `lag` of the attribute, or of `cached_defaults!` in its module.
+    pub fn lag(&self) -> Option<Duration> {
+        self.setting("lag").and_then(read_duration).or(self.defaults().lag)
+    }
+
+    /// One of the [`settings`](Self::settings), without quotes.
+    pub(crate) fn setting(&self, name: &str) -> Option<&'static str> {
+        self.facts.settings.iter().find(|(known, _)| *known == name).map(|(_, text)| text.trim_matches('"'))
+    }
+
+    pub(crate) fn is_independent(&self) -> bool {
+        let stated = self.setting("independent").map(|written| written == "true");
+        stated.or(self.defaults().independent) == Some(true)
+    }
+
+    /// Call it once for each function.
+    pub(in crate::functions) fn declared(&self, namespace: &'static str) -> Declared {
+        Declared {
+            namespace,
+            body: self.facts.body,
+            ttl: self.ttl(),
+            terms: self.facts.terms,
+            module_tags: self.module_tags(),
+            entity: self.entity().map(|entity| entity.name),
+            collection: self.entity().and_then(|entity| entity.collection),
+            rows: self.entities_of_rows().leak(),
+            cache: match self.cache() {
+                CacheChoice::Default => Some(""),
+                CacheChoice::Named(name) => Some(name),
+                CacheChoice::Expression => None,
+            },
+            lag: self.lag(),
+            is_independent: self.is_independent(),
+            type_parameters: self.facts.type_parameters,
+        }
+    }
+
+    pub(crate) fn has_guarded_key(&self) -> bool {
+        self.facts.has_guarded_key
+    }
+
+    pub(crate) fn key_reads_context(&self) -> bool {
+        self.facts.key_reads_context
+    }
+
+    /// Whether the method belongs to one type, and not to a generic block or a trait. `receiver` is `Self` in
+    /// any of its calls.
+    #[inline]
+    pub(crate) fn has_only_receiver(&self, receiver: &str) -> bool {
+        *self.has_only_receiver.get_or_init(|| {
+            let (path, function) = ((self.facts.path)(), self.function());
+            path.starts_with(&format!("{receiver}::{function}::"))
+                || path.contains(&format!("<impl {receiver}>::{function}::"))
+        })
+    }
+
+    pub(crate) fn has_tags_of_value(&self) -> bool {
+        self.facts.has_tags_of_value
+    }
+
+    #[inline]
+    pub(crate) fn entity(&self) -> Option<&'static EntityType> {
+        self.facts.entity
+    }
+
+    /// Adds the defaults of the module.
+    #[allow(clippy::inline_always, reason = "each miss calls it")]
+    #[inline(always)]
+    pub(crate) fn add_defaults(&self, options: &mut CacheOptions) {
+        let defaults = self.defaults();
+        options.independent = options.independent.or(defaults.independent);
+        options.lag = options.lag.or(defaults.lag);
+        if defaults.ttl.is_some() || !defaults.tags.is_empty() {
+            *options = std::mem::take(options)
+                .or_ttl(defaults.ttl.map(|(_, ttl)| ttl))
+                .tags(defaults.tags.iter().copied());
+        }
+    }
+
+    /// The tags of `cached_defaults!` in the module of the function.
+    pub fn module_tags(&self) -> &'static [&'static str] {
+        self.defaults().tags
+    }
+
+    fn defaults(&self) -> &Defaults {
+        self.defaults.get_or_init(|| module_defaults::of_module(self.facts.module))
+    }
+
+    /// Refresh-ahead, stale windows and timeouts.
+    pub fn refresh_options(&self) -> RefreshOptions {
+        self.facts.refresh
+    }
+
+    /// The other settings of the attribute, as they are written.
+    pub fn settings(&self) -> &'static [(&'static str, &'static str)] {
+        self.facts.settings
+    }
+
+    /// Whether the attribute has `when` or `enabled`.
+    pub(crate) fn has_conditions(&self) -> bool {
+        self.facts.settings.iter().any(|(name, _)| matches!(*name, "when" | "enabled"))
+    }
+
+    /// Whether the function uses the entries of another one (`entries`).
+    pub(crate) fn shares_entries(&self) -> bool {
+        self.facts.settings.iter().any(|(name, _)| *name == "entries")
+    }
+
+    pub(crate) fn load_policy(&self) -> &LoadPolicy {
+        &self.load_policy
+    }
+
+    /// The names of the arguments.
+    pub fn arguments(&self) -> &'static [&'static str] {
+        self.facts.arguments
+    }
+
+    /// The type of the cached values. `None` for a generic function.
+    pub fn value_type(&self) -> Option<&'static str> {
+        self.facts.value_type.map(|name| name())
+    }
+
+    /// Whether the function is `async`.
+    pub fn is_async(&self) -> bool {
+        self.facts.is_async
+    }
+
+    /// Whether the values are only kept in memory by `memory_only`, or because their type has no serde. For a
+    /// generic function, only the option counts.
+    pub fn is_memory_only(&self) -> bool {
+        self.facts.memory_only || !self.facts.has_serde
+    }
+
+    pub(crate) fn says_memory_only(&self) -> bool {
+        self.facts.memory_only
+    }
+
+    /// The `max_capacity` or `max_bytes` of the attribute.
+    pub(in crate::functions) fn own_size(&self) -> OwnSize {
+        let is_in_bytes = self.settings().iter().any(|(name, _)| *name == "max_bytes");
+        self.facts.size.map_or(OwnSize::None, |evaluate| OwnSize::OfAttribute {
+            evaluate,
+            known: OnceLock::new(),
+            is_in_bytes,
+        })
+    }
+
+    /// Whether the attribute has a `weight`.
+    pub fn has_weight(&self) -> bool {
+        self.facts.has_weight
+    }
+
+    source_location!("function", "attribute");
+}
+
+impl fmt::Debug for CallSite {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&self.facts, f)
+    }
+}
+
+impl fmt::Display for CallSite {
+    /// Name and source location.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` ({}:{})", self.facts.name, self.facts.file, self.facts.line)
+    }
+}

@@ -1,0 +1,82 @@
+//! `cached_defaults!`: the default time to live, tags and cache of all annotated functions in a module.
+//!
+//! A macro cannot see the tokens of another one. So the defaults are looked up at run time, by module path,
+//! and the compiler does not know them. Settings that depend on the time to live at compile time need a `ttl`
+//! in the attribute itself.
+
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use crate::base::sort::sort_by_key;
+
+/// The defaults of one module, as `cached_defaults!` registers them.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct ModuleDefaults {
+    pub module: &'static str,
+    pub ttl: Option<(&'static str, Duration)>,
+    pub cache: Option<&'static str>,
+    pub tags: &'static [&'static str],
+    pub independent: Option<bool>,
+    pub lag: Option<Duration>,
+    pub file: &'static str,
+    pub line: u32,
+}
+
+inventory::collect!(ModuleDefaults);
+
+/// The defaults of all modules. Inner modules come after outer ones.
+static ALL: LazyLock<Vec<&'static ModuleDefaults>> = LazyLock::new(|| {
+    let mut all: Vec<_> = inventory::iter::<ModuleDefaults>.into_iter().collect();
+    sort_by_key(&mut all, |defaults| (defaults.module.len(), defaults.module, defaults.file, defaults.line));
+    // A module that is part of both `main.rs` and `lib.rs`.
+    all.dedup_by_key(|one| (one.module, one.file, one.line, one.ttl, one.cache, one.tags));
+    all
+});
+
+/// The defaults that apply in a module. For each setting the innermost module wins.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Defaults {
+    pub(crate) ttl: Option<(&'static str, Duration)>,
+    pub(crate) cache: Option<&'static str>,
+    pub(crate) tags: &'static [&'static str],
+    pub(crate) independent: Option<bool>,
+    pub(crate) lag: Option<Duration>,
+}
+
+pub(crate) fn of_module(module: &str) -> Defaults {
+    let mut found = Defaults::default();
+    for defaults in ALL.iter().filter(|defaults| contains(defaults.module, module)) {
+        found.ttl = defaults.ttl.or(found.ttl);
+        found.independent = defaults.independent.or(found.independent);
+        found.lag = defaults.lag.or(found.lag);
+        found.cache = defaults.cache.or(found.cache);
+        found.tags = if defaults.tags.is_empty() { found.tags } else { defaults.tags };
+    }
+    found
+}
+
+fn contains(outer: &str, inner: &str) -> bool {
+    inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
+}
+
+/// The problems with modules that have several `cached_defaults!`.
+pub(in crate::functions) fn problems() -> impl Iterator<Item = String> {
+    ALL.windows(2).filter(|pair| pair[0].module == pair[1].module).map(|pair| {
+        format!(
+            "the module `{}` has two `cached_defaults!`, at {}:{} and at {}:{}; remove one",
+            pair[0].module, pair[0].file, pair[0].line, pair[1].file, pair[1].line
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_module_contains_itself_and_its_submodules() {
+        assert!(contains("a::b", "a::b") && contains("a::b", "a::b::c"));
+        assert!(!contains("a::b", "a::bc") && !contains("a::b::c", "a::b") && !contains("a::b", "b"));
+    }
+}

@@ -1,0 +1,50 @@
+//! [`OwnSize`]: the `max_capacity` or `max_bytes` of a function.
+
+use std::sync::OnceLock;
+
+use crate::engine::{Engine, Function, untracked_sync};
+use crate::memory::Size;
+
+#[derive(Debug, Default)]
+pub(crate) enum OwnSize {
+    /// The function shares the capacity of its cache.
+    #[default]
+    None,
+    /// Its expression waits for the first use of the function: when the runtime is built, the settings of the
+    /// program may not exist yet.
+    OfAttribute {
+        evaluate: fn() -> Size,
+        known: OnceLock<Size>,
+        is_in_bytes: bool,
+    },
+    Configured(Size),
+}
+
+impl OwnSize {
+    /// `None` without a size.
+    pub(in crate::functions) fn is_in_bytes(&self) -> Option<bool> {
+        match self {
+            Self::None => None,
+            Self::OfAttribute { is_in_bytes, .. } => Some(*is_in_bytes),
+            Self::Configured(size) => Some(size.is_in_bytes()),
+        }
+    }
+
+    /// Gives the function its room in the cache of a call, unless it has one.
+    #[inline]
+    pub(crate) fn reserve_in(&self, engine: &Engine, function: &dyn Function) {
+        if !matches!(self, Self::None) {
+            self.add_partition(engine, function);
+        }
+    }
+
+    #[inline(never)]
+    fn add_partition(&self, engine: &Engine, function: &dyn Function) {
+        let size = match self {
+            Self::None => return,
+            Self::OfAttribute { evaluate, known, .. } => known.get_or_init(|| untracked_sync(evaluate)),
+            Self::Configured(size) => size,
+        };
+        engine.memory.partitions.add(function.namespace_name(), *size);
+    }
+}

@@ -1,0 +1,333 @@
+//! Collects the descriptors that the attributes of this program have registered, and checks them.
+//!
+//! `inventory` returns them in link order. They are sorted here, so that the order is always the same.
+
+use std::collections::HashMap;
+use std::sync::{LazyLock, Once};
+
+use crate::base::sort::sort_by_key;
+use crate::base::sync::Arc;
+use crate::cache::HydraCache;
+use crate::cache::key_ops::Function;
+use crate::engine::{EntityNames, register_entities};
+use crate::entry::Entry;
+use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
+use crate::functions::descriptors::invalidator::Invalidator;
+use crate::functions::descriptors::module_defaults;
+use crate::functions::descriptors::own_size::OwnSize;
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::registry::name_collisions;
+use crate::key::tag::Tag;
+use crate::key::tag::implied::{self, Implied};
+use crate::key::{
+    CacheKeyBuilder, KeyBuf, register_definitions, register_memory_only, register_type_marks,
+    register_versions,
+};
+use crate::problem::{ProblemKind, Problems, report};
+
+/// The registration of one annotated function.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Submitted(pub &'static CallSite);
+
+inventory::collect!(Submitted);
+
+/// All functions of the program, sorted.
+static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
+    let mut functions: Vec<_> =
+        inventory::iter::<Submitted>.into_iter().map(|submitted| submitted.0).collect();
+    sort_by_key(&mut functions, |site| (site.name(), site.version(), site.file(), site.line()));
+    name_collisions::set_prefixes(&functions);
+    register_all_entities();
+    register_versions(functions.iter().map(|site| site.escaped_namespace()));
+    register_definitions(functions.iter().map(|site| site.declared(site.escaped_namespace())));
+    register_memory_only(
+        functions.iter().filter(|site| site.is_memory_only()).map(|site| site.escaped_namespace()),
+    );
+    register_type_marks(
+        functions.iter().filter(|site| site.facts.has_type_marks).map(|site| site.escaped_namespace()),
+    );
+    functions
+});
+
+/// Call it before a cache is used.
+pub(in crate::functions) fn register_all_entities() {
+    static LEARNED: Once = Once::new();
+
+    register_entities(entity_names());
+    implied::register(implied_tags);
+    // A closure names its tags only after the load, which is too late to learn an entity.
+
+    LEARNED.call_once(|| {
+        for function in inventory::iter::<Submitted> {
+            for name in function.0.entities_of_any_row() {
+                Implied::named(name);
+            }
+        }
+    });
+}
+
+/// Several types may be views of one entity.
+fn implied_tags() -> Vec<Implied> {
+    let mut all = Vec::<Implied>::new();
+    for derived in inventory::iter::<EntityDescriptor> {
+        let known = all.iter().position(|one| one.entity == derived.entity());
+        let mut entity = known.map_or_else(|| Implied::new(derived.entity()), |at| all.swap_remove(at));
+        entity.collection = entity.collection.or(derived.collection());
+        let of_tenant = derived.tenant_field().map(|_| "tenant:{id}");
+        derived
+            .tags()
+            .iter()
+            .copied()
+            .chain(derived.collection())
+            .chain(of_tenant)
+            .for_each(|tag| entity.add(tag));
+        all.push(entity);
+    }
+    for returned in inventory::iter::<Submitted>.into_iter().filter_map(|function| function.0.entity()) {
+        if all.iter().all(|one| one.entity != returned.name) {
+            // It implements `CacheEntity` by hand, and may have any tag.
+            let mut entity = Implied::new(returned.name);
+            entity.add("{any}");
+            all.push(entity);
+        }
+    }
+    all
+}
+
+/// The names of all entities, as they stand in tags.
+pub(crate) fn entity_names() -> &'static EntityNames {
+    static NAMES: LazyLock<Box<EntityNames>> = LazyLock::new(|| {
+        let escaped = |name| CacheKeyBuilder::new().segment(name).build_string();
+        entities().iter().map(|one| (escaped(one.entity()), one.collection().map(escaped))).collect()
+    });
+    &NAMES
+}
+
+/// The index of each function in [`FUNCTIONS`], by its address.
+static POSITIONS: LazyLock<HashMap<usize, usize>> =
+    LazyLock::new(|| FUNCTIONS.iter().enumerate().map(|(at, site)| (address(site), at)).collect());
+
+/// The keys of a function depend on the other functions of the program.
+impl CallSite {
+    /// The namespace of the cached values: name and version. Pass it to
+    /// [`HydraCache::typed`](crate::HydraCache::typed) to inspect them.
+    pub fn namespace(&self) -> String {
+        format!("{}@{}", self.name(), self.label())
+    }
+
+    /// The escaped namespace, as in keys.
+    pub(crate) fn escaped_namespace(&self) -> &str {
+        let prefix = self.prefix();
+        &prefix[..prefix.len() - 1]
+    }
+
+    /// Whether another function has the same name and version.
+    pub(crate) fn has_name_collision(&self) -> bool {
+        self.label() != "0" && self.label().starts_with('0')
+    }
+
+    fn label(&self) -> &str {
+        self.escaped_namespace().rsplit('@').next().unwrap_or_default()
+    }
+
+    /// Writes the prefix. A thread-local hit needs no string key, so it never reads it.
+    #[doc(hidden)]
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
+    pub fn begin_key(&self, key: &mut KeyBuf) {
+        if key.has_text() {
+            key.push_raw(self.prefix());
+        }
+    }
+
+    /// The prefix of all keys of the function: the escaped namespace and a `:`.
+    #[doc(hidden)]
+    #[inline]
+    pub fn prefix(&self) -> &str {
+        self.prefix.get().map_or_else(|| self.find_prefix(), AsRef::as_ref)
+    }
+
+    #[cold]
+    fn find_prefix(&self) -> &str {
+        LazyLock::force(&FUNCTIONS);
+        self.prefix.get_or_init(|| name_collisions::prefix(self, &self.version().to_string()))
+    }
+}
+
+impl Function for CallSite {
+    fn namespace_name(&self) -> &str {
+        self.escaped_namespace()
+    }
+
+    fn name(&self) -> &str {
+        self.facts.name
+    }
+
+    fn tags_of_absence(&self, stated: &[Tag]) -> Option<Vec<Tag>> {
+        // A closure could have given the missing row any tag.
+        if self.has_tags_of_value() {
+            return None;
+        }
+        self.entity()?.tags_of_absence(stated)
+    }
+
+    fn check_rows(&self, entry: &Arc<Entry>) {
+        if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next()
+            && let Some(position) = position_of(self)
+        {
+            (any.check_value)(position, entry);
+        }
+    }
+
+    fn is_lazy(&self) -> bool {
+        self.facts.is_lazy
+    }
+
+    fn has_tags_of_value(&self) -> bool {
+        Self::has_tags_of_value(self)
+    }
+
+    fn is_audited(&self) -> bool {
+        !self.settings().contains(&("audit", "false"))
+    }
+
+    fn report_lost_load(&self, problems: &Problems) {
+        if !self.settings().contains(&("adopt", "false")) {
+            report!(
+                problems,
+                ProblemKind::LostLoad,
+                self.name(),
+                "a load of {self} has ended because its caller gave up"
+            );
+        }
+    }
+
+    fn is_named_by_a_write(&self) -> bool {
+        invalidators().iter().any(|writer| writer.targets().iter().any(|target| means(writer, target, self)))
+    }
+
+    fn invalidating_attribute(&self) -> String {
+        let in_key = self.key_template().split('{').skip(1).filter_map(|part| part.split('}').next());
+        let words: Vec<_> =
+            in_key.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_')).collect();
+        let arguments: Vec<_> =
+            self.facts.arguments.iter().copied().filter(|name| words.contains(name)).collect();
+        // A method is named with its type. The only other capital in the path is that of our own static.
+        let mut path = (self.facts.path)().split([':', '<', '>', ' ']);
+        let owner = path.find(|word| word.starts_with(char::is_uppercase) && *word != "SITE");
+        let owner = owner.map_or_else(String::new, |owner| format!("{owner}::"));
+        format!("#[invalidates({owner}{}({}))]", self.function(), arguments.join(", "))
+    }
+
+    fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str> {
+        let writer = invalidators()
+            .into_iter()
+            .find(|writer| (writer.file(), writer.line()) == (place.file(), place.line()));
+        writer.map(Invalidator::function)
+    }
+}
+
+/// Whether a target such as `users::get_user(user.id)` or `all(list_users)` is this function.
+///
+/// The attribute names the function by its path, and the registry knows its identifier. If several functions
+/// have it, the one in the module of the write is meant.
+pub(crate) fn means(writer: &Invalidator, target: &str, site: &CallSite) -> bool {
+    let path = target.strip_prefix("all(").unwrap_or(target);
+    let path = path.split(['(', ')']).next().unwrap_or_default();
+    let is_named =
+        |site: &CallSite| path.rsplit("::").next().is_some_and(|name| name.trim() == site.function());
+    let is_near = |site: &CallSite| site.module() == writer.module();
+    let has_near = || functions().iter().any(|other| is_named(other) && is_near(other));
+    is_named(site) && (is_near(site) || !has_near())
+}
+
+fn address(site: &CallSite) -> usize {
+    std::ptr::from_ref(site).addr()
+}
+
+/// The index of a function in [`FUNCTIONS`]. `None` if its library was loaded after the list was created.
+#[inline]
+pub(crate) fn position_of(site: &CallSite) -> Option<usize> {
+    *site.position.get_or_init(|| POSITIONS.get(&address(site)).copied())
+}
+
+/// All functions with `#[cached]`, sorted by name.
+pub(crate) fn functions() -> &'static [&'static CallSite] {
+    &FUNCTIONS
+}
+
+/// All types with `#[derive(HydraCacheEntity)]`, sorted by entity name.
+pub(crate) fn entities() -> Vec<&'static EntityDescriptor> {
+    sorted(|entity: &EntityDescriptor| (entity.entity(), entity.file(), entity.line()))
+}
+
+/// All `#[invalidates]` and `#[cache_put]` attributes, sorted by source location.
+pub(crate) fn invalidators() -> Vec<&'static Invalidator> {
+    sorted(|invalidator: &Invalidator| (invalidator.file(), invalidator.line(), invalidator.function()))
+}
+
+/// Whether the program contains annotated items of this package.
+pub(in crate::functions) fn knows_package(package: &str) -> bool {
+    functions().iter().any(|site| site.package() == package)
+        || entities().iter().any(|entity| entity.package() == package)
+        || invalidators().iter().any(|invalidator| invalidator.package() == package)
+}
+
+/// All problems of the annotated functions with the given caches. `names` are the named caches.
+pub(in crate::functions) fn problems(
+    cache_of: impl Fn(&CallSite) -> Option<HydraCache>,
+    names: &[&str],
+) -> Vec<String> {
+    let mut problems: Vec<_> = module_defaults::problems().collect();
+    problems.extend(name_collisions::problems(&FUNCTIONS));
+    for site in FUNCTIONS.iter().copied() {
+        if site.name().is_empty() {
+            problems.push(format!("the function at {}:{} has an empty `name`", site.file(), site.line()));
+        }
+        if cache_of(site).is_none() {
+            problems.extend(unknown_cache(site, names));
+        }
+    }
+    problems
+}
+
+/// The problem of a function whose values are counted in bytes, but cannot be measured.
+pub(in crate::functions) fn missing_weight(
+    site: &CallSite,
+    size: &OwnSize,
+    cache: Option<&HydraCache>,
+) -> Option<String> {
+    if !site.says_memory_only() || site.has_weight() {
+        return None;
+    }
+    let bounded = match size.is_in_bytes() {
+        Some(is_in_bytes) => is_in_bytes.then(|| "it".to_owned())?,
+        None => format!("its cache `{}`", cache.filter(|cache| cache.engine.config().in_bytes)?.name()),
+    };
+    Some(format!(
+        "{site} is `memory_only`, but {bounded} is bounded in bytes and cannot measure the values; add a `weight` \
+         to the attribute"
+    ))
+}
+
+/// The problem of a function whose named cache does not exist.
+fn unknown_cache(site: &CallSite, names: &[&str]) -> Option<String> {
+    let CacheChoice::Named(name) = site.cache() else { return None };
+    let known = match names {
+        [] => "the runtime has no named caches".to_owned(),
+        names => format!("the runtime only has {}", names.join(", ")),
+    };
+    Some(format!(
+        "{site} uses the cache `{name}`, but {known}; add `.named(\"{name}\", cache)` to the runtime builder"
+    ))
+}
+
+/// All registered descriptors of one type, sorted by `key`.
+pub(in crate::functions) fn sorted<T: inventory::Collect, K: Ord>(
+    key: impl Fn(&'static T) -> K,
+) -> Vec<&'static T> {
+    let mut all: Vec<&'static T> = inventory::iter::<T>.into_iter().collect();
+    sort_by_key(&mut all, |item| key(item));
+    all
+}

@@ -1,0 +1,59 @@
+//! Annotated functions that other nodes of a cluster call.
+
+use std::collections::BTreeSet;
+
+use async_trait::async_trait;
+
+use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::sync::Arc;
+use crate::engine::InScope;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::loader::loaders;
+use crate::functions::registry::Registry;
+use crate::functions::runtime::{Runtime, with_function};
+use crate::problem::ProblemKind;
+use crate::sharing::cluster::{PeerFunctions, PeerValue};
+use crate::sharing::session;
+
+impl Runtime {
+    /// Lets the clusters of all caches call the functions with `loader` in this runtime, for other nodes. The
+    /// node then owns keys of these functions.
+    ///
+    /// [`install`](crate::RuntimeBuilder::install) calls it. Call it yourself for a runtime that is not
+    /// installed. Functions whose instances were not [provided](crate::RuntimeBuilder::provide) are left out.
+    pub fn serve_peers(&self) {
+        for session in self.caches().filter_map(|cache| session(&cache.engine)) {
+            session.serve(Arc::new(self.registry()));
+        }
+    }
+}
+
+#[async_trait]
+impl PeerFunctions for Registry {
+    fn names(&self) -> BTreeSet<String> {
+        let runtime = self.runtime();
+        let complete = loaders().iter().filter(|loader| loader.missing(&runtime).next().is_none());
+        complete.map(|loader| loader.name().to_owned()).collect()
+    }
+
+    async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
+        let (runtime, loading) = self.begin_load(function, version, arguments).inspect_err(|error| {
+            if error.kind() == ErrorKind::Decode
+                && let Some(loader) = self.loader(function)
+            {
+                let report = || report_problem(loader.function(), ProblemKind::Arguments, error);
+                self.runtime().task_scope().enter(report);
+            }
+        })?;
+        InScope::new(runtime.task_scope().answering_peer(), loading).await
+    }
+}
+
+/// Reports why a function cannot answer another node.
+pub(crate) fn report_problem(site: &'static CallSite, kind: ProblemKind, why: &Error) {
+    with_function(site, |state| {
+        if let Some((state, cache)) = state.and_then(|state| Some((state, state.cache.as_ref()?))) {
+            cache.engine.report_problem(Some(state.counters()), site.escaped_namespace(), kind, why);
+        }
+    });
+}

@@ -1,0 +1,141 @@
+//! [`FunctionState`]: what a runtime knows of one annotated function.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use crate::base::sync::Arc;
+use crate::cache::HydraCache;
+use crate::cache::expression_caches::ExpressionCaches;
+use crate::entry::load_policy::LoadPolicy;
+use crate::event::Counters;
+use crate::functions::descriptors::own_size::OwnSize;
+use crate::key::overrides::{Listed, Overrides};
+use crate::key::tag::TagVersion;
+use crate::load::batching::Batchers;
+use crate::memory::KeySpace;
+
+/// The state of one annotated function in a runtime.
+#[derive(Debug)]
+pub(crate) struct FunctionState {
+    /// `None` if the cache is an expression of the attribute, or if the runtime has no cache with that name.
+    pub(crate) cache: Option<HydraCache>,
+    /// Set if the cache is an expression, and the entries may have tags.
+    pub(crate) expression_caches: Option<Arc<ExpressionCaches>>,
+    /// Its number in thread-local caches.
+    pub(crate) space: KeySpace,
+    /// The version of its namespace in `cache`.
+    pub(in crate::functions) namespace: OnceLock<Arc<TagVersion>>,
+    counters: OnceLock<Arc<Counters>>,
+    /// Calls run the function without the cache.
+    bypassed: AtomicBool,
+    /// The body of a bulk function has returned several rows for one key.
+    has_several_rows: AtomicBool,
+    pub(in crate::functions) configured: Configured,
+    pub(crate) size: OwnSize,
+    pub(crate) batchers: Batchers,
+}
+
+/// The settings of a function that the configuration replaces.
+#[derive(Debug, Default)]
+pub(in crate::functions) struct Configured {
+    pub(in crate::functions) ttl: Option<Duration>,
+    pub(in crate::functions) lag: Option<Duration>,
+    pub(in crate::functions) overrides: Overrides,
+    /// Keeps `overrides` in force for the second tier.
+    pub(in crate::functions) listed: Option<std::sync::Arc<Listed>>,
+    pub(in crate::functions) batches_when_off: bool,
+    /// That of the environment variables, if the runtime has read any.
+    pub(in crate::functions) prefix: Option<Arc<str>>,
+    pub(in crate::functions) policy: Option<Box<LoadPolicy>>,
+}
+
+impl FunctionState {
+    pub(in crate::functions) fn new(
+        position: usize,
+        cache: Option<HydraCache>,
+        configured: Configured,
+        size: OwnSize,
+    ) -> Self {
+        let space = KeySpace::of_function(position);
+        let bypassed = AtomicBool::new(false);
+        let (namespace, counters, batchers) = Default::default();
+        Self {
+            cache,
+            expression_caches: None,
+            space,
+            namespace,
+            counters,
+            bypassed,
+            has_several_rows: AtomicBool::new(false),
+            configured,
+            size,
+            batchers,
+        }
+    }
+
+    /// The counters of the function. Its cache includes them in its own.
+    #[inline]
+    pub(crate) fn counters(&self) -> &Arc<Counters> {
+        // Apart from `get_or_init`, so that each hit does not prepare its closure.
+        if let Some(counters) = self.counters.get() {
+            return counters;
+        }
+        self.counters.get_or_init(|| {
+            let counters = Arc::new(Counters::new(self.cache.is_some()));
+            if let Some(cache) = &self.cache {
+                cache.engine.count_function(&counters);
+            }
+            counters
+        })
+    }
+
+    /// The counters, if the function was called.
+    pub(crate) fn known_counters(&self) -> Option<&Arc<Counters>> {
+        self.counters.get()
+    }
+
+    /// Whether calls run the function without the cache.
+    #[inline]
+    pub(crate) fn is_bypassed(&self) -> bool {
+        self.bypassed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn bypass(&self, bypassed: bool) {
+        self.bypassed.store(bypassed, Ordering::Relaxed);
+    }
+
+    pub(crate) fn has_several_rows(&self) -> bool {
+        self.has_several_rows.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn record_several_rows(&self) {
+        self.has_several_rows.store(true, Ordering::Relaxed);
+    }
+
+    /// The time to live from the configuration.
+    pub(crate) fn configured_ttl(&self) -> Option<Duration> {
+        self.configured.ttl
+    }
+
+    pub(crate) fn prefix_of_variables(&self) -> Option<&str> {
+        self.configured.prefix.as_deref()
+    }
+
+    pub(crate) fn batches_when_off(&self) -> bool {
+        self.configured.batches_when_off
+    }
+
+    pub(crate) fn configured_lag(&self) -> Option<Duration> {
+        self.configured.lag
+    }
+}
+
+impl Drop for FunctionState {
+    /// Adds the counts to those of the cache, so that they are not lost.
+    fn drop(&mut self) {
+        if let (Some(cache), Some(counters)) = (&self.cache, self.counters.get()) {
+            cache.engine.forget_function(counters);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! `install`: sets the runtime of the process.
+
+use std::panic::Location;
+
+use crate::base::error::{Error, ErrorKind};
+use crate::functions::descriptors::loader::loaders;
+use crate::functions::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
+
+impl RuntimeBuilder {
+    /// Builds the runtime and makes it the runtime of this process. Call it once, at start-up.
+    ///
+    /// Environment variables such as `HYDRACACHE_ENABLED=false` can change it, see
+    /// [`HydraCacheConfig`](crate::HydraCacheConfig).
+    ///
+    /// # Errors
+    ///
+    /// - As [`build`](Self::build). Also if a loader needs an instance that was not
+    ///   [provided](Self::provide). `build` does not check that, because a test or a tenant may not use that
+    ///   loader.
+    /// - Also if `#[invalidates]` names a tag that nothing carries, such as `teams:{id}` instead of
+    ///   `team:{id}`. See [`expect_tag`](Self::expect_tag).
+    /// - [`AlreadyInstalled`](ErrorKind::AlreadyInstalled) if the process has a runtime. The message says
+    ///   where it was created.
+    #[track_caller]
+    pub fn install(self) -> Result<Runtime, Error> {
+        let caller = Location::caller();
+        let (runtime, mut problems) = self.assemble_for_process();
+        problems.extend(missing_instances(&runtime));
+        refuse(&problems)?;
+        let installed =
+            Installed { runtime: runtime.clone(), by: format!("the first one was installed at {caller}") };
+        if INSTALLED.set(installed).is_err() {
+            let by = INSTALLED.get().map_or("", |installed| &installed.by);
+            return Err(Error::new(
+                ErrorKind::AlreadyInstalled,
+                format!(
+                    "a second runtime cannot be installed: {by}; call `install` once, at start-up and \
+                     before the first call of an annotated function, and use `Runtime::scope` in tests"
+                ),
+            ));
+        }
+        runtime.switch_other_caches();
+        runtime.serve_peers();
+        Ok(runtime)
+    }
+}
+
+/// The problems with instances that loaders need but the runtime does not have.
+fn missing_instances(runtime: &Runtime) -> impl Iterator<Item = String> {
+    loaders().iter().flat_map(|loader| loader.missing(runtime))
+}

@@ -1,0 +1,68 @@
+//! Every cache belongs to the runtime of its process, also if nobody has passed it there: `enabled = false`
+//! switches it off, and the actuator shows it.
+
+use std::sync::LazyLock;
+
+use crate::base::error::Error;
+use crate::cache::HydraCache;
+use crate::cache::builder::LocalBuilder;
+use crate::engine::all_engines;
+use crate::functions::auditing;
+use crate::functions::config::HydraCacheConfig;
+use crate::functions::runtime::{INSTALLED, Runtime};
+
+/// Decides as long as no runtime is installed.
+static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
+    let mut problems = Vec::new();
+    let is_enabled = HydraCacheConfig::from_environment().is_enabled(&mut problems);
+    if !is_enabled {
+        tracing::warn!(target: "hydracache_runtime::functions::process_caches", ?problems, "the environment switches all caching off");
+    }
+    is_enabled
+});
+
+/// Whether the installed runtime, or else the environment, leaves caching switched on.
+pub fn is_caching_enabled() -> bool {
+    INSTALLED.get().map_or_else(|| *ENABLED_BY_ENVIRONMENT, |installed| installed.runtime.is_enabled())
+}
+
+impl LocalBuilder {
+    /// Builds the cache, or returns an error that lists all invalid settings.
+    ///
+    /// # Errors
+    ///
+    /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
+    /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
+    pub fn try_build(self) -> Result<HydraCache, Error> {
+        crate::functions::registry::submitted::register_all_entities();
+        let cache = self.start()?;
+        if !cache.engine.config().is_standalone && !is_caching_enabled() {
+            cache.engine.switch_off();
+        }
+        auditing::start(&cache.engine, None);
+        Ok(cache)
+    }
+}
+
+impl Runtime {
+    /// The caches of the process that were passed to no runtime. Only the installed runtime has them.
+    pub(crate) fn other_caches(&self) -> Vec<HydraCache> {
+        if !self.is_installed() {
+            return Vec::new();
+        }
+        let others = all_engines()
+            .filter(|engine| !engine.config().is_standalone && engine.in_a_runtime.get().is_none());
+        others.map(|engine| HydraCache { engine }).collect()
+    }
+
+    /// Applies `enabled = false` and `audit` to the caches that were built before this runtime was installed.
+    pub(in crate::functions) fn switch_other_caches(&self) {
+        if let Some(audit) = self.audit() {
+            auditing::OF_PROCESS.get_or_init(|| audit.clone());
+            self.other_caches().iter().for_each(|cache| auditing::start(&cache.engine, Some(audit)));
+        }
+        if !self.is_enabled() {
+            self.other_caches().iter().for_each(|cache| cache.engine.switch_off());
+        }
+    }
+}
