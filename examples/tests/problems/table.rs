@@ -72,7 +72,7 @@ rows! {
     WideWrite, wide_write, Loads, "remove `cooks`.", rows::wide_write_of_shown_rows;
     Forked, forked, Loads, "after the fork", setup::forked;
 
-    InvalidCall, bypassed, Loads, "the options", calls::zero_ttl;
+    Bypassed, bypassed, Loads, "the options", calls::zero_ttl;
     NotStored, not_stored, Loads, "smaller parts", calls::too_large;
     NoWeight, no_weight, Loads, "`weight = ", calls::no_weight;
     ExpiresWhileLoading, expires_while_loading, Loads, "a longer time to live", calls::short_ttl;
@@ -90,15 +90,15 @@ rows! {
     KeyNotSerialized, key_not_serialized, Loads, "from its fields", calls::key_not_serialized;
     SourceWithoutLag, source_without_lag, Loads, "`lag = \"2s\"`", calls::source_without_lag;
     NoSerde, no_serde, Loads, "`memory_only`", calls::no_serde;
-    NotEncoded, not_shared, Loads, "`memory_only`", calls::not_encoded;
-    InnerValues, kept_from_tier, Loads, "`independent` and a `ttl`", calls::inner_values;
+    NotShared, not_shared, Loads, "`memory_only`", calls::not_encoded;
+    KeptFromTierByInnerValues, kept_from_tier, Loads, "`independent` and a `ttl`", calls::inner_values;
 
     MayBeTransaction, may_be_transaction, Loads, "Pass the pool", databases::undecided_read;
     AttachedEarly, attached_early, Loads, "call `attach` again", databases::attached_early;
 
-    EveryTag, kept_from_tier, Loads, "20,000 tags", sharing::long_list;
+    KeptFromTierByTags, kept_from_tier, Loads, "20,000 tags", sharing::long_list;
     AbsenceInTier, absence_in_tier, Loads, "State the tag of the id", sharing::absence;
-    NameCollision, namesake, Loads, "its own `name`", sharing::namesakes;
+    Namesake, namesake, Loads, "its own `name`", sharing::namesakes;
     NotDecoded, not_decoded, Loads, "Raise the `version`", sharing::changed_type;
     Unverified, unverified, Loads, "Bring the second tier back", sharing::unverified;
     SameCacheName, same_cache_name, Loads, "`.name(\"second\")`", sharing::same_cache_name;
@@ -106,6 +106,6 @@ rows! {
     InsecureTls, insecure_tls, Loads, "`RedisServer::authority`", sharing::insecure;
     FolderFault, folder_fault, Loads, "Raise `max_bytes`", sharing::value_larger_than_folder;
     FolderTooSmall, folder_too_small, Loads, "Raise `max_bytes`", sharing::small_folder;
-    Arguments, arguments_not_sent, Loads, "read back whole", sharing::lossy_argument;
-    Followed, owner_not_asked, Loads, "`OutboxRelay`", sharing::followed;
+    ArgumentsNotSent, arguments_not_sent, Loads, "read back whole", sharing::lossy_argument;
+    OwnerNotAsked, owner_not_asked, Loads, "`OutboxRelay`", sharing::followed;
 }

@@ -105,7 +105,7 @@ kinds! {
         "the write of another program may leave old values",
         "State the rows that the function depends on, as in `tags = [\"user:*\"]`";
 
-    InvalidCall => "bypassed", Loads,
+    Bypassed => "bypassed", Loads,
         "the call bypasses the cache",
         "Correct the key, the tags or the options of the call";
 
@@ -117,7 +117,7 @@ kinds! {
         "a load took longer than the time to live of its value, so the next call loads it again",
         "Use a longer time to live, or state one if the value inherits it. Or add `stale_while_revalidate`";
 
-    NotEncoded => "not_shared", Loads,
+    NotShared => "not_shared", Loads,
         "a value stays in the memory of this process",
         "Cache a type that serde writes and reads back whole. If a skipped or masked field does not matter, write \
          a `PartialEq` that ignores it. To accept this, add `memory_only`";
@@ -137,12 +137,12 @@ kinds! {
         "That is expected after an update, and while two releases run. Raise the `version` of a function when its \
          type changes, so that each release keeps its own values";
 
-    InnerValues => "kept_from_tier", Loads,
+    KeptFromTierByInnerValues => "kept_from_tier", Loads,
         "a value stays out of the second tier",
         "If it may lag behind what it reads, add `independent` and a `ttl`, or put single calls into \
          `untracked(..)`";
 
-    EveryTag => "kept_from_tier", Loads,
+    KeptFromTierByTags => "kept_from_tier", Loads,
         "a value stays out of the second tier",
         "Give the function that returns no value a tag that an insert invalidates: for an entity, that of its id \
          or of its collection. Split a list with more than 20,000 tags";
@@ -152,15 +152,15 @@ kinds! {
         "State the tag of the id if the function returns the one row with that id. For another lookup, a list or a \
          page, state only the tag with `*`";
 
-    Followed => "owner_not_asked", Loads,
+    OwnerNotAsked => "owner_not_asked", Loads,
         "each node loads the key by itself",
         "Publish the outbox on the cluster with an `OutboxRelay` instead of following it on each node";
 
-    NameCollision => "namesake", Loads,
+    Namesake => "namesake", Loads,
         "the values of a function stay out of the second tier",
         "Give each function its own `name`";
 
-    Arguments => "arguments_not_sent", Loads,
+    ArgumentsNotSent => "arguments_not_sent", Loads,
         "the owner of a key does not load it for other nodes",
         "Use arguments that serde can read back whole, and the same types on all nodes. Or remove `loader`";
 

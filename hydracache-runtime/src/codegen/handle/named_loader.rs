@@ -110,7 +110,7 @@ impl Asked {
     {
         let bytes = if self.is_for_peer {
             encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version())
-                .inspect_err(|error| report_problem(site, ProblemKind::NotEncoded, error))?
+                .inspect_err(|error| report_problem(site, ProblemKind::NotShared, error))?
         } else {
             encode(site.name(), "the value", value)?
         };

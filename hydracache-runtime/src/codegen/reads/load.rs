@@ -263,7 +263,7 @@ fn bypass_invalid(
     error: &Error,
 ) -> Option<Box<Bypass>> {
     let ops = ops_of(claim, site);
-    ops.report_problem(ProblemKind::InvalidCall, error);
+    ops.report_problem(ProblemKind::Bypassed, error);
     let key = Some(claim.key.as_str());
     let bypass = Bypass::begin(&ops, key, None);
     if mode == LoadMode::ForceReload { Some(Bypass::of_refresh(bypass, &ops, key)) } else { bypass }

@@ -52,7 +52,7 @@ impl Miss {
                 let call = PeerCall::new(owner, key.as_str(), (site.name(), site.version()), arguments);
                 self.extras().at_owner = Some(Box::new(call));
             }
-            Err(error) => ops_of(&self.claim, site).report_problem(ProblemKind::Arguments, &error),
+            Err(error) => ops_of(&self.claim, site).report_problem(ProblemKind::ArgumentsNotSent, &error),
         }
     }
 
@@ -155,7 +155,7 @@ pub(in crate::codegen) fn reach<'a, 'k>(
             Ok((function, key))
         }
         Err(error) => {
-            function.ops().report_problem(ProblemKind::InvalidCall, &error);
+            function.ops().report_problem(ProblemKind::Bypassed, &error);
             Err(Bypass::begin(&function.ops(), None, None))
         }
     }

@@ -41,7 +41,7 @@ impl PeerFunctions for Registry {
             if error.kind() == ErrorKind::Decode
                 && let Some(loader) = self.loader(function)
             {
-                let report = || report_problem(loader.function(), ProblemKind::Arguments, error);
+                let report = || report_problem(loader.function(), ProblemKind::ArgumentsNotSent, error);
                 self.runtime().task_scope().enter(report);
             }
         })?;

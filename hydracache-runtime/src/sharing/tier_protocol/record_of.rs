@@ -68,7 +68,7 @@ impl Encoder {
                 && let Some(engine) = self.engine.upgrade()
             {
                 let namespace = entry.tags.namespace_name();
-                engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotEncoded, error);
+                engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotShared, error);
             }
         };
         entry.encode_once(&*self.codec).inspect_err(report).ok()

@@ -175,7 +175,11 @@ impl Target {
         let stays_out = |why: &&str| {
             if let Some(claim) = claim {
                 claim.report_problem(
-                    if *why == EVERY_TAG { ProblemKind::EveryTag } else { ProblemKind::InnerValues },
+                    if *why == EVERY_TAG {
+                        ProblemKind::KeptFromTierByTags
+                    } else {
+                        ProblemKind::KeptFromTierByInnerValues
+                    },
                     why,
                 );
             }
