@@ -12,6 +12,7 @@ mod get_put;
 mod hit;
 mod hit_ratio;
 pub(crate) mod instructions;
+mod large_value;
 mod memory;
 mod miss;
 mod overtaken;
@@ -32,7 +33,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 22] = [
+pub(crate) const ROWS: [Row; 23] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
@@ -42,6 +43,7 @@ pub(crate) const ROWS: [Row; 22] = [
     },
     Row { name: "get-put", about: "Caffeine's benchmark, and one hot key", measure: get_put::measure },
     Row { name: "hit", about: "a hit by a string key", measure: hit::measure },
+    Row { name: "large-value", about: "a hit that clones 100 structs", measure: large_value::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },
     Row { name: "batch", about: "concurrent misses that share a query", measure: batch::measure },

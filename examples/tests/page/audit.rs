@@ -25,6 +25,7 @@ pub(crate) async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) 
 #[tokio::test]
 async fn a_sample_finds_the_write_without_an_attribute() {
     Browser::test_of(forgetful("10%"), async |browser| {
+        browser.gather_traffic_for_picture().await;
         let verdict = r"[1-9]\d* of \S+ checked answers were outdated";
         expect(
             browser,

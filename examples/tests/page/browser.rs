@@ -200,6 +200,14 @@ impl Browser {
         self.driver.find(By::Css(field)).await.unwrap().send_keys(text).await.unwrap();
     }
 
+    /// More traffic makes a better picture for the README. Without the variable, no test waits here.
+    pub(crate) async fn gather_traffic_for_picture(&self) {
+        if let Ok(seconds) = std::env::var("HYDRACACHE_TEST_PICTURE_AFTER") {
+            tokio::time::sleep(Duration::from_secs(seconds.parse().unwrap())).await;
+            self.reload().await;
+        }
+    }
+
     /// Keeps a picture of the page in the folder `tmp/page` of the target folder.
     pub(crate) async fn keep_picture(&self, name: &str) {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("page");

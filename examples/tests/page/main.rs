@@ -193,11 +193,7 @@ async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
         browser.until(&format!("{problem}?.includes('airports.rank')")).await;
         let found = browser.value(&format!("{problem}.match(/HYDRACACHE_\\w+=\\w+/)[0]")).await;
         cure = found.as_str().unwrap().to_owned();
-        // More traffic makes a better picture for the README.
-        if let Ok(seconds) = std::env::var("HYDRACACHE_TEST_PICTURE_AFTER") {
-            tokio::time::sleep(Duration::from_secs(seconds.parse().unwrap())).await;
-            browser.reload().await;
-        }
+        browser.gather_traffic_for_picture().await;
         browser.keep_picture("overview").await;
     })
     .await;
