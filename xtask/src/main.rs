@@ -15,8 +15,10 @@ mod package;
 mod platforms;
 mod prove;
 mod public_api;
+mod quick;
 mod readme;
 mod release;
+mod runner;
 mod servers;
 mod soak;
 mod suite;
@@ -28,12 +30,54 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 
+use crate::cli::Task;
+
 fn main() -> ExitCode {
-    match cli::Task::parse().run() {
+    match run(Task::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("error: {error:#}");
             ExitCode::FAILURE
         }
+    }
+}
+
+fn run(task: Task) -> anyhow::Result<()> {
+    match task {
+        Task::Test { quick: true } => suite::run_quick(),
+        Task::Test { quick: false } => suite::run(),
+        Task::Soak { parts, times } => soak::run(&parts, times),
+        Task::Prove { minutes, debug } => prove::run(minutes.as_deref(), debug),
+        Task::Upgrade { commit, samples } => upgrade::run(commit.as_deref(), samples),
+        Task::EarlierExamples { freeze: Some(commit), .. } => examples::freeze(&commit),
+        Task::EarlierExamples { only, from_git, .. } => examples::run(from_git, &only.unwrap_or_default()),
+        Task::Workloads { commit, record } => workloads::run(commit.as_deref(), record),
+        Task::Models => suite::run_models(),
+        Task::LintModels => suite::models::lint(),
+        Task::Prepare => suite::prepare(),
+        Task::Servers => servers::run(),
+        Task::KeepPostgres => servers::keep_postgres(),
+        Task::KeepMariadb => servers::keep_mariadb(),
+        Task::KeepMysql => servers::keep_mysql(),
+        Task::KeepRedis => servers::keep_redis(),
+        Task::KeepNats => servers::keep_nats(),
+        Task::KeepChromedriver => servers::keep_chromedriver(),
+        Task::CheckComments { fix } => comments::check(fix),
+        Task::CheckDependencies => dependencies::check(),
+        Task::CheckLayers => layers::check(),
+        Task::CheckLicences => licences::check(),
+        Task::CheckLinks => links::check(),
+        Task::CheckCosts => costs::check(),
+        Task::CheckReadme => readme::check(),
+        Task::CheckPublicApi => public_api::check(),
+        Task::CheckCompatibility { commit: Some(commit), .. } => compatibility::check_against(&commit),
+        Task::CheckCompatibility { quick: true, .. } => compatibility::check_with_all_features(),
+        Task::CheckCompatibility { record, .. } => compatibility::check(record),
+        Task::CheckFeatures { quick: true } => features::check_main(),
+        Task::CheckFeatures { quick: false } => features::check_all(),
+        Task::CheckPlatforms { platforms } => platforms::check(&platforms),
+        Task::BuildTime { check: true } => build_time::check(),
+        Task::BuildTime { check: false } => build_time::run(),
+        Task::Package { name } => package::write(&name),
     }
 }

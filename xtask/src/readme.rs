@@ -10,8 +10,7 @@ use anyhow::{Context as _, ensure};
 use clap::Parser as _;
 
 use crate::cli::Task;
-use crate::suite::quick;
-use crate::workspace;
+use crate::{quick, workspace};
 
 pub(crate) fn check() -> anyhow::Result<()> {
     let metadata = workspace::metadata()?;

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 
+use crate::runner;
 use crate::servers::Servers;
-use crate::suite;
 use job::{Job, Run};
 use parts::{PARTS, Part};
 
@@ -65,7 +65,7 @@ fn run_job(part: &Part, job: &Job, servers: &mut Option<Servers>) -> anyhow::Res
         }
         command.envs(servers.iter().flat_map(Servers::variables));
     }
-    let passed = suite::run_tests(command)?.passed;
+    let passed = runner::run_tests(command)?.passed;
     ensure!(passed > 0 || !matches!(job.run, Run::Tests(_)), "no test ran, so nothing was tested");
     Ok(())
 }

@@ -1,10 +1,6 @@
 //! `cargo xtask test`: the checks, and each behaviour once. The soak has the rest.
 
-mod count;
 pub(crate) mod models;
-mod progress;
-pub(crate) mod quick;
-mod tee;
 
 use std::process::Command;
 use std::thread;
@@ -12,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 
+use crate::runner::{self, Results, run_tests};
 use crate::servers::Servers;
-use crate::{comments, dependencies, examples, layers, licences, links, public_api, readme, soak, workspace};
-use count::Results;
-pub(crate) use progress::TestProgram;
-pub(crate) use tee::run_tests;
+use crate::{
+    comments, dependencies, examples, layers, licences, links, public_api, quick, readme, soak, workspace,
+};
 
 const WRAPPER: &str = "xtask/optimise-runtime";
 
@@ -26,7 +22,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     run.check_sources()?;
     // Dropping the servers stops them, also after a failure.
     let servers = run.step("servers", Servers::start)?;
-    let programs = run.step("build", || progress::build(cargo_test()))?;
+    let programs = run.step("build", || runner::build(cargo_test()))?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
     run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
     run.step("earlier examples", || examples::run_copies(on_workspace(&["test", "--tests", "--no-run"])))?;
@@ -49,7 +45,7 @@ fn models_beside(documentation_tests: Command) -> anyhow::Result<Results> {
 pub(crate) fn run_quick() -> anyhow::Result<()> {
     let (mut run, metadata) = (Run::default(), workspace::metadata()?);
     run.check_sources()?;
-    run.step("build", || progress::build(quick::command(&metadata)))?;
+    run.step("build", || runner::build(quick::command(&metadata)))?;
     run.tests("quick tests", || run_tests(quick::run_command(&metadata)))?;
     println!("left out (`cargo xtask test` runs them):\n{}", quick::left_out());
     run.finish();

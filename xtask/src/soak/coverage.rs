@@ -10,7 +10,7 @@ use cargo_metadata::Target;
 
 use super::job::{Run, Tests};
 use super::parts;
-use crate::suite::TestProgram;
+use crate::runner::TestProgram;
 use crate::workspace;
 
 /// Asks each program which tests it would run. Cargo builds those with `test = false` only for the soak.

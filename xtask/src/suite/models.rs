@@ -2,8 +2,7 @@
 
 use std::process::Command;
 
-use super::count::Results;
-use super::run_tests;
+use crate::runner::{Results, run_tests};
 use crate::workspace;
 
 /// The arguments of each run. Optimisation makes a model ten times faster.

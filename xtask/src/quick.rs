@@ -86,7 +86,7 @@ pub(crate) fn details() -> String {
 }
 
 /// A line for each group of tests that does not run, with the reason.
-pub(super) fn left_out() -> String {
+pub(crate) fn left_out() -> String {
     let lines: Vec<String> =
         LEFT_OUT.iter().map(|left_out| format!("  {}: {}", left_out.what, left_out.why)).collect();
     lines.join("\n")
@@ -106,7 +106,7 @@ pub(crate) fn command(metadata: &Metadata) -> Command {
 
 /// The command that runs the tests. It is not cargo-nextest: with a process for each test they take twice as
 /// long.
-pub(super) fn run_command(metadata: &Metadata) -> Command {
+pub(crate) fn run_command(metadata: &Metadata) -> Command {
     let mut command = command(metadata);
     // Some tests wait for timeouts, so more threads than cores save time.
     let threads = 2 * thread::available_parallelism().map_or(1, NonZero::get);

@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) struct Results {
     pub(crate) passed: u64,
     /// Each test with its time. Only cargo-nextest reports them.
-    pub(super) times: Vec<(Duration, String)>,
+    pub(crate) times: Vec<(Duration, String)>,
 }
 
 impl Results {
@@ -16,7 +16,7 @@ impl Results {
         self.times.extend(time_in(line));
     }
 
-    pub(super) fn and(mut self, other: Self) -> Self {
+    pub(crate) fn and(mut self, other: Self) -> Self {
         self.passed += other.passed;
         self.times.extend(other.times);
         self

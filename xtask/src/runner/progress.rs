@@ -19,7 +19,7 @@ pub(crate) struct TestProgram {
 }
 
 /// Runs `cargo test` without running a test. `command` must have no `--` yet.
-pub(super) fn build(mut command: Command) -> anyhow::Result<Vec<TestProgram>> {
+pub(crate) fn build(mut command: Command) -> anyhow::Result<Vec<TestProgram>> {
     let (name, began) = (workspace::shown(&command), Instant::now());
     let members = workspace::members(&workspace::root())?;
     command.args(["--no-run", "--message-format=json-render-diagnostics"]).stdout(Stdio::piped());
