@@ -9,27 +9,11 @@ use cached::{ConcurrentCached as _, ConcurrentCachedAsync as _};
 use foyer_memory::{CacheBuilder, S3FifoConfig};
 use hydracache::{Runtime, Tag};
 
-use super::replay::{LOADS, Turn, WAITS};
+use super::replay::{LOADS, Player, Turn, WAITS};
 use crate::workload::{Customer, wait_once};
 
 pub(super) const CAPACITY: usize = 32_768;
 const TTL: Duration = Duration::from_secs(3600);
-
-/// A cache, and how it replays calls.
-pub(super) struct Player {
-    pub(super) name: &'static str,
-    pub(super) play: Box<dyn Fn(&Turn<'_>) -> f64 + Sync>,
-}
-
-impl Player {
-    fn new(
-        name: &'static str,
-        read: impl AsyncFn(u64) -> u64 + Sync + 'static,
-        invalidate: impl AsyncFn(u64) + Sync + 'static,
-    ) -> Self {
-        Self { name, play: Box::new(move |turn| turn.replay(|id| id, &read, &invalidate)) }
-    }
-}
 
 async fn load(id: u64) -> Result<Customer, Infallible> {
     if WAITS.get() {

@@ -7,8 +7,8 @@ mod replay;
 use hydracache::{Eviction, HydraCache};
 use hydracache_cluster::HydraCluster;
 
-use self::caches::{CAPACITY, Player};
-use self::replay::{Workload, replay_in_turns};
+use self::caches::CAPACITY;
+use self::replay::{Player, Workload, replay_in_turns};
 use crate::contestants::ours::runtime_with_named;
 use crate::number::{short, whole};
 use crate::rounds::{Effort, Figures};

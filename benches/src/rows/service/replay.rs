@@ -6,7 +6,6 @@ use std::sync::Barrier;
 use std::thread;
 use std::time::Instant;
 
-use super::caches::Player;
 use crate::contestant::block_on;
 use crate::number::{as_f64, nanos};
 use crate::rounds::Figures;
@@ -46,6 +45,22 @@ impl Workload {
     fn calls(&self, seed: u64) -> impl Iterator<Item = (u64, bool)> {
         let mut random = fastrand::Rng::with_seed(!seed);
         zipf::ids(self.keys, seed).map(move |id| (id, random.f64() < self.writes))
+    }
+}
+
+/// A cache, and how it replays calls.
+pub(super) struct Player {
+    pub(super) name: &'static str,
+    pub(super) play: Box<dyn Fn(&Turn<'_>) -> f64 + Sync>,
+}
+
+impl Player {
+    pub(super) fn new(
+        name: &'static str,
+        read: impl AsyncFn(u64) -> u64 + Sync + 'static,
+        invalidate: impl AsyncFn(u64) + Sync + 'static,
+    ) -> Self {
+        Self { name, play: Box::new(move |turn| turn.replay(|id| id, &read, &invalidate)) }
     }
 }
 
