@@ -8,7 +8,7 @@ use hydracache_runtime::{
     CacheResult, ErrorKind, HydraCache, InMemoryInvalidationBus,
 };
 
-use crate::eviction::speed;
+use crate::speed;
 use crate::support::seconds;
 
 #[derive(Debug)]

@@ -1,13 +1,11 @@
 //! Eviction: the capacity is respected, evictions are counted exactly, and no read returns a wrong value.
 
-#[path = "../support/speed.rs"]
-pub(crate) mod speed;
-
 use std::sync::Arc;
 use std::thread;
 
 use hydracache_runtime::{Eviction, HydraCache, TypedCache};
 
+use crate::speed;
 use crate::support::{plain, ready};
 
 over_all_stores! {

@@ -7,6 +7,8 @@
 mod support;
 #[macro_use]
 mod bus_support;
+#[path = "../support/speed.rs"]
+mod speed;
 
 mod bulk;
 mod bulk_cycles;
