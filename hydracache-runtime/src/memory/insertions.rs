@@ -21,24 +21,28 @@ impl Insertions {
         Self(counts.try_into().expect("there are as many as the type says"))
     }
 
-    /// `Acquire`: a reader that sees a count also sees its insertions.
+    /// The count of the keys with this hash. With `Acquire`, a reader that sees a count also finds its
+    /// insertions in the store.
     #[inline]
     pub(super) fn count(&self, hash: u64) -> InsertionCount {
         InsertionCount(self.of(hash).load(Ordering::Acquire))
     }
 
+    /// Whether no key that shares the count of `key` was inserted since `count` was read.
     #[inline]
     pub(super) fn are_still(&self, key: KeyRef<'_>, count: InsertionCount) -> bool {
         self.count(key.hash()).0 == count.0
     }
 
-    /// Call it after the insertion, under the lock of the key.
+    /// Counts an insertion. Call it after the insertion, under the lock of the key.
+    ///
+    /// All keys with this count have that lock, so a load and a store lose no update.
     #[inline]
     pub(super) fn record(&self, hash: u64) {
         self.of(hash).store(self.count(hash).0 + 1, Ordering::Release);
     }
 
-    /// The lock of a key is chosen by the same bits of its hash, see `Flights::shard`.
+    /// The counter of a hash. `Flights::shard` chooses the lock of a key by the same bits.
     #[inline]
     fn of(&self, hash: u64) -> &AtomicU64 {
         &self.0[(hash >> 32) as usize % COUNTS]

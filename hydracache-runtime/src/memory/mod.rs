@@ -35,7 +35,7 @@ pub use partitions::Size;
 pub(crate) use pinned::Pins;
 pub(crate) use visit::Cursor;
 
-/// Write only through this type and under the key's lock.
+/// The entries of one cache. Write them only through this type, and under the lock of their key.
 #[derive(Debug)]
 pub(crate) struct Memory {
     store: AnyStore,
@@ -47,14 +47,22 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// `entries`: about how many the store holds, for the size of the thread-local caches.
+    /// `entries` estimates how many entries the store holds. The size of the thread-local caches follows from
+    /// it.
     pub(crate) fn new(store: AnyStore, entries: u64) -> Self {
         let hot_caches = match store {
             AnyStore::Clock(_) => HotCaches::new(entries),
+            // Other stores do not mark the entries that they remove, so a slot would go on returning them.
             AnyStore::Other(_) => HotCaches::none(),
         };
-        let (sampler, partitions, pinned) = Default::default();
-        Self { store, sampler, partitions, pinned, hot_caches, insertions: Insertions::new() }
+        Self {
+            store,
+            sampler: Sampler::default(),
+            partitions: Partitions::default(),
+            pinned: OnceBox::new(),
+            hot_caches,
+            insertions: Insertions::new(),
+        }
     }
 
     /// The common store, for its figures. It does not have all entries.
@@ -68,29 +76,36 @@ impl Memory {
         self.common().len() + self.partitions.all().map(|partition| partition.store.len()).sum::<usize>()
     }
 
-    /// See [`Store::get`].
+    /// The entry of a key, wherever it is. The look-up counts as a use, see [`Store::get`].
     #[inline]
     pub(crate) fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
+        // The arms look alike, but the first is a direct call that can be inlined.
         let common = match &self.store {
             AnyStore::Clock(store) => store.get(key),
             AnyStore::Other(store) => store.get(key),
         };
-        common
-            .or_else(|| self.peek_in_partition(key).inspect(|entry| entry.record_use()))
-            .or_else(|| self.pinned()?.get(key))
+        if common.is_some() {
+            return common;
+        }
+        if let Some(entry) = self.peek_in_partition(key) {
+            entry.record_use();
+            return Some(entry);
+        }
+        self.pinned()?.get(key)
     }
 
-    /// See [`Store::peek`].
+    /// The entry of a key, wherever it is. The look-up does not count as a use, see [`Store::peek`].
     pub(crate) fn peek(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.peek_in_stores(key).or_else(|| self.pinned()?.get(key))
     }
 
-    /// The same without entries that were evicted and are still pinned.
+    /// Like [`peek`](Self::peek), but does not find entries that were evicted and are still pinned.
     pub(crate) fn peek_in_stores(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.common().peek(key).or_else(|| self.peek_in_partition(key))
     }
 
-    /// The entry of a key, if the stores mark the entries that they remove. It does not count as a use.
+    /// Like [`peek_in_stores`](Self::peek_in_stores), for a thread-local hit. Such a hit relies on the mark
+    /// of a removed entry, so this finds nothing in a cache whose store sets no marks.
     #[inline]
     pub(crate) fn peek_marking(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let AnyStore::Clock(store) = &self.store else { return None };
@@ -102,18 +117,20 @@ impl Memory {
         self.partitions.of(key.as_key())?.peek(key)
     }
 
-    /// `None` while nothing is pinned.
+    /// The pinned entries. `None` while there are none, so that a look-up or a write then takes no lock for
+    /// them.
     #[inline]
     fn pinned(&self) -> Option<&Arc<Pinned>> {
         self.pinned.get().filter(|pinned| pinned.bytes() > 0)
     }
 
-    /// For a recursion that begins.
+    /// An empty list of pins, for a recursion that begins. The first one creates the table that all share.
     pub(crate) fn new_pins(&self) -> Pins {
         Pins::new(self.pinned.get_or_init(|| Box::new(Arc::new(Pinned::new()))))
     }
 
-    /// Lets the caller remove dead entries from the full store of a key. Call it without a lock.
+    /// Shows `remove_if_dead` a sample of the full store that `key` belongs to. Only the default store can be
+    /// sampled. Call it without a lock, because a removal takes the lock of its key.
     #[inline]
     pub(crate) fn reclaim(&self, key: KeyRef<'_>, checkpoint: u64, remove_if_dead: &dyn Fn(&Keyed) -> bool) {
         let (sampler, store) = match (self.partitions.of(key.as_key()), &self.store) {
@@ -124,34 +141,39 @@ impl Memory {
         sampler.reclaim(store, checkpoint, remove_if_dead);
     }
 
-    /// Call it before the look-up in the store.
+    /// The count for [`has_no_insertion_since`](Self::has_no_insertion_since). Call it before the look-up in
+    /// the store, or an insertion between the two would go unnoticed.
     #[inline]
     pub(crate) fn count_insertions(&self, key: KeyRef<'_>) -> InsertionCount {
         self.insertions.count(key.hash())
     }
 
-    /// Whether the key got no entry since. Call it under the lock of the key.
+    /// Whether the key has certainly got no entry since `count` was read. Call it under the lock of the key.
     #[inline]
     pub(crate) fn has_no_insertion_since(&self, key: KeyRef<'_>, count: InsertionCount) -> bool {
         self.insertions.are_still(key, count)
     }
 
+    /// Stores an entry in the partition of its key, or else in the common store.
     #[inline]
     pub(crate) fn insert(&self, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
         let hash = key.hash_value();
-        // First, or the old entry would show again as soon as the new one is evicted.
+        // An old entry that stayed pinned would show again as soon as the new one is evicted.
         self.unpin(key.as_ref(), displaced);
         match self.partitions.of(key.as_key()) {
             None => self.common().insert(key, entry, displaced),
             Some(partition) => self.insert_in(partition, key, entry, displaced),
         }
+        // The count changes last, so a reader that sees the new count also finds the entry.
         self.insertions.record(hash);
+        // Otherwise the table of an idle thread would keep replaced and evicted values alive.
         displaced.visit(|entry| self.hot_caches.release(entry));
     }
 
     #[inline(never)]
     fn insert_in(&self, partition: &Partition, key: StoreKey, entry: Arc<Entry>, displaced: &mut Displaced) {
-        // It was stored under its raw key before the first call of its function.
+        // The common store has the key if a value was stored under the raw key before the first call of the
+        // function. A look-up asks that store first, so the earlier entry would hide the new one.
         if let Some(earlier) = self.common().peek(key.as_ref()) {
             self.common().remove(key.as_ref(), displaced);
             displaced.take(earlier);
@@ -159,7 +181,8 @@ impl Memory {
         partition.store.insert(key, entry, displaced);
     }
 
-    /// The result is not the last reference.
+    /// Unpins the entry of a key, and returns it. `displaced` gets a reference too, so the caller may drop
+    /// the result under a lock.
     #[allow(clippy::inline_always, reason = "without a recursion, only a test remains")]
     #[inline(always)]
     fn unpin(&self, key: KeyRef<'_>, displaced: &mut Displaced) -> Option<Arc<Entry>> {
@@ -171,19 +194,24 @@ impl Memory {
         Some(entry)
     }
 
-    /// Returns the entry that the key had. That may be the last reference.
+    /// Removes a key everywhere, and returns the entry that it had. The result may be the last reference, so
+    /// drop it without a lock.
     #[inline]
     pub(crate) fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) -> Option<Arc<Entry>> {
         let pinned = self.unpin(key, displaced);
         let common = match &self.store {
             AnyStore::Clock(store) => store.take(key),
             AnyStore::Other(store) => {
-                let there = store.peek(key);
+                // `Store::remove` does not return the entry.
+                let entry = store.peek(key);
                 store.remove(key, displaced);
-                there
+                entry
             }
         };
-        let stored = common.or_else(|| self.partitions.of(key.as_key())?.store.take(key));
+        let stored = match common {
+            Some(entry) => Some(entry),
+            None => self.partitions.of(key.as_key()).and_then(|partition| partition.store.take(key)),
+        };
         if let Some(entry) = &stored {
             self.hot_caches.release(entry);
         }

@@ -48,15 +48,18 @@ pub(crate) struct Partition {
     pub(crate) size: Size,
     pub(crate) store: ClockStore,
     pub(super) sampler: Sampler,
+    /// The next partition in the same bucket.
     next: OnceBox<Self>,
 }
 
 impl Partition {
     fn new(namespace: &str, size: Size) -> Self {
         let weight = size.weight();
+        // A single value may take the whole partition.
         let min_entry_weight = if size.is_in_bytes() { weight } else { 1 };
         let capacity = Capacity { weight, estimated_entries: 0, min_entry_weight };
-        let store = ClockStore::with_shards(capacity, if weight <= EXACT_UP_TO { 1 } else { MAX_SHARDS });
+        let most_shards = if weight <= EXACT_UP_TO { 1 } else { MAX_SHARDS };
+        let store = ClockStore::with_shards(capacity, most_shards);
         Self { namespace: namespace.into(), size, store, sampler: Sampler::default(), next: OnceBox::new() }
     }
 
@@ -79,6 +82,8 @@ impl Partitions {
     pub(crate) fn add(&self, namespace: &str, size: Size) {
         let buckets = self.buckets.get_or_init(|| Box::new([const { OnceBox::new() }; BUCKETS]));
         let mut place = &buckets[usize::from(Key::Text(namespace).namespace_print())];
+        // The first free place of the bucket gets the new partition. If another thread fills that place
+        // first with another namespace, the search goes on behind it.
         loop {
             let there = place.get_or_init(|| {
                 self.any_is_in_bytes.fetch_or(size.is_in_bytes(), Ordering::Relaxed);
@@ -91,7 +96,8 @@ impl Partitions {
         }
     }
 
-    /// If not, a load need not search for its unit.
+    /// Whether any partition is limited in bytes. If none is, a load in a cache that counts entries need not
+    /// look for its partition to know its unit.
     #[inline]
     pub(crate) fn any_is_in_bytes(&self) -> bool {
         self.any_is_in_bytes.load(Ordering::Relaxed)
@@ -101,18 +107,24 @@ impl Partitions {
     #[allow(clippy::inline_always, reason = "for most keys, only two tests remain")]
     #[inline(always)]
     pub(crate) fn of(&self, key: Key<'_>) -> Option<&Partition> {
-        find(self.buckets.get()?[usize::from(key.namespace_print())].get()?, key)
+        let buckets = self.buckets.get()?;
+        let first = buckets[usize::from(key.namespace_print())].get()?;
+        find(first, key)
     }
 
-    /// A partition never changes its bucket, nor its position there.
+    /// The partition at this position of a bucket. A partition never moves, so a visit can resume there.
     pub(super) fn at(&self, bucket: usize, position: usize) -> Option<&Partition> {
         chain(self.buckets.get()?.get(bucket)?).nth(position)
     }
 
-    /// The first place from this one on that has a partition.
+    /// The bucket and the position of the first partition at or after this place.
     pub(super) fn first_from(&self, bucket: usize, position: usize) -> Option<(usize, usize)> {
-        let later = (bucket + 1..self.buckets.get()?.len()).map(|bucket| (bucket, 0));
-        [(bucket, position)].into_iter().chain(later).find(|&(bucket, at)| self.at(bucket, at).is_some())
+        let buckets = self.buckets.get()?.len();
+        if self.at(bucket, position).is_some() {
+            return Some((bucket, position));
+        }
+        let later = (bucket + 1..buckets).find(|&later| self.at(later, 0).is_some())?;
+        Some((later, 0))
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &Partition> {
@@ -120,11 +132,13 @@ impl Partitions {
     }
 }
 
+/// Searches the bucket that begins with `first` for the partition of a key.
 #[inline(never)]
 fn find<'p>(first: &'p Partition, key: Key<'_>) -> Option<&'p Partition> {
     std::iter::once(first).chain(chain(&first.next)).find(|partition| key.is_in(&partition.namespace))
 }
 
+/// The partitions of a bucket, from `first` on.
 #[inline]
 fn chain(first: &OnceBox<Partition>) -> impl Iterator<Item = &Partition> {
     successors(first.get(), |partition| partition.next.get())

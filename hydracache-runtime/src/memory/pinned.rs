@@ -4,7 +4,7 @@
 //! like any other, and the stores need not know of it.
 
 use std::collections::VecDeque;
-// The locks of keys order what matters, so the models need not see this.
+// The model checker need not see this atomic, because the locks of keys order all that matters.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use hashbrown::HashTable;
@@ -23,7 +23,7 @@ const SPARE: usize = 16;
 #[derive(Debug)]
 pub(super) struct Pinned {
     shards: [PlainMutex<HashTable<Keyed>>; SHARDS],
-    /// Those of all [`Pins`]. While it is 0, the shards are empty.
+    /// The bytes of all [`Pins`]. While this is 0, the shards are empty, and look-ups skip them.
     bytes: AtomicU64,
 }
 
@@ -39,7 +39,9 @@ impl Pinned {
 
     #[inline(never)]
     pub(super) fn get(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
-        self.shard(key.hash()).lock().find(key.hash(), |one| one.has(key)).map(|one| Arc::clone(&one.entry))
+        let shard = self.shard(key.hash()).lock();
+        let found = shard.find(key.hash(), |one| one.has(key))?;
+        Some(Arc::clone(&found.entry))
     }
 
     #[inline(never)]
@@ -50,12 +52,15 @@ impl Pinned {
     /// Visits one shard. Returns `false` after the last one.
     pub(super) fn visit_step(&self, at: &mut usize, each: Visitor<'_>) -> bool {
         let Some(shard) = self.shards.get(*at) else { return false };
+        // The visitor may remove entries, so it gets copies and runs without the lock.
         let all: Vec<_> = shard.lock().iter().cloned().collect();
         Keyed::visit_all(&all, each);
         *at += 1;
         true
     }
 
+    /// Removes the entry that `is_it` accepts. A shard that has become mostly empty shrinks, so that a large
+    /// recursion does not leave its memory behind.
     fn take(&self, hash: u64, is_it: impl Fn(&Keyed) -> bool) -> Option<Arc<Entry>> {
         let mut shard = self.shard(hash).lock();
         let (taken, _) = shard.find_entry(hash, is_it).ok()?.remove();
@@ -74,7 +79,7 @@ impl Pinned {
 /// What one recursion has pinned. Dropping it unpins that, and may drop values.
 pub(crate) struct Pins {
     table: Arc<Pinned>,
-    /// The oldest first.
+    /// The pins of this recursion, the oldest first.
     own: VecDeque<Pin>,
 }
 
@@ -96,23 +101,31 @@ impl Pins {
         Self { table: Arc::clone(table), own: VecDeque::new() }
     }
 
-    /// Call it right after the entry was inserted, under the same lock of its key.
+    /// Pins an entry. Call it right after the entry was inserted, under the same lock of its key. Otherwise a
+    /// write in between could not unpin it.
     pub(crate) fn add(&mut self, key: StoreKey, entry: &Arc<Entry>, bytes: u64) {
-        let (hash, bytes) = (key.hash_value(), bytes.max(1));
+        let hash = key.hash_value();
+        // A total of 0 promises empty shards. So each pin counts at least one byte, and is counted before it
+        // enters its shard.
+        let bytes = bytes.max(1);
         self.table.bytes.fetch_add(bytes, Ordering::AcqRel);
         self.own.push_back(Pin { hash, reading: entry.reading, bytes });
         self.table.shard(hash).lock().insert_unique(hash, Keyed::new(key, Arc::clone(entry)), Keyed::hash);
     }
 
-    /// Unpins its oldest entries while all recursions together have more than `limit` bytes.
+    /// Unpins the oldest entries of this recursion while all recursions together have more than `limit`
+    /// bytes. `unpinned` gets the entries, so that the caller can drop them without a lock.
     #[inline]
     pub(crate) fn trim(&mut self, limit: u64, mut unpinned: impl FnMut(Arc<Entry>)) {
         while self.table.bytes() > limit && !self.own.is_empty() {
-            self.unpin_oldest().into_iter().for_each(&mut unpinned);
+            if let Some(entry) = self.unpin_oldest() {
+                unpinned(entry);
+            }
         }
     }
 
-    /// Unpins all but its `latest` entries. Stops at one that has had a hit, and returns whether it has.
+    /// Unpins the oldest entries until only the `latest` ones are left. Stops early at an entry that has had
+    /// a hit, and then returns `true`.
     pub(crate) fn trim_unread(&mut self, latest: usize, mut unpinned: impl FnMut(Arc<Entry>)) -> bool {
         while self.own.len() > latest
             && let Some(oldest) = self.own.front()
@@ -121,11 +134,15 @@ impl Pins {
             if self.table.shard(oldest.hash).lock().find(oldest.hash, was_read).is_some() {
                 return true;
             }
-            self.unpin_oldest().into_iter().for_each(&mut unpinned);
+            if let Some(entry) = self.unpin_oldest() {
+                unpinned(entry);
+            }
         }
         false
     }
 
+    /// Gives up the oldest pin. Returns its entry, unless a write of the key has unpinned that already. The
+    /// bytes of the pin are released in both cases.
     #[inline]
     fn unpin_oldest(&mut self) -> Option<Arc<Entry>> {
         let pin = self.own.pop_front()?;

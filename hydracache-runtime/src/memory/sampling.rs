@@ -3,7 +3,7 @@
 //! There is no index from tags to keys, and a pass of the sweeper comes too late for a burst. So the writer
 //! that fills the store checks a sample, and goes on while that pays.
 
-// They only steer the effort, so racing writers may lose updates, and the models ignore them.
+// These atomics only steer the effort. So racing writers may lose updates, and the models ignore them.
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use super::store::{ClockStore, Keyed, Store};
@@ -22,14 +22,19 @@ const MAX_PAUSE: u64 = 128;
 
 #[derive(Debug, Default)]
 pub(super) struct Sampler {
+    /// The number of the next sample.
     position: AtomicU64,
     /// The checkpoint of the last search that did not pay. The next one needs another invalidation.
     clean_at: AtomicU64,
+    /// How many more writes skip their search.
     pause: AtomicU64,
 }
 
 impl Sampler {
-    /// `remove_if_dead` returns whether it has removed the entry.
+    /// Searches the store for dead entries, unless the last search has shown that this does not pay.
+    ///
+    /// `checkpoint` changes with each invalidation. `remove_if_dead` returns whether it has removed the
+    /// entry.
     #[inline]
     pub(super) fn reclaim(
         &self,
@@ -40,24 +45,34 @@ impl Sampler {
         if self.clean_at.load(Relaxed) == checkpoint {
             return;
         }
-        if let Some(left) = self.pause.load(Relaxed).checked_sub(1) {
-            self.pause.store(left, Relaxed);
-        } else if !self.search(store, remove_if_dead) {
+        let pause = self.pause.load(Relaxed);
+        if pause > 0 {
+            self.pause.store(pause - 1, Relaxed);
+            return;
+        }
+        let has_paid = self.search(store, remove_if_dead);
+        if !has_paid {
             self.clean_at.store(checkpoint, Relaxed);
-            // Each write of the pause may evict a valid entry.
+            // Each write during the pause may evict a valid entry, so a small store pauses less.
             self.pause.store(MAX_PAUSE.min(store.len() as u64 / 128), Relaxed);
         }
     }
 
-    /// Returns whether it has paid.
+    /// Removes the dead entries of a sample. Returns whether there were enough to make the search pay.
     #[cold]
     fn search(&self, store: &ClockStore, remove_if_dead: &dyn Fn(&Keyed) -> bool) -> bool {
         let most = MAX_SLOTS.min(2 * store.len() as u64);
-        let (mut seen, mut removed, mut end) = (0, 0, PATIENCE);
-        while seen < end.min(most) {
+        let mut seen = 0;
+        let mut removed = 0;
+        let mut give_up_at = PATIENCE;
+        while seen < give_up_at.min(most) {
             seen += 1;
-            if store.sample(self.position.fetch_add(1, Relaxed)).as_ref().is_some_and(remove_if_dead) {
-                (removed, end) = (removed + 1, seen + PATIENCE);
+            let number = self.position.fetch_add(1, Relaxed);
+            let Some(found) = store.sample(number) else { continue };
+            let was_dead = remove_if_dead(&found);
+            if was_dead {
+                removed += 1;
+                give_up_at = seen + PATIENCE;
             }
         }
         removed * WORTHWHILE >= seen

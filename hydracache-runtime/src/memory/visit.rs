@@ -32,34 +32,46 @@ impl Memory {
     /// Visits some entries, and returns whether there may be more. Only the default store can resume a visit,
     /// so another one takes a single step.
     pub(crate) fn visit_step(&self, cursor: &mut Cursor, each: Visitor<'_>) -> bool {
-        let at = &mut cursor.at;
-        let (has_more, (bucket, position)) = match (cursor.place, &self.store) {
-            (Place::Common, AnyStore::Clock(store)) => (store.visit_step(at, each), (0, 0)),
+        let has_more_here = match (cursor.place, &self.store) {
+            (Place::Common, AnyStore::Clock(store)) => store.visit_step(&mut cursor.at, each),
             (Place::Common, AnyStore::Other(store)) => {
                 store.visit(each);
-                (false, (0, 0))
+                false
             }
-            (Place::Partition(bucket, position), _) => {
-                let partition = self.partitions.at(bucket, position);
-                (partition.is_some_and(|it| it.store.visit_step(at, each)), (bucket, position + 1))
-            }
-            (Place::Pinned, _) => return self.visit_evicted_pins(&mut at.0, each),
+            (Place::Partition(bucket, position), _) => match self.partitions.at(bucket, position) {
+                Some(partition) => partition.store.visit_step(&mut cursor.at, each),
+                None => false,
+            },
+            (Place::Pinned, _) => return self.visit_evicted_pins(&mut cursor.at.0, each),
         };
-        if !has_more {
-            let next = self.partitions.first_from(bucket, position);
-            let place = next.map_or(Place::Pinned, |(bucket, position)| Place::Partition(bucket, position));
-            *cursor = Cursor { place, at: (0, 0) };
+        if !has_more_here {
+            *cursor = Cursor { place: self.place_after(cursor.place), at: (0, 0) };
         }
         true
     }
 
+    /// Where a visit goes on: in the next partition, or else in the pinned entries.
+    fn place_after(&self, place: Place) -> Place {
+        let (bucket, position) = match place {
+            Place::Common => (0, 0),
+            Place::Partition(bucket, position) => (bucket, position + 1),
+            Place::Pinned => return Place::Pinned,
+        };
+        match self.partitions.first_from(bucket, position) {
+            Some((bucket, position)) => Place::Partition(bucket, position),
+            None => Place::Pinned,
+        }
+    }
+
+    /// Visits one shard of the pinned entries. Skips those that a store still holds, because they were
+    /// visited there. Returns `false` after the last shard.
     fn visit_evicted_pins(&self, shard: &mut usize, each: Visitor<'_>) -> bool {
-        self.pinned().is_some_and(|pinned| {
-            pinned.visit_step(shard, &mut |key, entry| {
-                if !self.peek_in_stores(key).is_some_and(|stored| Arc::ptr_eq(&stored, entry)) {
-                    each(key, entry);
-                }
-            })
+        let Some(pinned) = self.pinned() else { return false };
+        pinned.visit_step(shard, &mut |key, entry| {
+            let is_stored = self.peek_in_stores(key).is_some_and(|stored| Arc::ptr_eq(&stored, entry));
+            if !is_stored {
+                each(key, entry);
+            }
         })
     }
 }

@@ -1,6 +1,9 @@
 //! A set: which keys have the four slots of one position, and which one gives way to another key.
 //!
-//! It is small enough for the fastest cache of a core. So a key without a slot costs no read of memory.
+//! A *way* is the number of a slot in its set. A *print* is a short hash of a key.
+//!
+//! The sets are kept apart from the slots, and are small enough for the fastest cache of a core. So a key
+//! without a slot costs no read of main memory.
 
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering::Relaxed};
 
@@ -9,7 +12,7 @@ pub(super) const WAYS: usize = 4;
 /// One in this many keys without a slot is considered for one. Others cost a set only a count.
 const ROUND: u8 = 16;
 
-/// The lowest bit of each print.
+/// The lowest bit of each of the four prints. Multiplying a print by it repeats the print four times.
 const LOW: u64 = 0x0001_0001_0001_0001;
 
 /// The scores and refusals are estimates, so threads that share a table may lose updates of them.
@@ -18,8 +21,9 @@ pub(super) struct Set {
     /// Sixteen bits of the hash of each key; 0 for a slot that was never used. A key keeps its slot while its
     /// value is loaded again.
     prints: AtomicU64,
-    /// Recent hits.
+    /// The recent hits of each slot.
     scores: [AtomicU8; WAYS],
+    /// How often a key has found the set full. The count wraps around.
     refusals: AtomicU8,
 }
 
@@ -28,17 +32,20 @@ impl Set {
     #[inline]
     pub(super) fn way_of(&self, print: u16) -> Option<usize> {
         let differences = self.prints.load(Relaxed) ^ (u64::from(print) * LOW);
-        // The lowest bit that remains is the highest one of the first part that is 0.
-        let equal = differences.wrapping_sub(LOW) & !differences & LOW << 15;
-        (equal != 0).then(|| equal.trailing_zeros() as usize / 16)
+        // All four prints are compared at once. The 16 bits of an equal print are now 0, and subtracting 1
+        // from them sets their highest bit. The borrow may also set that bit in later parts, so only the
+        // first match can be trusted.
+        let equal = differences.wrapping_sub(LOW) & !differences & (LOW << 15);
+        if equal == 0 { None } else { Some(equal.trailing_zeros() as usize / 16) }
     }
 
     /// All slots with this print. Threads that share a table may have given it to two.
     pub(super) fn ways_of(&self, print: u16) -> impl Iterator<Item = usize> {
         let prints = self.prints.load(Relaxed);
-        (0..WAYS).filter(move |way| prints >> (16 * way) & 0xFFFF == u64::from(print))
+        (0..WAYS).filter(move |way| (prints >> (16 * way)) & 0xFFFF == u64::from(print))
     }
 
+    /// Raises the score of a slot, up to 255. A lost update does no harm, so no locked instruction is needed.
     #[inline]
     pub(super) fn record_hit(&self, way: usize) {
         if let Some(score) = self.scores[way].load(Relaxed).checked_add(1) {
@@ -49,24 +56,33 @@ impl Set {
     /// The slot for a key that was read in the store: its own, a free one, or one without recent hits.
     #[inline]
     pub(super) fn way_for(&self, print: u16) -> Option<usize> {
-        self.way_of(print).or_else(|| self.way_of(0)).or_else(|| {
-            let refusals = self.refusals.load(Relaxed).wrapping_add(1);
-            self.refusals.store(refusals, Relaxed);
-            if refusals.is_multiple_of(ROUND) { self.end_round() } else { None }
-        })
+        if let Some(own) = self.way_of(print) {
+            return Some(own);
+        }
+        if let Some(free) = self.way_of(0) {
+            return Some(free);
+        }
+        let refusals = self.refusals.load(Relaxed).wrapping_add(1);
+        self.refusals.store(refusals, Relaxed);
+        if refusals.is_multiple_of(ROUND) { self.end_round() } else { None }
     }
 
-    /// Returns a slot without recent hits, and halves the scores.
+    /// Returns a slot without recent hits. Also halves all scores, so that a key which is no longer read
+    /// loses its slot after some rounds.
     fn end_round(&self) -> Option<usize> {
         let unused = self.scores.iter().position(|score| score.load(Relaxed) == 0);
-        self.scores.iter().for_each(|score| score.store(score.load(Relaxed) / 2, Relaxed));
+        for score in &self.scores {
+            score.store(score.load(Relaxed) / 2, Relaxed);
+        }
         unused
     }
 
-    /// Call it under the lock of the slot.
+    /// Sets the print of a slot. Call it under the lock of that slot.
     pub(super) fn assign(&self, way: usize, print: u16) {
-        let change = (self.prints.load(Relaxed) >> (16 * way) & 0xFFFF) ^ u64::from(print);
+        let before = (self.prints.load(Relaxed) >> (16 * way)) & 0xFFFF;
+        let change = before ^ u64::from(print);
         if change != 0 {
+            // Another thread may assign another slot of this set meanwhile. A plain store would undo that.
             self.prints.fetch_xor(change << (16 * way), Relaxed);
         }
     }

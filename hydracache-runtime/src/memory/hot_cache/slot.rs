@@ -26,7 +26,7 @@ struct Held {
     key: KeptKey,
     entry: Arc<Entry>,
     space: KeySpace,
-    /// Those that the entry has not counted yet.
+    /// The hits that the entry has not counted yet.
     hits: u16,
     /// The highest bits of the hash of the string key.
     hash: u16,
@@ -46,14 +46,19 @@ pub(crate) struct HotEntry<'s> {
 }
 
 impl Slot {
-    /// Locks the slot if it has this key.
+    /// Locks the slot if it has this key. Returns `None` also if another call has the lock.
     #[inline(always)]
     pub(super) fn lock_if(&self, space: KeySpace, key: KeyParts<'_>) -> Option<HotSlot<'_>> {
         let locked = self.0.try_lock()?;
-        locked.as_ref().is_some_and(|held| held.space == space && held.key.is(key)).then(|| HotSlot(locked))
+        let has_key = locked.as_ref().is_some_and(|held| held.space == space && held.key.is(key));
+        if has_key { Some(HotSlot(locked)) } else { None }
     }
 
-    /// Replaces the entry. `register` runs under the lock, and says whether the slot may hold the new one.
+    /// Puts an entry into the slot, unless another call is using the slot.
+    ///
+    /// `register` tells the entry of this table, and returns whether the slot may hold it. If not, the slot
+    /// becomes empty. `register` runs under the lock. Otherwise a removal right after it could find the slot
+    /// still empty, and the removed entry would then stay here.
     #[inline(never)]
     pub(super) fn fill(
         &self,
@@ -67,37 +72,39 @@ impl Slot {
             return;
         }
         let hash = (hash >> 48) as u16;
-        let new = key.kept().filter(|_| register()).map(|key| Held {
-            key,
-            entry: Arc::clone(entry),
-            space,
-            hits: 0,
-            hash,
-        });
+        let mut new = None;
+        if let Some(key) = key.kept() {
+            let may_hold = register();
+            if may_hold {
+                new = Some(Held { key, entry: Arc::clone(entry), space, hits: 0, hash });
+            }
+        }
         let before = std::mem::replace(&mut *locked, new);
         // Dropping a value is user code, which may want this slot.
         drop(locked);
         drop(before.map(Held::into_entry));
     }
 
-    /// Empties the slot if it holds this entry. Returns `false` if it is in use.
-    pub(super) fn release(&self, entry: &Entry) -> bool {
-        let Some(mut locked) = self.0.try_lock() else { return false };
-        drop(locked.take_if(|held| std::ptr::addr_eq(&raw const *held.entry, entry)).map(Held::into_entry));
-        true
+    /// Empties the slot if it holds this entry.
+    pub(super) fn release(&self, entry: &Entry) -> Result<(), InUse> {
+        let mut locked = self.0.try_lock().ok_or(InUse)?;
+        if let Some(held) = locked.take_if(|held| std::ptr::addr_eq(&raw const *held.entry, entry)) {
+            // The caller still has the entry, so no value is dropped under the lock.
+            drop(held.into_entry());
+        }
+        Ok(())
     }
 
+    /// Takes the entry out of the slot if the store has removed it.
     pub(super) fn take_removed(&self) -> Result<Option<Arc<Entry>>, InUse> {
-        Ok(self
-            .0
-            .try_lock()
-            .ok_or(InUse)?
-            .take_if(|held| held.entry.holders.is_removed())
-            .map(Held::into_entry))
+        let mut locked = self.0.try_lock().ok_or(InUse)?;
+        let removed = locked.take_if(|held| held.entry.holders.is_removed());
+        Ok(removed.map(Held::into_entry))
     }
 }
 
 impl Held {
+    /// Gives up the slot, and reports the hits that the entry has not counted yet.
     fn into_entry(self) -> Arc<Entry> {
         self.entry.record_hits(self.hits.into());
         self.entry
@@ -112,12 +119,15 @@ impl HotSlot<'_> {
 }
 
 impl HotEntry<'_> {
-    /// Call it if the call returns the value.
+    /// Counts a hit in the slot, and now and then adds these hits to the entry. Call it if the call returns
+    /// the value.
     #[inline(always)]
     pub(crate) fn record_hit(&mut self) {
         #[cold]
         fn report(entry: &Entry, hits: &mut u16) {
-            if u32::from(*hits) >= (entry.hits() / PART).min(1 << 15) {
+            // The upper limit keeps the 16 bits of `hits` from overflowing.
+            let threshold = (entry.hits() / PART).min(1 << 15);
+            if u32::from(*hits) >= threshold {
                 entry.record_hits(std::mem::take(hits).into());
             }
         }
@@ -127,7 +137,8 @@ impl HotEntry<'_> {
         }
     }
 
-    /// The hash of the string key is this or higher.
+    /// A lower bound of the hash of the string key, of which a slot keeps only 16 bits. Keys with low hashes
+    /// are sampled, so the bound is enough to prove that a key is not.
     #[inline]
     pub(crate) fn least_hash(&self) -> u64 {
         u64::from(*self.hash) << 48

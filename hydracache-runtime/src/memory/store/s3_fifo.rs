@@ -1,7 +1,7 @@
 //! The store for [`Eviction::S3Fifo`](crate::Eviction::S3Fifo), based on quick_cache.
 //!
-//! It is divided into shards, each with its part of the capacity. Large entries would fill them unevenly, so
-//! a store in bytes has several only if `max_entry_bytes` rules those out.
+//! The store is divided into shards, each with its part of the capacity. Large entries would fill the shards
+//! unevenly. So a store in bytes has several shards only if `max_entry_bytes` rules such entries out.
 
 use std::fmt;
 use std::sync::Arc;

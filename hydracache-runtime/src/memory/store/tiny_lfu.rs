@@ -30,6 +30,7 @@ pub(crate) struct TinyLfuStore {
     writes: Mutex<()>,
     /// Entries that left during a read, which cannot report them. The next write does.
     left_during_reads: Mutex<Vec<Left>>,
+    /// The length of that list, so that a write takes its lock only if there are such entries.
     left_count: AtomicU64,
 }
 
@@ -41,6 +42,7 @@ struct Slot {
     removed_by_request: AtomicBool,
 }
 
+/// An entry that has left the store.
 struct Left {
     key: StoreKey,
     entry: Arc<Entry>,
@@ -59,7 +61,8 @@ thread_local! {
 impl Drop for Slot {
     fn drop(&mut self) {
         if let Some(entry) = self.entry.take() {
-            let (key, evicted) = (self.key.clone(), !*self.removed_by_request.get_mut());
+            let key = self.key.clone();
+            let evicted = !*self.removed_by_request.get_mut();
             let left = Left { key, entry, evicted };
             DROPPED.with(|dropped| dropped.borrow_mut().push(left));
         }
@@ -137,6 +140,7 @@ impl TinyLfuStore {
     }
 }
 
+/// Takes the entries whose slots this thread has dropped, and leaves the list empty.
 fn take_dropped() -> Vec<Left> {
     DROPPED.with(|dropped| mem::take(&mut **dropped.borrow_mut()))
 }
@@ -178,7 +182,8 @@ impl Store for TinyLfuStore {
 
     fn remove(&self, key: KeyRef<'_>, displaced: &mut Displaced) {
         self.writing(displaced, || {
-            if self.mark_removed(key) {
+            let is_present = self.mark_removed(key);
+            if is_present {
                 self.cache.invalidate(&key as &dyn Keyed);
             }
         });
@@ -206,6 +211,7 @@ impl Store for TinyLfuStore {
         // The iterator holds a lock of mini-moka. So collect the slots first and call `each` afterwards.
         let slots: Vec<Arc<Slot>> =
             self.reading(|| self.cache.iter().map(|found| Arc::clone(found.value())).collect());
+        // A slot that is evicted meanwhile is dropped in this loop, so `reading` must collect its entry.
         self.reading(|| {
             for slot in slots {
                 if let Some(entry) = &slot.entry {

@@ -1,6 +1,6 @@
 //! [`Budget`]: the capacity that the shards of a store share, so that none evicts while another has room.
 
-// Not those of the model checker, because they change under the lock of a shard.
+// These atomics change under the lock of a shard, where the model checker must not switch tasks.
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -9,7 +9,10 @@ pub(super) struct Usage {
     pub(super) weight: u64,
 }
 
-/// In a full store of equal weights, an insertion and its eviction cancel out. So it is only read.
+/// The capacity of a store, and how much of it all shards use.
+///
+/// In a full store of equal weights, an insertion and its eviction cancel out. So the counters are then only
+/// read, and writers do not contend for their cache line.
 #[repr(align(128))]
 pub(super) struct Budget {
     capacity: u64,
@@ -27,22 +30,24 @@ impl Budget {
         Usage { entries: self.entries.load(Relaxed), weight: self.weight.load(Relaxed) }
     }
 
-    /// Whether it is exceeded after a change of a shard that is not recorded yet.
+    /// Whether the capacity is exceeded if a shard has changed from `before` to `after`. That change must not
+    /// be recorded yet.
     #[inline]
     pub(super) fn is_exceeded_by(&self, before: Usage, after: Usage) -> bool {
         self.weight.load(Relaxed) - before.weight + after.weight > self.capacity
     }
 
-    /// Whether less than `weight` is left.
+    /// Whether less than `weight` is left. With a weight of 0, it tells whether the capacity is exceeded.
     #[inline]
     pub(super) fn lacks(&self, weight: u64) -> bool {
         self.weight.load(Relaxed) + weight > self.capacity
     }
 
-    /// Records the change of a shard. Call it under its lock.
+    /// Records the change of a shard. Call it under the lock of that shard.
     #[inline]
     pub(super) fn record(&self, before: Usage, after: Usage) {
         if before != after {
+            // If the shard has shrunk, the difference wraps around, and adding it subtracts.
             self.entries.fetch_add(after.entries.wrapping_sub(before.entries), Relaxed);
             self.weight.fetch_add(after.weight.wrapping_sub(before.weight), Relaxed);
         }

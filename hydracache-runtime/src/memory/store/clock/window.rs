@@ -1,7 +1,11 @@
 //! The size of the window, which follows the workload.
 //!
 //! A key that returns soon after its eviction shows that its queue was too short. So that queue grows by the
-//! weight of the entry, and the other one shrinks.
+//! weight of the entry, and the other one shrinks. Such a key is *near*. A key that returns later is *far*,
+//! and counts much less.
+//!
+//! During a scan no keys return. The window then *lends* room to the clock, and takes it back if its own keys
+//! return afterwards.
 
 use super::evicted::Departure;
 use super::slots::Queue;
@@ -23,7 +27,7 @@ const JUST_MISSED: usize = 16;
 /// This many far keys count as a near one. Some programs read all their values again after the same delay.
 const FAR_KEYS: u8 = 16;
 
-/// More unknown keys in a row may be a scan. So may a quarter of a small shard.
+/// More new keys in a row than this may be a scan. In a small shard, a quarter of its entries is enough.
 const SCAN: usize = 8;
 
 /// For this many insertions after an eviction, the store counts as full.
@@ -34,10 +38,12 @@ pub(super) struct WindowSize {
     least: u64,
     /// What the window has given to the clock during scans, and may take back.
     lent: u64,
-    /// Its weight when it last took something back.
+    /// The room that the window has proved to need: its weight when it last took back a part of a loan. Each
+    /// key that the clock has lost and that returns lowers this by its weight.
     needed: u64,
-    /// For each queue.
+    /// How many far keys have spoken for each queue since it last grew for them.
     far_keys: [u8; 2],
+    /// When an evicted key last returned.
     last_return: u32,
     last_eviction: Option<u32>,
 }
@@ -69,18 +75,19 @@ impl WindowSize {
         self.weight
     }
 
-    /// Resizes the window of a shard with this many entries.
+    /// Resizes the window for a key that has returned. `entries` is the number of entries in the shard.
     pub(super) fn record_return(&mut self, key: Return, entries: usize, now: u32) {
-        // A lone key may be mistaken for another one.
+        // A lone key in a scan may only share its print with an evicted one, so it settles no loan.
         if !self.is_scan(entries, now) {
             self.settle_loan(key);
         }
         self.last_return = now;
-        if let Some(queue) = self.short_queue(key, entries) {
-            self.set(match queue {
+        if let Some(too_short) = self.short_queue(key, entries) {
+            let weight = match too_short {
                 Queue::Window => self.weight.saturating_add(key.weight),
                 Queue::Clock => self.weight.saturating_sub(key.weight),
-            });
+            };
+            self.set(weight);
         }
     }
 
@@ -88,7 +95,9 @@ impl WindowSize {
     /// push the entry out. The window keeps half of the shard. For an entry that `is_hot` it goes down to a
     /// quarter, unless it has needed that room after an earlier loan.
     pub(super) fn give_way(&mut self, weight: u64, is_hot: bool, shard_weight: u64) {
-        let (before, quarter, half) = (self.weight, shard_weight / 4, shard_weight / 2);
+        let before = self.weight;
+        let quarter = shard_weight / 4;
+        let half = shard_weight / 2;
         let kept = if is_hot { self.needed.max(quarter).min(half) } else { half };
         if before > kept {
             self.set(before.saturating_sub(weight));
@@ -96,7 +105,8 @@ impl WindowSize {
         }
     }
 
-    /// Leaves the clock its part of the room of a shard.
+    /// Notes the time of an eviction, and shrinks the window so that the clock keeps its part of `room`, see
+    /// [`CLOCK_PART`].
     #[inline]
     pub(super) fn prepare_eviction(&mut self, room: u64, now: u32) {
         self.last_eviction = Some(now);
@@ -106,13 +116,19 @@ impl WindowSize {
     /// Whether unread entries may move to the clock while there is room. With mixed weights, a full store has
     /// some room after most evictions. Through that, a scan would replace the whole clock.
     pub(super) fn may_overflow(&self, entries: usize, now: u32) -> bool {
-        !self.is_scan(entries, now) || self.last_eviction.is_none_or(|at| now.wrapping_sub(at) > STILL_FULL)
+        if !self.is_scan(entries, now) {
+            return true;
+        }
+        self.last_eviction.is_none_or(|at| now.wrapping_sub(at) > STILL_FULL)
     }
 
+    /// Whether so many new keys came without a returning one that they may be a scan.
     pub(super) fn is_scan(&self, entries: usize, now: u32) -> bool {
         now.wrapping_sub(self.last_return) as usize > SCAN.min(entries / 4)
     }
 
+    /// Settles a part of the loan for a key that has returned.
+    ///
     /// A job that computes values ahead looks like a scan until it reads them. Each key that the window has
     /// lost then takes back its room. A key that the clock has lost shows that the clock needs the room.
     fn settle_loan(&mut self, key: Return) {
@@ -127,12 +143,12 @@ impl WindowSize {
         self.lent = self.lent.saturating_sub(key.weight);
     }
 
-    /// The queue that must grow.
+    /// The queue that this key shows to be too short, if any.
     fn short_queue(&mut self, key: Return, entries: usize) -> Option<Queue> {
         let Departure { queue, evictions_since } = key.departure;
         match queue {
             Queue::Window if evictions_since <= JUST_MISSED.min(entries / 4) => Some(queue),
-            // Only the clock can keep a part of a loop.
+            // The key belongs to a long loop, and only the clock can keep a part of a loop.
             Queue::Window if !key.is_in_time => self.count_far_key(Queue::Clock),
             Queue::Window if evictions_since <= entries / NEAR_WINDOW_PART => Some(queue),
             Queue::Clock if evictions_since <= entries / NEAR_CLOCK_PART => Some(queue),
@@ -141,11 +157,11 @@ impl WindowSize {
         }
     }
 
-    /// Returns the queue if its far keys now count as a near one.
+    /// Counts a far key for a queue. Returns the queue each time that its far keys add up to a near one.
     fn count_far_key(&mut self, queue: Queue) -> Option<Queue> {
         let count = &mut self.far_keys[queue as usize];
         *count = (*count + 1) % FAR_KEYS;
-        (*count == 0).then_some(queue)
+        if *count == 0 { Some(queue) } else { None }
     }
 
     fn set(&mut self, weight: u64) {
