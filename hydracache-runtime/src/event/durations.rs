@@ -88,13 +88,16 @@ impl Histogram {
         #[allow(clippy::cast_precision_loss, reason = "a percentile needs no exact number")]
         let wanted = share * all as f64;
         let mut seen = 0;
-        let found = self.0.iter().position(|count| {
+        for (bucket, count) in self.0.iter().enumerate() {
             seen += count;
             #[allow(clippy::cast_precision_loss, reason = "as above")]
-            let seen = seen as f64;
-            seen >= wanted && seen > 0.0
-        });
-        Some(middle(found.unwrap_or(BUCKETS - 1)))
+            let has_enough = seen as f64 >= wanted;
+            // With a share of 0, the answer is the first bucket that is not empty.
+            if has_enough && seen > 0 {
+                return Some(middle(bucket));
+            }
+        }
+        Some(middle(BUCKETS - 1))
     }
 }
 
@@ -115,10 +118,13 @@ fn bucket(nanos: u64) -> usize {
 
 /// The middle of a bucket, in nanoseconds.
 fn middle(bucket: usize) -> f64 {
-    let Some(above) = bucket.checked_sub(1) else { return f64::from(1 << (SHORTEST - 1)) };
-    let (doublings, quarter) = (above / PER_DOUBLING, above % PER_DOUBLING);
-    let quarter = f64::from(u32::try_from(quarter).unwrap_or(0));
-    let doublings = i32::try_from(doublings).unwrap_or(i32::MAX) + SHORTEST.cast_signed();
+    if bucket == 0 {
+        return f64::from(1 << (SHORTEST - 1));
+    }
+    // Each of the other buckets is a quarter of the range from one power of two to the next.
+    let above_first = bucket - 1;
+    let quarter = f64::from(u32::try_from(above_first % PER_DOUBLING).unwrap_or(0));
+    let doublings = i32::try_from(above_first / PER_DOUBLING).unwrap_or(i32::MAX) + SHORTEST.cast_signed();
     f64::powi(2.0, doublings) * (1.0 + (quarter + 0.5) / 4.0)
 }
 

@@ -71,13 +71,15 @@ impl Filter {
     }
 
     pub(super) fn admits(&self, event: &CacheEvent) -> bool {
-        self.kinds.contain(event.kind())
-            && match &self.subject {
-                Subject::Anything => true,
-                Subject::Key(key) => reaches_key(event, key),
-                Subject::Tag(tag) => reaches_tag(event, tag),
-            }
-            && self.scope.as_ref().is_none_or(|scope| reaches_scope(event, scope))
+        if !self.kinds.contain(event.kind()) {
+            return false;
+        }
+        let reaches_subject = match &self.subject {
+            Subject::Anything => true,
+            Subject::Key(key) => reaches_key(event, key),
+            Subject::Tag(tag) => reaches_tag(event, tag),
+        };
+        reaches_subject && self.scope.as_ref().is_none_or(|scope| reaches_scope(event, scope))
     }
 }
 
@@ -100,6 +102,7 @@ fn reaches_tag(event: &CacheEvent, wanted: &str) -> bool {
     }
 }
 
+/// Whether the event may concern a key that starts with `scope`. Any tag may belong to such a key.
 fn reaches_scope(event: &CacheEvent, scope: &str) -> bool {
     match event.concerns() {
         Concerns::Entry { key, .. } => key.as_str().starts_with(scope),

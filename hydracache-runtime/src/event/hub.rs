@@ -114,6 +114,7 @@ impl Drop for EventHub {
         let mut state = self.shared.state.lock();
         let inboxes = mem::take(&mut state.inboxes);
         self.shared.record_watched(&state);
+        // Waking a subscriber runs code of its executor, which must not happen under the lock.
         drop(state);
         let mut wakes = Wakes::default();
         for inbox in inboxes {
@@ -123,6 +124,8 @@ impl Drop for EventHub {
 }
 
 impl Shared {
+    /// Copies what the subscribers and the sampling want into the [`Watch`], which calls read without a lock.
+    /// Call it under the lock, after each change of `state`.
     fn record_watched(&self, state: &State) {
         let wanted =
             state.inboxes.iter().fold(Kinds::NONE, |wanted, inbox| wanted.or(inbox.filter().kinds()));
@@ -141,7 +144,8 @@ impl Shared {
         let event = event.numbered(state.published);
         let State { inboxes, missed, .. } = &mut *state;
         for inbox in inboxes.iter().filter(|inbox| inbox.filter().admits(&event)) {
-            *missed += u64::from(inbox.deliver(&event, wakes));
+            let has_lost_one = inbox.deliver(&event, wakes);
+            *missed += u64::from(has_lost_one);
         }
     }
 
@@ -153,6 +157,7 @@ impl Shared {
             self.record_watched(&state);
         }
         drop(state);
+        // The lock is released, so the subscriber may be woken at once, by the drop of these `Wakes`.
         inbox.close(&mut Wakes::default());
     }
 }

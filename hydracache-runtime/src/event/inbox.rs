@@ -75,8 +75,8 @@ impl Inbox {
         {
             let mut state = self.state.lock();
             let next = state.next();
-            let known = state.waiting.as_ref().is_some_and(|waker| waker.will_wake(cx.waker()));
-            if next.is_ready() || known {
+            let has_this_waker = state.waiting.as_ref().is_some_and(|waker| waker.will_wake(cx.waker()));
+            if next.is_ready() || has_this_waker {
                 return next;
             }
         }
@@ -84,6 +84,7 @@ impl Inbox {
         // lock.
         let waker = cx.waker().clone();
         let mut state = self.state.lock();
+        // An event may have arrived while the lock was released, and it would wake nobody.
         let next = state.next();
         let unused = if next.is_ready() { Some(waker) } else { state.waiting.replace(waker) };
         drop(state);
@@ -93,6 +94,8 @@ impl Inbox {
 }
 
 impl State {
+    /// Reports lost events first, because they are older than all unread ones. `Closed` comes only after the
+    /// last event.
     fn next(&mut self) -> Next {
         if self.missed > 0 {
             return Poll::Ready(Err(CacheEventRecvError::Lagged(mem::take(&mut self.missed))));

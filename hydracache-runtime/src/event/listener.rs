@@ -78,6 +78,7 @@ impl EventHub {
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
         let events = self.subscribe(filter);
         let handle = ListenerHandle { subscription: events.subscription().share() };
+        // A browser has no threads, so the listener is a task there.
         if let Some(event_loop) = EventLoop::current() {
             event_loop.spawn(run(events, listener));
             return handle;
@@ -114,6 +115,7 @@ async fn run(mut events: CacheEvents, mut listener: impl EventListener) {
     }
 }
 
+/// The message of a panic. Its payload is a `&str` for a literal, and a `String` if it was formatted.
 fn message(panic: &(dyn Any + Send)) -> &str {
     let literal = panic.downcast_ref::<&str>().copied();
     literal

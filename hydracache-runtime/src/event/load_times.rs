@@ -18,19 +18,26 @@ impl LoadTimes {
     /// longer.
     pub(crate) fn add(&self, nanos: u64) {
         let known = self.0.load(Ordering::Relaxed);
-        let next = match (known, nanos) {
+        if nanos == 0 {
             // The clock is too coarse to measure this load.
-            (_, 0) => return,
-            (0, _) => nanos,
-            _ if nanos > known => nanos.min(known.saturating_mul(2)),
-            _ => nanos.max(known - known / 128),
+            return;
+        }
+        let next = if known == 0 {
+            nanos
+        } else if nanos > known {
+            nanos.min(known.saturating_mul(2))
+        } else {
+            nanos.max(known - known / 128)
         };
         self.0.store(next, Ordering::Relaxed);
     }
 
     /// The estimate in nanoseconds. `None` before the first successful load that could be measured.
     pub(crate) fn usual(&self) -> Option<u64> {
-        Some(self.0.load(Ordering::Relaxed)).filter(|&nanos| nanos != 0)
+        match self.0.load(Ordering::Relaxed) {
+            0 => None,
+            nanos => Some(nanos),
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 /// How many values count as the first ones.
 const FIRST: u8 = 16;
 
+/// The state after a value that was made of other cached values. It is the highest one, so it stays.
 const READS_OTHERS: u8 = u8::MAX;
 
 /// Counts the first values, until one of them is made of other cached values.
@@ -12,12 +13,12 @@ const READS_OTHERS: u8 = u8::MAX;
 pub(crate) struct LoadedValues(AtomicU8);
 
 impl LoadedValues {
-    /// Returns whether the value is one of the first, and no value so far was made of others.
+    /// Counts a loaded value. Returns whether it is one of the first, and no value so far was made of others.
     #[inline]
     pub(crate) fn record(&self, is_made_of_others: bool) -> bool {
         let before = self.0.load(Ordering::Relaxed);
         let now = if is_made_of_others { READS_OTHERS } else { before.saturating_add(1).min(FIRST) };
-        // Later loads only read, so threads do not contend for the cache line.
+        // After the first values, loads only read the state, so threads do not contend for its cache line.
         if now > before {
             self.0.fetch_max(now, Ordering::Relaxed);
         }

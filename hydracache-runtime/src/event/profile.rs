@@ -20,9 +20,9 @@ pub(crate) struct Profile {
     pub(crate) loads: Durations,
     /// The total time that callers waited for loads, in nanoseconds.
     waited: AtomicU64,
-    /// The part of it in which they waited for a second tier, or for the owner of a key.
+    /// The part of `waited` in which callers waited for a second tier, or for the owner of a key.
     sharing: AtomicU64,
-    /// The misses that these have answered with a fresh value.
+    /// The misses that a second tier or an owner has answered with a fresh value.
     pub(crate) shared_values: AtomicU64,
     /// For misses of expired values: the time from the last load to this call, in nanoseconds.
     unused: AtomicU64,
@@ -85,15 +85,24 @@ impl Profile {
         self.sharing.load(Ordering::Relaxed)
     }
 
-    /// Takes no lock for a segment that is known.
+    /// Records that the loader has read a key with this first segment, unless the list is full. Takes no lock
+    /// for a segment that is known.
     pub(crate) fn record_read(&self, segment: &str) {
-        _ = self.reads.iter().any(|known| **known.get_or_init(|| segment.into()) == *segment);
+        // The first free place gets the segment. If another thread fills it first, the search goes on.
+        for place in &self.reads {
+            let known = place.get_or_init(|| segment.into());
+            if **known == *segment {
+                return;
+            }
+        }
     }
 
     pub(crate) fn reads(&self) -> impl Iterator<Item = &str> {
         self.reads.iter().map_while(|known| known.get().map(|segment| &**segment))
     }
 
+    /// Records that one run of `loader` has caused this many queries, unless an earlier run has caused as
+    /// many.
     pub(crate) fn record_many_queries(&self, loader: &str, queries: u32) {
         let mut most = self.many_queries.lock();
         if most.as_ref().is_none_or(|(_, most)| *most < queries) {

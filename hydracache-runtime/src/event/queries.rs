@@ -19,9 +19,16 @@ pub(crate) struct Queries(OnceLock<Box<[OnceLock<Query>]>>);
 #[derive(Debug)]
 pub(crate) struct Query {
     hash: u64,
-    /// As the actuator shows it.
+    /// The name that the actuator shows.
     pub(crate) name: String,
     pub(crate) counters: Arc<Counters>,
+}
+
+impl Query {
+    fn new(hash: u64, namespace: &str, name: &str) -> Self {
+        let name = format!("query {name} of {namespace}");
+        Self { hash, name, counters: Arc::new(Counters::new(true)) }
+    }
 }
 
 impl Queries {
@@ -29,12 +36,16 @@ impl Queries {
     pub(crate) fn number(&self, namespace: &str, name: &str) -> Option<u8> {
         let slots = self.0.get_or_init(|| (0..QUERIES).map(|_| OnceLock::new()).collect());
         let hash = FixedState::default().hash_one((namespace, name));
-        let new = || {
-            let name = format!("query {name} of {namespace}");
-            Query { hash, name, counters: Arc::new(Counters::new(true)) }
-        };
-        let mut numbers = (0..=u8::MAX).map(|step| step.wrapping_add(hash.to_be_bytes()[0]));
-        numbers.find(|&number| slots[usize::from(number)].get_or_init(new).hash == hash)
+        // The search begins at the slot that the hash selects. The first free slot gets the query.
+        let first = hash.to_be_bytes()[0];
+        for step in 0..=u8::MAX {
+            let number = first.wrapping_add(step);
+            let query = slots[usize::from(number)].get_or_init(|| Query::new(hash, namespace, name));
+            if query.hash == hash {
+                return Some(number);
+            }
+        }
+        None
     }
 
     #[inline]

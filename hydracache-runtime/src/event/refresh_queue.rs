@@ -5,8 +5,8 @@
 use std::cmp::Reverse;
 use std::collections::VecDeque;
 
-/// Finds the most read refresh by a search. A second index would add about 1 % to each program, and a long
-/// queue moves only as fast as a source that is slow.
+/// The waiting refreshes. The most read one is found by a linear search: a second index would add about 1 %
+/// to each program, and a long queue moves only as fast as its slow source anyway.
 pub(super) struct RefreshQueue<T> {
     /// Sorted by their numbers.
     places: VecDeque<Place<T>>,
@@ -48,16 +48,18 @@ impl<T> RefreshQueue<T> {
         self.places.front().map(|place| (place.number, &place.refresh))
     }
 
-    /// `number` is higher than all before it.
+    /// Appends a refresh. `number` must be higher than all before it, so that the places stay sorted.
     pub(super) fn push(&mut self, number: u64, refresh: T) {
         self.places.push_back(Place { number, reads: 0, refresh });
     }
 
-    /// Does nothing if no refresh with this number waits.
+    /// Counts a read of the key whose refresh has this number. Does nothing if that refresh no longer waits.
     pub(super) fn record_read(&mut self, number: u64) {
         if let Ok(at) = self.places.binary_search_by_key(&number, |place| place.number) {
             let place = &mut self.places[at];
-            self.read_again += usize::from(place.reads == 0);
+            if place.reads == 0 {
+                self.read_again += 1;
+            }
             place.reads = place.reads.saturating_add(1);
         }
     }
@@ -65,19 +67,25 @@ impl<T> RefreshQueue<T> {
     /// Removes the refresh whose turn it is.
     pub(super) fn pop(&mut self, end: End) -> Option<T> {
         let is_turn_of_most_read = !self.was_turn_of_most_read;
-        let at = match end {
-            _ if is_turn_of_most_read && self.read_again > 0 => self.most_read()?,
-            End::Oldest => 0,
-            End::Newest => self.places.len().checked_sub(1)?,
+        let at = if is_turn_of_most_read && self.read_again > 0 {
+            self.most_read()?
+        } else {
+            match end {
+                End::Oldest => 0,
+                End::Newest => self.places.len().checked_sub(1)?,
+            }
         };
         let place = self.places.remove(at)?;
         self.was_turn_of_most_read = is_turn_of_most_read;
-        self.read_again -= usize::from(place.reads > 0);
+        if place.reads > 0 {
+            self.read_again -= 1;
+        }
         Some(place.refresh)
     }
 
     /// The position of the oldest among the most read.
     fn most_read(&self) -> Option<usize> {
+        // Among equal ones, `min_by_key` returns the first, and `max_by_key` would return the last.
         let (at, _) = self.places.iter().enumerate().min_by_key(|(_, place)| Reverse(place.reads))?;
         Some(at)
     }

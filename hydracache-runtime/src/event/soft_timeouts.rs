@@ -4,7 +4,7 @@
 /// late.
 const ANSWERS_PER_TIMEOUT: u64 = 3;
 
-/// Each `limit` is `max_extra_loads`.
+/// The recent soft timeouts of a function. The `limit` of each method is `max_extra_loads`.
 #[derive(Default)]
 pub(super) struct SoftTimeouts {
     in_a_row: u64,
@@ -13,6 +13,7 @@ pub(super) struct SoftTimeouts {
 }
 
 impl SoftTimeouts {
+    /// Records a load that has outlasted its soft timeout.
     pub(super) fn record(&mut self, limit: u64) {
         self.in_a_row += 1;
         // Without a cap, a long outage would count against the source long after its end.
@@ -36,7 +37,8 @@ impl SoftTimeouts {
     }
 }
 
-/// That of twice `limit` soft timeouts. A source with a slow tail seldom has so many close together.
+/// The debt from which a source counts as late: that of twice `limit` soft timeouts. A source that only has a
+/// slow tail seldom has so many close together.
 fn debt_of_late_source(limit: u64) -> u64 {
     limit.saturating_mul(2 * ANSWERS_PER_TIMEOUT)
 }

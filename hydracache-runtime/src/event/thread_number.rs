@@ -14,14 +14,26 @@ struct Free {
     next: usize,
 }
 
+impl Free {
+    /// Low numbers come first, because the counters find their stripes fastest.
+    fn take_lowest(&mut self) -> usize {
+        if let Some(Reverse(number)) = self.returned.pop() {
+            return number;
+        }
+        let number = self.next;
+        self.next += 1;
+        number
+    }
+}
+
 static FREE: Mutex<Free> = Mutex::new(Free { returned: BinaryHeap::new(), next: NONE + 1 });
 
 fn with_free<R>(work: impl FnOnce(&mut Free) -> R) -> R {
     work(&mut FREE.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
-/// Returns the number when the thread exits. The lock orders the thread's updates before those of the next
-/// owner.
+/// Gives the number back when the thread exits. The lock of [`FREE`] orders this thread's updates of its
+/// counters before those of the next thread with the number.
 struct Held(usize);
 
 impl Drop for Held {
@@ -34,13 +46,7 @@ impl Drop for Held {
 
 thread_local! {
     static NUMBER: Cell<usize> = const { Cell::new(NONE) };
-    static HELD: Held = Held(with_free(|free| {
-        let lowest = free.returned.pop().map(|Reverse(number)| number);
-        lowest.unwrap_or_else(|| {
-            free.next += 1;
-            free.next - 1
-        })
-    }));
+    static HELD: Held = Held(with_free(Free::take_lowest));
 }
 
 /// The number of the current thread, if it already has one. Otherwise 0.
@@ -58,6 +64,7 @@ pub(super) fn of_this_thread() -> usize {
     }
 }
 
+/// Gives this thread its number. An exiting thread that has already dropped `HELD` gets [`NONE`].
 #[cold]
 fn take() -> usize {
     let number = HELD.try_with(|held| held.0).unwrap_or(NONE);
