@@ -1,5 +1,5 @@
-//! What needs threads. In a browser, these take the place of the real functions, so that the compiler's error
-//! gives the reason.
+//! Stand-ins for the functions that need threads. In a browser they take the place of the real ones, so that
+//! the compiler's error gives the reason.
 
 #![allow(missing_docs, unreachable_pub, clippy::pedantic, reason = "nobody can call them")]
 
@@ -17,7 +17,7 @@ use crate::sharing::tier_storage::Tier;
 #[derive(Debug)]
 pub struct Browser;
 
-/// Nothing implements it. Without the lifetime, the compiler would refuse the functions instead of their
+/// A bound that no type meets. Without the lifetime, the compiler would refuse the functions instead of their
 /// calls.
 #[diagnostic::on_unimplemented(
     message = "this part of HydraCache is not available in a browser",

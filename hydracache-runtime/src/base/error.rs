@@ -106,18 +106,20 @@ impl Error {
         match count {
             1 => Self::load(key, source),
             _ => {
-                let (key, others) = (key_preview(key), count - 1);
+                let key = key_preview(key);
+                let others = count - 1;
                 Self::of_loader(format!("loading `{key}` and {others} other keys failed"), source)
             }
         }
     }
 
+    /// Wraps the error of a loader, which becomes the cause.
     fn of_loader(message: String, source: Box<dyn StdError + Send + Sync>) -> Self {
-        // A cycle fails thousands of nested loads. A cause for each would overflow the stack of their `drop`.
-        let is_cycle = |error: &Self| error.kind() == ErrorKind::LoadCycle;
-        let has_cycle =
-            |error: &&Self| error.load_error().and_then(LoadError::downcast_ref).is_some_and(is_cycle);
-        if let Some(inner) = source.downcast_ref::<Self>().filter(has_cycle) {
+        // A cycle fails thousands of nested loads. A cause for each would overflow the stack of their `drop`,
+        // so the outer loads pass on the error of the innermost one.
+        if let Some(inner) = source.downcast_ref::<Self>()
+            && inner.is_load_with_cycle()
+        {
             return inner.clone();
         }
         let load =
@@ -129,6 +131,12 @@ impl Error {
             position: None,
             cause: None,
         }))
+    }
+
+    /// Whether this is a failed load whose loader has returned [`ErrorKind::LoadCycle`].
+    fn is_load_with_cycle(&self) -> bool {
+        let Some(load) = self.load_error() else { return false };
+        load.downcast_ref::<Self>().is_some_and(|cause| cause.kind() == ErrorKind::LoadCycle)
     }
 
     /// An invalidation that was done here, but whose message at `position` may not have reached other caches.
@@ -163,8 +171,9 @@ impl Error {
     /// assert_eq!(error.source().map(ToString::to_string).as_deref(), Some("disk on fire"));
     /// ```
     pub fn caused_by(message: impl Into<String>, cause: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
-        let (kind, message, cause) = (ErrorKind::Backend, message.into(), Some(cause.into().into()));
-        Self(Arc::new(Inner { kind, message, load: None, position: None, cause }))
+        let message = message.into();
+        let cause = Some(Arc::from(cause.into()));
+        Self(Arc::new(Inner { kind: ErrorKind::Backend, message, load: None, position: None, cause }))
     }
 
     /// The category of the error.
@@ -266,13 +275,15 @@ pub(crate) fn preview(text: &str) -> String {
     text.chars().take(48).collect()
 }
 
-/// The same for a key or a tag, without escapes. The name of a function does not count, so that a long module
-/// path does not hide the arguments.
+/// The start of a key or a tag, without escapes, for messages. The name of a function does not count towards
+/// the 48 characters, so that a long module path does not hide the arguments.
 pub(crate) fn key_preview(key: &str) -> String {
-    // Far more than is shown. Unescaping copies the text, which may have megabytes.
+    // Unescaping copies the text, which may have megabytes. This part is still far more than is shown.
     let key = &key[..key.floor_char_boundary(4096)];
-    let function = key.split(':').next().filter(|name| name.contains('@') && name.len() <= 256);
-    let (function, rest) = key.split_at(function.map_or(0, str::len));
+    // The key of a function begins with `name@version`.
+    let first_segment = key.split(':').next().unwrap_or_default();
+    let is_function = first_segment.contains('@') && first_segment.len() <= 256;
+    let (function, rest) = key.split_at(if is_function { first_segment.len() } else { 0 });
     unescaped(function) + &preview(&unescaped(rest))
 }
 

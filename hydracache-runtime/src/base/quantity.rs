@@ -1,20 +1,22 @@
 //! Numbers with units, as people type them: `1.5GB`, `2 min`.
 
-/// Why a text is no quantity. It continues a sentence.
+/// Why a text is no quantity, as the second half of a sentence.
 pub(crate) type Cause = &'static str;
 
 pub(crate) const TOO_LARGE: Cause = "it is too large";
 
 /// A decimal number without a sign, and the letters after it.
 pub(crate) struct Quantity<'a> {
+    /// The number without its point: 15 for `1.5`.
     digits: u128,
+    /// The power of ten that restores the point: 10 for `1.5`.
     divisor: u128,
     /// Empty if there is none.
     pub(crate) unit: &'a str,
 }
 
 impl<'a> Quantity<'a> {
-    /// Takes the first one off the text. Underscores may separate its digits.
+    /// Takes the first quantity off the text. Underscores may separate its digits.
     pub(crate) fn take(text: &mut &'a str) -> Result<Self, Cause> {
         if text.contains(',') {
             return Err(
@@ -27,7 +29,8 @@ impl<'a> Quantity<'a> {
         let digits =
             [whole, decimals].concat().parse().map_err(|_| "a number such as `2` or `1.5` is missing")?;
         let divisor = decimals.bytes().fold(1_u128, |divisor, _| divisor.saturating_mul(10));
-        Ok(Self { digits, divisor, unit: take_while(text, char::is_alphabetic) })
+        let unit = take_while(text, char::is_alphabetic);
+        Ok(Self { digits, divisor, unit })
     }
 
     pub(crate) fn is_zero(&self) -> bool {
@@ -38,15 +41,15 @@ impl<'a> Quantity<'a> {
         self.divisor == 1
     }
 
-    /// Rounded down.
+    /// The number multiplied by `unit`, and rounded down.
     pub(crate) fn times(&self, unit: u64) -> Result<u64, Cause> {
-        self.digits
-            .checked_mul(unit.into())
-            .and_then(|all| (all / self.divisor).try_into().ok())
-            .ok_or(TOO_LARGE)
+        // The division comes last, so that the decimals count.
+        let product = self.digits.checked_mul(unit.into()).ok_or(TOO_LARGE)?;
+        u64::try_from(product / self.divisor).map_err(|_| TOO_LARGE)
     }
 }
 
+/// Takes the leading characters that `belongs` accepts off the text, and skips the spaces after them.
 fn take_while<'a>(text: &mut &'a str, belongs: fn(char) -> bool) -> &'a str {
     let (taken, rest) = text.split_at(text.find(|letter| !belongs(letter)).unwrap_or(text.len()));
     *text = rest.trim_start();
@@ -57,8 +60,10 @@ fn take_while<'a>(text: &mut &'a str, belongs: fn(char) -> bool) -> &'a str {
 pub(crate) fn read_size(text: &str) -> Result<u64, Cause> {
     let mut rest = text.trim();
     let size = Quantity::take(&mut rest)?;
+    if !rest.is_empty() {
+        return Err("it has more than a number and a unit");
+    }
     let shift = match size.unit.to_ascii_lowercase().as_str() {
-        _ if !rest.is_empty() => return Err("it has more than a number and a unit"),
         "" | "b" | "byte" | "bytes" if size.is_whole() => 0,
         "" | "b" | "byte" | "bytes" => return Err("a number of bytes has no decimals"),
         "k" | "kb" | "ki" | "kib" => 10,

@@ -2,10 +2,12 @@
 
 use std::cmp::Ordering;
 
+/// Sorts the positions of the items with code that all types share, and then moves the items there.
 pub(crate) fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+    // `sources[at]` is the position of the item that belongs at `at`.
     let mut sources = order(items.len(), &|one, other| compare(&items[one], &items[other]));
     for first in 0..items.len() {
-        // Follows one cycle of the permutation, and marks its places as done.
+        // The loop follows one cycle of the permutation. A place that is done becomes its own source.
         let mut at = first;
         loop {
             let source = std::mem::replace(&mut sources[at], at);
@@ -22,7 +24,8 @@ pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     sort_by(items, |one, other| key(one).cmp(&key(other)));
 }
 
-/// The positions of the items, that of the least one first.
+/// The positions of the items in their sorted order. This function is not generic, so a program contains the
+/// sort only once.
 #[inline(never)]
 fn order(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut positions: Vec<_> = (0..count).collect();

@@ -21,7 +21,8 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        Some(&self.0[self.search(key).ok()?].1)
+        let at = self.search(key).ok()?;
+        Some(&self.0[at].1)
     }
 
     /// Inserts the value of `new` if the key is missing.
@@ -33,13 +34,19 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (Ok(at) | Err(at)) =
-            self.search(key).inspect_err(|at| self.0.insert(*at, (key.to_owned(), new())));
+        let at = match self.search(key) {
+            Ok(at) => at,
+            Err(at) => {
+                self.0.insert(at, (key.to_owned(), new()));
+                at
+            }
+        };
         &mut self.0[at].1
     }
 
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
-        self.0.remove(self.search(key).ok()?).map(|(_, value)| value)
+        let at = self.search(key).ok()?;
+        self.0.remove(at).map(|(_, value)| value)
     }
 
     pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
@@ -59,10 +66,13 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     pub(crate) fn values_in(&self, keys: Range<K>) -> impl Iterator<Item = &V> {
-        let [start, end] = [keys.start, keys.end].map(|key| self.search(&key).unwrap_or_else(|at| at));
+        // A bound need not be a key of the map. Then the place where it would be inserted counts.
+        let (Ok(start) | Err(start)) = self.search(&keys.start);
+        let (Ok(end) | Err(end)) = self.search(&keys.end);
         self.0.range(start..end).map(|(_, value)| value)
     }
 
+    /// The position of a key, or as the error the position at which it would be inserted.
     #[inline(never)]
     fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where

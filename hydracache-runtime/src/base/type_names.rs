@@ -2,6 +2,7 @@
 
 /// `Vec<User>` for `alloc::vec::Vec<app::User>`. `separator` is `::`, or its escaped form.
 pub(crate) fn without_modules(name: &str, separator: &str) -> String {
+    // Each part but the last ends with a module and the separator, as in `Vec<app::`. Both are cut off.
     let parts = name.split_inclusive(separator);
     parts
         .map(|part| part.strip_suffix(separator).map_or(part, |path| path.trim_end_matches(is_of_word)))
@@ -19,7 +20,9 @@ pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
 
 /// Whether the type is made only of primitives and types of the standard library.
 pub(crate) fn is_only_of_std(name: &str) -> bool {
-    name.split(|c| !is_of_word(c) && c != ':').all(|path| !path.contains(':') || is_of_std(path))
+    let mut paths = name.split(|c| !is_of_word(c) && c != ':');
+    // Only a primitive has no module.
+    paths.all(|path| !path.contains(':') || is_of_std(path))
 }
 
 /// The path of a type without its arguments.
@@ -31,6 +34,7 @@ fn is_of_std(path: &str) -> bool {
     ["core::", "alloc::", "std::"].iter().any(|library| path.starts_with(library))
 }
 
+/// Whether the character can be part of an identifier.
 fn is_of_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || !c.is_ascii()
 }

@@ -31,7 +31,7 @@ crate::__planted_bugs! {
     SilentConcurrentLoad,
     /// The store does not mark an entry that it replaces, so thread-local caches still return it.
     ReplacedEntryIsNotMarked,
-    /// The same for an entry that it removes or evicts.
+    /// The store does not mark an entry that it removes or evicts.
     RemovedEntryIsNotMarked,
     /// Thread-local caches keep entries that the store has removed.
     HotCacheKeepsRemoved,
@@ -61,9 +61,9 @@ crate::__planted_bugs! {
     DiskKeepsRemovedMarkers,
     /// A value is kept although its source may not have had the latest write.
     ProvisionalValueStays,
-    /// Such a value goes to the second tier.
+    /// A provisional value goes to the second tier.
     ProvisionalValueIsShared,
-    /// A caller takes such a value from a load that it has joined after the lag.
+    /// A caller takes a provisional value from a load that it has joined after the lag.
     LateWaiterTakesProvisional,
     /// A thread-local hit does not ask whether a subscriber wants it.
     HotCacheIgnoresSubscribers,

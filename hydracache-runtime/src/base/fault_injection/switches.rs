@@ -42,6 +42,7 @@ macro_rules! __planted_bugs {
             }
         }
 
+        /// Calls `work` with the switches of the process or of this thread: one bit for each bug.
         fn switches(work: impl FnOnce(&::std::sync::atomic::AtomicU64) -> u64) -> u64 {
             use ::std::sync::atomic::AtomicU64;
             static OF_PROCESS: AtomicU64 = AtomicU64::new(0);

@@ -89,7 +89,7 @@ impl EventLoop {
         Some(Self)
     }
 
-    /// As that of tokio's `Handle`.
+    /// Has the signature of `try_current` of tokio's `Handle`, and never fails.
     pub(crate) fn try_current() -> Result<Self, ()> {
         Ok(Self)
     }
@@ -101,6 +101,7 @@ impl EventLoop {
     /// Calls `wake` after `delay`, or after 24 days if that is sooner. Returns what cancels it.
     pub(crate) fn alarm(self, delay: Duration, wake: impl FnOnce() + 'static) -> impl FnOnce() + Send + Sync {
         let callback = Closure::<dyn FnMut()>::once(wake);
+        // The callback must live as long as JavaScript may call it, so the canceller owns it.
         let pending = Sendable::new((set_timeout(callback.as_ref(), milliseconds(delay)), callback));
         move || clear_timeout(&pending.take().0)
     }
@@ -115,7 +116,8 @@ impl EventLoop {
 
     /// Polls until the future is ready. No other task runs meanwhile, so it may wait only for the clock.
     pub(crate) fn block_on<F: Future>(self, future: F) -> F::Output {
-        let (mut future, was_blocked) = (pin!(future), IS_BLOCKED.replace(true));
+        let mut future = pin!(future);
+        let was_blocked = IS_BLOCKED.replace(true);
         loop {
             if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
                 IS_BLOCKED.set(was_blocked);
@@ -136,7 +138,8 @@ impl EventLoop {
     pub(crate) fn seconds_suspended(self) -> u64 {
         /// In milliseconds. Smaller differences are rounding, or a pause between the two readings.
         const SHORTEST: f64 = 1_000.0;
-        let ((before, sum), ahead) = (SUSPENSIONS.get(), wall_milliseconds() - awake_milliseconds());
+        let (before, sum) = SUSPENSIONS.get();
+        let ahead = wall_milliseconds() - awake_milliseconds();
         let sum = if ahead - before > SHORTEST { sum + ahead - before } else { sum };
         SUSPENSIONS.set((ahead, sum));
         Duration::from_secs_f64((sum / 1_000.0).round()).as_secs()

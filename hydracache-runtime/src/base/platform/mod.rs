@@ -16,5 +16,5 @@ pub(crate) use this_platform::{
     EventLoop, Handle, Instant, MaybeSend, Sendable, sendable, variables, wall_clock,
 };
 
-/// Also in other hosts of JavaScript, such as Node.js.
+/// Whether the program runs in a browser, or in another host of JavaScript such as Node.js.
 pub(crate) const IN_BROWSER: bool = EventLoop::current().is_some();

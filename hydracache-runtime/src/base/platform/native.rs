@@ -22,7 +22,7 @@ macro_rules! sendable {
 }
 pub(crate) use sendable;
 
-/// It has no values, so the compiler removes the code that uses one.
+/// There is no event loop here. The type has no values, so the compiler removes the code that uses one.
 #[derive(Clone, Copy)]
 pub(crate) enum EventLoop {}
 

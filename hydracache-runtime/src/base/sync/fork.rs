@@ -16,25 +16,36 @@ pub(crate) fn process_id() -> u32 {
         }
         *id
     });
+    // An exiting thread may have dropped its thread-local already.
     known.unwrap_or_else(|_| ask())
 }
 
+/// Asks the system for the id of this process.
 fn ask() -> u32 {
     // Other systems have no `fork`, and WebAssembly has no ids.
     if cfg!(unix) { std::process::id() } else { 1 }
 }
 
 /// A static of which a child gets a new one. A thread of the parent may have held a lock in the old one.
-pub(crate) struct PerProcess<T>(OnceLock<Box<(u32, T, Self)>>);
+pub(crate) struct PerProcess<T>(OnceLock<Box<OfProcess<T>>>);
+
+struct OfProcess<T> {
+    process: u32,
+    value: T,
+    /// Stays empty in `process`. A child fills its own copy of it.
+    of_child: PerProcess<T>,
+}
 
 impl<T: Default> PerProcess<T> {
     pub(crate) const fn new() -> Self {
         Self(OnceLock::new())
     }
 
+    /// The value of this process, which the first call creates. The values of its ancestors are passed over.
     pub(crate) fn get(&self) -> &T {
-        let (process, value, of_child) =
-            &**self.0.get_or_init(|| Box::new((process_id(), T::default(), Self::new())));
-        if *process == process_id() { value } else { of_child.get() }
+        let first = self.0.get_or_init(|| {
+            Box::new(OfProcess { process: process_id(), value: T::default(), of_child: Self::new() })
+        });
+        if first.process == process_id() { &first.value } else { first.of_child.get() }
     }
 }

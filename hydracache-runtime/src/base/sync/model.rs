@@ -94,7 +94,7 @@ pub(crate) struct NoRuntime;
 impl Handle {
     pub(crate) fn try_current() -> Result<Self, NoRuntime> {
         let in_runtime = IN_RUNTIME.try_with(Cell::get).unwrap_or(false);
-        in_runtime.then_some(Self).ok_or(NoRuntime)
+        if in_runtime { Ok(Self) } else { Err(NoRuntime) }
     }
 
     #[allow(clippy::unused_self, reason = "the same signature as tokio's handle")]

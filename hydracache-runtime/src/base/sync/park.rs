@@ -21,7 +21,8 @@ impl Wake for Unpark {
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
-        if !self.woken.swap(true, Ordering::Release) {
+        let was_woken = self.woken.swap(true, Ordering::Release);
+        if !was_woken {
             self.thread.unpark();
         }
     }
@@ -32,7 +33,8 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
     poll_until_ready(pin!(future))
 }
 
-/// Generic only in the output, so that it is not compiled for each cached function.
+/// The loop of [`block_on`]. It is generic only in the output, so that it is not compiled for each cached
+/// function.
 fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
     if let Some(event_loop) = EventLoop::current() {
         return event_loop.block_on(future);
@@ -47,8 +49,10 @@ fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
         if let Poll::Ready(output) = future.as_mut().poll(&mut context) {
             return output;
         }
+        // A worker of tokio waits here, and hands its tasks to another thread. Other threads wait below.
         #[cfg(not(target_family = "wasm"))]
         super::worker::release::until(&|| unpark.woken.load(Ordering::Acquire));
+        // The flag decides, because other code on this thread may use up an unpark, or cause one.
         while !unpark.woken.swap(false, Ordering::Acquire) {
             thread::park();
         }

@@ -1,9 +1,14 @@
 //! A stack that grows with nested loads. Each level of a memoized recursion needs several kilobytes.
 //!
 //! Nested loads first use a quarter of what the thread has left, because an embedded interpreter such as V8
-//! takes any other stack for an overflow. A loader on a segment has at least the stack that the outermost
-//! loader had on its thread. A large segment is half as large again, and nested loads use that part, so that
-//! the addresses stay in proportion to the depth.
+//! takes any other stack for an overflow. Then they move to a *segment*, a stack on the heap, and use it in
+//! *portions*.
+//!
+//! A loader on a segment has at least the stack that the outermost loader had on its thread. So a usual
+//! segment has that size and one portion. A large segment is half as large again, and that *room* serves
+//! further portions. Otherwise each portion would map a whole large segment, and use up the addresses.
+//!
+//! Stacks grow downwards, so a deeper call has a lower address.
 
 use std::cell::Cell;
 
@@ -15,7 +20,7 @@ const ON_THREAD: usize = 32 << 10;
 /// What a thread is assumed to have if the system does not say: the default of macOS, which is the least.
 const ASSUMED_STACK: usize = 512 << 10;
 
-/// How much of a stack segment they take at a time.
+/// How much of a stack segment nested loads take at a time.
 const PORTION: usize = 2 << 20;
 
 /// An endless recursion overflows the last stack instead of taking all memory.
@@ -30,7 +35,8 @@ const SMALLEST_FRAME: usize = 32;
 /// What the main thread of most systems has.
 const USUAL_STACK: usize = 8 << 20;
 
-/// The tasks of a model are coroutines of one thread.
+/// Whether loads can move to another stack here. In a model they cannot, because its tasks are coroutines of
+/// one thread.
 const HAS_SEGMENTS: bool = cfg!(all(
     not(any(hydracache_shuttle, miri)),
     any(
@@ -58,6 +64,7 @@ thread_local! {
     static DEEPEST: Cell<usize> = const { Cell::new(0) };
 }
 
+/// Puts back the room of the previous segment when it is dropped, also after a panic.
 struct RestoreRoom((usize, usize));
 
 impl Drop for RestoreRoom {
@@ -66,6 +73,7 @@ impl Drop for RestoreRoom {
     }
 }
 
+/// Puts back the nesting of the enclosing loader when it is dropped, also after a panic.
 struct Restore(Option<Nesting>);
 
 impl Drop for Restore {
@@ -75,15 +83,25 @@ impl Drop for Restore {
     }
 }
 
+/// Where a loader runs.
+enum Placement {
+    /// On the current stack. The outermost loader gets a guard that ends the nesting.
+    Here(Option<Restore>),
+    /// The enclosing loaders have used up their part of the stack.
+    BeyondLimit,
+}
+
 /// Runs a loader: on a new portion of a stack segment if the enclosing loaders have used up theirs.
 ///
 /// Each cached function has many instances of this, so all that is not generic is in other functions.
 #[inline]
 pub(crate) fn grow_stack<R>(loader: impl FnOnce() -> R) -> R {
-    if let Some(_restore) = stay_on_segment() {
+    if let Placement::Here(_restore) = place_loader() {
         return loader();
     }
-    let (mut loader, mut result) = (Some(loader), None);
+    // The options turn the loader into a `dyn FnMut()`, which the function that is not generic can call.
+    let mut loader = Some(loader);
+    let mut result = None;
     nest_beyond_limit(&mut || {
         if let Some(loader) = loader.take() {
             result = Some(loader());
@@ -101,27 +119,37 @@ pub(crate) fn is_exhausted_by(levels: u32) -> bool {
     let Some(Nesting { outermost, portions, .. }) = NESTING.get() else { return false };
     if !HAS_SEGMENTS {
         let used = outermost.saturating_sub(here());
-        return thread_stack::below(outermost).map_or(used > 8 * ON_THREAD, |all| used > all / 2);
+        let allowed = thread_stack::below(outermost).map_or(8 * ON_THREAD, |all| all / 2);
+        return used > allowed;
     }
-    let survived = || thread_stack::below(outermost).unwrap_or(USUAL_STACK) / SMALLEST_FRAME;
-    portions == MAX_PORTIONS || (portions > 0 && levels as usize > survived())
+    if portions == MAX_PORTIONS {
+        return true;
+    }
+    if portions == 0 {
+        // The loads still fit on the thread, so the recursion would also fit there without the cache.
+        return false;
+    }
+    let levels_without_cache = thread_stack::below(outermost).unwrap_or(USUAL_STACK) / SMALLEST_FRAME;
+    levels as usize > levels_without_cache
 }
 
-/// `None` if the loader needs a new portion.
+/// Decides whether a loader runs on the current stack. For the outermost loader, it also begins the nesting.
 #[inline]
-#[allow(clippy::option_option, reason = "only the outermost loader has something to restore")]
-fn stay_on_segment() -> Option<Option<Restore>> {
-    let Some(outer) = NESTING.get() else { return Some(Some(nest(here(), ON_THREAD, 0))) };
+fn place_loader() -> Placement {
+    let Some(outer) = NESTING.get() else { return Placement::Here(Some(nest(here(), ON_THREAD, 0))) };
     let is_full = HAS_SEGMENTS && here() < outer.limit && outer.portions < MAX_PORTIONS;
-    (!is_full).then_some(None)
+    if is_full { Placement::BeyondLimit } else { Placement::Here(None) }
 }
 
+/// Runs `work` in the first of three places that has room: on the stack of the thread, in a further portion
+/// of the current segment, or on a new segment.
 #[cold]
 fn nest_beyond_limit(work: &mut dyn FnMut()) {
     let Nesting { outermost, portions, .. } =
         NESTING.get().expect("the outermost loader stays on its thread");
     let limit = outermost.saturating_sub(thread_stack::below(outermost).unwrap_or(ASSUMED_STACK) / 4);
     if portions == 0 && (limit..outermost).contains(&here()) {
+        // Only the first limit, `ON_THREAD`, was reached. The new one stays until the outermost loader ends.
         NESTING.set(Some(Nesting { outermost, limit, portions }));
         return work();
     }
@@ -140,6 +168,7 @@ fn nest_beyond_limit(work: &mut dyn FnMut()) {
     let size = of_thread + room + PORTION;
     on_new_segment(size, &mut |granted| {
         let top = here();
+        // If the system has granted only a part of the size, the room shrinks in proportion.
         let room = if granted == 0 { 0 } else { room / size.div_ceil(granted) };
         let _restore = RestoreRoom(ROOM.replace((top.saturating_sub(room), top)));
         DEEPEST.set(portions + 1);
@@ -148,19 +177,23 @@ fn nest_beyond_limit(work: &mut dyn FnMut()) {
     });
 }
 
+/// Lets nested loads use `budget` bytes of stack from here on, until the result is dropped.
 #[inline]
 fn nest(outermost: usize, budget: usize, portions: usize) -> Restore {
     Restore(NESTING.replace(Some(Nesting { outermost, limit: here().saturating_sub(budget), portions })))
 }
 
+/// About the address that the stack has reached.
 #[inline]
 fn here() -> usize {
     let marker = 0_u8;
     std::ptr::from_ref(&marker).addr()
 }
 
-/// `work` gets the size of its segment, which is 0 if there is none. It returns how many bytes nested loads
-/// have taken.
+/// Runs `work` on a segment of this size, or on the current stack if no segment can be had.
+///
+/// `work` gets the size that was granted, which is 0 without a segment. It returns how many bytes nested
+/// loads have taken, which decides whether the segment is kept for the next call.
 #[cold]
 #[allow(unused_variables, reason = "some platforms have no segments")]
 fn on_new_segment(size: usize, work: &mut dyn FnMut(usize) -> usize) {
@@ -201,7 +234,9 @@ fn on_new_segment(size: usize, work: &mut dyn FnMut(usize) -> usize) {
         thread_local!(static SPARE: RefCell<Vec<Segment>> = const { RefCell::new(Vec::new()) });
 
         let spare = SPARE.try_with(|spare| spare.borrow_mut().pop()).ok().flatten();
-        if let Some(mut segment) = spare.filter(|spare| spare.wanted >= size).or_else(|| new_segment(size)) {
+        // A spare segment that is too small is freed here, before a new one is mapped.
+        let spare = spare.filter(|spare| spare.wanted >= size);
+        if let Some(mut segment) = spare.or_else(|| new_segment(size)) {
             let granted = segment.granted;
             let used = corosensei::on_stack(&mut segment.stack, || work(granted));
             let _ = SPARE.try_with(|spare| {

@@ -1,4 +1,5 @@
-//! [`Standby`]: a command that finds all its values on the disk ends before it needs a thread.
+//! [`Standby`]: puts off the threads of a cache. A short command that finds all its values on the disk then
+//! never starts one.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,14 +30,17 @@ impl Standby {
 
     /// Calls `start` when the standby ends, or now if it has ended.
     pub(crate) fn afterwards(&self, start: impl FnOnce() + Send + 'static) {
+        // `end` clears the flag before it takes this lock. So a start that is pushed here is never missed.
         let mut starts = self.starts.lock();
         if self.is_on() {
-            return starts.push(Box::new(start));
+            starts.push(Box::new(start));
+            return;
         }
         drop(starts);
         start();
     }
 
+    /// Ends the standby, and makes the calls that were put off. Does nothing in the child of a `fork`.
     pub(crate) fn end(&self) {
         if self.is_on() && self.process == process_id() {
             self.is_on.store(false, Ordering::Release);

@@ -15,24 +15,32 @@ thread_local! {
 pub(super) fn below(address: usize) -> Option<usize> {
     let (start, end) = KNOWN.get();
     if cfg!(target_os = "linux") && !(start..end).contains(&address) {
+        // Unknown bounds cover all addresses, so that the system is not asked again.
         KNOWN.set(bounds(address).unwrap_or((0, usize::MAX)));
     }
     let (start, _) = KNOWN.get();
-    (start != 0).then(|| address - start)
+    if start == 0 { None } else { Some(address - start) }
 }
 
+/// The lowest and the highest address of the stack that contains `address`.
 fn bounds(address: usize) -> Option<(usize, usize)> {
+    // A coroutine does not run on the stack that the library knows for this thread.
     let of_thread = of_thread_library().filter(|(start, end)| (*start..*end).contains(&address));
-    let read = |name| fs::read(name).map(|text| String::from_utf8_lossy(&text).into_owned()).ok();
-    let Some(maps) = read("/proc/self/maps") else { return of_thread };
-    find(address, of_thread, &maps, || read("/proc/self/limits"))
+    let Some(maps) = read_text("/proc/self/maps") else { return of_thread };
+    find(address, of_thread, &maps, || read_text("/proc/self/limits"))
+}
+
+fn read_text(path: &str) -> Option<String> {
+    let bytes = fs::read(path).ok()?;
+    Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(all(target_os = "linux", not(miri)))]
 #[allow(unsafe_code, reason = "the well-kept crates that wrap these calls need a C compiler")]
 fn of_thread_library() -> Option<(usize, usize)> {
     let mut attributes = std::mem::MaybeUninit::<libc::pthread_attr_t>::uninit();
-    let (mut start, mut size) = (std::ptr::null_mut(), 0);
+    let mut start = std::ptr::null_mut();
+    let mut size = 0;
     // SAFETY: The current thread is alive, and each pointer leads to a local of the expected type. If
     // `pthread_getattr_np` returns 0, it has initialised the attributes. Only then are they read, and
     // destroyed once. `start` is used only as a number.
@@ -44,7 +52,7 @@ fn of_thread_library() -> Option<(usize, usize)> {
         libc::pthread_attr_destroy(attributes.as_mut_ptr());
         status == 0
     };
-    is_known.then(|| (start.addr(), start.addr().saturating_add(size)))
+    if is_known { Some((start.addr(), start.addr().saturating_add(size))) } else { None }
 }
 
 #[cfg(not(all(target_os = "linux", not(miri))))]
@@ -52,26 +60,37 @@ fn of_thread_library() -> Option<(usize, usize)> {
     None
 }
 
-/// The stack of the main thread grows up to its limit, which musl does not tell. Any other mapping may hold
-/// several stacks: the guard pages of glibc 2.42 do not split it.
+/// The bounds of the stack at `address`, from the texts of `/proc/self/maps` and `/proc/self/limits`.
+/// `of_thread` is the answer of the thread library.
 fn find(
     address: usize,
     of_thread: Option<(usize, usize)>,
     maps: &str,
     limits: impl FnOnce() -> Option<String>,
 ) -> Option<(usize, usize)> {
-    let (line, start, end) = maps.lines().find_map(|line| {
-        let (start, end) = line.split(' ').next()?.split_once('-')?;
-        let (start, end) = (usize::from_str_radix(start, 16).ok()?, usize::from_str_radix(end, 16).ok()?);
-        (start..end).contains(&address).then_some((line, start, end))
-    })?;
-    if !line.ends_with("[stack]") {
+    let (line, start, end) = mapping_of(address, maps)?;
+    let is_main_thread = line.ends_with("[stack]");
+    if !is_main_thread {
+        // The library comes first. One mapping may hold several stacks, because the guard pages of glibc 2.42
+        // do not split it.
         return of_thread.or(Some((start, end)));
     }
+    // The stack of the main thread grows up to its limit, which musl does not tell. The limit `unlimited` is
+    // no number, and gives `None`.
     let limits = limits()?;
     let limit = limits.lines().find_map(|line| line.strip_prefix("Max stack size"))?;
     let limit: usize = limit.split_whitespace().next()?.parse().ok()?;
     Some((end.checked_sub(limit)?.min(start), end))
+}
+
+/// The line of `maps` whose range contains `address`, with the start and the end of that range.
+fn mapping_of(address: usize, maps: &str) -> Option<(&str, usize, usize)> {
+    maps.lines().find_map(|line| {
+        let (start, end) = line.split(' ').next()?.split_once('-')?;
+        let start = usize::from_str_radix(start, 16).ok()?;
+        let end = usize::from_str_radix(end, 16).ok()?;
+        if (start..end).contains(&address) { Some((line, start, end)) } else { None }
+    })
 }
 
 #[cfg(test)]

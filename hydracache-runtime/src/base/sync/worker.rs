@@ -15,7 +15,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 /// This thread, if it runs a current-thread runtime, whose other tasks stand still while it blocks.
 pub(crate) fn only_thread_of_runtime() -> Option<ThreadId> {
     let flavor = runtime_of_scheduler()?.runtime_flavor();
-    (flavor == RuntimeFlavor::CurrentThread).then(|| std::thread::current().id())
+    if flavor == RuntimeFlavor::CurrentThread { Some(std::thread::current().id()) } else { None }
 }
 
 /// The current runtime, if one of its schedulers runs on this thread. That is not so in `spawn_blocking`, nor
@@ -32,8 +32,10 @@ fn runtime_of_scheduler() -> Option<Handle> {
     }
     let runtime = Handle::try_current().ok()?;
     let woken = Arc::new(Woken(AtomicBool::new(false)));
-    let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(&Waker::from(Arc::clone(&woken))));
-    (!woken.0.load(Ordering::Relaxed)).then_some(runtime)
+    let waker = Waker::from(Arc::clone(&woken));
+    let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(&waker));
+    let has_scheduler = !woken.0.load(Ordering::Relaxed);
+    if has_scheduler { Some(runtime) } else { None }
 }
 
 #[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
@@ -51,17 +53,22 @@ pub(super) mod release {
     /// A runtime that leaves a new task waiting for this long has no free worker.
     const STALLED: Duration = Duration::from_millis(25);
 
-    /// Parks without the worker until `is_woken`. May return earlier on a thread that is no worker.
+    /// Parks until `is_woken`, and meanwhile lets another thread run the tasks of this worker. May return
+    /// earlier on a thread that is no worker, so the caller must wait for the rest.
     pub(in crate::base::sync) fn until(is_woken: &dyn Fn() -> bool) {
-        if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread)
-        {
+        let is_multi_thread =
+            Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
+        if !is_multi_thread {
             return;
         }
         park_for(SHORT_WAIT, is_woken);
-        let Some(runtime) = (!is_woken()).then(runtime_of_scheduler).flatten() else { return };
+        if is_woken() {
+            return;
+        }
+        let Some(runtime) = runtime_of_scheduler() else { return };
         // A task of a current-thread runtime that has entered the handle of a multi-thread one looks like a
-        // worker, and tokio panics there. Where that cannot be caught, the runtime must also need this
-        // thread.
+        // worker, and `block_in_place` panics there. If that panic cannot be caught, the call is risked only
+        // when the runtime has stalled without this thread.
         if cfg!(panic = "abort") {
             park_while_tasks_run(&runtime, is_woken);
         }
@@ -71,6 +78,8 @@ pub(super) mod release {
         }
     }
 
+    /// Parks until `is_woken`, or until the runtime leaves an empty task waiting because it has no free
+    /// worker.
     fn park_while_tasks_run(runtime: &Handle, is_woken: &dyn Fn() -> bool) {
         while !is_woken() {
             let probe = runtime.spawn(async {});
@@ -81,6 +90,7 @@ pub(super) mod release {
         }
     }
 
+    /// Parks until `is_woken`, but at most for `limit`. A park may end early, so it is repeated.
     fn park_for(limit: Duration, is_woken: &dyn Fn() -> bool) {
         let began = Instant::now();
         while let Some(left) = limit.checked_sub(began.elapsed())

@@ -46,6 +46,7 @@ pub trait Clock: fmt::Debug + Send + Sync + 'static {
 #[derive(Debug, Clone)]
 pub struct SystemClock {
     origin: Origin,
+    /// The seconds of suspension before this clock was created, which it does not count.
     suspended_before: u64,
 }
 
@@ -87,6 +88,7 @@ impl SystemClock {
         Tick(ORIGIN + self.origin.coarse_elapsed() + self.suspended())
     }
 
+    /// The nanoseconds for which the computer was suspended since this clock was created.
     #[inline]
     fn suspended(&self) -> u64 {
         (suspend::seconds() - self.suspended_before) * 1_000_000_000
@@ -145,7 +147,7 @@ impl Tick {
         Self::at(clock.coarse_now())
     }
 
-    /// The moment at which the clock shows this time.
+    /// The moment at which the clock shows this time. It is always earlier than [`NEVER`](Self::NEVER).
     pub(crate) fn at(time: Duration) -> Self {
         Self(nanos(time).saturating_add(ORIGIN).min(u64::MAX - 1))
     }

@@ -16,20 +16,21 @@ impl Origin {
         Self(read(ClockId::Monotonic))
     }
 
-    /// In nanoseconds.
+    /// The nanoseconds since the origin.
     #[inline]
     pub(super) fn elapsed(&self) -> u64 {
         read(ClockId::Monotonic).saturating_sub(self.0)
     }
 
-    /// The same, and up to 50 ms more. It takes a third of the time.
+    /// The nanoseconds since the origin, or up to 50 ms more. It takes a third of the time of `elapsed`.
     #[inline]
     pub(super) fn coarse_elapsed(&self) -> u64 {
         (read(ClockId::MonotonicCoarse) + MARGIN).saturating_sub(self.0)
     }
 }
 
-/// The kernel returns no negative times, and these count from its start.
+/// The time of a clock in nanoseconds. These clocks count from the start of the kernel, so they are never
+/// negative.
 #[inline]
 fn read(clock: ClockId) -> u64 {
     let time = clock_gettime(clock);

@@ -21,7 +21,8 @@ impl Sleep {
         Self { clock, until: tick.on_clock(), alarm: None }
     }
 
-    /// Polls it for another time than before.
+    /// Moves the end of the sleep to `tick`, and polls it. [`Tick::NEVER`] cancels the alarm and sets no new
+    /// one.
     pub(crate) fn poll_until(&mut self, tick: Tick, context: &mut Context<'_>) -> Poll<()> {
         if tick == Tick::NEVER {
             self.alarm = None;

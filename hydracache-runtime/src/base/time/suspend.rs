@@ -12,8 +12,10 @@ use crate::base::platform::{EventLoop, IN_BROWSER, Instant};
 
 static SECONDS: AtomicU64 = AtomicU64::new(0);
 
-/// The clocks are read in this order here and in the opposite one later, so that a pause of the thread is no
-/// suspension.
+/// The first readings of the clock that stands still and of the one that continues.
+///
+/// [`measure`] reads the two in the opposite order. So a pause of the thread between two readings can only
+/// shorten the result, and never looks like a suspension.
 static ORIGINS: LazyLock<(Instant, BootTime)> = LazyLock::new(|| (Instant::now(), BootTime::now()));
 
 /// The time of all suspensions so far, rounded to seconds.
@@ -32,5 +34,7 @@ pub(crate) fn measure() {
     }
     let (awake, all) = *ORIGINS;
     let suspended = all.elapsed().saturating_sub(awake.elapsed());
-    SECONDS.fetch_max((suspended + Duration::from_millis(500)).as_secs(), Ordering::Relaxed);
+    let rounded = (suspended + Duration::from_millis(500)).as_secs();
+    // A measurement may be too short, and the clock of a cache must never go backwards.
+    SECONDS.fetch_max(rounded, Ordering::Relaxed);
 }

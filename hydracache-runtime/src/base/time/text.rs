@@ -6,7 +6,7 @@ use crate::base::quantity::{Cause, Quantity, TOO_LARGE};
 
 const SECOND: u64 = 1_000_000_000;
 
-/// As [`parse_duration`]. `None` also for zero.
+/// Like [`parse_duration`], but returns `None` for an invalid text and for zero.
 pub(crate) fn read_duration(text: &str) -> Option<Duration> {
     parse_duration(text).ok().filter(|duration| !duration.is_zero())
 }
@@ -17,13 +17,16 @@ pub(crate) fn parse_duration(text: &str) -> Result<Duration, Cause> {
     let Some(iso) = text.strip_prefix(['P', 'p']) else { return sum(text) };
     let (date, time) = iso.split_once(['T', 't']).unwrap_or((iso, ""));
     // An `M` means months in the date, and minutes in the time.
-    sum(format!("{} {}", date.replace(['M', 'm'], "months"), time.to_ascii_lowercase()).trim())
+    let parts = format!("{} {}", date.replace(['M', 'm'], "months"), time.to_ascii_lowercase());
+    sum(parts.trim())
 }
 
+/// Adds up the parts of a text such as `1h 30m`.
 fn sum(mut rest: &str) -> Result<Duration, Cause> {
     let mut total = 0_u64;
     loop {
         let part = Quantity::take(&mut rest)?;
+        // A zero at the end needs no unit.
         let nanos = if part.is_zero() && rest.is_empty() { 0 } else { part.times(nanos_of(part.unit)?)? };
         total = total.checked_add(nanos).ok_or(TOO_LARGE)?;
         if rest.is_empty() {
@@ -32,9 +35,14 @@ fn sum(mut rest: &str) -> Result<Duration, Cause> {
     }
 }
 
+/// The length of a unit in nanoseconds.
 fn nanos_of(unit: &str) -> Result<u64, Cause> {
     let lower = unit.to_ascii_lowercase();
-    let singular = lower.strip_suffix('s').filter(|word| word.chars().count() > 1).unwrap_or(&lower);
+    let singular = match lower.strip_suffix('s') {
+        // The `s` of `s`, `ms` and `ns` is no plural.
+        Some(word) if word.chars().count() > 1 => word,
+        _ => &lower,
+    };
     Ok(match singular {
         "" => return Err("a number has no unit"),
         _ if unit == "M" => return Err("`M` may mean minutes or months"),

@@ -61,6 +61,21 @@ struct Alarms {
     sleeps_until: Option<Instant>,
 }
 
+impl Alarms {
+    /// Removes the alarms whose time has come, and returns their wakers.
+    fn take_due(&mut self, now: Instant) -> Vec<Waker> {
+        let mut wakers = Vec::new();
+        while let Some(first) = self.due.first_entry() {
+            let (at, _) = *first.key();
+            if at > now {
+                break;
+            }
+            wakers.push(first.remove());
+        }
+        wakers
+    }
+}
+
 #[derive(Debug, Default)]
 struct Timer {
     alarms: Mutex<Alarms>,
@@ -81,9 +96,13 @@ pub(crate) fn wake_after(delay: Duration, waker: Waker) -> Alarm {
     let key = (at, alarms.last_id);
     alarms.due.insert(key, waker);
     if !alarms.running {
-        let started = start_thread("hydracache-timer", Box::new(run));
-        alarms.running =
-            started.inspect_err(|error| tracing::warn!(%error, "the timer thread could not be started, so timeouts will not fire")).is_ok();
+        // After a failure, the next alarm tries again.
+        match start_thread("hydracache-timer", Box::new(run)) {
+            Ok(()) => alarms.running = true,
+            Err(error) => {
+                tracing::warn!(%error, "the timer thread could not be started, so timeouts will not fire");
+            }
+        }
     } else if alarms.sleeps_until.is_some_and(|until| at < until) {
         TIMER.get().new_earliest.notify_one();
     }
@@ -104,28 +123,29 @@ pub(crate) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
     }
 }
 
+/// The timer thread: wakes what is due, and sleeps until the next alarm.
 fn run() {
     let mut alarms = lock();
     loop {
         let now = Instant::now();
-        let next_due = || Some(alarms.due.first_entry().filter(|first| first.key().0 <= now)?.remove());
-        let due: Vec<Waker> = std::iter::from_fn(next_due).collect();
+        let due = alarms.take_due(now);
         if !due.is_empty() {
+            // A waker runs code of its executor, which may set or cancel an alarm.
             drop(alarms);
             wake_all(due);
             alarms = lock();
             continue;
         }
-        let next = alarms.due.first_key_value().map(|((at, _), _)| at.saturating_duration_since(now));
-        alarms.sleeps_until = Some(now + next.unwrap_or(IDLE_TIMEOUT));
-        let (woken, waited) = TIMER
-            .get()
-            .new_earliest
-            .wait_timeout(alarms, next.unwrap_or(IDLE_TIMEOUT))
-            .unwrap_or_else(PoisonError::into_inner);
-        alarms = woken;
+        let until_next = alarms.due.first_key_value().map(|((at, _), _)| at.saturating_duration_since(now));
+        let pause = until_next.unwrap_or(IDLE_TIMEOUT);
+        alarms.sleeps_until = Some(now + pause);
+        let (locked_again, waited) =
+            TIMER.get().new_earliest.wait_timeout(alarms, pause).unwrap_or_else(PoisonError::into_inner);
+        alarms = locked_again;
         alarms.sleeps_until = None;
-        if next.is_none() && waited.timed_out() && alarms.due.is_empty() {
+        let was_idle = until_next.is_none() && waited.timed_out();
+        // An alarm for after the pause sends no notification, so the list is checked again.
+        if was_idle && alarms.due.is_empty() {
             alarms.running = false;
             return;
         }
