@@ -132,7 +132,8 @@ impl InMemoryTier {
         }
     }
 
-    /// The lease of this connection, if it works.
+    /// Fails or hangs if the test has interrupted this connection. Otherwise returns its lease, if it has
+    /// one.
     async fn connected(&self) -> CacheResult<Option<NearLease>> {
         let (state, lease) = {
             let connection = lock(&self.connection);
@@ -145,7 +146,8 @@ impl InMemoryTier {
         }
     }
 
-    /// Returns each marker before and after its change.
+    /// Gives the markers new values, and reports that to the other connections. Returns the value of each
+    /// marker before and after its change.
     async fn change_all(
         &self,
         markers: &[String],
@@ -157,13 +159,14 @@ impl InMemoryTier {
             let mut data = lock(&self.data);
             for name in markers {
                 let after = Marker::changed();
-                let before = data.markers.insert(name.clone(), (after, Instant::now() + ttl));
-                changes.push((before.as_ref().and_then(unexpired).map(|(marker, _)| *marker), after));
+                let replaced = data.markers.insert(name.clone(), (after, Instant::now() + ttl));
+                let before = replaced.as_ref().and_then(unexpired).map(|(marker, _)| *marker);
+                changes.push((before, after));
             }
             let others = data.connections.iter().filter(|other| !Arc::ptr_eq(other, &self.connection));
             others.cloned().collect::<Vec<_>>()
         };
-        // Without the lock, because an invalidation drops values, and that may run any code.
+        // The reports are made without a lock, because an invalidation drops values, which may run any code.
         for connection in connections {
             let near = {
                 let connection = lock(&connection);
@@ -182,12 +185,14 @@ impl InMemoryTier {
     }
 
     fn read_markers(data: &Data, names: &[String]) -> Vec<Option<Marker>> {
-        names.iter().map(|name| Some(unexpired(data.markers.get(name)?)?.0)).collect()
+        let stored = names.iter().map(|name| data.markers.get(name).and_then(unexpired));
+        stored.map(|stored| stored.map(|(marker, _)| *marker)).collect()
     }
 }
 
 fn unexpired<T>(stored: &(T, Instant)) -> Option<&(T, Instant)> {
-    (Instant::now() < stored.1).then_some(stored)
+    let (_, end) = stored;
+    if Instant::now() < *end { Some(stored) } else { None }
 }
 
 #[async_trait]
@@ -244,7 +249,8 @@ impl Tier for InMemoryTier {
         ttl: Duration,
     ) -> CacheResult<Option<Marker>> {
         let (before, after) = self.change_all(&[marker.to_owned()], ttl).await?[0];
-        Ok((before == Some(expected)).then_some(after))
+        // The marker changes in any case, but the caller learns the new one only if it knew the old one.
+        Ok(if before == Some(expected) { Some(after) } else { None })
     }
 
     async fn replace(
@@ -256,15 +262,16 @@ impl Tier for InMemoryTier {
         self.connected().await?;
         let mut data = lock(&self.data);
         let present = data.values.get(name).and_then(unexpired).map(|(bytes, _)| bytes);
+        // An empty `expected` asks for a missing value. Any other one is the start of the present value.
         let matches = match present {
             None => expected.is_empty(),
             Some(bytes) => !expected.is_empty() && bytes.starts_with(expected),
         };
         if matches {
             match new {
-                Some((bytes, ttl)) => _ = data.values.insert(name.to_owned(), (bytes, Instant::now() + ttl)),
-                None => _ = data.values.remove(name),
-            }
+                Some((bytes, ttl)) => data.values.insert(name.to_owned(), (bytes, Instant::now() + ttl)),
+                None => data.values.remove(name),
+            };
         }
         Ok(matches)
     }

@@ -85,6 +85,7 @@ impl Clock for ManualClock {
         let clock = self.clone();
         Alarm::new(move || {
             let waker = clock.state().alarms.remove(&key);
+            // Dropping a waker runs code of its executor, which must not happen under the lock.
             drop(waker);
         })
     }

@@ -71,7 +71,9 @@ impl Bench {
 
     /// A new publisher on the same bus.
     pub(super) fn of(bus: Arc<dyn CacheInvalidationBus>) -> Self {
-        let [name, generation] = [(); 2].map(|()| RandomState::new().hash_one(0));
+        // Both are random, because several tests may share one backend.
+        let name = RandomState::new().hash_one(0);
+        let generation = RandomState::new().hash_one(0);
         Self { bus, publisher: format!("node-{name:016x}"), generation }
     }
 
@@ -99,6 +101,7 @@ impl Bench {
         }
     }
 
+    /// The numbers of the messages that the bus replays, or `None` if it cannot. Also checks their contents.
     pub(super) async fn replay(&self, sequences: RangeInclusive<u64>) -> Option<Vec<u64>> {
         let replayed = self.bus.replay(&self.publisher, self.generation, sequences).await;
         let messages = replayed.expect("the bus can replay messages")?;
@@ -166,9 +169,11 @@ impl Reader {
     /// The position of each generation of this publisher, or `None` if the bus does not know positions.
     pub(super) fn positions(&self) -> Option<Vec<CachePosition>> {
         let mut positions = self.receiver.positions();
-        let known = !positions.is_empty();
+        if positions.is_empty() {
+            return None;
+        }
         positions.retain(|position| position.publisher() == self.publisher);
         positions.sort_by_key(CachePosition::generation);
-        known.then_some(positions)
+        Some(positions)
     }
 }

@@ -7,7 +7,7 @@ use std::sync::mpsc;
 use std::task::{Context, Poll, Waker};
 use std::thread;
 
-use super::bench::{Bench, Deadline, Got, Make, run};
+use super::bench::{Bench, Deadline, Got, Make, Reader, run};
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
 
 pub fn every_subscriber_receives_every_message(make: Make<'_>) {
@@ -98,7 +98,8 @@ pub fn a_slow_subscriber_receives_lagged(make: Make<'_>) {
     let mut reader = bench.subscribe();
     run(async {
         bench.publish(1..=PUBLISHED).await;
-        let (mut last, mut lagged) = (0, false);
+        let mut last = 0;
+        let mut lagged = false;
         while last < PUBLISHED {
             match reader.next().await {
                 Got::Lagged(missed) => {
@@ -113,7 +114,8 @@ pub fn a_slow_subscriber_receives_lagged(make: Make<'_>) {
                         "{missed} messages before {} were lost without `Lagged`",
                         message.sequence()
                     );
-                    (last, lagged) = (message.sequence(), false);
+                    last = message.sequence();
+                    lagged = false;
                 }
             }
         }
@@ -134,7 +136,8 @@ pub fn publishing_works_without_subscribers(make: Make<'_>) {
 
 pub fn dropping_a_subscriber_does_not_affect_others(make: Make<'_>) {
     let bench = Bench::new(make, 64);
-    let (mut stays, mut leaves) = (bench.subscribe(), bench.subscribe());
+    let mut stays = bench.subscribe();
+    let mut leaves = bench.subscribe();
     run(async {
         bench.publish(1..=3).await;
         leaves.expect(&bench, 1..=2).await;
@@ -149,25 +152,28 @@ pub fn dropping_a_subscriber_does_not_affect_others(make: Make<'_>) {
 pub fn recv_is_cancel_safe(make: Make<'_>) {
     let bench = Bench::new(make, 64);
     let mut reader = bench.subscribe();
-    let mut poll_once = || {
-        let mut context = Context::from_waker(Waker::noop());
-        let polled = reader.receiver.recv().as_mut().poll(&mut context);
-        let Poll::Ready(received) = polled else { return None };
-        reader.of_this_test(received)
-    };
-    assert_eq!(poll_once(), None, "nothing was published yet");
+    assert_eq!(poll_once(&mut reader), None, "nothing was published yet");
     run(bench.publish(1..=20));
     let deadline = Deadline::new();
     for sequence in 1..=20 {
         let got = loop {
-            if let Some(got) = poll_once() {
+            if let Some(got) = poll_once(&mut reader) {
                 break got;
             }
+            // This call panics after the deadline.
             let _ = deadline.left();
             thread::yield_now();
         };
         assert_eq!(got, Got::Message(bench.numbered(sequence)));
     }
+}
+
+/// Polls a new `recv` once, and then drops it.
+fn poll_once(reader: &mut Reader) -> Option<Got> {
+    let mut context = Context::from_waker(Waker::noop());
+    let polled = reader.receiver.recv().as_mut().poll(&mut context);
+    let Poll::Ready(received) = polled else { return None };
+    reader.of_this_test(received)
 }
 
 pub fn a_waiting_subscriber_is_woken(make: Make<'_>) {
@@ -181,7 +187,11 @@ pub fn a_waiting_subscriber_is_woken(make: Make<'_>) {
                 let mut waits = Some(waits);
                 std::future::poll_fn(|context| {
                     let polled = next.as_mut().poll(context);
-                    if let (true, Some(waits)) = (polled.is_pending(), waits.take()) {
+                    // Only the first poll reports. If it is ready, dropping the sender fails the test.
+                    let at_first_poll = waits.take();
+                    if let Some(waits) = at_first_poll
+                        && polled.is_pending()
+                    {
                         let _ = waits.send(());
                     }
                     polled

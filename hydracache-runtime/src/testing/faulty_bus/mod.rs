@@ -149,7 +149,7 @@ impl<B: CacheInvalidationBus> FaultyBus<B> {
 }
 
 impl Faults {
-    /// The messages to publish now in place of `message`.
+    /// Applies the requested faults to `message`. Returns the messages to publish now in its place.
     fn passed_on(
         &mut self,
         message: CacheInvalidationMessage,
@@ -187,11 +187,13 @@ impl Faults {
     }
 }
 
-/// Decrements the counter. Returns `false` if it was zero.
+/// Uses up one of the requested faults. Returns `false` if none is left.
 fn take(count: &mut u64) -> bool {
-    let there = *count > 0;
-    *count -= u64::from(there);
-    there
+    if *count == 0 {
+        return false;
+    }
+    *count -= 1;
+    true
 }
 
 fn requested_fault() -> Error {
@@ -252,6 +254,7 @@ impl Receiver {
 impl CacheInvalidationReceiver for Receiver {
     async fn recv(&mut self) -> CacheInvalidationReceive {
         loop {
+            // Listening comes before the check, so that a closing between the two is not missed.
             let mut closed = self.faults.closed.listen();
             if self.is_closed() {
                 return CacheInvalidationReceive::Closed;
@@ -266,9 +269,11 @@ impl CacheInvalidationReceiver for Receiver {
             })
             .await;
             match received {
+                // The test has asked to drop this message.
                 Some(CacheInvalidationReceive::Message(message))
                     if self.faults.dropped.lock().contains(&message) => {}
                 Some(received) => return received,
+                // The subscriptions were closed, which the next round reports.
                 None => {}
             }
         }
@@ -279,6 +284,8 @@ impl CacheInvalidationReceiver for Receiver {
     }
 }
 
+/// Whether faults apply to the message. They spare those that the cache sends by itself, which a test does
+/// not count.
 fn is_affected(message: &CacheInvalidationMessage) -> bool {
     *message.invalidation() != CacheInvalidation::Position && !message.invalidation().is_internal()
 }

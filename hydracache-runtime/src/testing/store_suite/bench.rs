@@ -94,13 +94,15 @@ impl Bench {
         let is_it = |found: Option<Arc<Entry>>| {
             found.is_some_and(|found| std::ptr::addr_eq(Arc::as_ptr(&found), entry.as_ptr()))
         };
-        let (peeked, got) = (is_it(self.store.peek(key(text))), is_it(self.store.get(key(text))));
+        let peeked = is_it(self.store.peek(key(text)));
+        let got = is_it(self.store.get(key(text)));
         assert_eq!(peeked, got, "`peek` and `get` disagree on `{text}`");
         got
     }
 
     /// Makes the store finish deferred work, and collects the displaced entries.
     pub(super) fn settle(&self, displaced: &mut Displaced) {
+        // A store may finish its deferred work when it is asked for its length.
         let _ = self.store.len();
         self.store.collect(displaced);
     }

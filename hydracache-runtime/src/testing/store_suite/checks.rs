@@ -28,7 +28,8 @@ pub fn an_absent_key_has_no_entry(make: Make<'_>) {
 pub fn inserted_entries_are_found(make: Make<'_>) {
     let bench = Bench::new(make, 100);
     let mut displaced = Displaced::default();
-    let (a, b) = (bench.insert("a", 1, &mut displaced), bench.insert("b", 1, &mut displaced));
+    let a = bench.insert("a", 1, &mut displaced);
+    let b = bench.insert("b", 1, &mut displaced);
     assert!(bench.holds("a", &a) && bench.holds("b", &b));
     assert!(!bench.holds("a", &b), "the entry of another key was returned");
     assert!(!bench.store.is_empty());
@@ -39,8 +40,10 @@ pub fn inserted_entries_are_found(make: Make<'_>) {
 /// Two keys may have the same hash. A store that compares only hashes would return the value of another key.
 pub fn keys_with_the_same_hash_are_different_keys(make: Make<'_>) {
     let bench = Bench::new(make, 100);
-    let (one, other) = (KeyRef::new(7, "one"), KeyRef::new(7, "other"));
-    let (first, second) = (bench.entry(1), bench.entry(1));
+    let one = KeyRef::new(7, "one");
+    let other = KeyRef::new(7, "other");
+    let first = bench.entry(1);
+    let second = bench.entry(1);
     let mut displaced = Displaced::default();
     bench.store.insert(one.to_owned(), Arc::clone(&first), &mut displaced);
     assert!(bench.store.get(other).is_none(), "the entry of another key with the same hash was returned");
@@ -72,7 +75,8 @@ pub fn inserting_again_displaces_the_old_entry(make: Make<'_>) {
 pub fn removing_displaces_the_entry(make: Make<'_>) {
     let bench = Bench::new(make, 100);
     let mut displaced = Displaced::default();
-    let (a, b) = (bench.insert("a", 1, &mut displaced), bench.insert("b", 1, &mut displaced));
+    let a = bench.insert("a", 1, &mut displaced);
+    let b = bench.insert("b", 1, &mut displaced);
     bench.store.remove(key("a"), &mut displaced);
     assert!(bench.store.get(key("a")).is_none());
     assert!(bench.store.peek(key("a")).is_none());

@@ -28,6 +28,8 @@ fn connect(make: Make<'_>) -> Arc<dyn Tier> {
     connect_with(make, |_| {})
 }
 
+/// A connection that answers, and passes each report to `report`: a changed marker, or `None` for all
+/// markers.
 fn connect_with(make: Make<'_>, report: impl Fn(Option<&str>) + Send + Sync + 'static) -> Arc<dyn Tier> {
     let tier = make();
     tier.check().expect("the settings of the tier are valid");
@@ -60,10 +62,12 @@ fn stored(tier: &dyn Tier, name: &str) -> Option<Bytes> {
 }
 
 pub fn a_value_returns_as_it_was_stored(make: Make<'_>) {
-    let (tier, other) = (connect(make), connect(make));
+    let tier = connect(make);
+    let other = connect(make);
     let every_byte: Vec<u8> = (0..=u8::MAX).cycle().take(1 << 20).collect();
     for value in [vec![0], b"\r\n$-1\r\n".to_vec(), every_byte] {
-        let (name, value) = (name("value"), Bytes::from(value));
+        let name = name("value");
+        let value = Bytes::from(value);
         assert!(run(tier.replace(&name, b"", Some((value.clone(), TTL)))));
         let (found, remaining) = run(other.read(Some(&name), &[])).value.expect("it was stored");
         assert_eq!(found, value);
@@ -80,7 +84,8 @@ pub fn what_was_never_stored_is_missing(make: Make<'_>) {
 }
 
 pub fn a_value_is_replaced_only_if_the_present_one_is_expected(make: Make<'_>) {
-    let (tier, name) = (connect(make), name("value"));
+    let tier = connect(make);
+    let name = name("value");
     let value = |text: &'static str| Some((Bytes::from_static(text.as_bytes()), TTL));
     assert!(!run(tier.replace(&name, b"one", value("two"))), "there is no value yet");
     assert!(run(tier.replace(&name, b"", value("one: 1"))));
@@ -102,7 +107,8 @@ pub fn one_of_many_racing_replacements_wins(make: Make<'_>) {
                 .iter()
                 .enumerate()
                 .map(|(number, tier)| {
-                    let (name, value) = (&name, Bytes::from(vec![u8::try_from(number).expect("few")]));
+                    let name = &name;
+                    let value = Bytes::from(vec![u8::try_from(number).expect("few")]);
                     scope.spawn(move || run(tier.replace(name, b"", Some((value, TTL)))))
                 })
                 .collect();
@@ -115,7 +121,8 @@ pub fn one_of_many_racing_replacements_wins(make: Make<'_>) {
 }
 
 pub fn missing_markers_are_created_and_present_ones_kept(make: Make<'_>) {
-    let (tier, other) = (connect(make), connect(make));
+    let tier = connect(make);
+    let other = connect(make);
     let names = names(40);
     let first = run(tier.create(&names[..20], TTL)).markers;
     assert!(first.iter().all(Option::is_some));
@@ -128,7 +135,9 @@ pub fn missing_markers_are_created_and_present_ones_kept(make: Make<'_>) {
 /// A tier may always answer `None`. A marker that it returns must not be the current one after another
 /// change.
 pub fn a_change_from_a_marker_notices_every_other_change(make: Make<'_>) {
-    let (tier, other, names) = (connect(make), connect(make), names(1));
+    let tier = connect(make);
+    let other = connect(make);
+    let names = names(1);
     let current = || run(other.create(&names, TTL)).markers[0].expect("it was created");
     let first = current();
     let second = run(tier.change_from(&names[0], first, TTL));
@@ -161,7 +170,8 @@ pub fn callers_that_create_a_marker_agree_on_it(make: Make<'_>) {
 }
 
 pub fn a_change_gives_each_marker_a_new_value(make: Make<'_>) {
-    let (tier, other) = (connect(make), connect(make));
+    let tier = connect(make);
+    let other = connect(make);
     let names = names(3);
     let mut seen: HashSet<Marker> =
         run(tier.create(&names[..1], TTL)).markers.into_iter().flatten().collect();
@@ -175,7 +185,8 @@ pub fn a_change_gives_each_marker_a_new_value(make: Make<'_>) {
 /// The markers of a tier without a `max_ttl` may stay.
 pub fn values_and_markers_expire(make: Make<'_>) {
     let tier = connect(make);
-    let (value, names) = (name("value"), names(2));
+    let value = name("value");
+    let names = names(2);
     let short = Duration::from_millis(20);
     run(tier.replace(&value, b"", Some((Bytes::from_static(b"short"), short))));
     run(tier.create(&names[..1], short));
@@ -217,23 +228,26 @@ pub fn a_changed_marker_is_reported_to_other_connections(make: Make<'_>) {
     }
 }
 
-/// `catch_up` relies on it.
+/// A read that returns a lease comes after the reports of all earlier changes. `catch_up` relies on that.
 pub fn a_read_with_a_lease_follows_the_reports_of_earlier_changes(make: Make<'_>) {
     let (send, reported) = mpsc::channel();
     let near = connect_with(make, move |marker| drop(send.send(marker.map(str::to_owned))));
-    let (far, changed, other) = (connect(make), names(1), names(1));
+    let far = connect(make);
+    let changed = names(1);
+    let other = names(1);
     for _ in 0..20 {
         let created = run(near.create(&changed, TTL));
         run(far.change(&changed, TTL));
-        if created.lease.and(run(near.read(None, &other)).lease).is_some() {
+        let read = run(near.read(None, &other));
+        if created.lease.is_some() && read.lease.is_some() {
             let reports: Vec<_> = reported.try_iter().collect();
             assert!(reports.contains(&None) || reports.contains(&Some(changed[0].clone())), "{reports:?}");
         }
     }
 }
 
-/// Otherwise the markers that a load creates would invalidate its value, and a changed one the value that was
-/// just put.
+/// A connection gets no report of its own changes. Otherwise the markers that a load creates would invalidate
+/// its value, and a changed marker would invalidate the value that was just put.
 pub fn a_connection_is_not_told_of_its_own_changes(make: Make<'_>) {
     let (send, reported) = mpsc::channel();
     let near = connect_with(make, move |marker| drop(send.send(marker.map(str::to_owned))));
