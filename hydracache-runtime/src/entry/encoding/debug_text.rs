@@ -8,7 +8,7 @@ const MAX_DEPTH: usize = 300;
 /// What stands between two commas: text, and the lists in its brackets.
 #[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Item {
-    /// With the opening bracket of each list.
+    /// The text outside the lists, with the opening bracket of each list.
     pub(crate) text: String,
     pub(crate) lists: Vec<Vec<Item>>,
 }
@@ -19,68 +19,101 @@ pub(super) fn difference(one: &str, other: &str) -> Option<String> {
     if one == other {
         return None;
     }
-    let [one, other] = [one, other].map(items);
+    let one = items(one);
+    let other = items(other);
+    // The texts may differ only in the order of a map or a set.
+    if one == other {
+        return None;
+    }
     let mut path = Vec::new();
-    differ(&one, &other, &mut path);
-    (one != other).then(|| path.join("."))
+    add_path_to_difference(&one, &other, &mut path);
+    Some(path.join("."))
 }
 
 /// Whether the text shows the struct `name` with more than the `count` fields that serde writes, and these
 /// with empty values. A mask such as `"***"` is not empty. `written` has the names that serde uses.
 pub(super) fn shows_empty_extras(text: &str, name: &str, (written, count): (&[&str], usize)) -> bool {
     let Some(items) = fields_of(text, name) else { return false };
-    let letters = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
-    let is_written =
-        |item| field(item).is_some_and(|name| written.iter().any(|it| letters(it) == letters(name)));
-    let empty = items.iter().filter(|item| !is_written(item) && is_empty(item)).count();
-    items.len() > count && empty >= items.len() - count && items.iter().all(|item| item.text.trim() != "..")
+    // `finish_non_exhaustive` prints `..` in place of the fields that it hides.
+    let hides_fields = items.iter().any(|item| item.text.trim() == "..");
+    if hides_fields || items.len() <= count {
+        return false;
+    }
+    let empty_extras = items.iter().filter(|item| !is_written(item, written) && is_empty(item)).count();
+    empty_extras >= items.len() - count
+}
+
+/// Whether the item is a field with one of the `written` names.
+fn is_written(item: &Item, written: &[&str]) -> bool {
+    let Some(name) = field(item) else { return false };
+    written.iter().any(|of_serde| letters(of_serde) == letters(name))
+}
+
+/// A name without what `#[serde(rename_all)]` changes.
+fn letters(name: &str) -> String {
+    name.replace(['_', '-'], "").to_ascii_lowercase()
 }
 
 /// The fields of the first struct with this name.
 fn fields_of(text: &str, name: &str) -> Option<Vec<Item>> {
-    let mut words = text.match_indices(name).filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));
-    words.find_map(|(at, _)| {
+    for (at, _) in text.match_indices(name) {
+        let is_end_of_longer_name = text[..at].ends_with(char::is_alphanumeric);
+        if is_end_of_longer_name {
+            continue;
+        }
         let mut rest = text[at + name.len()..].trim_start().chars();
-        let close = closing(rest.next()?)?;
-        Some(list(&mut rest.as_str(), Some(close), 0))
-    })
+        if let Some(close) = rest.next().and_then(closing) {
+            return Some(list(&mut rest.as_str(), Some(close), 0));
+        }
+    }
+    None
 }
 
+/// Whether the value looks like the default of its type. A value with brackets does if all its parts do.
 fn is_empty(item: &Item) -> bool {
     const EMPTY: [&str; 9] = ["", "None", "Null", "false", "0", "0.0", "0ns", "\"\"", "<uninit>"];
     if item.lists.is_empty() {
-        let value = &item.text[field(item).map_or(0, |name| name.len() + 1)..];
+        let after_name = field(item).map_or(0, |name| name.len() + 1);
+        let value = &item.text[after_name..];
         return EMPTY.contains(&value.trim());
     }
     item.lists.iter().flatten().all(is_empty)
 }
 
+/// Parses a whole `Debug` text.
 pub(crate) fn items(mut text: &str) -> Vec<Item> {
     list(&mut text, None, 0)
 }
 
 impl Item {
-    /// The name of a field or the key of a map, if it has one, and the value.
+    /// Splits the item at its first `: ` outside of quotes: into the name of a field or the key of a map, if
+    /// it has one, and the value.
     pub(crate) fn into_key_and_value(mut self) -> (Option<Self>, Self) {
-        let (mut at, mut lists) = (0, 0);
+        let mut at = 0;
+        let mut lists_in_key = 0;
         while let Some(next) = self.text[at..].chars().next() {
             if let Some(text) = self.text[at..].strip_prefix(": ") {
-                let value =
-                    Self { text: text.to_owned(), lists: self.lists.split_off(lists.min(self.lists.len())) };
+                let lists = self.lists.split_off(lists_in_key.min(self.lists.len()));
+                let value = Self { text: text.to_owned(), lists };
                 self.text.truncate(at);
                 return (Some(self), value);
             }
-            lists += usize::from(closing(next).is_some());
+            if closing(next).is_some() {
+                lists_in_key += 1;
+            }
             at += quoted_length(&self.text[at..]).unwrap_or(next.len_utf8());
         }
         (None, self)
     }
 }
 
-/// Reads items up to the closing bracket. Those in braces are sorted.
+/// Reads items up to the closing bracket, and moves `rest` past it. Items in braces are sorted, because equal
+/// maps and sets may print their members in different orders.
 fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
-    let (mut items, mut item) = (Vec::new(), Item::default());
+    let mut items = Vec::new();
+    let mut item = Item::default();
     while let Some(next) = rest.chars().next() {
+        // A quoted string is one token, so the commas and brackets in it mean nothing.
         let (token, after) = rest.split_at(quoted_length(rest).unwrap_or(next.len_utf8()));
         *rest = after;
         match next {
@@ -102,22 +135,25 @@ fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
     items
 }
 
+/// The bracket that closes this one. Returns `None` for any character that opens none.
 fn closing(bracket: char) -> Option<char> {
-    [('(', ')'), ('[', ']'), ('{', '}')]
-        .into_iter()
-        .find(|(open, _)| *open == bracket)
-        .map(|(_, close)| close)
+    match bracket {
+        '(' => Some(')'),
+        '[' => Some(']'),
+        '{' => Some('}'),
+        _ => None,
+    }
 }
 
 /// The length of the string or character with which the text begins.
 fn quoted_length(text: &str) -> Option<usize> {
     let mut chars = text.char_indices();
-    let quote = chars.next().map(|(_, quote)| quote).filter(|quote| matches!(quote, '"' | '\''))?;
+    let Some((_, quote @ ('"' | '\''))) = chars.next() else { return None };
     while let Some((at, next)) = chars.next() {
         match next {
             '\\' => _ = chars.next(),
             _ if next == quote => return Some(at + 1),
-            // Longer than any character, so it is an apostrophe.
+            // No character is printed this long, so the quote was an apostrophe.
             _ if quote == '\'' && at > 12 => break,
             _ => {}
         }
@@ -125,19 +161,26 @@ fn quoted_length(text: &str) -> Option<usize> {
     None
 }
 
-fn differ<'a>(one: &'a [Item], other: &'a [Item], path: &mut Vec<&'a str>) {
+/// Follows the first items that differ, and adds the names of their fields to `path`.
+fn add_path_to_difference<'a>(one: &'a [Item], other: &'a [Item], path: &mut Vec<&'a str>) {
     let Some((one, other)) = one.iter().zip(other).find(|(one, other)| one != other) else { return };
     // Only the fields of a struct have the same name on both sides. The key of a map is data.
-    path.extend(field(one).filter(|name| field(other) == Some(name)));
+    if let Some(name) = field(one)
+        && field(other) == Some(name)
+    {
+        path.push(name);
+    }
     if let Some((one, other)) = one.lists.iter().zip(&other.lists).find(|(one, other)| one != other) {
-        differ(one, other, path);
+        add_path_to_difference(one, other, path);
     }
 }
 
+/// The name of the field, if the item begins with an identifier and a colon.
 fn field(item: &Item) -> Option<&str> {
     let (name, _) = item.text.split_once(": ")?;
-    let is_name = name.chars().all(|c| c.is_alphanumeric() || c == '_');
-    (is_name && name.starts_with(|c: char| !c.is_numeric())).then_some(name)
+    let is_word = name.chars().all(|c| c.is_alphanumeric() || c == '_');
+    let is_identifier = is_word && name.starts_with(|c: char| !c.is_numeric());
+    if is_identifier { Some(name) } else { None }
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ pub(super) fn seal(
     out.push(FORMAT);
     out.push(codec);
     out.extend_from_slice(&fingerprint.to_le_bytes());
+    // The checksum is filled in when the payload is known.
     out.extend_from_slice(&[0; 8]);
     write(&mut out)?;
     let checksum = checksum(&out);
@@ -53,10 +54,8 @@ pub(crate) struct Envelope<'a> {
 }
 
 impl<'a> Envelope<'a> {
-    /// Reads untrusted bytes.
+    /// Checks and reads the header of untrusted bytes.
     pub(crate) fn open(bytes: &'a [u8]) -> Result<Self, Error> {
-        let invalid =
-            |what: String| Error::new(ErrorKind::Decode, format!("the bytes are not a cached value: {what}"));
         if bytes.len() < HEADER {
             return Err(invalid(format!(
                 "there are {} bytes, but the header alone has {HEADER}",
@@ -78,13 +77,15 @@ impl<'a> Envelope<'a> {
         Ok(Self::unchecked(bytes).expect("the header is there"))
     }
 
-    /// For bytes that this process has written, or that it opens before it uses their value.
+    /// Reads the header without a check. Use it only for bytes that this process has written, or that it
+    /// opens before it uses their value. Returns `None` if the bytes are shorter than a header.
     pub(super) fn unchecked(bytes: &'a [u8]) -> Option<Self> {
         let (header, payload) = bytes.split_first_chunk::<HEADER>()?;
         let fingerprint = u64::from_le_bytes(std::array::from_fn(|i| header[4 + i]));
         Some(Self { codec: header[3], fingerprint, payload })
     }
 
+    /// The bytes of this envelope, with a new checksum.
     pub(crate) fn sealed(self) -> Bytes {
         let write = |out: &mut Vec<u8>| {
             out.extend_from_slice(self.payload);
@@ -92,6 +93,10 @@ impl<'a> Envelope<'a> {
         };
         seal(self.codec, self.fingerprint, write).expect("copying bytes does not fail")
     }
+}
+
+fn invalid(why: String) -> Error {
+    Error::new(ErrorKind::Decode, format!("the bytes are not a cached value: {why}"))
 }
 
 /// The checksum of all bytes except the eight that hold it.

@@ -74,6 +74,7 @@ impl Limits {
         self.exceeded.get()
     }
 
+    /// Remembers the limit for [`exceeded`](Self::exceeded), and returns the error that aborts decoding.
     fn exceed<E: serde::de::Error>(&self, limit: Exceeded) -> E {
         self.exceeded.set(Some(limit));
         E::custom(limit)
@@ -95,12 +96,13 @@ pub(super) struct Limited<'l, T> {
     inner: T,
     limits: &'l Limits,
     depth: u32,
-    /// Whether the length of this list or map is part of the bytes. That of a tuple or struct is part of its
-    /// type.
+    /// Whether the bytes say how long this list or map is. Only then are its elements counted. The length of
+    /// a tuple or struct is part of its type.
     is_open: bool,
 }
 
 impl<'l, T> Limited<'l, T> {
+    /// Passes the limits on to another part of the same level.
     #[inline]
     fn wrap<U>(&self, inner: U) -> Limited<'l, U> {
         Limited { inner, limits: self.limits, depth: self.depth, is_open: self.is_open }
@@ -167,7 +169,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         let visitor = self.enter(visitor, true)?;
         match Kind::take_wanted() {
-            // Each number has a byte, so they need no count.
+            // Each number takes at least one byte, so packed numbers need not be counted.
             Some(kind) => kind.pack(self.inner, visitor),
             None => self.inner.deserialize_seq(visitor),
         }

@@ -17,6 +17,7 @@ pub(super) const LONG: usize = 64;
 const MOST_RESERVED: usize = 16 << 20;
 
 thread_local! {
+    /// The kind of the numbers that `narrow/` is asking for, until a codec takes the request.
     static WANTED: Cell<Option<Kind>> = const { Cell::new(None) };
     /// The numbers in all long lists that were packed.
     static IN_LONG_LISTS: Cell<usize> = const { Cell::new(0) };
@@ -109,15 +110,16 @@ fn no_number() -> Error {
 }
 
 impl Kind {
-    /// By the type name of a visitor. Only that of serde's `Vec` is known to read nothing but its numbers. If
-    /// serde renames it, lists are read one by one.
+    /// The kind of the numbers that the visitor with this type name reads. Only the visitor of serde's `Vec`
+    /// is known to read nothing but its numbers. If serde renames it, lists are read one by one.
     pub(super) fn of_visitor(name: &str) -> Option<Self> {
         let (visitor, element) = name.strip_suffix('>')?.rsplit_once('<')?;
         let is_of_serde = visitor.starts_with("serde::") || visitor.starts_with("serde_core::");
         if is_of_serde && visitor.ends_with("::VecVisitor") { Self::named(element) } else { None }
     }
 
-    /// Calls `ask`, which asks a codec for a list.
+    /// Requests packed numbers while `ask` asks a codec for a list. The request ends with the call, also
+    /// after a panic, or a later list of another type would be packed.
     pub(super) fn wanted_in<T>(self, ask: impl FnOnce() -> T) -> T {
         struct Reset;
         impl Drop for Reset {
@@ -130,7 +132,8 @@ impl Kind {
         ask()
     }
 
-    /// For a codec that is asked for a list. If there is one, it must answer with [`pack`](Self::pack).
+    /// Takes the request for packed numbers, if there is one. The codec must then answer with
+    /// [`pack`](Self::pack).
     pub(super) fn take_wanted() -> Option<Self> {
         WANTED.take()
     }
@@ -140,12 +143,14 @@ impl Kind {
         WANTED.get().is_none()
     }
 
+    /// Reads a list of numbers from `codec`, and gives it to `visitor` as bytes.
     pub(super) fn pack<'de, D: Deserializer<'de>, V: Visitor<'de>>(
         self,
         codec: D,
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        // That is postcard, which writes a list of `u8` as it writes bytes.
+        // The only built-in codec that is not human-readable is postcard. It writes a list of `u8` as it
+        // writes bytes, so these need no packing.
         if self == Self::U8 && !codec.is_human_readable() {
             return codec.deserialize_bytes(visitor);
         }
@@ -160,6 +165,7 @@ pub(super) struct Packed<'a> {
 }
 
 impl<'a> Packed<'a> {
+    /// Wraps packed numbers, and adds those of a long list to the count that [`counting`] returns.
     pub(super) fn new(bytes: &'a [u8], kind: Kind) -> Self {
         let count = bytes.len() / kind.width();
         if count >= LONG {
@@ -183,8 +189,10 @@ impl<'de> SeqAccess<'de> for Packed<'_> {
     }
 }
 
-/// Also returns how many numbers of long lists `decode` has read packed.
+/// Calls `decode`. Returns its result, and how many numbers of long lists it has read packed. The outline of
+/// the value needs that count, see `shape.rs`.
 pub(super) fn counting<T>(decode: impl FnOnce() -> T) -> (T, usize) {
     let before = IN_LONG_LISTS.get();
-    (decode(), IN_LONG_LISTS.get().wrapping_sub(before))
+    let decoded = decode();
+    (decoded, IN_LONG_LISTS.get().wrapping_sub(before))
 }

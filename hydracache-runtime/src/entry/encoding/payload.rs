@@ -11,10 +11,11 @@ pub(super) const WITH_SHAPE: u8 = 127;
 /// codec that they do not have.
 const OUTLINE: u8 = 126;
 
-/// The same for the note of a second tier.
+/// In place of the codec of an encoding: its bytes are the note of a second tier.
 pub(super) const NOTE: u8 = 125;
 
-/// The same without bytes: the writer could not read the value back, so the reader looks for skipped fields.
+/// In place of the codec of an empty encoding: the writer could not read the value back, so the reader looks
+/// for skipped fields.
 pub(super) const UNCHECKED: u8 = 124;
 
 /// Format 1 is the bytes of one codec. Format 2 is the shape, and then for each encoding its codec, its
@@ -34,6 +35,7 @@ pub(super) struct Encoding<'a> {
 }
 
 impl<'a> Payload<'a> {
+    /// Splits the payload of either format into its parts. Returns `None` if it is cut off.
     pub(super) fn read(envelope: &Envelope<'a>) -> Option<Self> {
         let &Envelope { codec, payload: bytes, .. } = envelope;
         if codec != WITH_SHAPE {
@@ -43,19 +45,24 @@ impl<'a> Payload<'a> {
         let mut encodings = Vec::new();
         while let Some((&codec, after_codec)) = rest.split_first() {
             let (length, after_length) = take_number(after_codec)?;
-            let (bytes, after_bytes) = after_length.split_at_checked(length.try_into().ok()?)?;
+            let length = usize::try_from(length).ok()?;
+            let (bytes, after_bytes) = after_length.split_at_checked(length)?;
             encodings.push(Encoding { codec, bytes });
             rest = after_bytes;
         }
-        let outline =
-            encodings.pop_if(|last| last.codec == OUTLINE).and_then(|last| Some(take_number(last.bytes)?.0));
+        let outline = match encodings.pop_if(|last| last.codec == OUTLINE) {
+            Some(last) => take_number(last.bytes).map(|(outline, _)| outline),
+            None => None,
+        };
         Some(Self { shape: Some(shape), outline, encodings })
     }
 
+    /// The bytes of the last encoding with this id, such as [`NOTE`].
     pub(super) fn part(&self, codec: u8) -> Option<&'a [u8]> {
         self.encodings.iter().rfind(|encoding| encoding.codec == codec).map(|encoding| encoding.bytes)
     }
 
+    /// Appends the payload in format 2. The outline comes last, because readers look for it only there.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         out.extend(self.shape.iter().flat_map(|shape| shape.to_le_bytes()));
         let outline = self.outline.map(u64::to_le_bytes);
@@ -68,6 +75,7 @@ impl<'a> Payload<'a> {
     }
 }
 
+/// Splits off eight bytes as a little-endian number.
 fn take_number(bytes: &[u8]) -> Option<(u64, &[u8])> {
     bytes.split_first_chunk().map(|(number, rest)| (u64::from_le_bytes(*number), rest))
 }

@@ -3,9 +3,9 @@
 //!
 //! The order in lists and maps does not count, because each process iterates a `HashSet` in its own order.
 //!
-//! The *outline* is the same, but has only the kind and the length of each long list of numbers. So it takes
-//! no time for each number. It looks only at the first element of a list. Writer and reader must therefore
-//! know from elsewhere how many numbers there are in such lists.
+//! The *outline* is a hash like the shape, but has only the kind and the length of each long list of numbers.
+//! So it takes no time for each number. It looks only at the first element of a list. Writer and reader must
+//! therefore know from elsewhere how many numbers there are in such lists.
 
 use std::cell::{Cell, RefCell};
 
@@ -17,6 +17,7 @@ use super::limited::{Exceeded, MAX_DEPTH};
 use super::numbers::LONG;
 use super::without_panic;
 
+/// The shape of a value.
 pub(super) fn of(value: &dyn erased_serde::Serialize) -> Result<u64, CodecError> {
     Lists::default().hash(value)
 }
@@ -24,16 +25,26 @@ pub(super) fn of(value: &dyn erased_serde::Serialize) -> Result<u64, CodecError>
 /// The shape, and the outline if the value has long lists of numbers.
 pub(super) fn with_outline(value: &dyn erased_serde::Serialize) -> Result<(u64, Option<u64>), CodecError> {
     let lists = Lists::default();
-    Ok((lists.hash(value)?, outline(value, lists.numbers.get())))
+    // Hashing the shape also counts the numbers, which the outline needs.
+    let shape = lists.hash(value)?;
+    Ok((shape, outline(value, lists.numbers.get())))
 }
 
-/// `None` unless it leaves out exactly this many numbers, and some.
+/// The outline of a value that has this many `numbers` in long lists. Returns `None` if it has none, or if
+/// the outline would leave out another count: a list that only begins with a number would hide its other
+/// elements.
 pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Option<u64> {
-    let (lists, mut outline) = (Lists { are_skipped: true, ..Lists::default() }, None);
-    if numbers > 0 {
-        without_panic(&mut || lists.hash(value).map(|hash| outline = Some(hash))).ok()?;
+    if numbers == 0 {
+        return None;
     }
-    if lists.numbers.get() == numbers { outline } else { None }
+    let lists = Lists { are_skipped: true, ..Lists::default() };
+    let mut outline = None;
+    // Skipping a list makes its `Serialize` see an error, which it may not expect.
+    let hashed = without_panic(&mut || {
+        outline = Some(lists.hash(value)?);
+        Ok(())
+    });
+    if hashed.is_ok() && lists.numbers.get() == numbers { outline } else { None }
 }
 
 /// The names of the fields that `skip_serializing_if` leaves out somewhere in the value.
@@ -50,6 +61,7 @@ pub(crate) fn structs_in(value: &dyn erased_serde::Serialize) -> Vec<(Name, usiz
     lists.structs.unwrap_or_default().into_inner()
 }
 
+/// Returns an error unless the value has the shape that was `written` with its bytes.
 pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
     if of(value)? == written {
         return Ok(());
@@ -57,11 +69,12 @@ pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result
     Err(CodecError::new("the type had other fields, variants or numbers when they were written"))
 }
 
-/// The long lists of numbers in one value.
+/// What one walk through a value collects, above all about its long lists of numbers.
 #[derive(Default)]
 struct Lists {
+    /// The walk computes the outline, so it leaves each long list after its first number.
     are_skipped: bool,
-    /// Their elements so far.
+    /// How many numbers the long lists have had so far.
     numbers: Cell<usize>,
     /// The kind and the depth of the latest number.
     latest: Cell<Option<(Name, u32)>>,
@@ -73,6 +86,7 @@ struct Lists {
     structs: Option<RefCell<Vec<(Name, usize)>>>,
 }
 
+/// Adds an item that is new. Without a list, the caller of the walk has not asked for such items.
 fn add_once<T: PartialEq>(list: Option<&RefCell<Vec<T>>>, item: T) {
     if let Some(all) = list
         && !all.borrow().contains(&item)
@@ -90,19 +104,24 @@ impl Lists {
         self.hash_part(0, 0, value)
     }
 
+    /// Hashes a part of the value. If the part is a list that [`List::skip`] has left, its error is no
+    /// failure, and the hash is in `skipped`.
     fn hash_part<T: Serialize + ?Sized>(&self, seed: u64, depth: u32, part: &T) -> Hashed {
         let shape = Shape { lists: self, hash: seed, unordered: 0, key: 0, depth };
         part.serialize(shape).or_else(|error| self.skipped.take().ok_or(error))
     }
 }
 
+/// The serializer of a list. It also finds out whether the list is a long one of numbers.
 struct List<'a> {
     shape: Shape<'a>,
     /// Its length, as long as it may be a long list of numbers; otherwise 0.
     numbers: usize,
+    /// The type of its first number.
     kind: Option<Name>,
 }
 
+/// A serializer that hashes one part of a value.
 struct Shape<'a> {
     lists: &'a Lists,
     hash: u64,
@@ -128,24 +147,27 @@ impl Shape<'_> {
         self.hash = xxh3_64_with_seed(bytes.as_ref(), self.hash);
     }
 
-    /// With the index, or a list of two variants would have the same shape after they are swapped.
+    /// Adds a variant. Its index counts too, or a list of two variants would have the same shape after a
+    /// release has swapped them.
     fn variant(self, name: Name, index: u32, variant: Name) -> Self {
         self.with(name).with(index.to_le_bytes()).with(variant)
     }
 
     /// The hash of a part, beginning with `seed`.
     fn of_part<T: Serialize + ?Sized>(&self, seed: u64, part: &T) -> Hashed {
-        // No codec would read it, and a deep value could overflow the stack.
+        // No codec would read such a deep value, and hashing it could overflow the stack.
         if self.depth > MAX_DEPTH {
             return Err(CodecError::new(Exceeded::Depth));
         }
         self.lists.hash_part(seed, self.depth + 1, part)
     }
 
+    /// The hash of a wrapper, such as `Some` or a newtype, with its only part.
     fn around<T: Serialize + ?Sized>(self, part: &T) -> Hashed {
         self.of_part(self.hash, part)
     }
 
+    /// Adds an element of a list or map. A sum of hashes is the same in any order.
     fn add_unordered<T: Serialize + ?Sized>(&mut self, seed: u64, part: &T) -> Added {
         self.unordered = self.unordered.wrapping_add(self.of_part(seed, part)?);
         Ok(())
@@ -238,11 +260,11 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_seq(self, length: Option<usize>) -> Result<List<'a>, CodecError> {
-        Ok(List {
-            shape: self.with("list"),
-            numbers: length.filter(|length| *length >= LONG).unwrap_or(0),
-            kind: None,
-        })
+        let numbers = match length {
+            Some(length) if length >= LONG => length,
+            _ => 0,
+        };
+        Ok(List { shape: self.with("list"), numbers, kind: None })
     }
 
     fn serialize_tuple(self, _: usize) -> Begun<'a> {
@@ -319,12 +341,19 @@ impl ser::SerializeSeq for List<'_> {
         let Shape { lists, depth, .. } = self.shape;
         lists.latest.set(None);
         self.shape.add_unordered(0, element)?;
-        let kind =
-            lists.latest.get().filter(|(_, at)| *at == depth + 1 && self.numbers > 0).map(|(kind, _)| kind);
-        match kind.filter(|kind| self.kind.get_or_insert(kind) == kind) {
-            Some(kind) if lists.are_skipped => return Err(self.skip(kind)),
-            Some(_) => {}
-            None => self.numbers = 0,
+        // The element is itself a number if the latest number was exactly one level below this list.
+        let kind = match lists.latest.get() {
+            Some((kind, at)) if at == depth + 1 && self.numbers > 0 => kind,
+            _ => {
+                self.numbers = 0;
+                return Ok(());
+            }
+        };
+        let first_kind = *self.kind.get_or_insert(kind);
+        if kind != first_kind {
+            self.numbers = 0;
+        } else if lists.are_skipped {
+            return Err(self.skip(kind));
         }
         Ok(())
     }
@@ -336,10 +365,13 @@ impl ser::SerializeSeq for List<'_> {
 }
 
 impl List<'_> {
+    /// Adds the numbers of this list to those of the whole value.
     fn count(&self) {
         self.shape.lists.numbers.update(|all| all.saturating_add(self.numbers));
     }
 
+    /// Hashes only the kind and the length of the list. Returns the error that makes `Serialize` leave its
+    /// loop, which [`Lists::hash_part`] turns back into the hash.
     fn skip(&mut self, kind: Name) -> CodecError {
         self.count();
         self.shape.add(kind);

@@ -43,6 +43,7 @@ pub fn share_anyway<T: ?Sized>() {
 /// A struct with a field that is not in its bytes.
 pub(super) struct Skipped {
     within: Measured,
+    /// The name of the field. Only the derive of an entity knows it.
     field: Option<&'static str>,
 }
 
@@ -52,46 +53,72 @@ pub(super) fn read(
     bytes: &[u8],
     codec: &dyn CacheCodec,
 ) -> Result<(Unfinished, Vec<Skipped>), CodecError> {
+    // The types of `std` skip no fields.
     if is_only_of_std(name) {
         return Ok((super::read(read_value, bytes, codec)?, Vec::new()));
     }
-    let is_allowed = |path| SHARED_ANYWAY.lock().iter().any(|it| *it == name || path_of(it) == path);
-    let measured = |omitted: &[&'static str]| {
-        let mut structs = Vec::new();
-        let value = read_with(bytes, codec, &mut |bytes| measure(bytes, read_value, omitted, &mut structs));
-        let all = structs.into_iter().filter_map(Skipped::of);
-        (value, all.filter(|skipped| !is_allowed(skipped.within.path)).collect::<Vec<_>>())
-    };
-    let (value, found) = measured(&[]);
+    let (value, found) = read_and_measure((read_value, name), bytes, codec, &[]);
     let value = value?;
-    // The room may be that of a field with `skip_serializing_if`. If a type refuses the stand-in for one,
-    // what was measured until then still counts.
-    let omitted = if found.is_empty() { Vec::new() } else { shape::omitted_fields(serializable(&value)) };
-    Ok((value, if omitted.is_empty() { found } else { measured(&omitted).1 }))
+    if found.is_empty() {
+        return Ok((value, found));
+    }
+    // The room may be that of a field with `skip_serializing_if`, so such fields are measured too.
+    let omitted = shape::omitted_fields(serializable(&value));
+    if omitted.is_empty() {
+        return Ok((value, found));
+    }
+    // If a type refuses the stand-in for such a field, what was measured until then still counts.
+    let (_, still_found) = read_and_measure((read_value, name), bytes, codec, &omitted);
+    Ok((value, still_found))
 }
 
-/// The same for a reader whose writer could not look for them.
-pub(super) fn refuse(
+/// Decodes a value once, with stand-ins for the `omitted` fields. Returns the result, and the structs with a
+/// skipped field that the program has not allowed.
+fn read_and_measure(
+    (read_value, name): (Read, &str),
+    bytes: &[u8],
+    codec: &dyn CacheCodec,
+    omitted: &[&'static str],
+) -> (Result<Unfinished, CodecError>, Vec<Skipped>) {
+    let mut structs = Vec::new();
+    let value = read_with(bytes, codec, &mut |bytes| measure(bytes, read_value, omitted, &mut structs));
+    let all = structs.into_iter().filter_map(Skipped::of);
+    (value, all.filter(|skipped| !is_shared_anyway(name, skipped.within.path)).collect())
+}
+
+/// Whether [`share_anyway`] was called for the whole cached type, or for this struct in it.
+fn is_shared_anyway(cached_type: &str, path_of_struct: &str) -> bool {
+    SHARED_ANYWAY.lock().iter().any(|allowed| *allowed == cached_type || path_of(allowed) == path_of_struct)
+}
+
+/// Decodes a value whose writer could not look for skipped fields. Returns an error if it has one.
+pub(super) fn read_or_refuse(
     of_type: (Read, &str),
     bytes: &[u8],
     codec: &dyn CacheCodec,
 ) -> Result<Unfinished, CodecError> {
     let (value, found) = read(of_type, bytes, codec)?;
-    found.first().map_or(Ok(value), |skipped| Err(CodecError::new(format!("it {skipped}"))))
+    match found.first() {
+        Some(skipped) => Err(CodecError::new(format!("it {skipped}"))),
+        None => Ok(value),
+    }
 }
 
 impl Skipped {
+    /// Returns `None` unless the size of the struct, or the derive of an entity, shows a skipped field.
     fn of(within: Measured) -> Option<Self> {
         let mut entities = inventory::iter::<StoredEntity>.into_iter();
         let entity = entities.find(|entity| entity.skipped_field.is_some() && entity.has_path(within.path));
         let field = entity.and_then(|entity| entity.skipped_field);
-        (within.has_room || field.is_some()).then_some(Self { within, field })
+        if within.has_room || field.is_some() { Some(Self { within, field }) } else { None }
     }
 
     /// Whether the `Debug` text of the decoded value shows the field, so that it was compared.
     pub(super) fn is_shown_in(&self, text: &str) -> bool {
         let Measured { path, fields, count, .. } = self.within;
-        debug_text::shows_empty_extras(text, path.rsplit(':').next().unwrap_or_default(), (fields, count))
+        // `Debug` prints the name of a struct without its modules.
+        let name = path.rsplit(':').next().unwrap_or_default();
+        debug_text::shows_empty_extras(text, name, (fields, count))
     }
 }
 
@@ -105,6 +132,10 @@ impl fmt::Display for Skipped {
              `hydracache::value::share_anyway::<{0}>()` at start-up",
             self.within.path
         )?;
-        f.write_str(if self.field.is_none() { "; the padding of `repr(C)` looks the same" } else { "" })
+        // Without the name of the field, only the size of the struct has suggested it.
+        if self.field.is_none() {
+            f.write_str("; the padding of `repr(C)` looks the same")?;
+        }
+        Ok(())
     }
 }

@@ -29,6 +29,7 @@ struct Answer<'a, 'de> {
 
 impl<'de> Sink<'de> for Answer<'_, 'de> {
     fn take(&mut self, event: Event<'_, 'de>) -> Result<(), Error> {
+        // Bytes are packed numbers only if the codec has taken the request. A codec of the user ignores it.
         self.packed = Some(match event {
             Event::BorrowedBytes(bytes) if Kind::is_taken() => bytes.into(),
             Event::ByteBuf(bytes) if Kind::is_taken() => std::mem::take(bytes).into(),
@@ -38,7 +39,8 @@ impl<'de> Sink<'de> for Answer<'_, 'de> {
     }
 }
 
-/// `None` if `sink` has got the list.
+/// Reads a list whose elements are numbers of this `kind`, or anything else without one. Returns the numbers
+/// if the codec has packed them. Otherwise `sink` gets the list as usual, and the result is `None`.
 pub(super) fn read<'de>(
     source: &mut dyn Source<'de>,
     kind: Option<Kind>,
@@ -61,6 +63,7 @@ impl Narrow<'_, '_> {
     }
 }
 
+/// Reads a `Vec<u8>` from a codec that does not pack numbers.
 struct ByteByByte;
 
 impl<'de> Visitor<'de> for ByteByByte {

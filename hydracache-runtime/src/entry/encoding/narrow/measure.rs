@@ -17,11 +17,12 @@ pub(crate) struct Measured {
     pub(crate) fields: Names,
     /// How many fields it has read.
     pub(crate) count: usize,
-    /// It is larger than those need.
+    /// The struct is larger than the fields that it has read, so it probably has another one.
     pub(crate) has_room: bool,
 }
 
-/// Lists each kind of struct in `structs`. `omitted` names the fields that are left out while they are empty.
+/// Decodes a value, and lists each kind of struct in it in `structs`, even if decoding fails. `omitted` names
+/// the fields that are left out while they are empty.
 pub(crate) fn measure<'de, T>(
     bytes: &mut dyn erased_serde::Deserializer<'de>,
     read_value: fn(Narrow<'_, 'de>) -> Result<T, Error>,
@@ -34,6 +35,7 @@ pub(crate) fn measure<'de, T>(
     read
 }
 
+/// What all levels of one value share.
 struct Run<'a> {
     omitted: &'a [&'static str],
     structs: RefCell<Vec<Measured>>,
@@ -43,7 +45,7 @@ struct Run<'a> {
 struct Fields<'a> {
     run: &'a Run<'a>,
     names: Names,
-    /// Those that may be omitted, and were not read yet.
+    /// The fields that may be omitted, and were not read yet.
     awaited: RefCell<Vec<&'static str>>,
     count: Cell<usize>,
     bytes: Cell<usize>,
@@ -57,14 +59,17 @@ impl<'a> Fields<'a> {
         Self { run, names, awaited, count: Cell::new(0), bytes: Cell::new(0), has_ignored: Cell::new(false) }
     }
 
-    /// `are_all`: the parts are the fields of the struct, which is not so with `flatten`.
-    fn record(&self, Made { layout, visitor }: &Made, are_all: bool) -> Option<()> {
-        let (visitor, mut all) = ((*visitor)?(), self.run.structs.borrow_mut());
+    /// Lists the struct that a visitor has made, once for each type. `are_all` says that the parts that were
+    /// read are the fields of the struct, which is not so with `flatten`.
+    fn record(&self, Made { layout, visitor }: &Made, are_all: bool) {
+        let Some(name_of_visitor) = visitor else { return };
+        let visitor = name_of_visitor();
+        let mut all = self.run.structs.borrow_mut();
         if all.iter().any(|known| known.visitor == visitor) {
-            return None;
+            return;
         }
-        // A visitor that is written by hand may compute further fields.
-        let (_, name) = visitor.split_once("::__Visitor")?.0.rsplit_once(" for ")?;
+        // A visitor that is written by hand may compute further fields, so its size proves nothing.
+        let Some(name) = derived_for(visitor) else { return };
         let needed = self.bytes.get().next_multiple_of(layout.align());
         let has_room = are_all && !self.has_ignored.get() && layout.size() > needed;
         all.push(Measured {
@@ -74,25 +79,41 @@ impl<'a> Fields<'a> {
             count: self.count.get(),
             has_room,
         });
-        Some(())
     }
 }
 
-/// Has the fields of the value around it.
+/// The type for which serde has derived a visitor, or `None` if it has not. The name of such a visitor is
+/// like `app::_::<impl Deserialize for app::User>::deserialize::__Visitor`.
+fn derived_for(visitor: &str) -> Option<&str> {
+    let (scope, _) = visitor.split_once("::__Visitor")?;
+    let (_, name) = scope.rsplit_once(" for ")?;
+    Some(name)
+}
+
+/// A source that measures each struct that is read from it. It has the [`Fields`] of the value around it.
 struct WatchedSource<'a, 'de>(&'a mut dyn Source<'de>, &'a Fields<'a>);
 
 impl<'de> Source<'de> for WatchedSource<'_, 'de> {
     fn read(&mut self, hint: Hint, sink: &mut dyn Sink<'de>) -> Result<(), Error> {
-        let (names, made) = (if let Hint::Struct(_, names) = hint { names } else { &[] }, sink.made());
-        match hint {
-            Hint::Field() => return self.0.read(hint, &mut WatchedSink(sink, self.1)),
-            Hint::Ignored() => self.1.has_ignored.set(true),
-            _ => {}
-        }
-        let fields = Fields::new(self.1.run, names);
+        let outer = self.1;
+        let made = sink.made();
+        let names: Names = match hint {
+            // The name of a field belongs to the struct around it, which then no longer awaits that field.
+            Hint::Field() => return self.0.read(hint, &mut WatchedSink(sink, outer)),
+            Hint::Ignored() => {
+                outer.has_ignored.set(true);
+                &[]
+            }
+            Hint::Struct(_, names) => names,
+            _ => &[],
+        };
+        let fields = Fields::new(outer.run, names);
         let read = self.0.read(hint, &mut WatchedSink(sink, &fields));
-        if matches!(hint, Hint::Struct(..) | Hint::TupleStruct(..) | Hint::Map()) {
-            fields.record(made, read.is_ok() && !matches!(hint, Hint::Map()));
+        match hint {
+            Hint::Struct(..) | Hint::TupleStruct(..) => fields.record(made, read.is_ok()),
+            // A struct with `flatten` asks for a map.
+            Hint::Map() => fields.record(made, false),
+            _ => {}
         }
         read
     }
@@ -102,6 +123,7 @@ impl<'de> Source<'de> for WatchedSource<'_, 'de> {
     }
 }
 
+/// A sink that also watches the parts of what it gets, and notes which names of fields were read.
 struct WatchedSink<'a, 'de>(&'a mut dyn Sink<'de>, &'a Fields<'a>);
 
 impl<'de> Sink<'de> for WatchedSink<'_, 'de> {
@@ -123,7 +145,8 @@ impl<'de> Sink<'de> for WatchedSink<'_, 'de> {
     }
 }
 
-/// After the last field of a struct, it offers the omitted ones: only reading a field shows its size.
+/// Adds up the sizes of the parts that a visitor reads. After the last field of a struct, it offers the
+/// omitted ones with stand-ins for their values, because only reading a field shows its size.
 struct WatchedParts<'a, 'de> {
     parts: &'a mut dyn Access<'de>,
     fields: &'a Fields<'a>,
@@ -139,15 +162,20 @@ impl<'de> Access<'de> for WatchedParts<'_, 'de> {
             self.fields.bytes.update(|bytes| bytes.saturating_add(sink.made().layout.size()));
         }
         if !self.has_ended {
-            let mut noticed = Noticed(WatchedSink(sink, self.fields), false);
+            let mut noticed = Noticed { sink: WatchedSink(sink, self.fields), has_event: false };
             self.parts.read(part, &mut noticed)?;
-            self.has_ended = is_key && !noticed.1;
+            // A map has ended when it gives no further key.
+            self.has_ended = is_key && !noticed.has_event;
+            if !self.has_ended {
+                return Ok(());
+            }
         }
-        if !self.has_ended {
-            return Ok(());
-        }
+        // The bytes have no more fields. Each omitted one follows as its name, and then as an empty value.
         let text = if is_key { self.fields.awaited.borrow_mut().pop() } else { Some("") };
-        text.map_or(Ok(()), |text| sink.take(Event::Newtype(&mut StandIn(text))))
+        match text {
+            Some(text) => sink.take(Event::Newtype(&mut StandIn(text))),
+            None => Ok(()),
+        }
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -156,16 +184,19 @@ impl<'de> Access<'de> for WatchedParts<'_, 'de> {
 }
 
 /// Remembers whether there was an event.
-struct Noticed<S>(S, bool);
+struct Noticed<S> {
+    sink: S,
+    has_event: bool,
+}
 
 impl<'de, S: Sink<'de>> Sink<'de> for Noticed<S> {
     fn take(&mut self, event: Event<'_, 'de>) -> Result<(), Error> {
-        self.1 = true;
-        self.0.take(event)
+        self.has_event = true;
+        self.sink.take(event)
     }
 }
 
-/// This text, or the empty value of another kind.
+/// Answers a request for a string with this text, and any other request with an empty value of its kind.
 struct StandIn(&'static str);
 
 impl<'de> Source<'de> for StandIn {
