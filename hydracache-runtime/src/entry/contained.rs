@@ -6,7 +6,8 @@
 use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Logs a panic of the destructor of its value.
+/// Holds a value, and turns a panic of its destructor into a log message. The `Option` lets `drop` move the
+/// value into `catch_unwind`.
 pub(super) struct Contained<T>(Option<T>);
 
 impl<T> Contained<T> {
@@ -30,7 +31,8 @@ impl<T> Drop for Contained<T> {
     }
 }
 
-/// Not generic, so that it is compiled once for all types of values.
+/// Runs a destructor, and logs its panic. This function is not generic, so that it is compiled once for all
+/// types of values.
 fn log_panic(destructor: &mut dyn FnMut()) {
     if catch_unwind(AssertUnwindSafe(destructor)).is_err() {
         tracing::error!("a cached value panicked when the cache dropped it");

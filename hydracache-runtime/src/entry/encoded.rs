@@ -17,7 +17,7 @@ type Decode = fn(&Format, &[u8], Option<&dyn CacheCodec>, u32) -> Result<Unfinis
 /// The bytes of a value, and the value after it was first read.
 pub(super) struct Encoded {
     pub(super) bytes: Bytes,
-    /// A pointer, so that the linker drops the codecs from a program that stores no bytes.
+    /// This is a pointer, so that the linker drops the codecs from a program that stores no bytes.
     pub(super) decode: Decode,
     pub(super) decoded: OnceLock<Unfinished>,
 }
@@ -32,7 +32,8 @@ impl Content for Encoded {
     }
 }
 
-/// An entry with the bytes of a value.
+/// Creates an entry with the bytes of a value. The first read decodes them, because only a reader knows the
+/// type.
 pub(crate) fn of_bytes(bytes: Bytes) -> Unfinished {
     Unfinished::new(Encoded {
         bytes,

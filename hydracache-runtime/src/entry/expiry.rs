@@ -12,7 +12,9 @@ impl Entry {
         Tick::from_raw(self.fresh_until.load(Ordering::Acquire))
     }
 
-    /// Before this time, neither the entry's time to idle nor its second-tier lease expires.
+    /// Before this time, neither the entry's time to idle nor its second-tier lease expires, so a hit need
+    /// not check them. The time is zero until [`is_usable_within_limits`](Self::is_usable_within_limits) has
+    /// found a later one.
     #[inline]
     fn unlimited_until(&self) -> Tick {
         self.rare().map_or(Tick::NEVER, |rare| Tick::from_raw(rare.unlimited_until.load(Ordering::Relaxed)))
@@ -23,6 +25,7 @@ impl Entry {
     #[inline(always)]
     pub(crate) fn is_fresh(&self, now: impl FnOnce() -> Tick) -> bool {
         let end = self.fresh_until();
+        // Most entries have neither a time to idle nor a lease.
         if self.rare().is_none() {
             return end == Tick::NEVER || now() < end;
         }
@@ -45,6 +48,7 @@ impl Entry {
     pub(crate) fn touch(&self, now: impl FnOnce() -> Tick) {
         #[cold]
         fn record(rare: &Rare, now: impl FnOnce() -> Tick) {
+            // A slow reader with an earlier time must not shorten the life of the entry.
             rare.last_used.fetch_max(now().raw(), Ordering::Relaxed);
         }
         if let Some(rare) = self.idling() {
@@ -56,6 +60,7 @@ impl Entry {
     ///
     /// A stale value that is served counts as a read too: it resets the time to idle.
     pub(crate) fn decide(&self, policy: &LoadPolicy, now: impl FnOnce() -> Tick) -> Decision {
+        // An entry that cannot expire is a hit without a look at the clock.
         if self.fresh_until().min(self.unlimited_until()) == Tick::NEVER {
             return Decision::Hit;
         }
@@ -74,25 +79,31 @@ impl Entry {
         now < self.unlimited_until() || self.is_usable_within_limits(now)
     }
 
+    /// The slow part of [`is_usable`](Self::is_usable): checks the time to idle and each lease. If the answer
+    /// is sure to hold for a while, later hits are spared this check.
     fn is_usable_within_limits(&self, now: Tick) -> bool {
         let Some(rare) = self.rare() else { return true };
-        if rare.idle != 0 && now >= rare.idle_from() {
+        let has_time_to_idle = rare.idle != 0;
+        if has_time_to_idle && now >= rare.idle_from() {
             return false;
         }
         let end = self.copies().map(|near| near.end()).min().unwrap_or(Tick::NEVER);
-        if let Some(all) = self.dependencies().filter(|all| all.has_other_leases()) {
-            return now < end && all.hold_under_leases();
+        // The leases of other caches have no end on the clock of this one, so each read must ask them.
+        if let Some(dependencies) = self.dependencies()
+            && dependencies.has_other_leases()
+        {
+            return now < end && dependencies.hold_under_leases();
         }
-        let leased = self.copies().map(|near| near.leased_until()).min().unwrap_or(Tick::NEVER);
-        if rare.idle == 0 && now < leased {
+        let leased_until = self.copies().map(|near| near.leased_until()).min().unwrap_or(Tick::NEVER);
+        if !has_time_to_idle && now < leased_until {
             // The end of a lease only moves forward, so hits need not ask again before it.
-            rare.unlimited_until.store(leased.raw(), Ordering::Relaxed);
+            rare.unlimited_until.store(leased_until.raw(), Ordering::Relaxed);
         }
         now < end
     }
 
-    /// For an entry that is not [usable](Self::is_usable): whether a word of its own second tier would change
-    /// that.
+    /// Whether an entry that is not [usable](Self::is_usable) would be so if its own second tier confirmed
+    /// it. Such an entry may still serve as a stale value when a load fails.
     pub(crate) fn lacks_only_its_lease(&self, now: Tick) -> bool {
         now < self.provisional_until()
             && self.idling().is_none_or(|rare| now < rare.idle_from())
@@ -104,7 +115,8 @@ impl Entry {
         self.near().into_iter().chain(self.dependencies().into_iter().flat_map(|all| all.copies()))
     }
 
-    /// When the value ends because its source, or that of a part, may have lagged. [`Tick::NEVER`] if not.
+    /// When the value ends because its source, or that of a part, may have lagged. Returns [`Tick::NEVER`]
+    /// for a value that is not provisional.
     #[inline]
     pub(crate) fn provisional_until(&self) -> Tick {
         if self.rare().is_none() {
@@ -120,13 +132,19 @@ impl Entry {
     /// When the entry can be removed, if stale values may be served for `keep` nanoseconds after expiry.
     #[inline]
     pub(crate) fn end(&self, keep: u64) -> Tick {
+        // A cached error is never served stale.
         let keep = if self.stored.is_failure() { 0 } else { keep };
         let end = self.fresh_until().plus(keep);
-        self.idling().map_or(end, |rare| end.min(rare.idle_from()))
+        match self.idling() {
+            Some(rare) => end.min(rare.idle_from()),
+            None => end,
+        }
     }
 
     /// Expires the entry for all readers. The windows for stale values start now.
     pub(crate) fn end_freshness(&self, now: Tick) {
+        // The flag is set first, and the next line publishes it. So a reader that finds the entry stale also
+        // sees why, and shortens the life of what it makes of the value.
         self.is_manually_expired.store(true, Ordering::Relaxed);
         self.fresh_until.fetch_min(now.raw(), Ordering::AcqRel);
     }
@@ -142,6 +160,7 @@ impl Entry {
 }
 
 impl Rare {
+    /// When the time to idle ends, unless the entry is read before.
     fn idle_from(&self) -> Tick {
         Tick::from_raw(self.last_used.load(Ordering::Relaxed)).plus(self.idle)
     }

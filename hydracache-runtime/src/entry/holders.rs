@@ -2,7 +2,7 @@
 //!
 //! Both are in one number. So no table can be added after the removal, and the remover knows them all.
 
-// Not those of the model checker, because the mark is set under the lock of a store.
+// These are not the atomics of the model checker, because the mark is set under the lock of a store.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Where a key is in a thread-local cache.
@@ -29,7 +29,8 @@ impl Holders {
         Self(AtomicU64::new(0))
     }
 
-    /// Call it before any reader can see that the store has changed.
+    /// Marks the entry as removed from its store. Call it before any reader can see that the store has
+    /// changed, or a thread-local cache could still return the entry after that.
     #[inline]
     pub(crate) fn mark_removed(&self) {
         self.0.fetch_or(REMOVED, Ordering::AcqRel);
@@ -44,20 +45,33 @@ impl Holders {
     /// function and a manual call may read the same entry.
     pub(crate) fn add(&self, table: usize, Position { set, print }: Position) -> bool {
         let position = u64::from(set) << 48 | u64::from(print) << 32;
-        let add = |now: u64| (now == 0 || now & !TABLES == position).then_some(now | position | bit(table));
+        let add = |state: u64| {
+            let is_first_holder = state == 0;
+            // The comparison includes the mark, so it fails for a removed entry.
+            let is_at_same_position = state & !TABLES == position;
+            if is_first_holder || is_at_same_position { Some(state | position | bit(table)) } else { None }
+        };
         self.0.fetch_update(Ordering::AcqRel, Ordering::Acquire, add).is_ok()
     }
 
-    /// For a removed entry that was held: whether a table may hold it, and where.
+    /// Tells where to release a removed entry: returns a test of whether a table may hold it, and its
+    /// position in those tables. Returns `None` if the entry is still stored, or if no table has ever held
+    /// it.
     #[allow(clippy::cast_possible_truncation, reason = "each is a part of the number")]
     #[inline]
     pub(crate) fn of_removed(&self) -> Option<(impl Fn(usize) -> bool + use<>, Position)> {
-        let now = self.0.load(Ordering::Acquire);
-        let position = Position { set: ((now ^ REMOVED) >> 48) as u16, print: (now >> 32) as u16 };
-        (now > REMOVED).then_some((move |table| now & bit(table) != 0, position))
+        let state = self.0.load(Ordering::Acquire);
+        // The mark is the highest bit, so a greater number has the mark and at least one table.
+        let is_removed_and_held = state > REMOVED;
+        if !is_removed_and_held {
+            return None;
+        }
+        let position = Position { set: ((state ^ REMOVED) >> 48) as u16, print: (state >> 32) as u16 };
+        Some((move |table| state & bit(table) != 0, position))
     }
 }
 
+/// The bit of a table in [`TABLES`].
 fn bit(table: usize) -> u64 {
     1 << (table % 32)
 }

@@ -5,10 +5,14 @@ use super::{Entry, Refreshes};
 use crate::base::sync::Ordering;
 use crate::base::time::clock::Tick;
 
+/// The bit of a pause that is set if a load has failed. The other bits are the time at which the pause ends.
+const FAILED: u64 = 1;
+
 impl Entry {
+    /// The latest pause of the entry, which may have ended.
     pub(super) fn pause(&self) -> Pause {
         let raw = self.rare().map_or(0, |rare| rare.pause.load(Ordering::Acquire));
-        Pause { until: Tick::from_raw(raw & !1), failed: raw & 1 == 1 }
+        Pause { until: Tick::from_raw(raw & !FAILED), failed: raw & FAILED != 0 }
     }
 
     /// Claims the background refresh of this entry. Returns `false` if another caller claimed it, or a load
@@ -19,12 +23,17 @@ impl Entry {
     pub(crate) fn claim_refresh(&self, now: Tick, pause: u64) -> bool {
         let until = &self.rare_or_new().pause;
         let known = until.load(Ordering::Acquire);
-        let claimed = now.plus(pause).raw() & !1;
-        known & !1 <= now.raw()
-            && until.compare_exchange(known, claimed, Ordering::AcqRel, Ordering::Relaxed).is_ok()
+        let claimed = now.plus(pause).raw() & !FAILED;
+        let is_paused = known & !FAILED > now.raw();
+        if is_paused {
+            return false;
+        }
+        // Of all callers that have seen the same ended pause, only one replaces it.
+        until.compare_exchange(known, claimed, Ordering::AcqRel, Ordering::Relaxed).is_ok()
     }
 
-    /// Ends the refreshes that are queued. Call it under the lock of the key.
+    /// Records that `expire` has reached the entry at this sequence number. A queued refresh with an earlier
+    /// stamp then does not start. Call it under the lock of the key.
     pub(crate) fn outdate_refreshes(&self, seq: u64) {
         if let Some(rare) = self.rare() {
             rare.refreshes.record_expiry(seq);
@@ -38,6 +47,6 @@ impl Entry {
     /// Records a failed load. Until the back-off expires, callers that accept a stale value do not load.
     pub(crate) fn record_failure(&self, now: Tick, pause: u64) {
         let until = &self.rare_or_new().pause;
-        until.store(now.plus(pause).raw() | 1, Ordering::Release);
+        until.store(now.plus(pause).raw() | FAILED, Ordering::Release);
     }
 }

@@ -8,8 +8,10 @@ const MAX_RUNNING: u32 = 2;
 /// One quick failure may be chance. A refresh that hangs counts as this many.
 const LASTING_FAILURES: u32 = 2;
 
-/// The counts only order the work, so a race costs at most one needless place in a queue, or one read
-/// that counts for another key.
+/// Counts the refreshes of one entry.
+///
+/// All accesses are relaxed, because the counts only order the work. A race costs at most one needless place
+/// in a queue, or one read that counts for another key.
 #[derive(Debug, Default)]
 pub(crate) struct Refreshes {
     queued: AtomicU32,
@@ -22,11 +24,12 @@ pub(crate) struct Refreshes {
 }
 
 impl Refreshes {
+    /// Whether the entry may get one more refresh: none waits, and fewer than [`MAX_RUNNING`] run.
     pub(crate) fn allow_another(&self) -> bool {
         self.queued.load(Relaxed) == 0 && self.running.load(Relaxed) < MAX_RUNNING
     }
 
-    /// `None` if no refresh waits.
+    /// The number of the waiting refresh in the queue of its function. Returns `None` if no refresh waits.
     pub(crate) fn number_in_queue(&self) -> Option<u64> {
         if self.queued.load(Relaxed) > 0 { Some(self.number_in_queue.load(Relaxed)) } else { None }
     }
@@ -39,22 +42,26 @@ impl Refreshes {
         self.running.load(Relaxed) > 0
     }
 
+    /// Whether refreshes have failed so often that the next one counts as a retry.
     pub(crate) fn keep_failing(&self) -> bool {
         self.failures.load(Relaxed) >= LASTING_FAILURES
     }
 
+    /// Counts a new refresh, which either waits in the queue or runs at once.
     pub(crate) fn add(&self, is_queued: bool) {
         self.count(is_queued).fetch_add(1, Relaxed);
     }
 
-    /// For one that was queued.
+    /// Counts a queued refresh as running.
     pub(crate) fn start(&self) {
         self.running.fetch_add(1, Relaxed);
         self.queued.fetch_sub(1, Relaxed);
     }
 
+    /// Counts the end of a refresh. `is_queued` says that it has never left the queue.
     pub(crate) fn end(&self, is_queued: bool, has_failed: bool, has_hung: bool) {
-        self.failures.fetch_add(if has_hung { LASTING_FAILURES } else { has_failed.into() }, Relaxed);
+        let failures = if has_hung { LASTING_FAILURES } else { u32::from(has_failed) };
+        self.failures.fetch_add(failures, Relaxed);
         self.count(is_queued).fetch_sub(1, Relaxed);
     }
 
@@ -62,6 +69,7 @@ impl Refreshes {
         self.expired_at.store(seq, Relaxed);
     }
 
+    /// Whether `expire` has reached the entry after a refresh took this stamp.
     pub(crate) fn was_expired_after(&self, stamp: u64) -> bool {
         self.expired_at.load(Relaxed) > stamp
     }

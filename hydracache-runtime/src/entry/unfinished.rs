@@ -29,7 +29,10 @@ pub(crate) struct EntryParts {
 }
 
 impl Unfinished {
-    /// It is compiled for each type. Constants need no code for a panic.
+    /// Allocates an entry around its content. [`finish`](Self::finish) sets the other fields.
+    ///
+    /// This function is compiled for each type. So the fields are `const` blocks: a call could unwind, and
+    /// would need code that drops the content.
     pub(crate) fn new(content: impl Content) -> Self {
         Self(Arc::new(Entry {
             stamp: 0,
@@ -65,6 +68,8 @@ impl Unfinished {
         self.0
     }
 
+    /// Sets all fields besides the content. The boxes for rare state are allocated only if the entry needs
+    /// them.
     #[inline]
     pub(crate) fn finish(mut self, parts: EntryParts, now: Tick) -> Arc<Entry> {
         let entry = Arc::get_mut(&mut self.0).expect("a new entry is not shared");
@@ -76,13 +81,18 @@ impl Unfinished {
             let _ =
                 entry.extras.set(Box::new(Extras { dependencies: parts.dependencies, ..Extras::default() }));
         }
+        // A hit checks the time to idle and the leases only if the entry has a `Rare`. So a value that was
+        // made of leased copies needs one too.
         if parts.idle != 0 || parts.near.is_some() || has_copies {
             let last_used = AtomicU64::new(now.max(parts.created).raw());
             let rare = Rare { idle: parts.idle, last_used, near: parts.near, ..Rare::default() };
             let _ = entry.extras().rare.set(Box::new(rare));
         }
-        (entry.stamp, entry.reading, entry.created) = (parts.stamp, parts.reading, parts.created);
-        (entry.version, entry.weight) = (parts.version, parts.weight);
+        entry.stamp = parts.stamp;
+        entry.reading = parts.reading;
+        entry.created = parts.created;
+        entry.version = parts.version;
+        entry.weight = parts.weight;
         entry.tags = parts.tags;
         entry.fresh_until = AtomicU64::new(parts.fresh_until.raw());
         self.0

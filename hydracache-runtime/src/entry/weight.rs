@@ -42,14 +42,18 @@ pub(super) fn of<T: Serialize>(value: &T, Depth(depth): Depth) -> usize {
     size.inline.saturating_add(size.heap)
 }
 
+/// The estimated memory of a value, or of a part of one.
 #[derive(Clone, Copy, Default)]
 struct Size {
+    /// The bytes that the value takes in whatever contains it.
     inline: usize,
+    /// The bytes of the allocations that it owns.
     heap: usize,
     /// The value is a number or a string, with no type around it.
     is_bare: bool,
 }
 
+/// A serializer that writes nothing, and returns the [`Size`] of what it is shown.
 #[derive(Clone, Copy)]
 struct Scale {
     /// The levels that are left.
@@ -74,22 +78,26 @@ struct Parts {
     /// For a collection, `inline` is that of its largest element.
     size: Size,
     count: usize,
+    /// The inline size of the key whose value comes next.
     key: usize,
 }
 
 impl Scale {
+    /// Weighs one part. This function is compiled for each type, so it leaves the arithmetic to others.
     fn part<T: Serialize + ?Sized>(self, part: &T) -> Size {
         let kind = (type_name::<T>(), size_of_val(part));
         let shown = if self.depth > 0 { part.serialize(self.inside(&kind)) } else { Err(fmt::Error) };
         self.corrected(&kind, needs_drop::<T>(), &shown)
     }
 
-    /// The scale for the content of a part with this type name and size.
+    /// The scale for the content of a part with this type name and size. The size of a reference says nothing
+    /// about its target, so the known type then stays.
     #[inline]
     fn inside(self, &(name, exact): &(&'static str, usize)) -> Self {
         Self { depth: self.depth - 1, known: if name.starts_with('&') { self.known } else { (name, exact) } }
     }
 
+    /// Combines what a part has `shown` to the serializer with the name and the exact size of its type.
     #[inline]
     fn corrected(self, &(name, exact): &(&'static str, usize), owns_memory: bool, shown: &Weighed) -> Size {
         let shown = shown.unwrap_or_default();
@@ -100,20 +108,23 @@ impl Scale {
         Size { is_bare: false, ..size }
     }
 
+    /// Guesses the size of a part of the type `name` that was passed by reference, such as an element of a
+    /// list.
     fn behind_reference(self, name: &str, shown: Size) -> Size {
-        match self.known {
-            (known, exact) if known == name => Size { inline: exact, ..shown },
-            _ if shown.is_bare && name.contains("::") && name != type_name::<String>() => {
-                Size { inline: DYNAMIC, ..shown }
-            }
-            _ => shown,
+        let (known_name, known_size) = self.known;
+        if name == known_name {
+            return Size { inline: known_size, ..shown };
         }
+        // A type that shows only a number or a string, but is neither, may hold values of any kind.
+        let may_be_dynamic = shown.is_bare && name.contains("::") && name != type_name::<String>();
+        if may_be_dynamic { Size { inline: DYNAMIC, ..shown } } else { shown }
     }
 
     fn begin(self, layout: Layout) -> Parts {
         Parts { scale: self, layout, size: Size::default(), count: 0, key: 0 }
     }
 
+    /// Begins the fields of a variant, after a word for the tag of its enum.
     fn variant(self) -> Parts {
         Parts { size: Size::inline(POINTER), ..self.begin(Layout::Fields) }
     }
@@ -124,44 +135,54 @@ impl Size {
         Self { inline, heap: 0, is_bare: false }
     }
 
+    /// The size of a number or a string that owns this many `bytes`.
     fn bare(inline: usize, bytes: usize) -> Self {
         Self { inline, heap: allocation(bytes), is_bare: true }
     }
 
     /// Corrects what a value has shown by the size of its type.
     fn within(self, exact: usize, owns_memory: bool) -> Self {
-        match (exact == POINTER && self.inline > POINTER, owns_memory) {
+        let is_pointer = exact == POINTER && self.inline > POINTER;
+        match (is_pointer, owns_memory) {
             // A `Box` or an `Arc`.
             (true, true) => Self { inline: exact, heap: self.heap + allocation(self.inline), ..self },
             // The wrapper of `serialize_with`, around a reference.
             (true, false) => self,
+            // An id or a date shows a text that it does not own.
             (false, false) if self.heap <= allocation(SHORT_TEXT) => Self::inline(exact),
             (false, _) => Self { inline: exact, ..self },
         }
     }
 
-    /// With the tag of an enum.
+    /// Adds the tag of an enum, which padding makes about as large as the value, up to a word.
     fn tagged(self) -> Self {
         Self { inline: self.inline + self.inline.min(POINTER), ..self }
     }
 }
 
+/// The memory that an allocation of this many bytes takes. An empty collection allocates nothing.
 fn allocation(bytes: usize) -> usize {
     if bytes == 0 { 0 } else { bytes.saturating_add(ALLOCATION) }
 }
 
 impl Layout {
+    /// Guesses the layout from the name of the type, because serde does not tell the kinds of collections
+    /// apart.
     fn of<Collection>() -> Self {
         let name = type_name::<Collection>().split('<').next().unwrap_or_default();
-        match name {
-            _ if name.contains("BTree") => Self::Tree,
-            _ if name.contains("Map") || name.contains("Set") => Self::Hashed,
-            _ => Self::List,
+        if name.contains("BTree") {
+            Self::Tree
+        } else if name.contains("Map") || name.contains("Set") {
+            Self::Hashed
+        } else {
+            Self::List
         }
     }
 }
 
 impl Parts {
+    /// Adds one part. Fields lie side by side. The slots of a collection are all as large as its largest
+    /// element.
     fn add(&mut self, part: Size) {
         self.size.heap = self.size.heap.saturating_add(part.heap);
         self.size.inline = match self.layout {
@@ -175,6 +196,7 @@ impl Parts {
         self.add(self.scale.part(part));
     }
 
+    /// The size of the whole value. A collection also counts the allocations for its slots.
     fn finish(self) -> Size {
         let Self { size, count, .. } = self;
         let slot = if size.inline == 0 { HANDLE } else { size.inline };
@@ -183,12 +205,15 @@ impl Parts {
             _ if count == 0 => (HANDLE, 0),
             // A `Vec` that grows begins with four slots.
             Layout::List => (HANDLE, allocation(slot.saturating_mul(count.max(4)))),
+            // A hash table is at most 7/8 full, and has a control byte for each slot.
             Layout::Hashed => {
-                (2 * HANDLE, allocation((slot + 1) * (count * 8 / 7 + 1).next_power_of_two().max(4)))
+                let buckets = (count * 8 / 7 + 1).next_power_of_two().max(4);
+                (2 * HANDLE, allocation((slot + 1) * buckets))
             }
             // A node has eleven slots. After a split, six or seven are used.
             Layout::Tree => {
-                (HANDLE, allocation(11 * slot + HANDLE) * if count <= 11 { 1 } else { count / 6 + 1 })
+                let nodes = if count <= 11 { 1 } else { count / 6 + 1 };
+                (HANDLE, allocation(11 * slot + HANDLE) * nodes)
             }
         };
         Size { inline, heap: size.heap.saturating_add(slots), is_bare: false }
@@ -275,7 +300,8 @@ impl ser::Serializer for Scale {
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Weighed {
-        let (mut parts, mut elements) = (self.begin(Layout::of::<I>()), elements.into_iter());
+        let mut parts = self.begin(Layout::of::<I>());
+        let mut elements = elements.into_iter();
         // A file in a `Vec<u8>` need not be read byte by byte.
         if type_name::<I::Item>() == type_name::<&u8>() {
             if let Some(first) = elements.next() {
@@ -300,7 +326,8 @@ impl ser::Serializer for Scale {
         Ok(self.variant())
     }
 
-    /// Without a length it is a struct with `flatten`. With one it may be any map, and a tree needs the most.
+    /// A map without a length is a struct with `flatten`. Any other map counts as a tree, which needs the
+    /// most.
     fn serialize_map(self, length: Option<usize>) -> Begun {
         Ok(self.begin(if length.is_some() { Layout::Tree } else { Layout::Fields }))
     }
@@ -363,6 +390,7 @@ impl ser::SerializeMap for Parts {
     type Error = fmt::Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> fmt::Result {
+        // A struct with `flatten` passes the names of its fields as keys. These names take no memory.
         let is_name_of_field = matches!(self.layout, Layout::Fields) && type_name::<T>() == "str";
         let key = if is_name_of_field { Size::default() } else { self.scale.part(key) };
         // The entries of a flattened map are in an allocation of that map, which is about half full.
@@ -374,7 +402,9 @@ impl ser::SerializeMap for Parts {
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> fmt::Result {
         let value = self.scale.part(value);
-        let inline = self.key + if value.inline == 0 { HANDLE } else { value.inline };
+        // An empty value, such as `None`, shows nothing of its type.
+        let of_value = if value.inline == 0 { HANDLE } else { value.inline };
+        let inline = self.key + of_value;
         self.add(Size { inline, ..value });
         Ok(())
     }
