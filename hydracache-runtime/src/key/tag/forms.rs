@@ -22,24 +22,25 @@ pub(crate) fn is_simple(tag: &str) -> bool {
     tag.len() <= STORED_TAG_BYTES && !has_byte(tag, b'%')
 }
 
-/// The form that other processes get. That of a stored form is the same again.
+/// The form that other processes get. A stored form is returned unchanged.
 pub(crate) fn stored(tag: &str) -> Cow<'_, str> {
     let tag = without_zones(tag);
     if tag.len() <= STORED_TAG_BYTES {
         return tag;
     }
+    // The digest is that of the plain form, so a template and `format!` still give the same tag.
     let plain = plain(&tag);
-    Cow::Owned(if plain.len() <= STORED_TAG_BYTES {
-        plain.into_owned()
+    if plain.len() <= STORED_TAG_BYTES {
+        Cow::Owned(plain.into_owned())
     } else {
-        shorten(&plain, STORED_TAG_BYTES - SUFFIX_BYTES)
-    })
+        Cow::Owned(shorten(&plain, STORED_TAG_BYTES - SUFFIX_BYTES))
+    }
 }
 
 /// The stored form of a tag, and then its plain form if that differs.
 pub(crate) fn all(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
     let stored = stored(tag);
-    let plain = has_escapes(&stored).then(|| Cow::Owned(plain(&stored).into_owned()));
+    let plain = if has_escapes(&stored) { Some(Cow::Owned(plain(&stored).into_owned())) } else { None };
     iter::once(stored).chain(plain)
 }
 
@@ -48,9 +49,11 @@ pub(crate) fn are_same(one: &str, other: &str) -> bool {
     plain(&stored(one)) == plain(&stored(other))
 }
 
-/// Whether the tag with this stored form may begin with `start`.
+/// Whether the tag with this stored form may begin with `start`. Of a shortened tag only the head is known,
+/// so every `start` that continues the head counts.
 pub(crate) fn may_start_with(stored: &str, start: &str) -> bool {
-    let (tag, start) = (plain(stored), plain(start));
+    let tag = plain(stored);
+    let start = plain(start);
     tag.starts_with(&*start) || head_of(&tag).is_some_and(|head| start.starts_with(head))
 }
 
@@ -66,6 +69,7 @@ pub(super) fn plain(tag: &str) -> Cow<'_, str> {
     }
     let mut plain = String::with_capacity(tag.len());
     for character in tag.chars() {
+        // Escapes are found at the end of the result, so `%253A` becomes `%3A` and then `:`.
         plain.push(character);
         if plain.ends_with("%25") {
             plain.truncate(plain.len() - 2);

@@ -20,7 +20,8 @@ const OWN_TAGS: usize = 64;
 
 /// A tag without the namespace that a `DbCache` puts before it. `None` for other tags.
 pub(crate) fn in_db(tag: &str) -> Option<&str> {
-    Some(tag.strip_prefix(DB_PREFIX)?.split_once(':')?.1)
+    let (_namespace, own) = tag.strip_prefix(DB_PREFIX)?.split_once(':')?;
+    Some(own)
 }
 
 /// Returns an error if the tag is longer than [`MAX_TAG_BYTES`].
@@ -29,6 +30,7 @@ pub(crate) fn check_text(tag: &str) -> Result<(), Error> {
     if tag.len() <= MAX_TAG_BYTES { Ok(()) } else { check_long(tag) }
 }
 
+/// The rare case of [`check_text`]: the tag may be within the limit without its escapes and its namespace.
 #[cold]
 fn check_long(tag: &str) -> Result<(), Error> {
     if is_within(in_db(tag).unwrap_or(tag), MAX_TAG_BYTES) {
@@ -48,6 +50,7 @@ fn check_long(tag: &str) -> Result<(), Error> {
 /// How many of these different stored forms count towards [`MAX_TAGS`]. A tag with escapes counts by its
 /// plain form.
 pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
+    // A caller can write these prefixes too, so only a limited number of such tags is free.
     let may_be_own =
         |tag: &&str| [DB_PREFIX, case_variant::TAG, zones::TAG].iter().any(|own| tag.starts_with(own));
     let (own, given): (Vec<_>, Vec<_>) =
@@ -59,8 +62,14 @@ pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
 /// returns how many of them are [`counted`], and how many the caller has given.
 #[inline]
 pub(super) fn check_count(forms: usize, exactly: impl FnOnce() -> (usize, usize)) -> Result<(), Error> {
-    let exceeded = (forms > MAX_TAGS).then(exactly).filter(|(counted, _)| *counted > MAX_TAGS);
-    let Some((_, given)) = exceeded else { return Ok(()) };
+    // No more tags count than there are forms, so most entries need no exact count.
+    if forms <= MAX_TAGS {
+        return Ok(());
+    }
+    let (counted, given) = exactly();
+    if counted <= MAX_TAGS {
+        return Ok(());
+    }
     Err(Error::new(
         ErrorKind::TooManyTags,
         format!(

@@ -34,7 +34,7 @@ pub(crate) fn entity_of_any_row(tag: &str) -> Option<&str> {
     let name = in_db(start).unwrap_or(start).split(':').next()?;
     // The cache's own tags, such as that of the case variants of a key, end with the user's text.
     let is_given = !name.is_empty() && !name.starts_with('%');
-    is_given.then_some(name)
+    if is_given { Some(name) } else { None }
 }
 
 /// The tag `entity:*`.
@@ -78,14 +78,20 @@ pub(crate) fn with_fewer_shown_rows(tags: &[Tag], limit: usize) -> Vec<Tag> {
     without_repeated_shorthands(distinct.into_iter().map(widened))
 }
 
+/// Turns the shown tag of a row, such as that of `user:7`, into `user:*`. Any other tag stays as it is.
 fn widened(tag: Tag) -> Tag {
-    let of_row = tag.as_str().strip_prefix(SHOWN).filter(|inner| !is_internal(inner));
-    match of_row.and_then(|inner| inner.split_once(':')) {
+    let Some(of_row) = tag.as_str().strip_prefix(SHOWN) else { return tag };
+    if is_internal(of_row) {
+        return tag;
+    }
+    match of_row.split_once(':') {
         Some((entity, _)) => Tag::from([entity, ANY_ID].concat()),
         None => tag,
     }
 }
 
+/// Keeps the first of each shorthand, and all other tags. These may repeat, because their positions have a
+/// meaning: see [`open_lists`](super::implied::open_lists).
 fn without_repeated_shorthands(tags: impl Iterator<Item = Tag>) -> Vec<Tag> {
     let mut seen = HashSet::new();
     tags.filter(|tag| !is_shorthand(tag.as_str()) || seen.insert(tag.clone())).collect()

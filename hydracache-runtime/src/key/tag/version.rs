@@ -14,7 +14,7 @@ pub(super) const PENDING: u64 = u64::MAX - 1;
 pub(crate) struct TagVersion {
     text: SmolStr,
     last_invalidated: AtomicU64,
-    /// Only that of a namespace is used.
+    /// Only the version of a namespace uses this field.
     pub(crate) stale_window: StaleWindow,
 }
 
@@ -30,6 +30,7 @@ impl StaleWindow {
 
     #[inline]
     pub(crate) fn extend_to(&self, nanos: u64) {
+        // Most calls ask for the same window again, and need not write to memory that all readers share.
         if nanos > self.get() {
             self.0.fetch_max(nanos, Ordering::Relaxed);
         }
@@ -57,6 +58,7 @@ impl TagVersion {
         self.last_invalidated.load(Ordering::Acquire)
     }
 
+    /// Records a change that has already happened, and has its number. A later number stays.
     pub(crate) fn bump(&self, seq: u64) {
         self.last_invalidated.fetch_max(seq, Ordering::Release);
     }

@@ -11,11 +11,11 @@ use super::Implied;
 use crate::base::ids::next_id;
 use crate::base::sync::PlainMutex;
 
-/// Each invalidation compares its tag with all of them, and a name may come from a request. Further names
-/// share one entity that every tag ends.
+/// The most entities that are learned by name. Each invalidation compares its tag with all of them, and a
+/// name may come from a request. Further names share one entity that every tag ends.
 const MOST: usize = 256;
 
-/// No name in a tag is like it.
+/// The name of that shared entity. No name in a tag is like it.
 const ANY_NAME: &str = "%any";
 
 /// A list that only grows, so that an invalidation reads it without a lock.
@@ -48,8 +48,11 @@ pub(super) fn learn(name: &str) -> &'static Implied {
     }
     let mut entity = Implied::from_a_tag(name.to_owned().leak());
     if name == ANY_NAME {
+        // A template that begins with a placeholder matches every tag.
         entity.add("{any}");
     }
+    // Other threads can use the entity as soon as it is linked, which is before its number is known. Until
+    // then every load counts as having missed it.
     LATEST.store(u64::MAX, Ordering::SeqCst);
     let end = links().last().map_or(&FIRST, |link| &link.next);
     let link = end.get_or_init(|| Box::new(Link { entity, next: OnceLock::new() }));
@@ -63,7 +66,7 @@ pub(crate) fn missed_since(reading: u64) -> bool {
     reading < LATEST.load(Ordering::Acquire)
 }
 
-/// Whether a tag is the implied tag of such an entity.
+/// Whether a tag is the implied tag of a learned entity.
 pub(crate) fn has_tag(tag: &str) -> bool {
     all().any(|entity| entity.absence.as_str() == tag)
 }

@@ -29,7 +29,7 @@ pub(crate) struct Implied {
     pub(crate) absence: Tag,
     /// The program has no type for it, only a tag such as `sale:*`.
     pub(crate) is_learned: bool,
-    /// How the tag of each id begins. This and the next two are in their plain forms.
+    /// How the tag of each id begins. This field and the next two have the plain forms of tags.
     start_of_ids: String,
     /// Its tags without a placeholder, such as that of the collection.
     constants: Vec<String>,
@@ -38,19 +38,18 @@ pub(crate) struct Implied {
 }
 
 impl Implied {
+    /// An entity of which only the tags of its ids are known so far.
     pub(crate) fn new(entity: &'static str) -> Self {
         let name = forms::plain(entity);
-        let tag = |kind: &str| Tag::from(forms::stored(&[kind, &name].concat()));
-        let (start_of_ids, constants, starts) = (format!("{name}:"), Vec::new(), Vec::new());
         Self {
             entity,
             collection: None,
-            any_row: tag(ANY_ROW),
-            absence: tag(ABSENCE),
+            any_row: implied_tag(ANY_ROW, &name),
+            absence: implied_tag(ABSENCE, &name),
             is_learned: false,
-            start_of_ids,
-            constants,
-            starts,
+            start_of_ids: format!("{name}:"),
+            constants: Vec::new(),
+            starts: Vec::new(),
         }
     }
 
@@ -66,7 +65,7 @@ impl Implied {
         }
     }
 
-    /// `None` if the program does not know which tags the entity has.
+    /// The entity with this name and a type. Returns `None` if the program does not know which tags it has.
     pub(crate) fn of(entity: &str) -> Option<&'static Self> {
         typed().iter().find(|one| one.entity == entity)
     }
@@ -77,7 +76,7 @@ impl Implied {
         entities().find(|one| one.is_named(name)).unwrap_or_else(|| learned::learn(name))
     }
 
-    /// `name` may be escaped, as in a tag.
+    /// Whether the entity has this name, which may be escaped as in a tag.
     #[inline(never)]
     pub(crate) fn is_named(&self, name: &str) -> bool {
         self.start_of_ids.strip_suffix(':') == Some(&forms::plain(name))
@@ -109,9 +108,13 @@ impl Implied {
 
     /// The entity whose absence a tag stands for.
     pub(crate) fn of_absence(tag: &str) -> Option<&'static Self> {
-        is_absence(tag).then(|| entities().find(|one| one.absence.as_str() == tag))?
+        if !is_absence(tag) {
+            return None;
+        }
+        entities().find(|one| one.absence.as_str() == tag)
     }
 
+    /// Whether a row of the entity could have this tag, which is in its plain form.
     fn can_have(&self, tag: &str) -> bool {
         self.all_starts().any(|start| tag.starts_with(start)) || self.constants.iter().any(|own| own == tag)
     }
@@ -121,7 +124,13 @@ impl Implied {
     }
 }
 
-/// Call it before a cache is used.
+/// The implied tag of one kind, in its stored form.
+fn implied_tag(kind: &str, entity: &str) -> Tag {
+    Tag::from(forms::stored(&[kind, entity].concat()))
+}
+
+/// Registers the entities that have a type. Call it before a cache is used, or an invalidation would not end
+/// their implied tags.
 pub(crate) fn register(all: fn() -> Vec<Implied>) {
     ENTITIES.get_or_init(all);
 }
@@ -131,8 +140,10 @@ pub(crate) fn typed() -> &'static [Implied] {
     ENTITIES.get().map_or(&[], Vec::as_slice)
 }
 
+/// All entities: those with a type, and then the learned ones.
 fn entities() -> impl Iterator<Item = &'static Implied> {
-    let (mut typed, mut learned) = (typed().iter(), learned::all());
+    let mut typed = typed().iter();
+    let mut learned = learned::all();
     // A `chain` would compile the body of each loop twice.
     std::iter::from_fn(move || typed.next().or_else(|| learned.next()))
 }
@@ -157,8 +168,10 @@ pub(crate) fn by(tag: &str) -> Vec<&'static str> {
     if entities().next().is_none() || is_internal(tag) {
         return implied;
     }
-    let (own, of_query) = (forms::plain(tag), in_db(tag).map(forms::plain));
+    let own = forms::plain(tag);
+    let of_query = in_db(tag).map(forms::plain);
     for entity in entities() {
+        // No entry has the tag of any row of a learned entity, see `tags_of_any_row`.
         if own.starts_with(&entity.start_of_ids) && !entity.is_learned {
             implied.push(entity.any_row.as_str());
         }
@@ -177,6 +190,7 @@ pub(crate) fn with_forms(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
 /// Whether a tag that begins with `start` may imply `implied`.
 pub(crate) fn may_follow_from(start: &str, implied: &str) -> bool {
     let start = forms::plain(start);
+    // One tag can begin with two texts only if one of them begins with the other.
     let meets = |own: &String| own.starts_with(&*start) || start.starts_with(own);
     match Implied::of_absence(implied) {
         Some(entity) => entity.all_starts().chain(&entity.constants).any(meets),
@@ -190,11 +204,15 @@ pub(crate) fn may_follow_from(start: &str, implied: &str) -> bool {
 /// closure may also call it for each row, and then add the collection. Any other tag at the end is a narrower
 /// one.
 pub(crate) fn open_lists(tags: &[Tag]) -> impl Iterator<Item = &'static Implied> {
-    let [first, last] = [tags.first(), tags.last()].map(|tag| tag.map(Tag::as_str));
-    let is_open = last.is_some_and(|last| {
-        entity_in(last).is_some() || typed().iter().any(|one| one.collection == Some(last))
-    });
-    let is_listed = move |one: &&Implied| tags.contains(&one.any_row) || [first, last] == [one.collection; 2];
+    let first = tags.first().map(Tag::as_str);
+    let last = tags.last().map(Tag::as_str);
+    let is_open = match last {
+        Some(last) => entity_in(last).is_some() || typed().iter().any(|one| one.collection == Some(last)),
+        None => false,
+    };
+    let is_listed = move |one: &Implied| {
+        tags.contains(&one.any_row) || (first == one.collection && last == one.collection)
+    };
     typed().iter().filter(move |one| is_open && is_listed(one))
 }
 

@@ -46,12 +46,12 @@ struct Shard {
 }
 
 impl TagTable {
-    /// It remembers the latest few thousand invalidations.
+    /// A table that remembers the latest few thousand invalidations.
     pub(crate) fn new() -> Self {
         Self { hasher: RandomState::default(), shards: (0..SHARDS).map(|_| Mutex::default()).collect() }
     }
 
-    /// It remembers all invalidations, until [`forget_until`](Self::forget_until).
+    /// A table that remembers all invalidations, until [`forget_until`](Self::forget_until).
     pub(super) fn without_limit() -> Self {
         let shard = |_| Mutex::new(Shard { has_no_limit: true, ..Shard::default() });
         Self { hasher: RandomState::default(), shards: (0..SHARDS).map(shard).collect() }
@@ -66,13 +66,19 @@ impl TagTable {
     pub(crate) fn take(&self, text: &str) -> Arc<TagVersion> {
         let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
-        shard.find(hash, text).cloned().unwrap_or_else(|| shard.insert(hash, text))
+        match shard.find(hash, text) {
+            Some(version) => Arc::clone(version),
+            None => shard.insert(hash, text),
+        }
     }
 
     /// The number after which `text` was not invalidated.
     pub(super) fn last_invalidated(&self, hash: u64, text: &str) -> u64 {
         let shard = self.shard(hash).lock();
-        shard.find(hash, text).map_or_else(|| shard.remembered(hash), |version| version.last_invalidated())
+        match shard.find(hash, text) {
+            Some(version) => version.last_invalidated(),
+            None => shard.remembered(hash),
+        }
     }
 
     /// Invalidates everything that carries `text` and has a stamp below the result of `number`, see
@@ -81,6 +87,8 @@ impl TagTable {
         let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
         shard.invalidations += 1;
+        // The number is taken under the lock. So a load that has it as its stamp finds the invalidation when
+        // it asks this shard.
         match shard.find(hash, text) {
             Some(version) => version.invalidate(number),
             None => shard.remember(hash, number()),
@@ -94,22 +102,28 @@ impl TagTable {
         let hash = self.hash(text);
         let mut shard = self.shard(hash).lock();
         let seq = number();
-        shard
-            .find(hash, text)
-            .map(|version| version.bump(seq))
-            .ok_or_else(|| shard.remember(hash, seq))
-            .is_ok()
+        match shard.find(hash, text) {
+            Some(version) => {
+                version.bump(seq);
+                true
+            }
+            None => {
+                shard.remember(hash, seq);
+                false
+            }
+        }
     }
 
-    /// Bumps the versions of covered names, and of all names without a version. O(versions).
+    /// Bumps the versions of covered names, and of all names without a version. This visits every version.
     pub(crate) fn bump_all(&self, covers: impl Fn(&str) -> bool, number: impl Fn() -> u64) {
         for mut shard in self.shards.iter().map(Mutex::lock) {
+            // The record has only hashes, so nobody can tell which names without a version are covered.
             shard.floor = number();
-            shard
-                .versions
-                .iter()
-                .filter(|(_, version)| covers(version.text()))
-                .for_each(|(_, version)| version.bump(shard.floor));
+            for (_, version) in &shard.versions {
+                if covers(version.text()) {
+                    version.bump(shard.floor);
+                }
+            }
         }
     }
 
@@ -163,7 +177,9 @@ impl Shard {
             .map(|(_, version)| version)
     }
 
+    /// Creates the version of a name, with what the shard remembers of its invalidations.
     fn insert(&mut self, hash: u64, text: &str) -> Arc<TagVersion> {
+        // A search whenever the table has doubled costs constant time for each insert.
         if self.versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
             self.remove_unused();
         }
@@ -177,10 +193,12 @@ impl Shard {
         if planted(PlantedBug::NoFloor) {
             return 0;
         }
-        self.floor.max(self.record.find(hash, |(known, _)| *known == hash).map_or(0, |&(_, seq)| seq))
+        let recorded = self.record.find(hash, |(known, _)| *known == hash).map_or(0, |&(_, seq)| seq);
+        self.floor.max(recorded)
     }
 
-    /// Names with the same hash share one record, which can only invalidate too much.
+    /// Records the invalidation of a name without a version. Names with the same hash share one record, which
+    /// can only invalidate too much.
     fn remember(&mut self, hash: u64, seq: u64) {
         if seq <= self.floor {
             return;
@@ -193,11 +211,14 @@ impl Shard {
         }
     }
 
+    /// Forgets the invalidations up to `number`, and raises the floor to the latest of those, so that none is
+    /// lost. The latest [`KEPT`] stay: a floor above the stamps of running loads would keep them from
+    /// storing.
     #[cold]
     fn forget_until(&mut self, number: u64) {
-        let Some(surplus) = self.record.len().checked_sub(KEPT + 1) else { return };
+        let Some(last_of_surplus) = self.record.len().checked_sub(KEPT + 1) else { return };
         let numbers: Vec<u64> = self.record.iter().map(|&(_, seq)| seq).collect();
-        let last = number.min(nth_lowest(&numbers, surplus));
+        let last = number.min(nth_lowest(&numbers, last_of_surplus));
         for (_, seq) in self.record.extract_if(|(_, seq)| *seq <= last) {
             self.floor = self.floor.max(seq);
         }
@@ -212,10 +233,12 @@ impl Shard {
     fn remove_unused(&mut self) {
         let mut versions = std::mem::take(&mut self.versions);
         for (hash, version) in versions.extract_if(|(_, version)| Arc::strong_count(version) == 1) {
+            // A running load may still ask for the name, and must then learn of its last invalidation.
             self.remember(hash, version.last_invalidated());
         }
         versions.shrink_to(4 * versions.len() + FEW_TAGS, |(hash, _)| *hash);
-        (self.in_use, self.versions) = (versions.len(), versions);
+        self.in_use = versions.len();
+        self.versions = versions;
     }
 }
 
@@ -227,6 +250,7 @@ mod models;
 fn nth_lowest(numbers: &[u64], n: usize) -> u64 {
     let mut low = numbers.iter().copied().min().unwrap_or(0);
     let mut high = numbers.iter().copied().max().unwrap_or(0);
+    // A binary search over the values finds the lowest one that more than `n` numbers do not exceed.
     while low < high {
         let middle = low + (high - low) / 2;
         if numbers.iter().filter(|number| **number <= middle).count() > n {
