@@ -5,6 +5,7 @@ use std::num;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use super::case_variant::HasCaseVariants;
 use super::compact::Kind;
 use super::digest::digest;
 use super::{KeySegment, SegmentWriter, zones};
@@ -57,13 +58,16 @@ impl KeySegment for super::CacheKey {
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        if self.1.0 {
+        let HasCaseVariants(has_case_variants) = self.1;
+        if has_case_variants {
             out.mark_ignored_case();
         }
-        // Escaping would hide the marks of time zones, so one mark follows instead.
+        // Escaping would hide the marks of time zones from an invalidation. So the key is written without
+        // them, and one mark with a digest of the whole key follows, which keeps the zones apart.
         let instants = zones::without_zones(self.as_str());
         out.text(&instants);
-        if instants.len() < self.as_str().len() {
+        let had_marks = instants.len() < self.as_str().len();
+        if had_marks {
             out.already_escaped(&zones::mark(digest(self.as_str())));
         }
     }
@@ -96,6 +100,8 @@ impl<T: KeySegment> KeySegment for Option<T> {
         match self {
             None => out.mark(Kind::NONE, "%-"),
             Some(value) => {
+                // `Some(7)` has the text of `7`. Only a value that could be mistaken for `None`, as in
+                // `Some(None)`, needs a mark.
                 if T::MAY_BEGIN_WITH_MARK {
                     out.mark(Kind::SOME, "%+");
                 }

@@ -16,6 +16,7 @@ use super::{CacheKey, KeySegment, SegmentWriter};
 #[must_use = "call `build` to get the key"]
 pub struct CacheKeyBuilder {
     text: String,
+    /// Whether there is a segment. The text does not show that, because a segment may be empty.
     begun: bool,
     has_case_variants: bool,
 }

@@ -42,8 +42,8 @@ impl Hash for HasCaseVariants {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// The id in a key, with small ASCII letters. With `keeps_i` not for `I`, whose small letter is `ı` in
-/// Turkish.
+/// The id in a key, with small ASCII letters. With `keeps_i`, an `I` stays, because its small letter is `ı`
+/// in Turkish.
 pub(super) fn in_key(id: &str, keeps_i: bool) -> String {
     let small = id.chars().map(|c| if keeps_i && c == 'I' { c } else { c.to_ascii_lowercase() });
     with_escapes(&small.collect::<String>())
@@ -65,8 +65,8 @@ pub(super) fn in_tag(id: &str) -> String {
 }
 
 /// All forms of the id in tags, first that of [`in_tag`]. One cannot serve all: `ß` is `ss` in MySQL and `s`
-/// in MariaDB, and German phone books write `ü` as `ue`. The last form is that of `f41efbd`, whose processes
-/// may still be running.
+/// in MariaDB, and German phone books write `ü` as `ue`. The last form is that of release 0.1.1, whose
+/// processes may still be running.
 pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
     let small = with_escapes(&id.to_lowercase());
     let in_phone_book = small.replace('ä', "ae").replace('ö', "oe").replace('ü', "ue");
@@ -82,15 +82,17 @@ pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
 /// A tag that the keys of an annotated function share if they may be case variants.
 pub(super) fn tag_of_key(key: &str) -> String {
     let mut letters: Vec<char> = in_tag(&without_version(key)).chars().filter(|c| *c != ' ').collect();
+    // `ss` becomes `s`, and `ae`, `oe` and `ue` lose their `e`. So one tag serves all forms of `in_all_tags`.
     letters.dedup_by(|next, before| matches!((before, next), ('s', 's') | ('a' | 'o' | 'u', 'e')));
     format!("{TAG}{:016x}", xxh3_64(String::from_iter(letters).as_bytes()))
 }
 
-/// An escaped `:` is the only escape with a letter.
+/// Restores the escapes in a text that was made lower case. An escaped `:` is the only escape with a letter.
 fn with_escapes(small: &str) -> String {
     small.replace("%3a", "%3A")
 }
 
+/// Whether a tag leaves this character out, because some collation ignores it or cannot tell it from others.
 /// `utf8mb4_general_ci` equates all characters after U+FFFF, such as emoji.
 fn is_ignored(c: char) -> bool {
     let is_invisible = matches!(c, '\u{ad}' | '\u{640}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}');
@@ -115,8 +117,13 @@ fn base_letters(letter: char) -> Option<&'static str> {
 
 /// Collations equate the two Japanese syllabaries, and small syllables with large ones.
 fn as_hiragana(letter: char) -> char {
-    let moved =
-        |letter: char, by: i32| char::from_u32(u32::from(letter).wrapping_add_signed(by)).unwrap_or(letter);
+    // In Unicode, each katakana is 0x60 after its hiragana, and each small syllable is just before the large
+    // one.
     let letter = if ('ァ'..='ヶ').contains(&letter) { moved(letter, -0x60) } else { letter };
     if "ぁぃぅぇぉっゃゅょゎ".contains(letter) { moved(letter, 1) } else { letter }
+}
+
+/// The character that is `by` code points away.
+fn moved(letter: char, by: i32) -> char {
+    char::from_u32(u32::from(letter).wrapping_add_signed(by)).unwrap_or(letter)
 }

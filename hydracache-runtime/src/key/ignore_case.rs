@@ -43,15 +43,15 @@ impl<T: KeySegment> KeySegment for EntityId<T> {
     }
 }
 
+/// Writes an id as a key or as a tag needs it, see `case_variant.rs`. The id is written to a string first,
+/// because any type may be an id, and only its text has a case.
 fn write_without_case(id: &impl KeySegment, keeps_i: bool, out: &mut SegmentWriter<'_>) {
     let mut text = String::new();
     id.write_segment(&mut SegmentWriter::heap(&mut text));
     let is_tag = out.mark_ignored_case();
-    out.already_escaped(&if is_tag {
-        case_variant::in_tag(&text)
-    } else {
-        case_variant::in_key(&text, keeps_i)
-    });
+    let without_case =
+        if is_tag { case_variant::in_tag(&text) } else { case_variant::in_key(&text, keeps_i) };
+    out.already_escaped(&without_case);
 }
 
 #[cfg(test)]

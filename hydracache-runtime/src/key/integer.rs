@@ -13,7 +13,7 @@ trait Word: Copy + itoa::Integer + KeySegment {
     /// The kind of a long list. The words alone would not tell `-1` from `u64::MAX`.
     const LIST: Kind;
 
-    /// Extends it to 64 bits.
+    /// Extends the integer to 64 bits.
     fn word(self) -> u64;
 }
 
@@ -60,6 +60,8 @@ integers! {
     i8, i16, i32, i64, isize => signed, Kind::SIGNED_NUMBERS, write_numbers;
 }
 
+/// Writes a list that is too long for a compact key, which gets its fingerprint instead. The text is that of
+/// any other list.
 #[inline(never)]
 fn write_numbers<T: Word>(numbers: &[T], out: &mut SegmentWriter<'_>) {
     let elements = |out: &mut SegmentWriter<'_>| {
@@ -70,6 +72,7 @@ fn write_numbers<T: Word>(numbers: &[T], out: &mut SegmentWriter<'_>) {
     out.long_list(T::LIST, || fingerprint::of_numbers(numbers, T::word), elements);
 }
 
+/// As [`write_numbers`], with the text of each byte from a table.
 fn write_bytes(bytes: &[u8], out: &mut SegmentWriter<'_>) {
     static TEXTS: LazyLock<ByteTexts> =
         LazyLock::new(|| ByteTexts::new(|byte, text| SegmentWriter::heap(text).element(byte)));

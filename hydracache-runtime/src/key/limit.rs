@@ -20,7 +20,8 @@ const GROWTH: usize = 16;
 /// No key with a longer text is accepted, whatever it consists of.
 pub(super) const LONGEST_TEXT: usize = GROWTH * (MAX_KEY_BYTES + NAME_BYTES);
 
-/// Whether a string may have been written from at most `limit` bytes.
+/// Whether a string may have been written from at most `limit` bytes. Those bytes are not known any more, so
+/// the text is allowed the most that escapes and marks can have added: see [`GROWTH`].
 pub(crate) fn is_within(text: &str, limit: usize) -> bool {
     text.len() <= limit
         || (text.len() <= GROWTH * limit && text.len() <= limit + GROWTH * text.matches('%').count())
@@ -39,11 +40,15 @@ pub(crate) enum Writer {
 
 /// Returns an error if the key is longer than [`MAX_KEY_BYTES`].
 pub(crate) fn check_key(text: &str, writer: Writer) -> Result<(), Error> {
-    let has_names = || writer != Writer::Caller || version_of(text).is_some();
-    if is_within(text, MAX_KEY_BYTES) || (has_names() && is_within(text, MAX_KEY_BYTES + NAME_BYTES)) {
+    if is_within(text, MAX_KEY_BYTES) {
         return Ok(());
     }
-    // The key of a call is not written to its end.
+    // The name of a view or a function does not count. A caller may also pass the key of a function.
+    let has_names = writer != Writer::Caller || version_of(text).is_some();
+    if has_names && is_within(text, MAX_KEY_BYTES + NAME_BYTES) {
+        return Ok(());
+    }
+    // The key of a call is not written beyond `LONGEST_TEXT`, so its true length is unknown.
     let length =
         if text.len() > LONGEST_TEXT { format!("over {LONGEST_TEXT}") } else { text.len().to_string() };
     Err(Error::new(

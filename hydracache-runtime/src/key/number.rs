@@ -16,7 +16,8 @@ use super::{in_other_versions, stored};
 /// The most digits of a `u64`.
 const DIGITS: usize = 20;
 
-/// One for the process, because a function may use several caches.
+/// Hashes the stems. The whole process shares it, because a stem keeps its hash, and its function may use
+/// several caches.
 static STEM_HASHER: LazyLock<fast::RandomState> = LazyLock::new(fast::RandomState::default);
 
 /// The text before the number in the keys of one function.
@@ -30,11 +31,15 @@ pub(crate) struct Stem {
 }
 
 impl Stem {
-    /// `None` if keys with this stem need their text: to be shortened, or to be searched for marks. A stem
-    /// that ends with a digit could not be told from its number.
+    /// Returns `None` if keys with this stem need their text.
     pub(super) fn new(text: &str) -> Option<Self> {
+        // A long key is shortened, and marks are removed from a key, by its text.
         let is_plain = text.len() + DIGITS < stored::HEAD_BYTES && !has_byte(text, b'(');
-        (is_plain && !text.ends_with(|last: char| last.is_ascii_digit())).then(|| Self {
+        // A digit at the end of a stem could not be told from the number.
+        if !is_plain || text.ends_with(|last: char| last.is_ascii_digit()) {
+            return None;
+        }
+        Some(Self {
             text: text.into(),
             namespace_print: namespace_print(text),
             hash: STEM_HASHER.hash_one(text),
@@ -53,9 +58,8 @@ pub(crate) struct NumberKey {
 impl NumberKey {
     /// Whether this is the key with the text `head` followed by `rest`. `head` has none of its digits.
     pub(crate) fn is(self, head: &str, rest: &str) -> bool {
-        split_number(rest).is_some_and(|(between, number)| {
-            number == self.number && self.stem.text.strip_prefix(head) == Some(between)
-        })
+        let Some((between, number)) = split_number(rest) else { return false };
+        number == self.number && self.stem.text.strip_prefix(head) == Some(between)
     }
 
     /// Appends the text.
@@ -96,6 +100,7 @@ impl LazyText {
     }
 }
 
+/// A clone leaves the text behind, so that it needs no allocation.
 impl Clone for LazyText {
     #[inline]
     fn clone(&self) -> Self {
@@ -120,6 +125,8 @@ impl KeyHasher {
         self.keys.hash_one((key.stem.hash, key.number))
     }
 
+    /// The hash of a key. Text that ends with a number is hashed as [`of_number`](Self::of_number) does it,
+    /// so that both forms of a key find the same entry.
     pub(crate) fn of_text(&self, text: &str) -> u64 {
         match split_number(text) {
             Some((stem, number)) => self.keys.hash_one((self.stems.hash_one(stem), number)),
@@ -131,17 +138,22 @@ impl KeyHasher {
 /// The text before the digits at the end, and their number. `None` unless a `u64` is written like that.
 #[inline]
 pub(super) fn split_number(text: &str) -> Option<(&str, u64)> {
-    let (mut number, mut factor, mut at) = (0_u64, 1_u64, text.len());
-    for digit in
-        text.bytes().rev().take(DIGITS + 1).map(|byte| byte.wrapping_sub(b'0')).take_while(|it| *it < 10)
-    {
+    let mut number = 0_u64;
+    let mut factor = 1_u64;
+    let mut at = text.len();
+    // One digit more than a `u64` can have is enough to see that there are too many.
+    let from_the_end = text.bytes().rev().take(DIGITS + 1);
+    for digit in from_the_end.map(|byte| byte.wrapping_sub(b'0')).take_while(|digit| *digit < 10) {
         number = number.wrapping_add(factor.wrapping_mul(digit.into()));
-        (factor, at) = (factor.wrapping_mul(10), at - 1);
+        factor = factor.wrapping_mul(10);
+        at -= 1;
     }
     let (stem, digits) = text.split_at_checked(at)?;
     match digits.as_bytes() {
+        // `007` is another key than `7`.
         [] | [b'0', _, ..] => None,
         all if all.len() < DIGITS => Some((stem, number)),
+        // With this many digits, `number` may have overflowed.
         _ => Some((stem, digits.parse().ok()?)),
     }
 }

@@ -15,7 +15,7 @@ impl KnownStem {
         Self(OnceLock::new())
     }
 
-    /// An empty key for a call.
+    /// An empty key for a call. Once the stem is known, the key is probably a number, and gets no text.
     #[inline]
     pub(crate) fn begin_key(&self) -> KeyBuf {
         KeyBuf::for_call(matches!(self.0.get(), Some(Some(_))))
@@ -24,48 +24,62 @@ impl KnownStem {
     /// The key with this number, if the stem is known.
     #[inline]
     pub(crate) fn with(&'static self, number: u64) -> Option<LazyText> {
-        Some(LazyText::new(NumberKey { stem: self.0.get()?.as_ref()?, number }))
+        let Some(Some(stem)) = self.0.get() else { return None };
+        Some(LazyText::new(NumberKey { stem, number }))
     }
 
-    /// The parts of a key besides its values are constant. So one key shows the stem of all.
+    /// Learns the stem from a key whose only value is `number`. The other parts of a key are constant, so one
+    /// key shows the stem of all, or that the function has none.
     #[cold]
     fn learn(&self, written: &KeyBuf, number: u64) -> Option<&Stem> {
-        self.0
-            .get_or_init(|| {
-                let is_last =
-                    |&(stem, last): &(&str, u64)| last == number && stem.len() == written.last_value_at();
-                Stem::new(split_number(written.as_str()).filter(is_last)?.0)
-            })
-            .as_ref()
+        self.0.get_or_init(|| stem_of(written, number)).as_ref()
     }
+}
+
+/// The text before `number`, if the key ends with that value. The position counts too: in `{id}:v1`, the
+/// constant at the end could equal the value by chance.
+fn stem_of(written: &KeyBuf, number: u64) -> Option<Stem> {
+    let (stem, last) = split_number(written.as_str())?;
+    let ends_with_value = last == number && stem.len() == written.last_value_at();
+    if ends_with_value { Stem::new(stem) } else { None }
 }
 
 /// A key that was begun by [`KnownStem::begin_key`], and is complete.
 pub(crate) struct CallKey<'k> {
     written: &'k KeyBuf,
+    /// The key as a stem and a number, if it has that form. `written` may then have no text.
     number: Option<LazyText>,
 }
 
 impl<'k> CallKey<'k> {
+    /// Takes a written key as a number if it can. The first such key of a function teaches its stem.
     #[inline]
     pub(crate) fn new(written: &'k KeyBuf, stem: &'static KnownStem) -> Self {
-        let number = written.only_number().and_then(|number| {
-            let stem = stem.0.get().map_or_else(|| stem.learn(written, number), Option::as_ref)?;
-            Some(LazyText::new(NumberKey { stem, number }))
-        });
-        Self { written, number }
+        let Some(number) = written.only_number() else { return Self { written, number: None } };
+        let stem = match stem.0.get() {
+            Some(known) => known.as_ref(),
+            None => stem.learn(written, number),
+        };
+        Self { written, number: stem.map(|stem| LazyText::new(NumberKey { stem, number })) }
     }
 
     /// The whole key.
     #[inline]
     pub(crate) fn as_key(&self) -> Key<'_> {
-        self.number.as_ref().map_or_else(|| Key::Text(self.written.as_str()), Key::Number)
+        match &self.number {
+            Some(number) => Key::Number(number),
+            None => Key::Text(self.written.as_str()),
+        }
     }
 
     /// The stored form of the key, or an error if it is too long.
     #[inline]
     pub(crate) fn stored(&self) -> Result<Key<'_>, Error> {
-        self.number.as_ref().map_or_else(|| self.written.stored().map(Key::Text), |key| Ok(Key::Number(key)))
+        match &self.number {
+            // A stem is so short that its keys are their own stored forms.
+            Some(number) => Ok(Key::Number(number)),
+            None => self.written.stored().map(Key::Text),
+        }
     }
 
     #[inline]

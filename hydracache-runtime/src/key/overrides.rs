@@ -21,7 +21,7 @@ pub(crate) struct Overrides {
     pub(crate) independent: Option<bool>,
 }
 
-/// Keeps settings in force.
+/// Keeps the settings of one function in force until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Listed {
     cache: Option<u64>,
@@ -30,6 +30,7 @@ pub(crate) struct Listed {
 }
 
 impl Overrides {
+    /// Puts these settings in force while the result lives. Returns `None` if there is nothing to list.
     /// `cache` is the id of an engine, or `None` for a function that may use any.
     pub(crate) fn list(self, cache: Option<u64>, namespace: &'static str) -> Option<Arc<Listed>> {
         if self == Self::default() {
@@ -43,20 +44,24 @@ impl Overrides {
         Some(listed)
     }
 
-    /// Those for a key or a namespace in one cache.
+    /// The settings for a key or a namespace in one cache.
     pub(crate) fn of_key(cache: u64, key: &str) -> Self {
         function_of(key).map(|function| Self::of(Some(cache), function)).unwrap_or_default()
     }
 
-    /// By the escaped name of a function. Of several runtimes with one cache, the latest wins.
+    /// The settings of the function with this escaped name. Of several runtimes with one cache, the latest
+    /// wins. But `memory_only` holds if any of them has set it.
     pub(super) fn of(cache: Option<u64>, function: &str) -> Self {
         let mut found = Self::default();
         if !ARE_USED.load(Ordering::Acquire) {
             return found;
         }
         for listed in ALL.lock().iter().filter_map(Weak::upgrade) {
-            if listed.function == function && cache.zip(listed.cache).is_none_or(|(one, other)| one == other)
-            {
+            let is_for_this_cache = match (cache, listed.cache) {
+                (Some(asked), Some(own)) => asked == own,
+                _ => true,
+            };
+            if listed.function == function && is_for_this_cache {
                 found = Self {
                     memory_only: found.memory_only || listed.overrides.memory_only,
                     ..listed.overrides

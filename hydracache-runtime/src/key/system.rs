@@ -23,12 +23,13 @@ macro_rules! texts {
 }
 texts! {
     OsStr, OsString => |text| text.as_encoded_bytes();
-    // Not by components: `a/` equals `a`, but only one of them can be a file.
+    // A path is not written by its components: by those `a/` equals `a`, but only one of them can be a file.
     Path, PathBuf => |path| path.as_os_str().as_encoded_bytes();
     CStr, CString => |text| text.to_bytes();
 }
 
-/// A byte that is not UTF-8 is `%80` to `%FF`, so it differs from the escapes of `%` and `:`.
+/// Writes bytes as text. A byte that is not UTF-8 becomes `%80` to `%FF`, so it differs from the escapes of
+/// `%` and `:`.
 fn write_bytes(bytes: &[u8], out: &mut SegmentWriter<'_>) {
     for chunk in bytes.utf8_chunks() {
         out.text(chunk.valid());
@@ -46,7 +47,8 @@ impl KeySegment for Duration {
 
     #[inline]
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        let (seconds, nanos) = (self.as_secs(), self.subsec_nanos());
+        let seconds = self.as_secs();
+        let nanos = self.subsec_nanos();
         out.value(Kind::DURATION, [seconds, u64::from(nanos)], |out| match nanos {
             0 => out.formatted(format_args!("{seconds}s")),
             _ => out.formatted(format_args!("{seconds}.{nanos:09}s")),
@@ -85,7 +87,7 @@ impl KeySegment for SocketAddrV6 {
         let [low, high] = super::bytes::halves(self.ip().to_bits());
         let rest = u64::from(self.scope_id()) << 16 | u64::from(self.port());
         out.value(Kind::SOCKET_V6, [low, high, rest], |out| out.formatted(format_args!("{self}")));
-        // `Display` leaves it out.
+        // `Display` leaves out the flow label, but addresses that differ in it are not equal.
         if self.flowinfo() != 0 {
             out.text("/");
             self.flowinfo().write_segment(out);

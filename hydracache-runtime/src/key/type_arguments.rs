@@ -22,12 +22,16 @@ const SEPARATOR: &str = "%3A%3A";
 /// The types that keys of this process have had. The lists only grow, so that a call takes no lock.
 static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
 
-/// A pointer, so that the linker drops the code from a program without generic functions.
+/// Points to [`translate`] once a type was seen. So the linker drops that code from a program without generic
+/// functions.
 static TRANSLATE: OnceLock<fn(&str) -> Vec<String>> = OnceLock::new();
 
+/// A type that a key of this process has had.
 struct Seen {
     name: &'static str,
+    /// The escaped name, as keys have it.
     segment: String,
+    /// The segment without modules.
     portable: String,
     next: OnceBox<Seen>,
 }
@@ -50,10 +54,12 @@ impl Seen {
     }
 }
 
-/// Call it before a key with this type is used.
+/// Adds a type to [`SEEN`] if it is new. Call it before a key with this type is used, or an invalidation from
+/// another release could miss the entry.
 pub(crate) fn remember(name: &'static str) {
     let new = || Box::new(Seen::new(name));
     let mut seen = SEEN[name.len() % SEEN.len()].get_or_init(new);
+    // The same name usually has the same address, which spares a call the comparison of the texts.
     while !std::ptr::eq(seen.name, name) && seen.name != name {
         seen = seen.next.get_or_init(new);
     }
@@ -64,19 +70,25 @@ pub(crate) fn split(key: &str) -> (&str, &str, &str) {
     let (first, rest) = key.split_at(key.find(':').unwrap_or(key.len()));
     let versions = Declared::all(xxh3_64(function_of(first).unwrap_or(first).as_bytes()));
     let count = versions.map(|function| function.type_parameters).max().unwrap_or(0);
-    let (types, rest) = rest.split_at(rest.match_indices(':').nth(count).map_or(rest.len(), |(at, _)| at));
+    // Each type follows a `:`, so the next `:` after `count` of them begins the rest.
+    let end_of_types = rest.match_indices(':').nth(count).map_or(rest.len(), |(at, _)| at);
+    let (types, rest) = rest.split_at(end_of_types);
     (first, types, rest)
 }
 
 /// The key without the modules of its types. `None` if it has none.
 pub(crate) fn portable(key: &str) -> Option<String> {
     let (first, types, rest) = split(key);
-    types.contains(SEPARATOR).then(|| [first, &without_modules(types, SEPARATOR), rest].concat())
+    if !types.contains(SEPARATOR) {
+        return None;
+    }
+    Some([first, &without_modules(types, SEPARATOR), rest].concat())
 }
 
 /// Whether this process may write the same key with other modules.
 pub(crate) fn may_have_moved(key: &str) -> bool {
-    split(key).1.split(':').any(|segment| segment.contains(SEPARATOR) && !Seen::has(segment))
+    let (_, types, _) = split(key);
+    types.split(':').any(|segment| segment.contains(SEPARATOR) && !Seen::has(segment))
 }
 
 /// The other keys of this process that a key of another one may mean.
@@ -85,6 +97,8 @@ pub(crate) fn with_own_types(key: &str) -> Vec<String> {
     TRANSLATE.get().map_or_else(Vec::new, |translate| translate(key))
 }
 
+/// Replaces each type of a key by each type of this process that differs only in its modules, in all
+/// combinations. Returns nothing if this process has seen all types of the key as they are.
 fn translate(key: &str) -> Vec<String> {
     let (first, types, rest) = split(key);
     if types.split(':').skip(1).all(Seen::has) {

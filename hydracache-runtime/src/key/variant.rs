@@ -7,6 +7,7 @@ use std::mem::discriminant;
 /// number for all values.
 #[inline]
 pub(crate) fn variant_of<T>(value: &T) -> u64 {
+    // A `Discriminant` shows its number only to a hasher.
     let mut number = Number(0);
     discriminant(value).hash(&mut number);
     number.finish()
@@ -18,6 +19,8 @@ struct Number(u64);
 impl Hasher for Number {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
+        // The integer arrives in the byte order of the machine, and its most significant byte is appended
+        // first.
         let append = |number: u64, byte: &u8| number << 8 | u64::from(*byte);
         self.0 = if cfg!(target_endian = "big") {
             bytes.iter().fold(0, append)

@@ -38,12 +38,22 @@ pub(super) fn mark(zone: impl Display) -> String {
     format!("{BEGIN}{zone}{END}")
 }
 
+/// Passes the mark of a type to `write` in pieces. Besides `%` and `:`, a `)` in the name is escaped, because
+/// it would end the mark.
 pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
     write(BEGIN_OF_TYPE);
     for part in name.split_inclusive(['%', ':', END]) {
-        let escapes = [('%', "%25"), (':', "%3A"), (END, "%29")];
-        let escaped = escapes.into_iter().find_map(|(last, escape)| Some([part.strip_suffix(last)?, escape]));
-        escaped.unwrap_or([part, ""]).into_iter().for_each(&mut *write);
+        let (text, escape) = if let Some(text) = part.strip_suffix('%') {
+            (text, "%25")
+        } else if let Some(text) = part.strip_suffix(':') {
+            (text, "%3A")
+        } else if let Some(text) = part.strip_suffix(END) {
+            (text, "%29")
+        } else {
+            (part, "")
+        };
+        write(text);
+        write(escape);
     }
     write(")");
 }
@@ -51,13 +61,22 @@ pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
 /// Whether there may be entries that have this key with marks.
 #[inline]
 pub(crate) fn may_have_marks(key: &str) -> bool {
-    let with_types = WITH_TYPES.get().filter(|all| !all.is_empty());
-    // The `::` in the name of a function is no time.
-    may_have_time(split(key).map_or(key, |(.., arguments)| arguments), key)
-        || with_types.is_some_and(|all| function_of(key).is_some_and(|name| all.contains(name)))
+    // Only the arguments are searched, because the escaped `::` in the name of a function would look like a
+    // time.
+    let arguments = split(key).map_or(key, |(.., arguments)| arguments);
+    if may_have_time(arguments, key) {
+        return true;
+    }
+    match WITH_TYPES.get() {
+        Some(with_types) if !with_types.is_empty() => {
+            function_of(key).is_some_and(|name| with_types.contains(name))
+        }
+        _ => false,
+    }
 }
 
-/// Whether a key without marks may contain a time of day, whose `:` is escaped once or more.
+/// Whether a key without marks may contain a time of day, whose `:` is escaped once or more. The digest of a
+/// shortened key may hide one.
 #[inline]
 fn may_have_time(arguments: &str, key: &str) -> bool {
     (has_byte(arguments, b'%') && arguments.contains("3A")) || head_of(key).is_some()
@@ -74,23 +93,31 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// `None` also for a manual key that only resembles one with marks.
+/// The text without its marks. Returns `None` if it has none.
+///
+/// A manual key may only resemble one with marks. So marks of types count only in the key of a function, and
+/// marks of zones only if the rest [may have marks](may_have_marks).
 pub(super) fn remove_marks(text: &str) -> Option<String> {
     let without_types = match remove_all(text, BEGIN_OF_TYPE) {
         Some(without_types) if function_of(text).is_some() => Some(without_types),
         _ => None,
     };
-    let instants = remove_all(without_types.as_deref().unwrap_or(text), BEGIN);
-    instants.filter(|instants| may_have_marks(instants)).or(without_types)
+    match remove_all(without_types.as_deref().unwrap_or(text), BEGIN) {
+        Some(instants) if may_have_marks(&instants) => Some(instants),
+        _ => without_types,
+    }
 }
 
+/// Removes each mark that starts with `begin`. Returns `None` if there is none, or if one has no end.
 fn remove_all(text: &str, begin: &str) -> Option<String> {
     let (first, rest) = text.split_once(begin)?;
     let mut kept = first.to_owned();
     for marked in rest.split(begin) {
-        kept.push_str(marked.split_once(END)?.1);
+        let (_, after_mark) = marked.split_once(END)?;
+        kept.push_str(after_mark);
     }
-    (!kept.contains(begin)).then_some(kept)
+    // If the remaining pieces form a new mark, a second removal would give yet another key.
+    if kept.contains(begin) { None } else { Some(kept) }
 }
 
 #[cfg(test)]

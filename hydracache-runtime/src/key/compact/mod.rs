@@ -59,6 +59,7 @@ pub(crate) struct CompactKey {
     /// The kinds of the values, the first one in the lowest byte.
     kinds: u64,
     words: [u64; WORDS],
+    /// How many of the words are taken.
     used: usize,
     /// The bytes of `kinds` that are taken.
     values: u32,
@@ -80,7 +81,8 @@ pub(super) struct Position {
 
 /// A factor for each word of a key: powers of 2^64 divided by the golden ratio. All are odd.
 const FACTORS: [u64; WORDS] = {
-    let (mut factors, mut at) = ([0x9E37_79B9_7F4A_7C15_u64; WORDS], 1);
+    let mut factors = [0x9E37_79B9_7F4A_7C15_u64; WORDS];
+    let mut at = 1;
     while at < WORDS {
         factors[at] = factors[at - 1].wrapping_mul(factors[0]);
         at += 1;
@@ -101,9 +103,8 @@ impl CompactKey {
     #[inline(always)]
     pub(super) fn push<const N: usize>(&mut self, kind: Kind, words: [u64; N]) {
         let begin = self.next_word();
-        if self.begin_value(kind.0, N)
-            && let Some(places) = self.words.get_mut(begin..begin + N)
-        {
+        let fits = self.begin_value(kind.0, N);
+        if fits && let Some(places) = self.words.get_mut(begin..begin + N) {
             places.copy_from_slice(&words);
         }
     }
@@ -131,16 +132,18 @@ impl CompactKey {
         }
     }
 
-    /// An empty key makes most of it constant.
+    /// Adds the bytes of a string as words, or gives up if there are too many. This is always inlined,
+    /// because the compiler can compute most of it for a key that is still empty.
     #[inline(always)]
     fn push_text_inline(&mut self, text: &str) {
         let bytes = text.as_bytes();
-        let length = u8::try_from(bytes.len()).ok().filter(|&length| usize::from(length) <= MAX_TEXT);
-        let Some(length) = length else {
-            return self.give_up();
+        let length = match u8::try_from(bytes.len()) {
+            Ok(length) if usize::from(length) <= MAX_TEXT => length,
+            _ => return self.give_up(),
         };
         let begin = self.next_word();
-        if !self.begin_value(Kind::TEXT + length, bytes.len().div_ceil(8)) {
+        let fits = self.begin_value(Kind::TEXT + length, bytes.len().div_ceil(8));
+        if !fits {
             return;
         }
         let (whole, rest) = bytes.as_chunks::<8>();
@@ -148,10 +151,15 @@ impl CompactKey {
         for (word, bytes) in words.iter_mut().zip(whole) {
             *word = u64::from_le_bytes(*bytes);
         }
-        if let ([_, ..], [last, ..]) = (rest, after) {
-            // The last eight bytes. Some of them are in the word before as well, which is faster than cutting
-            // them off.
-            *last = bytes.last_chunk().map_or_else(|| short_text(bytes), |bytes| u64::from_le_bytes(*bytes));
+        if !rest.is_empty()
+            && let [last, ..] = after
+        {
+            // The last word has the last eight bytes. Some of them are in the word before as well, which is
+            // faster than cutting them off.
+            *last = match bytes.last_chunk() {
+                Some(end) => u64::from_le_bytes(*end),
+                None => short_text(bytes),
+            };
         }
     }
 
@@ -164,6 +172,8 @@ impl CompactKey {
     /// Ends a segment that began at the position `before`.
     #[inline(always)]
     pub(super) fn end_segment(&mut self, before: Position) {
+        // An empty segment needs a value that can carry the bit `LAST`, or it would leave no trace in the
+        // key.
         if self.position() == before {
             self.push::<0>(Kind::EMPTY, []);
         }
@@ -180,7 +190,7 @@ impl CompactKey {
     /// The value, if the key has only one, and that is a number.
     #[inline(always)]
     pub(crate) fn only_number(&self) -> Option<u64> {
-        (self.kinds == ONLY_NUMBER).then_some(self.words[0])
+        if self.kinds == ONLY_NUMBER { Some(self.words[0]) } else { None }
     }
 
     /// A hash of the key. Different keys may have the same one.
@@ -211,11 +221,11 @@ impl CompactKey {
         KeyParts { hash: self.hash(), head: self.head(), rest: self.rest() }
     }
 
-    /// The numbers of a short key, for arguments that fit into registers.
+    /// The kinds and the words of a key without a second part. These four numbers can be passed in registers.
     #[inline(always)]
     pub(crate) fn short(&self) -> Option<[u64; HEAD + 1]> {
         let [first, second, third, ..] = self.words;
-        (self.used <= HEAD).then_some([self.kinds, first, second, third])
+        if self.used <= HEAD { Some([self.kinds, first, second, third]) } else { None }
     }
 
     /// The second part. `None` if the key is short.
@@ -232,8 +242,10 @@ impl CompactKey {
             && let Some(word) = self.words.get_mut(self.used)
         {
             *word = self.kinds;
+            // Two bytes of the new kinds are taken: one for the mark, and one for the place of that word.
             self.kinds = u64::from(Kind::EARLIER.0) | (self.used as u64) << 8;
-            (self.values, self.used) = (2, self.used + 1);
+            self.values = 2;
+            self.used += 1;
         }
         self.used
     }

@@ -29,7 +29,7 @@ pub(super) type KeyRest = [u64; WORDS - HEAD];
 pub(crate) struct KeptKey(Kept);
 
 enum Kept {
-    /// With the inverted kinds. Those of a complete key are then never 0, so the enum needs no tag.
+    /// The kinds are inverted. Those of a complete key are then never 0, so the enum needs no tag.
     Short(NonZeroU64, [u64; HEAD]),
     Long(Box<(KeyHead, KeyRest)>),
 }
@@ -43,10 +43,13 @@ impl KeyParts<'_> {
 
     /// The key for a slot. `None` if it is not complete.
     pub(crate) fn kept(self) -> Option<KeptKey> {
-        let (head, kinds) = (self.head, NonZeroU64::new(!self.head.kinds)?);
-        Some(KeptKey(
-            self.rest.map_or(Kept::Short(kinds, head.words), |rest| Kept::Long(Box::new((head, *rest)))),
-        ))
+        // Only the kinds `TOO_LONG` are 0 when they are inverted.
+        let inverted_kinds = NonZeroU64::new(!self.head.kinds)?;
+        let kept = match self.rest {
+            Some(rest) => Kept::Long(Box::new((self.head, *rest))),
+            None => Kept::Short(inverted_kinds, self.head.words),
+        };
+        Some(KeptKey(kept))
     }
 
     /// Whether all values are in the key. If not, it must not be compared.
@@ -57,6 +60,7 @@ impl KeyParts<'_> {
 }
 
 impl KeptKey {
+    /// Whether this is the key that a lookup asks for. A short key never equals a long one.
     #[inline(always)]
     pub(crate) fn is(&self, key: KeyParts<'_>) -> bool {
         match (&self.0, key.rest) {
@@ -70,6 +74,7 @@ impl KeptKey {
 }
 
 impl KeyHead {
+    /// The hash of the first part, see [`CompactKey::hash`](super::CompactKey::hash).
     #[inline(always)]
     pub(super) fn hash(&self) -> u64 {
         let product = |at: usize| self.words[at].wrapping_mul(FACTORS[at]);
@@ -81,14 +86,15 @@ impl KeyHead {
     #[inline(always)]
     pub(crate) fn parts_of_text(text: &str) -> Option<KeyParts<'static>> {
         let bytes = text.as_bytes();
-        let word = |at: usize| Some(u64::from_le_bytes(*bytes.get(at..)?.first_chunk()?));
+        // The last word has the last eight bytes, and may overlap the one before.
         let [second, third] = match bytes.len() {
             8 => [0, 0],
-            length @ 9..=16 => [word(length - 8)?, 0],
-            length @ 17..=24 => [word(8)?, word(length - 8)?],
+            length @ 9..=16 => [word_at(bytes, length - 8)?, 0],
+            length @ 17..=24 => [word_at(bytes, 8)?, word_at(bytes, length - 8)?],
             _ => return None,
         };
-        Some(Self::parts_of([u64::from(Kind::TEXT) + bytes.len() as u64, word(0)?, second, third]))
+        let kinds = u64::from(Kind::TEXT) + bytes.len() as u64;
+        Some(Self::parts_of([kinds, word_at(bytes, 0)?, second, third]))
     }
 
     /// The key whose [`short`](super::CompactKey::short) form this is.
@@ -111,4 +117,11 @@ impl KeyHead {
             | (third ^ other_third);
         differences == 0
     }
+}
+
+/// The eight bytes from this position on.
+#[inline]
+fn word_at(bytes: &[u8], at: usize) -> Option<u64> {
+    let word = bytes.get(at..)?.first_chunk()?;
+    Some(u64::from_le_bytes(*word))
 }

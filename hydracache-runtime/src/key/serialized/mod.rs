@@ -57,8 +57,11 @@ impl<T: Serialize> KeySegment for Serialized<T> {
     }
 }
 
-/// In a key, each failure has its own string. In a tag, all have the same, so that a write reaches them. No
-/// value's string starts with `!`.
+/// Reports a value that cannot be serialized, and writes a text in its place. No value's text starts with
+/// `!`.
+///
+/// In a key, each failure has its own text, so that no call gets the value of another. In a tag, all have the
+/// same, so that a write reaches them.
 #[cold]
 fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'_>) {
     report!(
@@ -74,7 +77,8 @@ fn write_failed(name: &'static str, failure: &Failure, out: &mut SegmentWriter<'
     }
 }
 
-/// The count differs within a process, the rest between processes, also after a `fork`.
+/// A text that no other call gets. The count differs within a process, the rest between processes, also after
+/// a `fork`.
 fn unique_text() -> String {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let count = COUNT.fetch_add(1, Ordering::Relaxed);

@@ -40,7 +40,8 @@ pub(super) fn text_of<T: Serialize + ?Sized>(value: &T) -> Text {
     value.serialize(ToText)
 }
 
-/// The name of a type, a variant or a field. `#[serde(rename)]` allows any string.
+/// The name of a type, a variant or a field. `#[serde(rename)]` allows any string, so a name that could be
+/// mistaken for other syntax is quoted.
 fn name(name: &str) -> String {
     let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
@@ -51,7 +52,8 @@ fn variant(of: &str, variant: &str) -> String {
     format!("{}.{}", name(of), name(variant))
 }
 
-/// Not by `Debug`, whose escapes depend on the compiler's version of Unicode.
+/// Puts text in quotes. `Debug` would not do, because its escapes depend on the compiler's version of
+/// Unicode.
 fn quoted(quote: char, text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push(quote);
@@ -76,7 +78,8 @@ fn number(value: impl KeySegment, suffix: &str) -> String {
 /// name of the type shows it.
 fn is_unordered(collection: &str) -> bool {
     let path = collection.trim_start_matches('&').split('<').next().unwrap_or_default();
-    let (library, name) = (path.split("::").next(), path.rsplit("::").next());
+    let library = path.split("::").next();
+    let name = path.rsplit("::").next();
     matches!(library, Some("std" | "alloc" | "hashbrown")) && matches!(name, Some("HashSet" | "BinaryHeap"))
 }
 
@@ -120,8 +123,9 @@ impl Serializer for ToText {
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Text {
-        let digits = value.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
-        Ok(['#'].into_iter().chain(digits.filter_map(|digit| char::from_digit(digit.into(), 16))).collect())
+        let nibbles = value.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+        let hex_digits = nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16));
+        Ok(['#'].into_iter().chain(hex_digits).collect())
     }
 
     fn serialize_none(self) -> Text {

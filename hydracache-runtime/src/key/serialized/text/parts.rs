@@ -43,6 +43,8 @@ impl Parts {
         Ok(())
     }
 
+    /// Joins the parts. Those of a set, a map or a struct are sorted, so that their order does not change the
+    /// key.
     pub(super) fn finish(self) -> String {
         let Self { name: mut text, brackets: [open, close], is_sorted, mut all } = self;
         if is_sorted {
