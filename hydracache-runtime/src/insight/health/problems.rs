@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
-use super::Insight;
 use super::warnings::{Severity, Warning};
 use crate::event::Counters;
 use crate::functions::runtime::Runtime;
+use crate::insight::Insight;
 use crate::observe::without_secrets;
 use crate::problem::{Harm, OF_PROCESS, Problem};
 use crate::sharing::tier_protocol::tier_problems;

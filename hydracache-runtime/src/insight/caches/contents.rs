@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use smol_str::SmolStr;
 
-use super::numbers::float;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::{Census, Counts, Engine, EntryState};
 use crate::entry::EntryFacts;
 use crate::event::Histogram;
+use crate::insight::numbers::float;
 use crate::key::StoreKey;
 
 /// How many large entries are listed.

@@ -1,7 +1,7 @@
 //! The measurements of the node of a cluster with a log. Other processes have none.
 
-use super::Insight;
-use super::measurements::{Family, Kind, family, number};
+use super::{Family, Kind, family, number};
+use crate::insight::Insight;
 
 impl Insight {
     pub(super) fn of_cluster(&self) -> Vec<Family> {

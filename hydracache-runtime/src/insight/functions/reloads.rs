@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use smol_str::SmolStr;
 
-use super::numbers::millis;
 use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
+use crate::insight::numbers::millis;
 use crate::observe::observe;
 
 /// The comparison stops this long after the last request.
@@ -22,7 +22,7 @@ const KNOWN: usize = 20_000;
 
 /// The comparison for one cache.
 #[derive(Debug, Default)]
-pub(super) struct ReloadCheck(PlainMutex<Option<Comparison>>);
+pub(crate) struct ReloadCheck(PlainMutex<Option<Comparison>>);
 
 #[derive(Debug)]
 struct Comparison {
@@ -40,7 +40,7 @@ struct Compared {
 
 /// The result for one function.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
-pub(super) struct ReloadReport {
+pub(crate) struct ReloadReport {
     sampled: u64,
     unchanged: u64,
     /// The median time between two uses of a key.
@@ -50,7 +50,7 @@ pub(super) struct ReloadReport {
 impl ReloadCheck {
     /// The result for a namespace. The first call starts the comparison. `gap` is the median time between two
     /// uses of a key, in nanoseconds.
-    pub(super) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
+    pub(crate) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
         let mut comparison = self.0.lock();
         let comparison = comparison.get_or_insert_with(|| {
             observe(engine).reloads.want(true);
@@ -63,7 +63,7 @@ impl ReloadCheck {
     }
 
     /// Compares the values that were stored since the last call. Called a few times per second.
-    pub(super) fn advance(&self, engine: &Engine) {
+    pub(crate) fn advance(&self, engine: &Engine) {
         let mut comparison = self.0.lock();
         let Some(running) = comparison.as_mut() else { return };
         if running.looked_at.elapsed() > ATTENTION {
@@ -86,7 +86,7 @@ impl ReloadCheck {
     }
 
     /// Whether values are compared.
-    pub(super) fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.0.lock().is_some()
     }
 }

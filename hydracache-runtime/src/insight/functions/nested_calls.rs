@@ -2,15 +2,15 @@
 
 use serde::Serialize;
 
-use super::Insight;
-use super::subject::Subject;
 use crate::dependency::{Kind, Name};
 use crate::functions::descriptors::call_site::CallSite;
+use crate::insight::Insight;
+use crate::insight::rows::subject::Subject;
 use crate::key::in_all_versions;
 
 /// The cached calls that a function was seen to make, and the functions that were seen to call it.
 #[derive(Debug, Serialize)]
-pub(super) struct Neighbours {
+pub(crate) struct Neighbours {
     /// Names of functions.
     reads: Vec<&'static str>,
     /// The first segments of other keys.
@@ -19,7 +19,7 @@ pub(super) struct Neighbours {
 }
 
 impl Insight {
-    pub(super) fn neighbours(&self, subject: &Subject) -> Neighbours {
+    pub(crate) fn neighbours(&self, subject: &Subject) -> Neighbours {
         let own = subject.site().map(CallSite::escaped_namespace);
         let readers = self.subjects.iter().filter(|other| reads(other).any(|read| Some(read) == own));
         Neighbours {
@@ -33,7 +33,7 @@ impl Insight {
     }
 
     /// Says that a dependency was invalidated. Backticks mark code.
-    pub(super) fn because(&self, Name { kind, text }: &Name) -> String {
+    pub(crate) fn because(&self, Name { kind, text }: &Name) -> String {
         let (first, rest) = text.split_once(':').unwrap_or((text, ""));
         let site = in_all_versions(first).find_map(|namespace| self.keys.function(&namespace));
         let name = site.map_or(first, |site| site.function());

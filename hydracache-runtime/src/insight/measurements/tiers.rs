@@ -1,7 +1,7 @@
 //! The measurements of second tiers. Caches without one have none.
 
-use super::Insight;
-use super::measurements::{Family, Kind, number};
+use super::{Family, Kind, number};
+use crate::insight::Insight;
 use crate::sharing::tier_storage::TierStatus;
 
 impl Insight {

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::Insight;
-use super::numbers::{float, millis, ratio, unix_millis, whole_millis};
 use crate::base::time::clock::nanos;
+use crate::insight::Insight;
+use crate::insight::numbers::{float, millis, ratio, unix_millis, whole_millis};
 use crate::observe::without_secrets;
 use crate::sharing::cluster::{ClusterLogStatus, ClusterRole, Session};
 use crate::sharing::session;
@@ -177,7 +177,7 @@ impl Insight {
     }
 
     /// The cluster of the first cache that belongs to one.
-    pub(super) fn session(&self) -> Option<&Session> {
+    pub(crate) fn session(&self) -> Option<&Session> {
         self.caches.iter().find_map(|known| session(&known.cache.engine))
     }
 }

@@ -8,7 +8,7 @@ use crate::memory::Size;
 use crate::memory::store::Store as _;
 
 #[derive(Debug, Serialize)]
-pub(super) struct OwnSizeReport {
+pub(crate) struct OwnSizeReport {
     /// In the unit of the capacity.
     used: u64,
     /// `None` if it is unlimited.
@@ -18,7 +18,7 @@ pub(super) struct OwnSizeReport {
 
 impl OwnSizeReport {
     /// `None` without a size, and before the first call.
-    pub(super) fn of(engine: &Engine, namespace: &str) -> Option<Self> {
+    pub(crate) fn of(engine: &Engine, namespace: &str) -> Option<Self> {
         let partition = engine.memory.partitions.of(namespace.into())?;
         let capacity = match partition.size {
             Size::UNLIMITED => None,

@@ -5,20 +5,20 @@ use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 
-use super::history::Window;
-use super::invalidated_by::InvalidatedBy;
-use super::nested::Neighbours;
-use super::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
-use super::own_size::OwnSizeReport;
+use super::nested_calls::Neighbours;
 use super::reloads::ReloadReport;
-use super::savings::{Savings, WritesReport, mean_load, recent_mean_load};
-use super::subject::Subject;
-use super::totals::Totals;
-use super::{Insight, Mark};
 use crate::base::time::text::read_duration;
 use crate::event::MissReason;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::loader::loaders;
+use crate::insight::caches::own_size::OwnSizeReport;
+use crate::insight::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
+use crate::insight::rows::history::Window;
+use crate::insight::rows::savings::{Savings, WritesReport, mean_load, recent_mean_load};
+use crate::insight::rows::subject::Subject;
+use crate::insight::rows::totals::Totals;
+use crate::insight::writes::invalidated_by::InvalidatedBy;
+use crate::insight::{Insight, Mark};
 
 /// The number of points of the small plot in each row.
 const RATIOS: usize = 30;
@@ -30,7 +30,7 @@ pub struct FunctionsReport {
     /// What the numbers cover: 15 minutes, or less after the start.
     window_s: f64,
     totals: TotalsReport,
-    pub(super) functions: Vec<FunctionReport>,
+    pub(crate) functions: Vec<FunctionReport>,
 }
 
 #[derive(Debug, Serialize)]
@@ -48,14 +48,14 @@ struct TotalsReport {
 
 /// One function.
 #[derive(Debug, Serialize)]
-pub(super) struct FunctionReport {
-    pub(super) name: String,
+pub(crate) struct FunctionReport {
+    pub(crate) name: String,
     #[serde(flatten)]
-    pub(super) declared: Declared,
+    pub(crate) declared: Declared,
     #[serde(flatten)]
-    pub(super) counts: Counts,
+    pub(crate) counts: Counts,
     #[serde(flatten)]
-    pub(super) savings: Savings,
+    pub(crate) savings: Savings,
     load_failures: u64,
     /// Only for a function with a `lag`, or one that has had such loads.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,12 +65,12 @@ pub(super) struct FunctionReport {
     keys_per_query: Option<f64>,
     calls_per_s: f64,
     loads_per_s: f64,
-    pub(super) load_ms: LoadMillis,
+    pub(crate) load_ms: LoadMillis,
     missed: BTreeMap<&'static str, u64>,
     hit_ratio_history: Vec<Option<f64>>,
-    pub(super) bypassed: bool,
+    pub(crate) bypassed: bool,
     #[serde(skip)]
-    pub(super) window: Window,
+    pub(crate) window: Window,
 }
 
 /// One function with everything that is known about it.
@@ -99,15 +99,15 @@ pub struct FunctionDetails {
 
 /// What the attribute says.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Declared {
-    pub(super) cache: Option<String>,
-    pub(super) key: Option<&'static str>,
+pub(crate) struct Declared {
+    pub(crate) cache: Option<String>,
+    pub(crate) key: Option<&'static str>,
     tags: Tags,
-    pub(super) ttl_ms: Option<u64>,
+    pub(crate) ttl_ms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lag_ms: Option<u64>,
-    pub(super) file: Option<&'static str>,
-    pub(super) line: Option<u32>,
+    pub(crate) file: Option<&'static str>,
+    pub(crate) line: Option<u32>,
     loader: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     query: bool,
@@ -128,20 +128,20 @@ impl Default for Tags {
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
-pub(super) struct Counts {
-    pub(super) calls: u64,
-    pub(super) hits: u64,
-    pub(super) misses: u64,
+pub(crate) struct Counts {
+    pub(crate) calls: u64,
+    pub(crate) hits: u64,
+    pub(crate) misses: u64,
     /// Misses that a second tier answered.
     tier_hits: u64,
-    pub(super) loads: u64,
+    pub(crate) loads: u64,
 }
 
 #[derive(Debug, Serialize)]
-pub(super) struct LoadMillis {
-    pub(super) mean: f64,
+pub(crate) struct LoadMillis {
+    pub(crate) mean: f64,
     p50: f64,
-    pub(super) p95: f64,
+    pub(crate) p95: f64,
     p99: f64,
     max: f64,
 }
@@ -228,7 +228,7 @@ impl Insight {
     }
 
     /// The report of a row, and its totals since the start. `None` for a query or a cache without calls.
-    pub(super) fn row(&self, at: usize) -> Option<(FunctionReport, Totals)> {
+    pub(crate) fn row(&self, at: usize) -> Option<(FunctionReport, Totals)> {
         let subject = &self.subjects[at];
         if subject.site().is_none() && self.totals(at).calls == 0 {
             return None;
@@ -310,7 +310,7 @@ impl Insight {
 }
 
 /// Whether calls get the old value while a new one is loaded.
-pub(super) fn refreshes_in_background(site: &CallSite) -> bool {
+pub(crate) fn refreshes_in_background(site: &CallSite) -> bool {
     site.load_policy().stale_while_revalidate != 0
 }
 

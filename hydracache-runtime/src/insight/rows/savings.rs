@@ -2,18 +2,18 @@
 
 use serde::Serialize;
 
-use super::Insight;
-use super::numbers::{float, millis, rounded};
 use super::subject::Subject;
 use super::totals::Totals;
 use crate::event::MissReason;
+use crate::insight::Insight;
+use crate::insight::numbers::{float, millis, rounded};
 
 #[derive(Debug, Clone, Copy, Default, Serialize)]
-pub(super) struct Savings {
+pub(crate) struct Savings {
     /// Negative if sharing has taken longer than the avoided loaders would have.
-    pub(super) saved_ms: f64,
+    pub(crate) saved_ms: f64,
     /// The time that callers waited for loaders and for other processes.
-    pub(super) lost_ms: f64,
+    pub(crate) lost_ms: f64,
     /// The part of it for other processes.
     sharing_ms: f64,
     /// Calls whose saving is unknown, because only other processes have run their loader.
@@ -22,13 +22,13 @@ pub(super) struct Savings {
 
 /// The writes of all caches that have waited for their confirmation.
 #[derive(Debug, Clone, Copy, Serialize)]
-pub(super) struct WritesReport {
+pub(crate) struct WritesReport {
     writes: u64,
     write_wait_ms: f64,
 }
 
 impl Savings {
-    pub(super) fn of(subject: &Subject, recent: &Totals, since_start: &Totals) -> Self {
+    pub(crate) fn of(subject: &Subject, recent: &Totals, since_start: &Totals) -> Self {
         let (mean, avoided) = (recent_mean_load(recent, since_start), recent.hits + recent.shared_values);
         let sharing = float(recent.sharing) / merged_keys(subject, since_start);
         let is_untimed = since_start.finished_loads == 0 && since_start.shared_values > 0;
@@ -43,7 +43,7 @@ impl Savings {
     }
 
     /// A write belongs to no cached function, so only the sum has its time.
-    pub(super) fn sum(all: &[Self], writes: WritesReport) -> Self {
+    pub(crate) fn sum(all: &[Self], writes: WritesReport) -> Self {
         let sum = |of: fn(&Self) -> f64| all.iter().map(of).sum::<f64>();
         Self {
             saved_ms: rounded(sum(|one| one.saved_ms) - writes.write_wait_ms),
@@ -55,7 +55,7 @@ impl Savings {
 }
 
 impl Insight {
-    pub(super) fn recent_writes(&self) -> WritesReport {
+    pub(crate) fn recent_writes(&self) -> WritesReport {
         let direct = (0..self.subjects.len()).filter(|at| self.subjects[*at].is_direct());
         let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&self.window(at).0.totals));
         WritesReport { writes: sum.writes, write_wait_ms: millis(float(sum.write_wait)) }
@@ -63,12 +63,12 @@ impl Insight {
 }
 
 /// The mean time of a finished loader, in nanoseconds; 0 without one.
-pub(super) fn mean_load(totals: &Totals) -> f64 {
+pub(crate) fn mean_load(totals: &Totals) -> f64 {
     float(totals.load_time) / float(totals.finished_loads.max(1))
 }
 
 /// The same for the recent loaders, if there are any.
-pub(super) fn recent_mean_load(recent: &Totals, since_start: &Totals) -> f64 {
+pub(crate) fn recent_mean_load(recent: &Totals, since_start: &Totals) -> f64 {
     mean_load(if recent.finished_loads > 0 { recent } else { since_start })
 }
 

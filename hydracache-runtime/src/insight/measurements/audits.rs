@@ -1,23 +1,11 @@
-//! What the audits of all caches have found: as a report, and as measurements.
+//! The measurements of audits. Caches without one have none.
 
-use super::Insight;
-use super::measurements::{Family, Kind, Sample, family, number};
-use super::numbers::float;
-use crate::audit::{AuditReport, AuditedFunction};
+use super::{Family, Kind, Sample, family, number};
+use crate::audit::AuditedFunction;
+use crate::insight::Insight;
+use crate::insight::numbers::float;
 
 impl Insight {
-    /// The audits of all caches together. `None` if no cache has one.
-    pub(super) fn audit(&self) -> Option<AuditReport> {
-        let mut all =
-            self.caches.iter().filter_map(|known| known.cache.audit_report()).reduce(|one, other| {
-                AuditReport::new(one.dry_run && other.dry_run, [one.functions, other.functions].concat())
-            })?;
-        for finding in all.functions.iter_mut().filter_map(|function| function.latest.as_mut()) {
-            finding.key = self.keys.shown(&finding.key).to_owned();
-        }
-        Some(all)
-    }
-
     pub(super) fn of_audits(&self) -> Vec<Family> {
         let mut checked = family(
             "hydracache_audit_checked_total",

@@ -5,15 +5,15 @@ use std::time::SystemTime;
 
 use serde::Serialize;
 
-use super::Insight;
 use super::authors::{function_at, scope_name};
 use super::graph::{Link, links};
-use super::numbers::{float, rounded};
 use crate::base::sync::Arc;
 use crate::engine::Scope;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::registry::submitted;
+use crate::insight::Insight;
+use crate::insight::numbers::{float, rounded};
 use crate::observe::journal::{self, Author, Happened, JournalEvent};
 use crate::observe::{Removed, observe};
 
@@ -22,25 +22,25 @@ type Place = (&'static str, u32);
 
 /// What invalidates the entries of a function.
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct InvalidatedBy {
-    pub(super) function: String,
+pub(crate) struct InvalidatedBy {
+    pub(crate) function: String,
     /// The tag, key or namespace as it is written in the source code, if it is known. Of several, the one
     /// that has ended the most entries.
-    pub(super) target: String,
-    pub(super) scope: &'static str,
-    pub(super) file: &'static str,
-    pub(super) line: u32,
-    pub(super) per_minute: f64,
+    pub(crate) target: String,
+    pub(crate) scope: &'static str,
+    pub(crate) file: &'static str,
+    pub(crate) line: u32,
+    pub(crate) per_minute: f64,
     /// How many of the latest invalidated entries of the function it has ended.
-    pub(super) entries_ended: u64,
+    pub(crate) entries_ended: u64,
     /// What `target` has done to these entries.
     #[serde(skip)]
-    pub(super) ended: Ended,
+    pub(crate) ended: Ended,
 }
 
 /// The entries that some invalidations have ended.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Ended {
+pub(crate) struct Ended {
     /// The age of each entry at its end, in nanoseconds.
     ages: Vec<u64>,
     /// The number of invalidations that have ended any.
@@ -61,15 +61,15 @@ impl Ended {
     }
 
     /// In nanoseconds.
-    pub(super) fn mean_age(&self) -> f64 {
+    pub(crate) fn mean_age(&self) -> f64 {
         self.ages.iter().copied().map(float).sum::<f64>() / float(self.entries().max(1))
     }
 
-    pub(super) fn are_several_for_each_write(&self) -> bool {
+    pub(crate) fn are_several_for_each_write(&self) -> bool {
         self.entries() >= 2 * self.writes
     }
 
-    pub(super) fn are_mostly_of_other_rows(&self) -> bool {
+    pub(crate) fn are_mostly_of_other_rows(&self) -> bool {
         2 * self.of_other_rows > self.entries()
     }
 }
@@ -165,7 +165,7 @@ impl Targets {
 impl Insight {
     /// The attributes that invalidate entries of a function, and the calls that did so recently. The one
     /// that has ended the most entries comes first.
-    pub(super) fn invalidated_by(&self, site: &'static CallSite) -> Vec<InvalidatedBy> {
+    pub(crate) fn invalidated_by(&self, site: &'static CallSite) -> Vec<InvalidatedBy> {
         let recent = journal::after(0);
         // The journal may reach back less far than the window.
         let covered = recent.first().map_or(self.started_at, |first| first.at.max(self.started_at));

@@ -1,95 +1,14 @@
-//! The numbers of all caches and functions for monitoring systems: counters, gauges and histograms.
-//!
-//! The names and labels are fixed. Labels contain names of caches and functions, which are known at start-up,
-//! and never keys.
+//! The measurements of functions, queries and direct calls.
 
 use std::collections::{HashMap, HashSet};
 
-use super::numbers::float;
-use super::subject::Subject;
-use super::totals::Totals;
-use super::{Insight, Watched};
-use crate::event::{CacheStats, Count, Durations, MissReason};
-
-/// Measurements of one kind.
-#[derive(Debug)]
-pub struct Family {
-    /// The name, as Prometheus spells it.
-    pub name: &'static str,
-    /// One sentence.
-    pub help: &'static str,
-    /// How the numbers behave.
-    pub kind: Kind,
-    /// The numbers.
-    pub samples: Vec<Sample>,
-}
-
-/// How the samples of a metric behave.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
-    /// They only rise.
-    Counter,
-    /// They rise and fall.
-    Gauge,
-    /// Each sample is a distribution.
-    Histogram,
-}
-
-/// One number, or one distribution.
-#[derive(Debug)]
-pub struct Sample {
-    /// Names and values.
-    pub labels: Vec<(&'static str, String)>,
-    /// The number. For a histogram the sum.
-    pub value: f64,
-    /// For a histogram: upper limits in seconds and the number of values up to them. The last limit is
-    /// infinite.
-    pub buckets: Vec<(f64, u64)>,
-}
-
-/// How long the loads of a function took since the start.
-#[derive(Debug)]
-pub struct LoadTimes {
-    pub cache: String,
-    pub function: String,
-    /// Times in seconds, and how many loads took about that long. Always the same times.
-    pub times: Vec<(f64, u64)>,
-}
-
-impl LoadTimes {
-    pub(super) fn new((cache, function): (String, String), durations: &Durations) -> Self {
-        let times = durations.histogram().middles().map(|(nanos, count)| (nanos / 1e9, count)).collect();
-        Self { cache, function, times }
-    }
-}
-
-/// How often something happened, in the terms of OpenTelemetry.
-#[derive(Debug)]
-pub struct Activity {
-    pub cache: String,
-    pub function: String,
-    pub operation: &'static str,
-    pub activity: &'static str,
-    pub count: u64,
-}
-
-/// The limits of the buckets of load times, as powers of two in nanoseconds: from 8 microseconds to 34
-/// seconds.
-const LIMITS: [u32; 12] = [13, 15, 17, 19, 21, 23, 25, 27, 29, 31, 33, 35];
-
-type Labels = Vec<(&'static str, String)>;
+use super::{Activity, Family, Kind, Labels, LoadTimes, distribution, family, number};
+use crate::event::{CacheStats, Count, MissReason};
+use crate::insight::Insight;
+use crate::insight::rows::subject::Subject;
+use crate::insight::rows::totals::Totals;
 
 impl Insight {
-    /// All measurements. Visits no entry: O(functions).
-    pub fn measurements(&self) -> Vec<Family> {
-        let mut all = self.of_functions();
-        all.extend(self.of_caches());
-        all.extend(self.of_tiers());
-        all.extend(self.of_audits());
-        all.extend(self.of_cluster());
-        all
-    }
-
     /// The load times of all functions that have loaded.
     pub fn load_times_of_all(&self) -> Vec<LoadTimes> {
         let rows = self.named_rows().into_iter();
@@ -129,13 +48,7 @@ impl Insight {
         all
     }
 
-    /// The number of entries of each cache.
-    pub fn sizes(&self) -> Vec<(String, u64)> {
-        let size = |cache: &Watched| (cache.name.clone(), cache.cache.engine.memory.len() as u64);
-        self.caches.iter().map(size).collect()
-    }
-
-    fn of_functions(&self) -> Vec<Family> {
+    pub(super) fn of_functions(&self) -> Vec<Family> {
         let mut gets =
             family("hydracache_gets_total", Kind::Counter, "Calls of cached functions, by result.");
         let mut misses = family("hydracache_misses_total", Kind::Counter, "Misses by reason.");
@@ -232,19 +145,4 @@ fn names(subject: &Subject) -> (String, String) {
     let has_name = subject.site().is_some() || subject.query().is_some();
     let function = if has_name { subject.name().to_owned() } else { String::new() };
     (subject.cache.clone().unwrap_or_default(), function)
-}
-
-pub(super) fn family(name: &'static str, kind: Kind, help: &'static str) -> Family {
-    Family { name, help, kind, samples: Vec::new() }
-}
-
-pub(super) fn number(labels: Labels, value: u64) -> Sample {
-    Sample { labels, value: float(value), buckets: Vec::new() }
-}
-
-pub(super) fn distribution(labels: Labels, durations: &Durations) -> Sample {
-    let (times, total) = (durations.histogram(), durations.total());
-    let limit = |exponent: u32| (float(1 << exponent) / 1e9, times.below(exponent));
-    let buckets = LIMITS.into_iter().map(limit).chain([(f64::INFINITY, times.count())]).collect();
-    Sample { labels, value: float(total) / 1e9, buckets }
 }

@@ -1,9 +1,9 @@
 //! Whether a frequent write ends more entries of a function than it must, and what would help.
 
-use super::invalidated_by::InvalidatedBy;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::registry::submitted;
+use crate::insight::writes::invalidated_by::InvalidatedBy;
 
 /// What one write ends.
 #[derive(Clone, Copy)]

@@ -4,9 +4,6 @@ use std::time::SystemTime;
 
 use serde::Serialize;
 
-use super::authors::AuthorReport;
-use super::numbers::{unix_millis, whole_millis};
-use super::{Insight, Watched};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::base::time::text::read_duration;
@@ -15,6 +12,9 @@ use crate::engine::{Engine, EntryState, RunningLoad};
 use crate::entry::{EntryFacts, StoredBy};
 use crate::event::MissReason;
 use crate::functions::descriptors::call_site::CallSite;
+use crate::insight::numbers::{unix_millis, whole_millis};
+use crate::insight::writes::authors::AuthorReport;
+use crate::insight::{Insight, Watched};
 use crate::key::tag::{forms, implied};
 use crate::key::zones::without_zones;
 use crate::key::{KeyRef, covers};

@@ -9,19 +9,19 @@ use crate::observe::journal::Author;
 
 /// A place in the source code that invalidates.
 #[derive(Debug, Clone, Default, Serialize)]
-pub(super) struct AuthorReport {
+pub(crate) struct AuthorReport {
     /// The name of a person who used the actuator.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) by: Option<String>,
+    pub(crate) by: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) function: Option<String>,
+    pub(crate) function: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) file: Option<&'static str>,
+    pub(crate) file: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) line: Option<u32>,
+    pub(crate) line: Option<u32>,
     /// Another node.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) node: Option<String>,
+    pub(crate) node: Option<String>,
 }
 
 impl From<&Author> for AuthorReport {
@@ -48,7 +48,7 @@ impl From<&Author> for AuthorReport {
 }
 
 /// The name of the annotated function at a place, or that the call stands in ordinary code.
-pub(super) fn function_at(file: &str, line: u32) -> String {
+pub(crate) fn function_at(file: &str, line: u32) -> String {
     let writer =
         submitted::invalidators().into_iter().find(|writer| (writer.file(), writer.line()) == (file, line));
     let cached = || submitted::functions().iter().find(|site| (site.file(), site.line()) == (file, line));
@@ -59,7 +59,7 @@ pub(super) fn function_at(file: &str, line: u32) -> String {
 }
 
 /// The function of an `#[invalidates]`, with as much of its module as tells it from other writes.
-pub(super) fn name_of(writer: &Invalidator) -> String {
+pub(crate) fn name_of(writer: &Invalidator) -> String {
     let (module, function) = (writer.module(), writer.function());
     let mut namesakes = submitted::invalidators();
     namesakes.retain(|other| other.function() == function && other.module() != module);
@@ -68,7 +68,7 @@ pub(super) fn name_of(writer: &Invalidator) -> String {
     format!("{}::{function}", own.unwrap_or(module).trim_start_matches(':'))
 }
 
-pub(super) fn scope_name(scope: Scope) -> &'static str {
+pub(crate) fn scope_name(scope: Scope) -> &'static str {
     match scope {
         Scope::Key => "key",
         Scope::Tag => "tag",

@@ -2,14 +2,14 @@
 
 use serde::Serialize;
 
-use super::numbers::{float, spell};
 use super::problems::ListedWarning;
 use super::warnings::{self, Facts, Warning};
-use super::{Insight, Watched};
 use crate::audit::AuditReport;
 use crate::base::time::clock::nanos;
 use crate::engine::Engine;
 use crate::functions::auditing::coverage::AuditCoverage;
+use crate::insight::numbers::{float, spell};
+use crate::insight::{Insight, Watched};
 use crate::observe::Missed;
 use crate::observe::{observe, without_secrets};
 use crate::sharing::bus_worker::Link;

@@ -1,9 +1,9 @@
 //! The measurements of caches, independent of their functions.
 
-use super::measurements::{Family, Kind, LoadTimes, Sample, distribution, family, number};
-use super::{Insight, Watched};
+use super::{Family, Kind, LoadTimes, Sample, distribution, family, number};
 use crate::engine::Engine;
 use crate::event::{CacheStats, Durations};
+use crate::insight::{Insight, Watched};
 use crate::sharing::bus_worker::Link;
 use crate::sharing::link;
 

@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::numbers::{float, rounded};
 use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
 use crate::entry::Entry;
+use crate::insight::numbers::{float, rounded};
 use crate::key::KeyRef;
 use crate::memory::store::{self, AnyStore, Displaced};
 use crate::observe::Access;
@@ -40,7 +40,7 @@ const ATTENTION: Duration = Duration::from_secs(600);
 
 /// The simulation of one cache.
 #[derive(Debug, Default)]
-pub(super) struct WhatIf(PlainMutex<Option<Simulation>>);
+pub(crate) struct WhatIf(PlainMutex<Option<Simulation>>);
 
 #[derive(Debug)]
 struct Simulation {
@@ -86,32 +86,32 @@ impl Size {
 /// The result, or how long it takes.
 #[derive(Debug, Serialize)]
 #[serde(tag = "state", rename_all = "snake_case")]
-pub(super) enum WhatIfReport {
+pub(crate) enum WhatIfReport {
     Collecting { ready_in_s: u64 },
     Ready { sampled: f64, sizes: Vec<SizeReport> },
 }
 
 #[derive(Debug, Serialize)]
-pub(super) struct SizeReport {
-    pub(super) times: f64,
+pub(crate) struct SizeReport {
+    pub(crate) times: f64,
     /// In bytes, or in entries if the cache is bounded by entries.
     #[serde(flatten)]
     capacity: Capacity,
-    pub(super) hit_ratio: f64,
+    pub(crate) hit_ratio: f64,
     misses_per_s: f64,
 }
 
 /// The capacity of a cache.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Capacity {
+pub(crate) enum Capacity {
     CapacityBytes(u64),
     CapacityEntries(u64),
 }
 
 impl Capacity {
     /// That of a cache, several times. `None` with a custom store.
-    pub(super) fn of(engine: &Engine, times: f64) -> Option<Self> {
+    pub(crate) fn of(engine: &Engine, times: f64) -> Option<Self> {
         let config = engine.config();
         #[allow(
             clippy::cast_possible_truncation,
@@ -130,7 +130,7 @@ impl Capacity {
 impl WhatIf {
     /// The result. The first call starts the simulation. `None` with a custom store, whose capacity is
     /// unknown.
-    pub(super) fn report(&self, engine: &Engine) -> Option<WhatIfReport> {
+    pub(crate) fn report(&self, engine: &Engine) -> Option<WhatIfReport> {
         Capacity::of(engine, 1.0)?;
         let mut simulation = self.0.lock();
         let simulation = simulation.get_or_insert_with(|| Simulation::start(engine));
@@ -139,7 +139,7 @@ impl WhatIf {
     }
 
     /// Simulates the accesses since the last call. Called a few times per second.
-    pub(super) fn advance(&self, engine: &Engine) {
+    pub(crate) fn advance(&self, engine: &Engine) {
         let mut simulation = self.0.lock();
         let Some(running) = simulation.as_mut() else { return };
         if running.looked_at.elapsed() > ATTENTION {
@@ -154,7 +154,7 @@ impl WhatIf {
     }
 
     /// Whether a simulation runs.
-    pub(super) fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.0.lock().is_some()
     }
 }

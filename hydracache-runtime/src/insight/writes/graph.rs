@@ -3,7 +3,6 @@
 
 use serde::Serialize;
 
-use super::Insight;
 use super::authors::name_of;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::invalidator::Invalidator;
@@ -11,6 +10,7 @@ use crate::functions::descriptors::loader::loaders;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::registry::submitted;
+use crate::insight::Insight;
 
 /// A write that invalidates or stores results of a cached function.
 #[derive(Debug, Serialize)]

@@ -4,11 +4,11 @@ use std::future::Future;
 
 use serde::Serialize;
 
-use super::Insight;
 use super::authors::{AuthorReport, scope_name};
-use super::numbers::unix_millis;
 use crate::engine::Scope;
 use crate::functions::descriptors::call_site::CallSite;
+use crate::insight::Insight;
+use crate::insight::numbers::unix_millis;
 use crate::observe::journal::{self, Happened, JournalEvent};
 
 /// One event, for a stream.

@@ -7,15 +7,15 @@ use serde::Serialize;
 use smol_str::SmolStr;
 
 use super::contents::{Largest, Share};
-use super::numbers::{float, millis, rounded, unix_millis};
 use super::own_size::OwnSizeReport;
-use super::savings::Savings;
 use super::what_if::{Capacity, WhatIfReport};
-use super::{Insight, Watched};
 use crate::base::time::clock::Tick;
 use crate::engine::RunningLoad;
 use crate::event::{CacheDiagnostics, CacheStats, MissReason};
 use crate::functions::descriptors::call_site::CallSite;
+use crate::insight::numbers::{float, millis, rounded, unix_millis};
+use crate::insight::rows::savings::Savings;
+use crate::insight::{Insight, Watched};
 use crate::observe::Missed;
 use crate::observe::observe;
 

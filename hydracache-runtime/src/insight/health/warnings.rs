@@ -8,17 +8,17 @@ use std::sync::atomic::Ordering;
 
 use serde::Serialize;
 
-use super::contents::Share;
-use super::functions::FunctionReport;
-use super::invalidated_by::InvalidatedBy;
-use super::numbers::{float, spell, unix_millis};
 use super::reach::Reach;
-use super::subject::Subject;
-use super::totals::Totals;
 use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::config::variable_of_function;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::registry::submitted::functions;
+use crate::insight::caches::contents::Share;
+use crate::insight::functions::report::FunctionReport;
+use crate::insight::numbers::{float, spell, unix_millis};
+use crate::insight::rows::subject::Subject;
+use crate::insight::rows::totals::Totals;
+use crate::insight::writes::invalidated_by::InvalidatedBy;
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;

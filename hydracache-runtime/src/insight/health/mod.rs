@@ -1,0 +1,15 @@
+//! What is wrong, and the fix.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `report.rs` | the checks of caches, buses, tiers and the cluster, and the whole report |
+//! | `problems.rs` | the lasting mistakes of `problem/`, as warnings |
+//! | `warnings.rs` | rules that find functions which waste time or do not work |
+//! | `reach.rs` | whether a frequent write ends more entries than it must |
+//! | `audit.rs` | what the audits of all caches have found |
+
+mod audit;
+mod problems;
+mod reach;
+mod report;
+mod warnings;

@@ -1,0 +1,13 @@
+//! Which writes invalidate which functions.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `graph.rs` | what the attributes say, before the first call |
+//! | `invalidated_by.rs` | which writes have ended the entries of a function, and how often |
+//! | `authors.rs` | the attribute, the call or the person behind an invalidation |
+//! | `events.rs` | invalidations and failed loads as they happen |
+
+pub(super) mod authors;
+pub(super) mod events;
+mod graph;
+pub(super) mod invalidated_by;
