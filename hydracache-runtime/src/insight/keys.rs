@@ -55,7 +55,7 @@ impl KeyNames {
         self.function(stored.split_once(':')?.0)
     }
 
-    /// A stored key as people know it.
+    /// A stored key as people know it: without the namespace of its function, if the rest is unambiguous.
     pub(crate) fn shown<'a>(&self, stored: &'a str) -> &'a str {
         let Some((namespace, key)) = stored.split_once(':') else { return stored };
         match self.by_namespace.get(namespace) {
@@ -69,14 +69,14 @@ impl KeyNames {
         let wanted = KeyTemplate(text.split(':').map(TagTemplate::exact).collect());
         // The digest of a long key hides its other segments.
         let is_shortened = head_of(text).is_some();
-        let of_function = |function: &Function| {
-            (is_shortened || function.template.meets(&wanted))
-                .then(|| format!("{}{text}", function.site.prefix()))
-        };
-        let keys = std::iter::once(text.to_owned()).chain(self.functions.iter().filter_map(of_function));
+        let fitting =
+            self.functions.iter().filter(|function| is_shortened || function.template.meets(&wanted));
+        let of_functions = fitting.map(|function| format!("{}{text}", function.site.prefix()));
+        let keys = std::iter::once(text.to_owned()).chain(of_functions);
         keys.map(|key| stored::of(&key).into_owned()).collect()
     }
 
+    /// Whether no other function can have the same keys as the one at this index.
     fn is_unique(&self, at: usize) -> bool {
         let function = &self.functions[at];
         *function.is_unique.get_or_init(|| {
@@ -93,6 +93,7 @@ impl KeyNames {
 struct KeyTemplate(Vec<TagTemplate>);
 
 impl KeyTemplate {
+    /// Splits a template at each `:` outside braces. One inside them belongs to a placeholder.
     fn new(written: &str) -> Self {
         let mut depth = 0;
         let segments = written.split(|c| {

@@ -24,12 +24,13 @@ pub(crate) fn spell(nanos: f64) -> String {
         [(3_600e9, "h"), (60e9, "min"), (1e9, "s"), (1e6, "ms"), (1e3, "µs"), (1.0, "ns")];
     let (size, unit) = UNITS.into_iter().find(|(size, _)| nanos >= *size).unwrap_or((1.0, "ns"));
     let value = nanos / size;
-    // One decimal below ten, if it says anything.
-    let decimals = usize::from(value < 9.95 && (value - value.round()).abs() >= 0.05);
+    // A value below ten gets one decimal, unless that would be `.0`.
+    let has_decimal = value < 9.95 && (value - value.round()).abs() >= 0.05;
+    let decimals = usize::from(has_decimal);
     format!("{value:.decimals$} {unit}")
 }
 
-/// The number with four digits, so that reports stay small.
+/// The number with four significant digits, so that reports stay small. 0 if it is not finite.
 pub(crate) fn rounded(number: f64) -> f64 {
     if number == 0.0 || !number.is_finite() {
         return 0.0;

@@ -11,11 +11,12 @@ use crate::base::sync::Arc;
 /// How often the thread looks for work.
 const USUAL: Duration = Duration::from_millis(500);
 
-/// The same while a simulation reads accesses, of which only the latest are kept.
+/// How often it looks while a simulation or a comparison runs. Their records have little room.
 const BUSY: Duration = Duration::from_millis(20);
 
 /// Starts the thread.
 pub(super) fn start(insight: &Arc<Insight>) {
+    // With a strong reference, the thread would keep the reports and their caches alive for ever.
     let watched = Arc::downgrade(insight);
     let thread = thread::Builder::new().name("hydracache-insight".into()).spawn(move || run(&watched));
     if let Err(error) = thread {
@@ -29,8 +30,9 @@ fn run(watched: &Weak<Insight>) {
         thread::park_timeout(pause);
         let Some(insight) = watched.upgrade() else { return };
         // Comparing values runs user code, which may panic.
-        if catch_unwind(AssertUnwindSafe(|| pause = insight.advance())).is_err() {
-            tracing::error!("a panic while the values of a cache were compared");
+        match catch_unwind(AssertUnwindSafe(|| insight.advance())) {
+            Ok(next_pause) => pause = next_pause,
+            Err(_) => tracing::error!("a panic while the values of a cache were compared"),
         }
     }
 }

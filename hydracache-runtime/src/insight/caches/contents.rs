@@ -24,7 +24,8 @@ const MEASURING: Duration = Duration::from_millis(10);
 /// The result is used again for at least this long.
 const MIN_AGE: Duration = Duration::from_secs(1);
 
-/// It is also used again for this many times as long as it took, so that looking costs at most 2 % of a core.
+/// The result is also used again for this many times as long as it took, so that looking costs at most 2 % of
+/// a core.
 const COST: u32 = 50;
 
 /// What a cache contains.
@@ -44,6 +45,7 @@ pub(crate) struct Contents {
 pub(crate) struct Share {
     pub(crate) entries: u64,
     pub(crate) bytes: u64,
+    /// How many of the entries were measured before the time for that ran out.
     measured: u64,
     /// The times between two uses of a key.
     pub(crate) gaps: Histogram,
@@ -75,7 +77,9 @@ impl KnownContents {
         // Held while the entries are visited, so that simultaneous requests share the work.
         let mut known = self.0.lock();
         let began = Instant::now();
-        if let Some(known) = known.as_ref().filter(|known| began < known.until) {
+        if let Some(known) = &*known
+            && began < known.until
+        {
             return Arc::clone(&known.contents);
         }
         let contents = Arc::new(Contents::of(engine, MEASURING));
@@ -87,16 +91,20 @@ impl KnownContents {
 }
 
 impl Contents {
+    /// Visits every entry. Sizes are measured only for the time `measuring`, and estimated after that.
     fn of(engine: &Engine, measuring: Duration) -> Self {
-        let (began, now) = (Instant::now(), engine.now());
-        let (mut contents, mut census) = (Self::default(), Census::default());
+        let began = Instant::now();
+        let now = engine.now();
+        let mut contents = Self::default();
+        let mut census = Census::default();
         engine.visit(|key, entry, state| {
             census.add(entry, state);
-            // The sweeper removes it within a moment.
+            // The sweeper removes a dead entry within a moment.
             if state == EntryState::Dead {
                 return;
             }
             let namespace = entry.tags.namespace_name();
+            // `entry` would need an owned name for each entry of the cache.
             if !contents.by_namespace.contains_key(namespace) {
                 contents.by_namespace.insert(namespace.into(), Share::default());
             }
@@ -111,6 +119,8 @@ impl Contents {
             if share.examples.len() < EXAMPLES {
                 share.examples.push(key.to_owned());
             }
+            // The first entry of a namespace is measured even after the time is over, so that each has a
+            // mean.
             if share.measured > 0 && began.elapsed() > measuring {
                 return;
             }
@@ -120,6 +130,7 @@ impl Contents {
             contents.record_size(bytes, || Largest { key: key.to_owned(), bytes, age, entry: facts });
         });
         contents.counts = census.counts();
+        // The entries that were not measured count as the mean of their namespace.
         for share in contents.by_namespace.values_mut() {
             let mean = float(share.bytes) / float(share.measured.max(1));
             #[allow(
@@ -136,10 +147,10 @@ impl Contents {
 
     /// Adds an entry to the largest ones if it belongs there.
     fn record_size(&mut self, bytes: u64, entry: impl FnOnce() -> Largest) {
-        let smaller = self.largest.partition_point(|known| known.bytes >= bytes);
-        if smaller < LARGEST {
+        let rank = self.largest.partition_point(|known| known.bytes >= bytes);
+        if rank < LARGEST {
             self.largest.truncate(LARGEST - 1);
-            self.largest.insert(smaller, entry());
+            self.largest.insert(rank, entry());
         }
     }
 }

@@ -93,11 +93,15 @@ impl Insight {
     /// The nodes of the cluster. `None` if no cache belongs to one.
     pub fn cluster(&self) -> Option<ClusterReport> {
         let session = self.session()?;
-        let (own, nodes) = (session.diagnostics()?, session.membership().nodes());
-        let (log, missing) = (session.log_status(), session.missing_nodes());
+        let own = session.diagnostics()?;
+        let nodes = session.membership().nodes();
+        let log = session.log_status();
+        let missing = session.missing_nodes();
         let weights: u64 = nodes.owners().map(|owner| u64::from(owner.weight())).sum();
         let members = nodes.all().map(|node| {
             let is_member = node.role() == ClusterRole::Member;
+            let own_weight = if is_member && node.is_ready() { node.weight().into() } else { 0 };
+            // A node knows only its own lease.
             let lease = match &log {
                 Some(log) if node.node_id() == own.node_id => Some(log.lease),
                 _ => None,
@@ -112,7 +116,7 @@ impl Insight {
                     _ if node.is_ready() => "serving",
                     _ => "joining",
                 },
-                owns: ratio(if is_member && node.is_ready() { node.weight().into() } else { 0 }, weights),
+                owns: ratio(own_weight, weights),
                 functions: node.loaders().len(),
                 lease_ms: lease.map(whole_millis),
             }

@@ -1,5 +1,6 @@
 //! Explains one key: whether it is in the cache, since when and until when, or why not.
 
+use std::cmp::Reverse;
 use std::time::SystemTime;
 
 use serde::Serialize;
@@ -91,14 +92,17 @@ struct Calendar {
 }
 
 impl Calendar {
+    /// A time of the cache, past or future, in milliseconds since 1970.
     fn unix(self, at: Tick) -> u64 {
-        let (now, elapsed) = (unix_millis(self.now), whole_millis(self.tick.since(at)));
-        (now + whole_millis(at.since(self.tick))).saturating_sub(elapsed)
+        // `since` is zero for a later time, so at most one of the two counts.
+        let ahead = whole_millis(at.since(self.tick));
+        let ago = whole_millis(self.tick.since(at));
+        (unix_millis(self.now) + ahead).saturating_sub(ago)
     }
 
     /// `None` for a time that never comes.
     fn unix_or_never(self, at: Tick) -> Option<u64> {
-        (at != Tick::NEVER).then(|| self.unix(at))
+        if at == Tick::NEVER { None } else { Some(self.unix(at)) }
     }
 }
 
@@ -115,6 +119,55 @@ struct FoundEntry {
     bytes: Option<u64>,
 }
 
+impl Found {
+    /// How much is known about the key. A higher number means more.
+    fn rank(&self) -> u8 {
+        match self.state {
+            State::Fresh => 5,
+            State::Stale => 4,
+            State::Loading => 3,
+            State::Missing if self.entry.is_some() => 2,
+            State::Missing if self.reason.is_some() => 1,
+            State::Missing => 0,
+        }
+    }
+}
+
+impl FoundEntry {
+    /// When the entry has ended, in milliseconds since 1970. `None` if it is still in the store and valid.
+    fn removed_at(&self, reason: Option<MissReason>, tags: &[TagReport], calendar: Calendar) -> Option<u64> {
+        let left_the_store = self.removed.map(|at| calendar.unix(at));
+        if reason != Some(MissReason::Invalidated) {
+            return left_the_store;
+        }
+        // The sweeper removes an entry some time after its tag was invalidated, but the invalidation is the
+        // cause.
+        let stored_at = calendar.unix(self.facts.created);
+        let by_tag = tags.iter().filter_map(|tag| tag.invalidated_at).filter(|at| *at >= stored_at).max();
+        let now = calendar.unix(calendar.tick);
+        Some(by_tag.or(left_the_store).unwrap_or(now))
+    }
+
+    /// `stale_window`: how long the entry can be served after its expiry, in nanoseconds.
+    fn report(&self, removed_at: Option<u64>, stale_window: u64, calendar: Calendar) -> EntryReport {
+        let facts = &self.facts;
+        EntryReport {
+            stored_at: calendar.unix(facts.created),
+            removed_at,
+            fresh_until: calendar.unix_or_never(facts.fresh_until),
+            usable_until: calendar.unix_or_never(facts.fresh_until.plus(stale_window)),
+            provisional_until: calendar.unix_or_never(facts.provisional_until),
+            weight_bytes: self.bytes,
+            hits: facts.hits,
+            source: match facts.stored_by {
+                StoredBy::Put => "put",
+                StoredBy::Load => "load",
+                StoredBy::Refresh => "refresh",
+            },
+        }
+    }
+}
+
 impl Insight {
     /// Explains a key of a cache. The text can be the stored key, or a key as an attribute spells it. `None`
     /// if there is no cache with this name.
@@ -123,25 +176,21 @@ impl Insight {
         let engine = &known.cache.engine;
         let mut candidates = self.keys.meant(text);
         let loads = engine.running_loads();
-        let found = |stored: &String| find(engine, engine.key(stored), &loads);
-        // Of several functions with such a key, the one that knows most about it.
-        let best = candidates.iter().map(found).enumerate().max_by_key(|(at, found)| {
-            let rank = match found.state {
-                State::Fresh => 5,
-                State::Stale => 4,
-                State::Loading => 3,
-                State::Missing if found.entry.is_some() => 2,
-                State::Missing => i32::from(found.reason.is_some()),
-            };
-            (rank, usize::MAX - at)
-        });
-        let (at, found) = best?;
+        let all_found = candidates.iter().map(|stored| find(engine, engine.key(stored), &loads));
+        // Several functions may have such a key. The best known one is explained, and of equals the first.
+        let (at, found) = all_found.enumerate().max_by_key(|(at, found)| (found.rank(), Reverse(*at)))?;
         Some(self.explanation(known, candidates.swap_remove(at), found))
     }
 
+    /// Why the last value of a key has ended, if that was through a dependency or because it was provisional.
     fn cause(&self, engine: &Engine, key: KeyRef<'_>) -> Option<String> {
-        let lagged = || has_lagged(engine, key).then(|| "the source may have lagged".to_owned());
-        broken_dependency(engine, key).map(|name| self.because(&name)).or_else(lagged)
+        if let Some(dependency) = broken_dependency(engine, key) {
+            Some(self.because(&dependency))
+        } else if has_lagged(engine, key) {
+            Some("the source may have lagged".to_owned())
+        } else {
+            None
+        }
     }
 
     fn explanation(&self, known: &Watched, stored_key: String, found: Found) -> Explanation {
@@ -151,56 +200,28 @@ impl Insight {
         let stale_window = site.map_or(0, |site| site.load_policy().keep());
         let journal: Vec<_> =
             journal::after(0).into_iter().filter(|event| event.cache == engine.id()).collect();
-        let tags: Vec<_> = found
-            .entry
-            .iter()
-            .flat_map(|entry| entry.facts.tags.given_names().chain(tag_of_new_row(&journal, &entry.facts)))
-            .map(|tag| {
-                let event =
-                    latest(&journal, |scope, target| scope == Scope::Tag && forms::are_same(target, tag));
-                TagReport {
-                    tag: tag.to_owned(),
-                    invalidated_at: event.map(|event| calendar.unix(event.tick)),
-                    by: event.and_then(author),
-                }
-            })
-            .collect();
-        let entry = found.entry.map(|FoundEntry { facts: entry, removed, bytes: weight_bytes }| {
-            let stored_at = calendar.unix(entry.created);
-            // The sweeper removes an entry some time after its tag was invalidated, but the invalidation is
-            // the cause.
-            let by_tag = tags.iter().filter_map(|tag| tag.invalidated_at).filter(|at| *at >= stored_at).max();
-            let removed_at = match found.reason {
-                Some(MissReason::Invalidated) => {
-                    by_tag.or(removed.map(|at| calendar.unix(at))).or(Some(calendar.unix(calendar.tick)))
-                }
-                _ => removed.map(|at| calendar.unix(at)),
-            };
-            EntryReport {
-                stored_at,
-                removed_at,
-                fresh_until: calendar.unix_or_never(entry.fresh_until),
-                usable_until: calendar.unix_or_never(entry.fresh_until.plus(stale_window)),
-                provisional_until: calendar.unix_or_never(entry.provisional_until),
-                weight_bytes,
-                hits: entry.hits,
-                source: match entry.stored_by {
-                    StoredBy::Put => "put",
-                    StoredBy::Load => "load",
-                    StoredBy::Refresh => "refresh",
-                },
-            }
-        });
-        let is_by_tag = entry.as_ref().is_some_and(|entry| {
-            tags.iter().any(|tag| tag.invalidated_at.is_some() && tag.invalidated_at == entry.removed_at)
-        });
-        let removal = latest(&journal, |scope, target| match scope {
-            Scope::Key => without_zones(target) == without_zones(&stored_key),
-            Scope::Namespace | Scope::Prefix => covers(target, &stored_key),
-            Scope::Everything => true,
-            Scope::Tag => false,
-        });
+        let tags = match &found.entry {
+            Some(entry) => tag_reports(&journal, &entry.facts, calendar),
+            None => Vec::new(),
+        };
+        let removed_at =
+            found.entry.as_ref().and_then(|entry| entry.removed_at(found.reason, &tags, calendar));
+        let entry = found.entry.map(|entry| entry.report(removed_at, stale_window, calendar));
+        // The report of a tag names who has invalidated it. Any other author is looked up by the key.
+        let is_by_tag = removed_at.is_some() && tags.iter().any(|tag| tag.invalidated_at == removed_at);
+        let removed_by = if found.reason == Some(MissReason::Invalidated) && !is_by_tag {
+            latest_of_key(&journal, &stored_key).and_then(author)
+        } else {
+            None
+        };
         let miss = observe(engine).misses.latest(|miss| miss.key.as_str() == stored_key).into_iter().next();
+        let last_lookup = match miss {
+            // Only misses are recorded. A fresh entry may have had hits since its latest one.
+            Some(miss) if found.state != State::Fresh => {
+                Some(Lookup { at: calendar.unix(miss.at), result: "miss", reason: miss.reason })
+            }
+            _ => None,
+        };
         Explanation {
             key: self.keys.shown(&stored_key).to_owned(),
             now: unix_millis(calendar.now),
@@ -213,14 +234,8 @@ impl Insight {
             }),
             state: found.state,
             reason: found.reason,
-            last_lookup: miss.filter(|_| found.state != State::Fresh).map(|miss| Lookup {
-                at: calendar.unix(miss.at),
-                result: "miss",
-                reason: miss.reason,
-            }),
-            removed_by: removal
-                .filter(|_| found.reason == Some(MissReason::Invalidated) && !is_by_tag)
-                .and_then(author),
+            last_lookup,
+            removed_by,
             entry,
             tags,
             stored_key,
@@ -228,18 +243,46 @@ impl Insight {
     }
 }
 
-/// The latest invalidation that fits.
-/// The tag that has ended a list or a `None` which did not have it.
+/// The tags of an entry, each with its latest invalidation.
+fn tag_reports(journal: &[Arc<JournalEvent>], entry: &EntryFacts, calendar: Calendar) -> Vec<TagReport> {
+    let mut reports = Vec::new();
+    for tag in entry.tags.given_names().chain(tag_of_new_row(journal, entry)) {
+        let event = latest(journal, |scope, target| scope == Scope::Tag && forms::are_same(target, tag));
+        reports.push(TagReport {
+            tag: tag.to_owned(),
+            invalidated_at: event.map(|event| calendar.unix(event.tick)),
+            by: event.and_then(author),
+        });
+    }
+    reports
+}
+
+/// The tag that has ended a list or a `None` which did not have it. The tag of a new row implies other tags,
+/// and those reach each result that the row could enter.
 fn tag_of_new_row<'a>(journal: &'a [Arc<JournalEvent>], entry: &EntryFacts) -> Option<&'a str> {
     let has = |tag: &str| entry.tags.names().any(|own| own == tag);
-    journal.iter().filter(|event| event.tick >= entry.created).find_map(|event| match &event.what {
-        Happened::Invalidated { scope: Scope::Tag, target, .. } => {
-            (!has(target) && implied::by(target).into_iter().any(has)).then_some(&**target)
+    for event in journal.iter().filter(|event| event.tick >= entry.created) {
+        if let Happened::Invalidated { scope: Scope::Tag, target, .. } = &event.what
+            && !has(target)
+            && implied::by(target).into_iter().any(has)
+        {
+            return Some(target);
         }
-        _ => None,
+    }
+    None
+}
+
+/// The latest invalidation that has reached a key in another way than through a tag.
+fn latest_of_key<'a>(journal: &'a [Arc<JournalEvent>], stored_key: &str) -> Option<&'a JournalEvent> {
+    latest(journal, |scope, target| match scope {
+        Scope::Key => without_zones(target) == without_zones(stored_key),
+        Scope::Namespace | Scope::Prefix => covers(target, stored_key),
+        Scope::Everything => true,
+        Scope::Tag => false,
     })
 }
 
+/// The latest invalidation whose scope and target fit.
 fn latest(journal: &[Arc<JournalEvent>], fits: impl Fn(Scope, &str) -> bool) -> Option<&JournalEvent> {
     let mut latest_first = journal.iter().rev().map(|event| &**event);
     latest_first.find(|event| match &event.what {
@@ -257,9 +300,9 @@ fn author(event: &JournalEvent) -> Option<AuthorReport> {
 
 /// Looks for a key in the store, among the running loads, and in the records.
 fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
-    let (now, recorder) = (engine.now(), observe(engine));
-    let stored = engine.memory.peek(key);
-    let stored = stored.filter(|entry| !entry.stored.is_failure());
+    let now = engine.now();
+    let recorder = observe(engine);
+    let stored = engine.memory.peek(key).filter(|entry| !entry.stored.is_failure());
     let state = stored.as_ref().map(|entry| engine.state_of(entry, now));
     let facts = stored.as_ref().map(|entry| FoundEntry {
         facts: entry.facts(),
@@ -273,17 +316,20 @@ fn find(engine: &Engine, key: KeyRef<'_>, loads: &[RunningLoad]) -> Found {
         }
         _ => {}
     }
+    // The key has no usable value. An entry that is still in the store says most, and then the records.
     let dead = stored.as_ref().and_then(|entry| why_unusable(engine, entry, now));
     let removed = recorder.removed.latest(|removed| removed.key.as_ref() == key).into_iter().next();
-    let reason = recorder.absences.get(key.hash()).map(|absence| absence.reason);
-    let is_loading = loads.iter().any(|load| load.key.as_ref() == key);
-    Found {
-        state: if is_loading { State::Loading } else { State::Missing },
-        reason: dead.or(reason).or(removed.as_ref().map(|removed| removed.reason)),
-        entry: facts.or_else(|| {
-            let removed = removed?;
+    let absent = recorder.absences.get(key.hash()).map(|absence| absence.reason);
+    let reason = dead.or(absent).or(removed.as_ref().map(|removed| removed.reason));
+    let entry = match (facts, removed) {
+        (Some(in_store), _) => Some(in_store),
+        (None, Some(removed)) => {
+            // The value is gone, so its size is known only if its weight was in bytes.
             let bytes = engine.is_in_bytes(key.as_key()).then_some(u64::from(removed.entry.weight));
             Some(FoundEntry { facts: removed.entry, removed: Some(removed.at), bytes })
-        }),
-    }
+        }
+        (None, None) => None,
+    };
+    let is_loading = loads.iter().any(|load| load.key.as_ref() == key);
+    Found { state: if is_loading { State::Loading } else { State::Missing }, reason, entry }
 }

@@ -111,8 +111,10 @@ impl Insight {
         let contents = known.contents.of(engine);
         let diagnostics = engine.diagnostics_with(contents.counts);
         let recorder = observe(engine);
-        let (now, unix_now) = (engine.now(), SystemTime::now());
+        let now = engine.now();
+        let unix_now = SystemTime::now();
         let mut loads = engine.running_loads();
+        // The loads that have run for the longest time are listed.
         loads.sort_by_key(|load| load.since);
         loads.truncate(RUNNING);
         Some(CacheReport {
@@ -133,35 +135,37 @@ impl Insight {
         })
     }
 
-    /// The memory of each function, and of everything else.
+    /// The memory of each function, and of everything else. The largest comes first.
     fn memory(&self, known: &Watched, shares: &HashMap<SmolStr, Share>) -> Vec<MemoryReport> {
-        let mut all: Vec<_> = shares
-            .iter()
-            .map(|(namespace, share)| {
-                let site = self.keys.function(namespace);
-                let name = match site {
-                    Some(site) => site.name().to_owned(),
-                    None if namespace.is_empty() => format!("direct calls of {}", known.name),
-                    None => namespace.to_string(),
-                };
-                let subject = self.position(&name);
-                let saved_ms = subject.map_or(0.0, |subject| {
-                    let (window, totals) = self.window(subject);
-                    Savings::of(&self.subjects[subject], &window.totals, &totals).saved_ms
-                });
-                MemoryReport {
-                    name,
-                    entries: share.entries,
-                    weight_bytes: share.bytes,
-                    saved_ms,
-                    own_size: OwnSizeReport::of(&known.cache.engine, namespace),
-                }
-            })
-            .collect();
+        let mut all: Vec<_> =
+            shares.iter().map(|(namespace, share)| self.memory_report(known, namespace, share)).collect();
         all.sort_by(|one, other| {
             other.weight_bytes.cmp(&one.weight_bytes).then_with(|| one.name.cmp(&other.name))
         });
         all
+    }
+
+    fn memory_report(&self, known: &Watched, namespace: &str, share: &Share) -> MemoryReport {
+        let name = match self.keys.function(namespace) {
+            Some(site) => site.name().to_owned(),
+            None if namespace.is_empty() => format!("direct calls of {}", known.name),
+            None => namespace.to_owned(),
+        };
+        let saved_ms = match self.position(&name) {
+            Some(subject) => {
+                let (window, totals) = self.window(subject);
+                Savings::of(&self.subjects[subject], &window.totals, &totals).saved_ms
+            }
+            // A typed view has no row in the list of functions.
+            None => 0.0,
+        };
+        MemoryReport {
+            name,
+            entries: share.entries,
+            weight_bytes: share.bytes,
+            saved_ms,
+            own_size: OwnSizeReport::of(&known.cache.engine, namespace),
+        }
     }
 
     fn entry_report(&self, Largest { key, bytes, age, entry }: &Largest) -> EntryReport {

@@ -47,8 +47,11 @@ struct Simulation {
     /// The share of keys that is simulated.
     share: f64,
     sizes: [Size; 4],
+    /// A moving mean. It stands in for the weight of a miss, which has no entry yet.
     mean_weight: f64,
+    /// The accesses that were simulated.
     accesses: u64,
+    /// The sampled accesses that were overwritten before the simulation could read them.
     lost: u64,
     /// The number of reads of the real cache when counting began.
     reads_before: u64,
@@ -72,9 +75,11 @@ impl Size {
         Self { store: AnyStore::new(engine.config().eviction, capacity), hits: 0 }
     }
 
+    /// Counts a hit, or stores the key as a load would.
     fn access(&mut self, key: u64, weight: u32) {
         // The hashes of the sample all begin with zeros, and stores use their highest bits.
-        let (store, key) = (self.store.as_dyn(), KeyRef::new(xxh3_64(&key.to_le_bytes()), ""));
+        let key = KeyRef::new(xxh3_64(&key.to_le_bytes()), "");
+        let store = self.store.as_dyn();
         if store.get(key).is_some() {
             self.hits += 1;
         } else {
@@ -110,7 +115,7 @@ pub(crate) enum Capacity {
 }
 
 impl Capacity {
-    /// That of a cache, several times. `None` with a custom store.
+    /// The capacity of a cache, multiplied by `times`. `None` with a custom store.
     pub(crate) fn of(engine: &Engine, times: f64) -> Option<Self> {
         let config = engine.config();
         #[allow(
@@ -162,6 +167,7 @@ impl WhatIf {
 impl Simulation {
     fn start(engine: &Engine) -> Self {
         let entries = float(usual_entries(engine).max(1));
+        // The smallest simulated cache has half the capacity, and must still hold `FEWEST_ENTRIES`.
         let share = (2.0 * FEWEST_ENTRIES / entries).min(1.0);
         let capacity = float(engine.config().capacity);
         let size = |times: f64| {
@@ -187,10 +193,12 @@ impl Simulation {
         let threshold = threshold(share);
         // Begins with the entries that are there, so that the caches fill sooner.
         engine.visit(|key, entry, _| {
+            // The engine samples by the upper half of the hash, and an `Access` has its upper 48 bits.
             if key.hash() >> 32 < u64::from(threshold) {
                 simulation.access(Access { key: key.hash() >> 16, weight: Some(entry.weight()) });
             }
         });
+        // An earlier simulation may have left accesses unread.
         observe(engine).accesses().skip();
         engine.sample_below(threshold);
         simulation
@@ -210,8 +218,10 @@ impl Simulation {
         self.sizes.iter_mut().for_each(|size| size.access(key, weight));
     }
 
+    /// Ends the warm-up. The simulated caches keep their entries, and their counts begin at zero.
     fn count_from_now(&mut self, engine: &Engine) {
-        (self.accesses, self.lost) = (0, 0);
+        self.accesses = 0;
+        self.lost = 0;
         self.sizes.iter_mut().for_each(|size| size.hits = 0);
         self.reads_before = engine.stats().requests();
         self.counting_since = Some(Instant::now());
@@ -224,19 +234,18 @@ impl Simulation {
             return WhatIfReport::Collecting { ready_in_s: left.as_secs().max(1) };
         }
         let reads = engine.stats().requests().saturating_sub(self.reads_before);
-        let size = |(size, times): (&Size, f64)| {
+        let mut sizes = Vec::new();
+        for (size, times) in self.sizes.iter().zip(TIMES) {
+            let Some(capacity) = Capacity::of(engine, times) else { continue };
             let hit_ratio = self.hit_ratio(size, reads);
-            Some(SizeReport {
+            sizes.push(SizeReport {
                 times,
-                capacity: Capacity::of(engine, times)?,
+                capacity,
                 hit_ratio: rounded(hit_ratio),
                 misses_per_s: rounded((1.0 - hit_ratio) * float(reads) / counted.as_secs_f64()),
-            })
-        };
-        WhatIfReport::Ready {
-            sampled: rounded(self.share),
-            sizes: self.sizes.iter().zip(TIMES).filter_map(size).collect(),
+            });
         }
+        WhatIfReport::Ready { sampled: rounded(self.share), sizes }
     }
 
     /// The hit ratio of a simulated size, if the real cache had this many reads meanwhile.
@@ -252,6 +261,7 @@ impl Simulation {
     }
 }
 
+/// The number below which this share of all 32-bit hashes lies.
 fn threshold(share: f64) -> u32 {
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a share is between 0 and 1")]
     let threshold = (share * f64::from(u32::MAX)) as u32;

@@ -55,12 +55,20 @@ impl Insight {
     }
 }
 
+/// The first segments of the keys that the loaders of a row were seen to read.
 fn reads(subject: &Subject) -> impl Iterator<Item = &str> {
     subject.counters().and_then(|counters| counters.profile()).into_iter().flat_map(|profile| profile.reads())
 }
 
-/// The segments of a key that its template does not fix.
+/// The segments of a key that its template does not fix: `42` for `user:42` and the template `user:{id}`.
 fn arguments(site: &CallSite, key: &str) -> String {
     let mut template = site.key_template().split(':');
-    key.split(':').filter(|segment| template.next() != Some(segment)).collect::<Vec<_>>().join(", ")
+    let mut arguments = Vec::new();
+    for segment in key.split(':') {
+        let written = template.next();
+        if written != Some(segment) {
+            arguments.push(segment);
+        }
+    }
+    arguments.join(", ")
 }

@@ -47,15 +47,20 @@ pub(crate) struct ReloadReport {
     gap_p50_ms: f64,
 }
 
+impl Comparison {
+    /// Asks the cache to record the entries that it stores from now on.
+    fn start(engine: &Engine) -> Self {
+        observe(engine).reloads.want(true);
+        Self { values: HashMap::new(), by_namespace: HashMap::new(), looked_at: Instant::now() }
+    }
+}
+
 impl ReloadCheck {
     /// The result for a namespace. The first call starts the comparison. `gap` is the median time between two
     /// uses of a key, in nanoseconds.
     pub(crate) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
         let mut comparison = self.0.lock();
-        let comparison = comparison.get_or_insert_with(|| {
-            observe(engine).reloads.want(true);
-            Comparison { values: HashMap::new(), by_namespace: HashMap::new(), looked_at: Instant::now() }
-        });
+        let comparison = comparison.get_or_insert_with(|| Comparison::start(engine));
         comparison.looked_at = Instant::now();
         let Compared { sampled, unchanged } =
             comparison.by_namespace.get(namespace).copied().unwrap_or_default();
@@ -77,7 +82,9 @@ impl ReloadCheck {
             if running.values.len() == KNOWN {
                 running.values.clear();
             }
-            if let Some(before) = running.values.insert(key.as_ref().hash(), value) {
+            let before = running.values.insert(key.as_ref().hash(), value);
+            // The first value of a key is no reload.
+            if let Some(before) = before {
                 let compared = running.by_namespace.entry(entry.tags.namespace_name().into()).or_default();
                 compared.sampled += 1;
                 compared.unchanged += u64::from(before == value);

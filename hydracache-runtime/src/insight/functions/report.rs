@@ -172,6 +172,7 @@ impl Insight {
     pub fn functions(&self) -> FunctionsReport {
         let reports: Vec<_> = (0..self.subjects.len()).filter_map(|at| self.row(at)).collect();
         let window = Window::sum(reports.iter().map(|(report, _)| &report.window));
+        // Without any report, the window of any row gives the length and the steps.
         let window = window.unwrap_or_else(|| self.window(0).0);
         let since_start = reports.iter().fold(Totals::default(), |sum, (_, totals)| sum.plus(totals));
         let savings: Vec<_> = reports.iter().map(|(report, _)| report.savings).collect();
@@ -237,14 +238,20 @@ impl Insight {
         let times = self.load_times(at);
         let percentile = |share| millis(times.percentile(share).unwrap_or(0.0));
         let mean = recent_mean_load(&window.totals, &since_start);
+        // Just after the start the window has no length, and the rates are divided by it.
         let seconds = window.length.as_secs_f64().max(0.2);
         let missed =
             MissReason::ALL.into_iter().map(|reason| (reason.name(), window.totals.missed_because(reason)));
-        let (declared, primary_loads) = (self.declared(subject), window.totals.primary_loads);
-        let Totals { bulk_queries, bulk_keys, .. } = window.totals;
+        let declared = self.declared(subject);
+        let Totals { bulk_queries, bulk_keys, primary_loads, .. } = window.totals;
+        let has_lag = declared.lag_ms.is_some();
         let report = FunctionReport {
-            keys_per_query: (bulk_queries > 0).then(|| rounded(float(bulk_keys) / float(bulk_queries))),
-            primary_loads: (declared.lag_ms.is_some() || primary_loads > 0).then_some(primary_loads),
+            keys_per_query: if bulk_queries > 0 {
+                Some(rounded(float(bulk_keys) / float(bulk_queries)))
+            } else {
+                None
+            },
+            primary_loads: if has_lag || primary_loads > 0 { Some(primary_loads) } else { None },
             name: subject.name().to_owned(),
             declared,
             counts: Counts::new(&window.totals),
@@ -275,25 +282,19 @@ impl Insight {
                 ..Declared::default()
             };
         };
-        let configured = subject.state().and_then(|state| state.configured_ttl());
-        let of_cache = || {
-            let cache = subject.cache.as_deref().and_then(|name| self.cache(name))?;
-            cache.cache.engine.config().default_ttl
-        };
-        let ttl: Option<Duration> = configured.or_else(|| site.ttl().map_or_else(of_cache, read_duration));
+        let ttl = self.ttl(subject, site);
+        let configured_lag = subject.state().and_then(|state| state.configured_lag());
+        let lag = configured_lag.or_else(|| site.lag());
         Declared {
             cache: subject.cache.clone(),
             key: Some(site.key_template()),
             tags: match site.tag_templates() {
+                // The registry shows a closure in braces.
                 [one] if one.starts_with("{|") => Tags::Computed(one[1..one.len() - 1].to_owned()),
                 tags => Tags::Written(tags),
             },
             ttl_ms: ttl.map(whole_millis),
-            lag_ms: subject
-                .state()
-                .and_then(|state| state.configured_lag())
-                .or_else(|| site.lag())
-                .map(whole_millis),
+            lag_ms: lag.map(whole_millis),
             file: Some(site.file()),
             line: Some(site.line()),
             query: false,
@@ -301,6 +302,18 @@ impl Insight {
                 .iter()
                 .any(|loader| (loader.name(), loader.version()) == (site.name(), site.version())),
         }
+    }
+
+    /// The time to live of a function. The configuration overrides the attribute, and that the cache.
+    fn ttl(&self, subject: &Subject, site: &'static CallSite) -> Option<Duration> {
+        if let Some(configured) = subject.state().and_then(|state| state.configured_ttl()) {
+            return Some(configured);
+        }
+        if let Some(written) = site.ttl() {
+            return read_duration(written);
+        }
+        let known = self.cache(subject.cache.as_deref()?)?;
+        known.cache.engine.config().default_ttl
     }
 
     fn mark_reports(&self) -> Vec<MarkReport> {
@@ -320,10 +333,11 @@ fn options(site: &'static CallSite) -> BTreeMap<&'static str, &'static str> {
     site.settings().iter().copied().chain(memory_only).collect()
 }
 
+/// The hit ratios of a window, merged into at most `RATIOS` points. A point without calls is `None`.
 fn ratios(window: &Window) -> Vec<Option<f64>> {
     let merged = window.steps.chunks(window.steps.len().div_ceil(RATIOS));
     let sums = merged.map(|steps| steps.iter().fold(Totals::default(), |sum, (_, step)| sum.plus(step)));
-    sums.map(|sum| (sum.calls > 0).then(|| ratio(sum.hits, sum.calls))).collect()
+    sums.map(|sum| if sum.calls > 0 { Some(ratio(sum.hits, sum.calls)) } else { None }).collect()
 }
 
 impl Counts {
@@ -340,15 +354,15 @@ impl Counts {
 
 impl Series {
     fn new(window: &Window) -> Self {
-        let rates = |count: fn(&Totals) -> u64| {
-            let rate =
-                |(length, step): &(Duration, Totals)| rounded(float(count(step)) / length.as_secs_f64());
-            window.steps.iter().map(rate).collect()
-        };
         Self {
             step_s: window.step.as_secs(),
-            calls: rates(|step| step.calls),
-            loads: rates(|step| step.loads),
+            calls: rates(window, |step| step.calls),
+            loads: rates(window, |step| step.loads),
         }
     }
+}
+
+/// One count for each step of a window, per second.
+fn rates(window: &Window, count: fn(&Totals) -> u64) -> Vec<f64> {
+    window.steps.iter().map(|(length, step)| rounded(float(count(step)) / length.as_secs_f64())).collect()
 }

@@ -20,7 +20,7 @@ pub(super) struct ListedWarning {
 }
 
 impl ListedWarning {
-    /// Old values come first, and then calls that fail.
+    /// The key by which warnings are sorted: old values come first, and then calls that fail.
     pub(super) fn rank(&self) -> (bool, bool) {
         (!self.old_values, self.warning.severity != Severity::Error)
     }
@@ -46,7 +46,8 @@ impl Insight {
                 });
             }
         }
-        // A function with `entries` is no subject.
+        // A function that uses the `entries` of another has no row, so the loop above has missed its
+        // problems.
         for (site, state) in self.runtime.iter().flat_map(Runtime::functions) {
             if site.shares_entries()
                 && let Some(counters) = state.known_counters()
@@ -58,6 +59,7 @@ impl Insight {
     }
 }
 
+/// A problem as a warning about the function or cache with this name.
 fn listed(problem: &Problem, name: &str, lost_ms: f64) -> ListedWarning {
     let old_values = problem.harm() == Harm::OldValues;
     let warning = Warning {
@@ -72,6 +74,7 @@ fn listed(problem: &Problem, name: &str, lost_ms: f64) -> ListedWarning {
     ListedWarning { warning, old_values }
 }
 
+/// The text with a capital first letter, and without secrets.
 fn sentence(text: &str) -> String {
     let mut shown = without_secrets(text);
     if let Some(first) = shown.get_mut(..1) {

@@ -22,6 +22,7 @@ pub(super) enum Reach {
 }
 
 impl Reach {
+    /// Judges a write by its target, and by the entries of the function that it has ended.
     pub(super) fn of(by: &InvalidatedBy, site: &'static CallSite) -> Self {
         let exact = Self::Exact { has_entities: site.entity().is_some() };
         match by.scope {
@@ -29,25 +30,31 @@ impl Reach {
             "key" => return exact,
             _ => return Self::Function,
         }
+        // A function without arguments has one entry, so no narrower tag could spare any.
         let has_arguments = site.key_template().contains('{') || by.ended.are_several_for_each_write();
         let of_row =
             entity_where(|entity| by.target.split_once(':').is_some_and(|(name, _)| name == entity.entity()));
+        if let Some(entity) = of_row {
+            let ends_other_rows = has_arguments && by.ended.are_mostly_of_other_rows();
+            return if ends_other_rows { Self::any_row(entity, site) } else { exact };
+        }
         let of_collection = entity_where(|entity| {
             entity.collection() == Some(&by.target)
                 && site.entity().is_some_and(|own| own.name == entity.entity())
         });
-        match (of_row, of_collection) {
-            (Some(entity), _) if has_arguments && by.ended.are_mostly_of_other_rows() => {
-                Self::any_row(entity, site)
-            }
-
-            (None, Some(entity)) if has_arguments => Self::any_row(entity, site),
-            (Some(_), _) | (None, Some(_)) => exact,
-            (None, None) if by.target.contains(':') && !by.ended.are_several_for_each_write() => exact,
-            (None, None) => Self::SharedTag,
+        if let Some(entity) = of_collection {
+            return if has_arguments { Self::any_row(entity, site) } else { exact };
+        }
+        // The tag belongs to no entity. With a `:`, it probably contains an id.
+        if by.target.contains(':') && !by.ended.are_several_for_each_write() {
+            exact
+        } else {
+            Self::SharedTag
         }
     }
 
+    /// Suggests a tag of the entity that has a placeholder, preferably one that names an argument of the
+    /// function.
     fn any_row(entity: &'static EntityDescriptor, site: &CallSite) -> Self {
         let of_parents = entity.tags().iter().copied().filter(|tag| tag.contains('{'));
         let fits = |tag: &&str| site.arguments().iter().any(|argument| tag.contains(argument));
@@ -88,6 +95,7 @@ fn entity_where(is_wanted: impl Fn(&EntityDescriptor) -> bool) -> Option<&'stati
         .max_by_key(|entity| entity.tags().len())
 }
 
+/// The advice for a function whose entries all end at the write of any row.
 fn narrowing(entity: &EntityDescriptor, narrower: Option<&str>) -> String {
     let name = entity.entity();
     let advice = match narrower {

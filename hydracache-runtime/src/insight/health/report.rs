@@ -6,8 +6,10 @@ use super::problems::ListedWarning;
 use super::warnings::{self, Facts, Warning};
 use crate::audit::AuditReport;
 use crate::base::time::clock::nanos;
+use crate::dependency::Name;
 use crate::engine::Engine;
 use crate::functions::auditing::coverage::AuditCoverage;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::insight::numbers::{float, spell};
 use crate::insight::{Insight, Watched};
 use crate::observe::Missed;
@@ -59,11 +61,13 @@ impl Check {
 impl Insight {
     /// Whether the caches work, and the warnings about functions.
     pub fn health(&self) -> HealthReport {
-        let of_cluster = [check_of_admission, check_of_cluster, check_of_nodes]
-            .into_iter()
-            .filter_map(|check| check(self.session()?));
-        let checks: Vec<_> =
-            self.caches.iter().flat_map(checks_of).chain(of_cluster).map(Check::without_secrets).collect();
+        let mut checks: Vec<_> = self.caches.iter().flat_map(checks_of).collect();
+        if let Some(session) = self.session() {
+            checks.extend(check_of_admission(session));
+            checks.extend(check_of_cluster(session));
+            checks.extend(check_of_nodes(session));
+        }
+        let checks: Vec<_> = checks.into_iter().map(Check::without_secrets).collect();
         let all_well = checks.iter().all(|check| check.ok);
         let mut warnings = self.problems();
         warnings
@@ -79,38 +83,45 @@ impl Insight {
         }
     }
 
+    /// Gathers what is known about a row, and applies the rules of `warnings.rs` to it.
     fn warnings_of(&self, at: usize) -> Vec<Warning> {
         let Some((report, _)) = self.row(at) else { return Vec::new() };
         let subject = &self.subjects[at];
         let cache = subject.cache.as_deref().and_then(|name| self.cache(name));
         let contents = cache.map(|cache| cache.contents.of(&cache.cache.engine));
         let site = subject.site();
-        let share = contents
-            .as_ref()
-            .zip(site)
-            .and_then(|(all, site)| all.by_namespace.get(site.escaped_namespace()));
+        let share = match (&contents, site) {
+            (Some(contents), Some(site)) => contents.by_namespace.get(site.escaped_namespace()),
+            _ => None,
+        };
         let invalidated_by = match site {
             Some(site) if report.counts.calls > 0 => Some(self.invalidated_by(site)),
             _ => None,
         };
         let failure = subject.counters().and_then(|counters| counters.profile()?.last_failure());
-        let is_own = |miss: &Missed| {
-            miss.broken.is_some() && site.is_some_and(|site| miss.key.as_str().starts_with(site.prefix()))
+        let broken = match (cache, site) {
+            (Some(known), Some(site)) => latest_broken_dependency(&known.cache.engine, site),
+            _ => None,
         };
-        let miss =
-            cache.and_then(|known| observe(&known.cache.engine).misses.latest(is_own).into_iter().next());
         warnings::of_function(&Facts {
             subject,
             report: &report,
             share,
             invalidated_by: invalidated_by.as_deref().unwrap_or_default(),
-            because: miss.and_then(|miss| miss.broken).map(|name| self.because(&name)),
+            because: broken.map(|name| self.because(&name)),
             failure: failure.as_deref(),
             watched_for: self.elapsed().as_secs_f64(),
         })
     }
 }
 
+/// The dependency that has caused the latest such miss of a function.
+fn latest_broken_dependency(engine: &Engine, site: &CallSite) -> Option<Name> {
+    let fits = |miss: &Missed| miss.broken.is_some() && miss.key.as_str().starts_with(site.prefix());
+    observe(engine).misses.latest(fits).into_iter().next()?.broken
+}
+
+/// The check of a cache, and that of its way to other processes: a tier, the log of a cluster, or a bus.
 fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
     let engine = &cache.engine;
     let config = engine.config();
@@ -132,15 +143,18 @@ fn checks_of(Watched { name, cache, .. }: &Watched) -> Vec<Check> {
     checks
 }
 
-/// The log of a cluster is the bus of its caches, but operators know no bus there.
+/// A failed check if invalidations cannot be sent to the cluster, and otherwise none.
+///
+/// The log of a cluster is the bus of its caches. Operators know no bus there, so the text names the cluster.
 fn check_of_backlog(name: &str, engine: &Engine) -> Option<Check> {
     let link = link(engine)?;
-    let text =
-        format!("{} invalidations of {name} wait for the cluster: {}", link.waiting(), link.failure()?);
+    let failure = link.failure()?;
+    let text = format!("{} invalidations of {name} wait for the cluster: {failure}", link.waiting());
     let cure = "Other nodes may return old values until this one reaches the leader. The invalidations are sent again by themselves";
     Some(Check { what: "cluster", name: name.to_owned(), ok: false, text, cure: Some(cure) })
 }
 
+/// Whether the bus can be read and written. If neither, the text is about reading.
 fn check_of_bus(name: &str, engine: &Engine) -> Check {
     let unread = link(engine)
         .and_then(Link::progress)
@@ -165,38 +179,44 @@ fn check_of_bus(name: &str, engine: &Engine) -> Check {
 
 fn check_of_tier(tier: &TierStatus) -> Check {
     let TierStatus { name, available, waiting_invalidations: waiting, .. } = tier;
-    let text = match &tier.last_error {
-        _ if *available && tier.median_latency.is_zero() => format!("{name} was not asked yet"),
-        _ if *available => {
-            format!("{name} answers in {}", spell(float(nanos(tier.median_latency))))
+    let text = if !available {
+        match &tier.last_error {
+            Some(error) => format!("{name} is not used, and {waiting} invalidations wait for it: {error}"),
+            None => format!("{name} is not used, and {waiting} invalidations wait for it"),
         }
-        Some(error) => format!("{name} is not used, and {waiting} invalidations wait for it: {error}"),
-        None => format!("{name} is not used, and {waiting} invalidations wait for it"),
+    } else if tier.median_latency.is_zero() {
+        format!("{name} was not asked yet")
+    } else {
+        format!("{name} answers in {}", spell(float(nanos(tier.median_latency))))
     };
     let text = tier.limitations.iter().fold(text, |text, limitation| format!("{text}; {limitation}"));
     let cure = "This process loads its own values. Processes that still reach the tier return old values until this one reconnects, which it does by itself";
     Check { what: "tier", name: name.clone(), ok: *available, text, cure: (!available).then_some(cure) }
 }
 
+/// Whether this node may answer from its caches. `None` for a cluster without a log.
 fn check_of_cluster(session: &Session) -> Option<Check> {
-    let (log, name) = (session.log_status()?, session.membership().cluster().to_owned());
-    let (text, cure) = match (session.failure(), log.lease.is_zero(), log.leader) {
-        (Some(failure), ..) => {
-            (format!("this node has failed: {failure}"), Some("Remove the cause, and restart the process"))
-        }
-        (None, true, None) => (
+    let log = session.log_status()?;
+    let name = session.membership().cluster().to_owned();
+    let (text, cure) = if let Some(failure) = session.failure() {
+        (format!("this node has failed: {failure}"), Some("Remove the cause, and restart the process"))
+    } else if !log.lease.is_zero() {
+        (format!("lease of {name} valid"), None)
+    } else if log.leader.is_none() {
+        (
             format!("{name} has no leader, so reads go to the source"),
             Some("More than half of the voters must run and reach each other"),
-        ),
-        (None, true, Some(_)) => (
+        )
+    } else {
+        (
             "this node has no lease, so its reads go to the source".to_owned(),
             Some("Check that it reaches the leader, and that its threads are not blocked"),
-        ),
-        (None, false, _) => (format!("lease of {name} valid"), None),
+        )
     };
     Some(Check { what: "cluster", name, ok: cure.is_none(), text, cure })
 }
 
+/// A failed check until this node has joined its cluster, and then none.
 fn check_of_admission(session: &Session) -> Option<Check> {
     if session.has_joined() {
         return None;
@@ -208,8 +228,10 @@ fn check_of_admission(session: &Session) -> Option<Check> {
     Some(Check { what: "cluster", name, ok: false, text, cure: Some(cure) })
 }
 
+/// A failed check while other nodes do not answer, and otherwise none.
 fn check_of_nodes(session: &Session) -> Option<Check> {
-    let (missing, name) = (session.missing_nodes(), session.membership().cluster().to_owned());
+    let missing = session.missing_nodes();
+    let name = session.membership().cluster().to_owned();
     let who = match &missing[..] {
         [] => return None,
         [node] => format!("the node `{node}` of {name} does not answer"),

@@ -94,7 +94,8 @@ impl Facts<'_> {
         Warning { severity, kind, function: self.report.name.clone(), text, cure, since: None, lost_ms }
     }
 
-    /// Whether most misses have this reason, and there are enough to tell.
+    /// Whether more than half of the calls miss, more than 80 % of those for this reason, and there are
+    /// enough calls to tell.
     fn mostly_missed(&self, reason: MissReason) -> bool {
         let totals = self.totals();
         totals.calls >= FEWEST_CALLS
@@ -105,7 +106,8 @@ impl Facts<'_> {
 
 fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
     let Totals { failures, loads, .. } = *facts.totals();
-    let (failure, site) = (facts.failure?, facts.subject.site());
+    let failure = facts.failure?;
+    let site = facts.subject.site();
     if failures == 0 {
         return None;
     }
@@ -115,7 +117,10 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
     Some(Warning { since, ..facts.warning(Severity::Error, "loads_fail", text, cure_of_failures(site)) })
 }
 
-/// An error may be a refusal. A stale value in its place would let a disabled user in.
+/// The advice for failing loads, by the options that the function has already.
+///
+/// The advice never suggests stale values without `stale_if`. An error may be a refusal, and a stale value in
+/// its place would let a disabled user in.
 fn cure_of_failures(site: Option<&'static CallSite>) -> String {
     const ANSWERS: &str = "An answer such as \"not found\" or \"not allowed\" is no failure: mark its error with `expected_error`";
     let Some(site) = site else {
@@ -140,16 +145,25 @@ fn cure_of_failures(site: Option<&'static CallSite>) -> String {
 
 fn never_called(facts: &Facts<'_>) -> Option<Warning> {
     let is_unused = facts.subject.counters().is_none() && facts.watched_for > LONG_UNUSED;
+    if !is_unused {
+        return None;
+    }
     let text = "Not called since the start".to_owned();
     let cure = "Dead code, or a path that no request takes".to_owned();
-    is_unused.then(|| facts.warning(Severity::Hint, "never_called", text, cure))
+    Some(facts.warning(Severity::Hint, "never_called", text, cure))
 }
 
 /// One loader asks for many keys, each with its own query ("N+1").
 fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
-    let site = facts.subject.site().filter(|site| site.is_async())?;
+    let site = facts.subject.site()?;
+    // The fix awaits the calls together, which a blocking function cannot do.
+    if !site.is_async() {
+        return None;
+    }
     let (loader, queries) = facts.subject.counters()?.profile()?.many_queries()?;
-    if facts.totals().loads < u64::from(queries) || facts.report.load_ms.mean < ROUND_TRIP_MS {
+    // The profile covers the time since the start. With fewer loads in the window, that case is over.
+    let is_recent = facts.totals().loads >= u64::from(queries);
+    if !is_recent || facts.report.load_ms.mean < ROUND_TRIP_MS {
         return None;
     }
     let loader = if loader.is_empty() { "a key".to_owned() } else { format!("`{}`", shown_name(&loader)) };
@@ -162,14 +176,22 @@ fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "many_queries_in_one_load", text, cure.to_owned()))
 }
 
+/// `batch` merges few calls, because their misses do not come at the same moment.
 fn misses_arrive_apart(facts: &Facts<'_>) -> Option<Warning> {
-    facts.subject.site().filter(|site| option(site, "batch_window").is_none())?;
+    let site = facts.subject.site()?;
+    if option(site, "batch_window").is_some() {
+        return None;
+    }
     let counters = facts.subject.counters()?;
-    let (unmerged, all) = (counters.sum(Count::UnmergedQuery), counters.sum(Count::BulkQuery));
+    let unmerged = counters.sum(Count::UnmergedQuery);
+    let all = counters.sum(Count::BulkQuery);
+    let are_mostly_unmerged = 2 * unmerged > all;
+    if unmerged < FEWEST_CALLS || !are_mostly_unmerged {
+        return None;
+    }
     let text = format!("{unmerged} of {all} queries served one call each, while another query was running");
     let cure = "With `batch_window = \"10ms\"`, a miss waits that long for others".to_owned();
-    (unmerged >= FEWEST_CALLS && 2 * unmerged > all)
-        .then(|| facts.warning(Severity::Hint, "misses_arrive_apart", text, cure))
+    Some(facts.warning(Severity::Hint, "misses_arrive_apart", text, cure))
 }
 
 /// The name of the function with this namespace.
@@ -180,10 +202,15 @@ fn shown_name(namespace: &str) -> &str {
 
 /// The entry expires before the next use of the key.
 fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
-    let ttl = facts.report.declared.ttl_ms.filter(|_| facts.mostly_missed(MissReason::Expired))?;
+    let ttl_ms = facts.report.declared.ttl_ms?;
+    if !facts.mostly_missed(MissReason::Expired) {
+        return None;
+    }
     let totals = facts.totals();
     let gap = float(totals.unused) / float(totals.missed_because(MissReason::Expired).max(1));
-    let (ttl, better) = (spell(float(ttl) * 1e6), round_up(gap * 10.0));
+    let ttl = spell(float(ttl_ms) * 1e6);
+    // With ten times the mean gap, an entry lives for about ten uses.
+    let better = round_up(gap * 10.0);
     let hit = if totals.hits * 100 < totals.calls { "Never" } else { "Rarely" };
     let text = format!("{hit} hit: its TTL of {ttl} ends before the next use");
     let variable = variable_of_function(
@@ -199,6 +226,7 @@ fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "ttl_below_gap", text, cure))
 }
 
+/// At least 90 % of the calls ask for a key that the cache has never seen.
 fn new_key_on_every_call(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     // A cache that has just started is expected to see new keys.
@@ -220,13 +248,15 @@ fn new_key_on_every_call(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "new_key_every_call", text, cure))
 }
 
+/// A write that runs at least once a minute causes many of the misses.
 fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     let by_invalidation =
         totals.missed_because(MissReason::Invalidated) + totals.missed_because(MissReason::Overtaken);
     let by = facts.invalidated_by.iter().find(|by| by.per_minute >= 1.0 && by.entries_ended > 0)?;
-    if totals.calls < FEWEST_CALLS || totals.misses * 5 < totals.calls || by_invalidation * 2 < totals.misses
-    {
+    let misses_often = totals.misses * 5 >= totals.calls;
+    let is_main_reason = by_invalidation * 2 >= totals.misses;
+    if totals.calls < FEWEST_CALLS || !misses_often || !is_main_reason {
         return None;
     }
     let reach = Reach::of(by, facts.subject.site()?);
@@ -240,13 +270,15 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
 }
 
+/// Most calls miss, mainly because cached values that the loader reads were invalidated.
 fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
-    let (totals, profile) = (facts.totals(), facts.subject.counters()?.profile()?);
+    let totals = facts.totals();
+    let profile = facts.subject.counters()?.profile()?;
+    let mostly_misses = totals.misses * 2 >= totals.calls;
+    // `by_inner` counts since the start, so it is compared with all misses, not with those of the window.
     let by_inner = profile.inner_invalidations.load(Ordering::Relaxed);
-    if totals.calls < FEWEST_CALLS
-        || totals.misses * 2 < totals.calls
-        || by_inner * 2 < profile.misses().iter().sum()
-    {
+    let is_main_reason = by_inner * 2 >= profile.misses().iter().sum();
+    if totals.calls < FEWEST_CALLS || !mostly_misses || !is_main_reason {
         return None;
     }
     let latest = facts.because.as_ref().map(|because| format!(": lately {because}")).unwrap_or_default();
@@ -254,8 +286,10 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
 }
 
+/// The loader is faster than a look-up. A mean of zero says that no load was timed.
 fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {
-    let (load, totals) = (facts.report.load_ms.mean, facts.totals());
+    let load = facts.report.load_ms.mean;
+    let totals = facts.totals();
     if load == 0.0 || load >= CHEAP_MS || totals.finished_loads < FEWEST_CALLS {
         return None;
     }
@@ -265,14 +299,17 @@ fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Hint, "load_cheaper_than_lookup", text, cure))
 }
 
+/// An option of the attribute, without its quotes.
 fn option(site: &'static CallSite, name: &str) -> Option<&'static str> {
     site.settings().iter().find(|(known, _)| *known == name).map(|(_, value)| value.trim_matches('"'))
 }
 
 /// The argument of the key that differs in almost every entry, while the others repeat.
 fn changing_argument(facts: &Facts<'_>) -> Option<String> {
-    let (site, share) = (facts.subject.site()?, facts.share?);
+    let site = facts.subject.site()?;
+    let share = facts.share?;
     let parts: Vec<&str> = site.key_template().split(':').collect();
+    // For each part of the template: the different values that it has in the example keys.
     let mut values = vec![HashSet::new(); parts.len()];
     for key in &share.examples {
         let key = key.as_str().strip_prefix(site.prefix())?;
@@ -281,16 +318,22 @@ fn changing_argument(facts: &Facts<'_>) -> Option<String> {
         if segments.len() != parts.len() {
             return None;
         }
-        values.iter_mut().zip(segments).for_each(|(values, segment)| _ = values.insert(segment));
+        for (values, segment) in values.iter_mut().zip(segments) {
+            values.insert(segment);
+        }
     }
-    let argument = |part: &str| Some(part.strip_prefix('{')?.strip_suffix('}')?.to_owned());
-    let arguments = parts.iter().zip(&values).filter(|(part, _)| argument(part).is_some());
+    let arguments = parts.iter().zip(&values).filter_map(|(part, values)| Some((argument_in(part)?, values)));
     let (changes, repeats): (Vec<_>, Vec<_>) =
         arguments.partition(|(_, values)| values.len() * 10 > share.examples.len() * 9);
     match changes.as_slice() {
-        [(part, _)] if share.examples.len() >= 10 && !repeats.is_empty() => argument(part),
+        [(argument, _)] if share.examples.len() >= 10 && !repeats.is_empty() => Some((*argument).to_owned()),
         _ => None,
     }
+}
+
+/// `id` for the part `{id}` of a template. `None` for fixed text.
+fn argument_in(part: &str) -> Option<&str> {
+    part.strip_prefix('{')?.strip_suffix('}')
 }
 
 /// A time that people would write: the next of a few round ones.

@@ -1,6 +1,6 @@
 //! The measurements of audits. Caches without one have none.
 
-use super::{Family, Kind, Sample, family, number};
+use super::{Family, Kind, Labels, Sample, family, number};
 use crate::audit::AuditedFunction;
 use crate::insight::Insight;
 use crate::insight::numbers::float;
@@ -21,26 +21,26 @@ impl Insight {
         );
         for known in &self.caches {
             let Some(report) = known.cache.audit_report() else { continue };
-            // Other names are parts of keys, which no label contains.
+            // A name without a row is a part of a key, and labels never contain keys. All such names share
+            // the label of the empty function.
             let (named, others): (Vec<_>, Vec<_>) =
                 report.functions.iter().partition(|one| self.position(&one.name).is_some());
-            for (name, group) in
-                named.into_iter().map(|one| (one.name.clone(), vec![one])).chain([(String::new(), others)])
-            {
+            let groups = named.into_iter().map(|one| (one.name.clone(), vec![one]));
+            for (name, group) in groups.chain([(String::new(), others)]) {
                 let labels = vec![("cache", known.name.clone()), ("function", name)];
                 checked.samples.push(number(labels.clone(), group.iter().map(|one| one.checked).sum()));
                 outdated.samples.push(number(labels.clone(), group.iter().map(|one| one.outdated).sum()));
-                let limits = AuditedFunction::AGES.map(float).into_iter().chain([f64::INFINITY]).enumerate();
-                let buckets = limits
-                    .map(|(at, limit)| (limit, group.iter().flat_map(|one| &one.ages[..=at]).sum()))
-                    .collect();
-                ages.samples.push(Sample {
-                    labels,
-                    value: group.iter().fold(0.0, |sum, one| sum + one.total_age_s),
-                    buckets,
-                });
+                ages.samples.push(distribution_of_ages(labels, &group));
             }
         }
         [checked, outdated, ages].into_iter().filter(|family| !family.samples.is_empty()).collect()
     }
+}
+
+/// How old the outdated answers of these functions were. Each bucket includes those before it.
+fn distribution_of_ages(labels: Labels, group: &[&AuditedFunction]) -> Sample {
+    let limits = AuditedFunction::AGES.map(float).into_iter().chain([f64::INFINITY]).enumerate();
+    let buckets =
+        limits.map(|(at, limit)| (limit, group.iter().flat_map(|one| &one.ages[..=at]).sum())).collect();
+    Sample { labels, value: group.iter().fold(0.0, |sum, one| sum + one.total_age_s), buckets }
 }

@@ -74,9 +74,17 @@ impl Insight {
                 |stats| stats.stale_discards,
             ),
         ];
+        all.push(self.of_invalidations(&stats));
+        all.push(self.of_write_waits());
+        all.extend(self.of_subscriptions());
+        all
+    }
+
+    /// `stats` has the counters of each cache, in the order of the caches.
+    fn of_invalidations(&self, stats: &[CacheStats]) -> Family {
         let mut invalidations =
             family("hydracache_invalidations_total", Kind::Counter, "Invalidations, by what they name.");
-        for (cache, stats) in self.caches.iter().zip(&stats) {
+        for (cache, stats) in self.caches.iter().zip(stats) {
             for (scope, count) in [
                 ("key", stats.key_invalidations),
                 ("tag", stats.tag_invalidations),
@@ -84,14 +92,11 @@ impl Insight {
                 ("prefix", stats.prefix_invalidations),
                 ("everything", stats.flushes),
             ] {
-                let labels = labels(cache).into_iter().chain([("scope", scope.to_owned())]).collect();
+                let labels = vec![("cache", cache.name.clone()), ("scope", scope.to_owned())];
                 invalidations.samples.push(number(labels, count));
             }
         }
-        all.push(invalidations);
-        all.push(self.of_write_waits());
-        all.extend(self.of_subscriptions());
-        all
+        invalidations
     }
 
     /// How long the writes of each shared cache have waited for their confirmation. They have no function.
@@ -111,13 +116,14 @@ impl Insight {
         }
     }
 
+    /// The name of each cache that publishes its writes, and how long those have waited.
     fn write_waits(&self) -> impl Iterator<Item = (String, &Durations)> {
         self.caches
             .iter()
             .filter_map(|known| Some((known.name.clone(), &link(&known.cache.engine)?.waits.times)))
     }
 
-    /// Only for buses that say how far they have been read.
+    /// Whether each bus can be read, and its lag. Only buses that say how far they have been read have these.
     fn of_subscriptions(&self) -> Vec<Family> {
         let mut readable = family(
             "hydracache_bus_readable",

@@ -5,10 +5,8 @@ use crate::insight::Insight;
 
 impl Insight {
     pub(super) fn of_cluster(&self) -> Vec<Family> {
-        let Some((session, log)) = self.session().and_then(|session| Some((session, session.log_status()?)))
-        else {
-            return Vec::new();
-        };
+        let Some(session) = self.session() else { return Vec::new() };
+        let Some(log) = session.log_status() else { return Vec::new() };
         let membership = session.membership();
         let gauge = |name, help, value: u64| Family {
             samples: vec![number(vec![("cluster_name", membership.cluster().to_owned())], value)],

@@ -42,8 +42,13 @@ impl Insight {
                 + stats.namespace_invalidations
                 + stats.prefix_invalidations
                 + stats.flushes;
-            let (operation, activity) = ("cache.invalidate", "cache.invalidated");
-            Activity { cache: cache.name.clone(), function: String::new(), operation, activity, count }
+            Activity {
+                cache: cache.name.clone(),
+                function: String::new(),
+                operation: "cache.invalidate",
+                activity: "cache.invalidated",
+                count,
+            }
         }));
         all
     }
@@ -71,6 +76,7 @@ impl Insight {
         );
         for (subject, names) in self.named_rows() {
             let counters = subject.counters();
+            // An annotated function is listed from the start, any other row only after its first call.
             if subject.site().is_none() && counters.is_none_or(|counters| Totals::of(counters).calls == 0) {
                 continue;
             }
@@ -96,7 +102,8 @@ impl Insight {
             }
             let failures = stats.load_failures + stats.load_panics + stats.load_timeouts;
             loads.samples.push(number(with("outcome", "failed"), failures));
-            // Counted at their end. Loads minus failures would fall when a running load fails.
+            // Successes are counted at their end. Loads minus failures would fall when a running load fails,
+            // and a counter must only rise.
             let successes = counters.map_or(0, |counters| counters.sum(Count::LoadSuccess));
             loads.samples.push(number(with("outcome", "other"), successes));
             stale.samples.push(number(labels(), stats.stale_served + stats.stale_on_error_served));
@@ -131,6 +138,7 @@ impl Insight {
             }
             let function = names.1.clone();
             names.1 = format!("{function}-{number}");
+            // Another function may really have the numbered name.
             while original.contains(names) {
                 *number += 1;
                 names.1 = format!("{function}-{number}");

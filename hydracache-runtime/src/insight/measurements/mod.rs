@@ -115,8 +115,10 @@ fn number(labels: Labels, value: u64) -> Sample {
     Sample { labels, value: float(value), buckets: Vec::new() }
 }
 
+/// A sample of a histogram, in seconds. Each bucket includes those before it.
 fn distribution(labels: Labels, durations: &Durations) -> Sample {
-    let (times, total) = (durations.histogram(), durations.total());
+    let times = durations.histogram();
+    let total = durations.total();
     let limit = |exponent: u32| (float(1 << exponent) / 1e9, times.below(exponent));
     let buckets = LIMITS.into_iter().map(limit).chain([(f64::INFINITY, times.count())]).collect();
     Sample { labels, value: float(total) / 1e9, buckets }

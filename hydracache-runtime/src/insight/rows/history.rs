@@ -14,7 +14,7 @@ const STEPS: usize = 90;
 /// How many short steps become a long one.
 const MERGED: usize = 10;
 
-/// The first steps.
+/// The length of the first steps.
 const SHORT: Duration = Duration::from_secs(1);
 
 /// Snapshots of all rows. A row is a function, or the direct use of a cache.
@@ -50,7 +50,7 @@ impl History {
         self.times.back().copied().unwrap_or_default() + self.step
     }
 
-    /// Adds a snapshot.
+    /// Adds a snapshot. `None` stands for a row that was not used yet, which gets no snapshot.
     pub(crate) fn add(&mut self, at: Duration, rows: impl Iterator<Item = Option<Totals>>) {
         self.times.push_back(at);
         for (row, totals) in self.rows.iter_mut().zip(rows) {
@@ -59,50 +59,60 @@ impl History {
         if self.step == SHORT && self.times.len() > STEPS {
             self.merge();
         }
+        // A step lies between two snapshots, so there is one more snapshot than steps.
         if self.times.len() > STEPS + 1 {
             let all = self.times.len();
             self.times.pop_front();
+            // A row that began later does not have the oldest snapshot.
             for row in self.rows.iter_mut().filter(|row| row.len() == all) {
                 row.pop_front();
             }
         }
     }
 
-    /// Keeps each tenth snapshot, the latest among them.
+    /// Replaces the short steps by long ones.
     fn merge(&mut self) {
-        fn thin<T>(list: &mut VecDeque<T>) {
-            let mut left = list.len();
-            list.retain(|_| {
-                left -= 1;
-                left.is_multiple_of(MERGED)
-            });
-        }
-        thin(&mut self.times);
-        self.rows.iter_mut().for_each(thin);
+        thin_out(&mut self.times);
+        self.rows.iter_mut().for_each(thin_out);
         self.step = SHORT * u32::try_from(MERGED).unwrap_or(1);
+    }
+
+    /// The totals of a row in one snapshot, by its index in `times`. All are zero before the row began.
+    fn snapshot(&self, row: usize, index: usize) -> Totals {
+        let row = &self.rows[row];
+        let missing = self.times.len() - row.len();
+        if index < missing { Totals::default() } else { row[index - missing] }
     }
 
     /// The window of a row that ends now, with its present totals.
     pub(crate) fn window(&self, row: usize, at: Duration, now: &Totals) -> Window {
-        let (row, first) = (&self.rows[row], self.times.front().copied().unwrap_or_default());
-        let missing = self.times.len() - row.len();
-        let before = |snapshot: usize| {
-            snapshot.checked_sub(missing).and_then(|at| row.get(at)).copied().unwrap_or_default()
-        };
         let mut steps: Vec<_> = (1..self.times.len())
-            .map(|snapshot| {
-                let length = self.times[snapshot].saturating_sub(self.times[snapshot - 1]);
-                (length, before(snapshot).since(&before(snapshot - 1)))
+            .map(|end| {
+                let length = self.times[end].saturating_sub(self.times[end - 1]);
+                (length, self.snapshot(row, end).since(&self.snapshot(row, end - 1)))
             })
             .collect();
-        // The step that has begun counts only when it is long enough for a reliable rate.
+        // The step that has begun counts only when it is long enough for a reliable rate, or if there is no
+        // other. Rates are divided by its length, so that has a minimum.
         let last = self.times.len() - 1;
         let begun = at.saturating_sub(self.times[last]);
         if steps.is_empty() || begun >= self.step / 2 {
-            steps.push((begun.max(self.step / 5), now.since(&before(last))));
+            steps.push((begun.max(self.step / 5), now.since(&self.snapshot(row, last))));
         }
-        Window { length: at.saturating_sub(first), totals: now.since(&before(0)), step: self.step, steps }
+        let first = self.times.front().copied().unwrap_or_default();
+        let totals = now.since(&self.snapshot(row, 0));
+        Window { length: at.saturating_sub(first), totals, step: self.step, steps }
     }
+}
+
+/// Keeps each tenth snapshot. They are counted from the latest, so that lists of different lengths keep the
+/// snapshots of the same times.
+fn thin_out<T>(list: &mut VecDeque<T>) {
+    let mut later_ones = list.len();
+    list.retain(|_| {
+        later_ones -= 1;
+        later_ones.is_multiple_of(MERGED)
+    });
 }
 
 impl Window {

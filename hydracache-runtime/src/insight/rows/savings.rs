@@ -14,7 +14,7 @@ pub(crate) struct Savings {
     pub(crate) saved_ms: f64,
     /// The time that callers waited for loaders and for other processes.
     pub(crate) lost_ms: f64,
-    /// The part of it for other processes.
+    /// The part of `lost_ms` in which they waited for other processes.
     sharing_ms: f64,
     /// Calls whose saving is unknown, because only other processes have run their loader.
     untimed_calls: u64,
@@ -29,20 +29,24 @@ pub(crate) struct WritesReport {
 
 impl Savings {
     pub(crate) fn of(subject: &Subject, recent: &Totals, since_start: &Totals) -> Self {
-        let (mean, avoided) = (recent_mean_load(recent, since_start), recent.hits + recent.shared_values);
+        let mean = recent_mean_load(recent, since_start);
+        let avoided = recent.hits + recent.shared_values;
         let sharing = float(recent.sharing) / merged_keys(subject, since_start);
+        // Only other processes have run the loader, so this one does not know how long it takes.
         let is_untimed = since_start.finished_loads == 0 && since_start.shared_values > 0;
+        let waited_for_loaders = float(recent.waited.saturating_sub(recent.sharing));
         // The time of calls that bypassed the cache is not measured. It counts as the mean.
         let bypassed = float(recent.missed_because(MissReason::Bypassed)) * mean;
         Self {
             saved_ms: if is_untimed { 0.0 } else { millis(float(avoided) * mean - sharing) },
-            lost_ms: millis(float(recent.waited.saturating_sub(recent.sharing)) + sharing + bypassed),
+            lost_ms: millis(waited_for_loaders + sharing + bypassed),
             sharing_ms: millis(sharing),
             untimed_calls: if is_untimed { avoided } else { 0 },
         }
     }
 
-    /// A write belongs to no cached function, so only the sum has its time.
+    /// Adds the savings of all rows, and subtracts the waits of writes. A write belongs to no cached
+    /// function, so only the sum has its time.
     pub(crate) fn sum(all: &[Self], writes: WritesReport) -> Self {
         let sum = |of: fn(&Self) -> f64| all.iter().map(of).sum::<f64>();
         Self {
@@ -55,6 +59,7 @@ impl Savings {
 }
 
 impl Insight {
+    /// The writes of the last 15 minutes. The row of the direct calls of each cache counts them.
     pub(crate) fn recent_writes(&self) -> WritesReport {
         let direct = (0..self.subjects.len()).filter(|at| self.subjects[*at].is_direct());
         let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&self.window(at).0.totals));
@@ -67,13 +72,15 @@ pub(crate) fn mean_load(totals: &Totals) -> f64 {
     float(totals.load_time) / float(totals.finished_loads.max(1))
 }
 
-/// The same for the recent loaders, if there are any.
+/// The mean time of the recent loaders. If none has finished, that of all loaders since the start.
 pub(crate) fn recent_mean_load(recent: &Totals, since_start: &Totals) -> f64 {
     mean_load(if recent.finished_loads > 0 { recent } else { since_start })
 }
 
-/// The calls that `batch` merges divide the time of their query. They wait for the second tier together too,
-/// so they must also divide that time.
+/// The mean number of calls that `batch` merges into one query; 1 without `batch`.
+///
+/// Merged calls divide the time of their query. They wait for the second tier together too, so they must also
+/// divide that time.
 fn merged_keys(subject: &Subject, totals: &Totals) -> f64 {
     let merges = subject.site().is_some_and(|site| site.setting("batch").is_some());
     if merges { float(totals.bulk_keys.max(1)) / float(totals.bulk_queries.max(1)) } else { 1.0 }

@@ -2,8 +2,8 @@
 
 use super::totals::Totals;
 use crate::cache::HydraCache;
-use crate::event::Counters;
 use crate::event::queries::{QUERIES, Query};
+use crate::event::{Counters, Histogram};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::Runtime;
 use crate::functions::runtime::function_state::FunctionState;
@@ -26,21 +26,22 @@ enum Source {
 }
 
 impl Subject {
-    /// All functions of a runtime. `name_of` returns the name of a cache.
+    /// All functions of a runtime that have entries of their own. `name_of` returns the name of a cache.
     pub(crate) fn functions(
         runtime: &Runtime,
         name_of: impl Fn(&HydraCache) -> Option<String>,
     ) -> impl Iterator<Item = Self> {
-        runtime.functions().enumerate().filter(|(_, (site, _))| !site.shares_entries()).map(
-            move |(at, (site, state))| Self {
-                name: match site.version() {
-                    0 => site.name().to_owned(),
-                    version => format!("{} (version {version})", site.name()),
-                },
-                cache: state.cache.as_ref().and_then(&name_of),
-                source: Source::Function { site, runtime: runtime.clone(), at },
+        // They are numbered before the filter, because `state` finds a function by its index in the runtime.
+        let with_own_entries =
+            runtime.functions().enumerate().filter(|(_, (site, _))| !site.shares_entries());
+        with_own_entries.map(move |(at, (site, state))| Self {
+            name: match site.version() {
+                0 => site.name().to_owned(),
+                version => format!("{} (version {version})", site.name()),
             },
-        )
+            cache: state.cache.as_ref().and_then(&name_of),
+            source: Source::Function { site, runtime: runtime.clone(), at },
+        })
     }
 
     /// The calls of a cache without an annotated function.
@@ -65,6 +66,7 @@ impl Subject {
         self.query().map_or(&self.name, |query| &query.name)
     }
 
+    /// `None` for other kinds of rows, and until a query gets the number of this row.
     pub(crate) fn query(&self) -> Option<&Query> {
         let Source::Query { cache, number } = &self.source else { return None };
         cache.engine.queries().get(*number)
@@ -87,6 +89,7 @@ impl Subject {
     /// The numbers since the start. `None` if there was no call.
     pub(crate) fn totals(&self) -> Option<Totals> {
         let mut totals = Totals::of(self.counters()?);
+        // A write belongs to no cached function, so the row of the direct calls has those of the whole cache.
         if let Source::Direct(cache) = &self.source
             && let Some(link) = link(&cache.engine)
         {
@@ -94,6 +97,12 @@ impl Subject {
             totals.write_wait = link.waits.times.total();
         }
         Some(totals)
+    }
+
+    /// How long the loads since the start took. `None` if nothing was recorded.
+    pub(crate) fn load_times(&self) -> Option<Histogram> {
+        let profile = self.counters()?.profile()?;
+        Some(profile.loads.histogram())
     }
 
     pub(crate) fn is_direct(&self) -> bool {

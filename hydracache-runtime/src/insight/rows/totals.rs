@@ -16,7 +16,7 @@ pub(crate) struct Totals {
     pub(crate) tier_hits: u64,
     /// How often the source was read.
     pub(crate) loads: u64,
-    /// Those that `choose_source` has sent to the primary.
+    /// The loads that `choose_source` has sent to the primary.
     pub(crate) primary_loads: u64,
     /// The runs of a bulk function, and their keys.
     pub(crate) bulk_queries: u64,
@@ -25,7 +25,7 @@ pub(crate) struct Totals {
     pub(crate) failures: u64,
     /// The time that callers waited for loads, in nanoseconds.
     pub(crate) waited: u64,
-    /// The part of it in which they waited for other processes.
+    /// The part of `waited` in which they waited for other processes.
     pub(crate) sharing: u64,
     /// Misses that other processes have answered with a fresh value.
     pub(crate) shared_values: u64,
@@ -46,7 +46,8 @@ impl Totals {
     pub(crate) fn of(counters: &Counters) -> Self {
         let mut stats = CacheStats::default();
         counters.add_to(&mut stats);
-        let (hits, misses) = (stats.hits + stats.stale_served, stats.misses + stats.joins + stats.bypassed);
+        let hits = stats.hits + stats.stale_served;
+        let misses = stats.misses + stats.joins + stats.bypassed;
         let mut totals = Self {
             calls: hits + misses,
             hits,
@@ -84,6 +85,7 @@ impl Totals {
         self.combine(other, u64::saturating_add)
     }
 
+    /// Applies `each` to every pair of numbers.
     fn combine(&self, other: &Self, each: fn(u64, u64) -> u64) -> Self {
         Self {
             calls: each(self.calls, other.calls),

@@ -28,7 +28,8 @@ impl From<&Author> for AuthorReport {
     fn from(author: &Author) -> Self {
         match author {
             Author::Code(place) => {
-                let (file, line) = (place.file(), place.line());
+                let file = place.file();
+                let line = place.line();
                 Self {
                     function: Some(function_at(file, line)),
                     file: Some(file),
@@ -47,22 +48,26 @@ impl From<&Author> for AuthorReport {
     }
 }
 
-/// The name of the annotated function at a place, or that the call stands in ordinary code.
+/// The name of the annotated function at a place. In ordinary code it is "direct call".
 pub(crate) fn function_at(file: &str, line: u32) -> String {
     let writer =
         submitted::invalidators().into_iter().find(|writer| (writer.file(), writer.line()) == (file, line));
-    let cached = || submitted::functions().iter().find(|site| (site.file(), site.line()) == (file, line));
-    match writer {
-        Some(writer) => name_of(writer),
-        None => cached().map_or_else(|| "direct call".to_owned(), |site| site.name().to_owned()),
+    if let Some(writer) = writer {
+        return name_of(writer);
+    }
+    match submitted::functions().iter().find(|site| (site.file(), site.line()) == (file, line)) {
+        Some(site) => site.name().to_owned(),
+        None => "direct call".to_owned(),
     }
 }
 
 /// The function of an `#[invalidates]`, with as much of its module as tells it from other writes.
 pub(crate) fn name_of(writer: &Invalidator) -> String {
-    let (module, function) = (writer.module(), writer.function());
+    let module = writer.module();
+    let function = writer.function();
     let mut namesakes = submitted::invalidators();
     namesakes.retain(|other| other.function() == function && other.module() != module);
+    // For `app::db::users` these are `::users` and `::db::users`. The shortest that no namesake has is shown.
     let mut endings = module.rmatch_indices("::").map(|(at, _)| &module[at..]);
     let own = endings.find(|ending| !namesakes.iter().any(|other| other.module().ends_with(ending)));
     format!("{}::{function}", own.unwrap_or(module).trim_start_matches(':'))

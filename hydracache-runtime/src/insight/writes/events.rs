@@ -43,8 +43,10 @@ impl Insight {
         journal::listen()
     }
 
+    /// `None` for an event of a cache that is not watched here. The journal is that of the whole process.
     fn event(&self, event: &JournalEvent) -> Option<EventReport> {
         let cache = self.caches.iter().find(|known| known.cache.engine.id() == event.cache)?;
+        // Each kind of event fills in its own fields below.
         let report = EventReport {
             id: event.id,
             at: unix_millis(event.at),

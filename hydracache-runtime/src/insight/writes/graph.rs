@@ -60,20 +60,20 @@ pub(super) struct Link {
 impl Insight {
     /// All connections between writes and reads.
     pub fn graph(&self) -> Vec<Edge> {
-        let reads = || self.subjects.iter().filter_map(|subject| subject.site());
-        let edges = |writer: &'static Invalidator| {
-            reads().flat_map(move |site| {
-                links(writer, site).map(move |Link { through, scope }| Edge {
+        let mut edges = Vec::new();
+        for writer in submitted::invalidators() {
+            for site in self.subjects.iter().filter_map(|subject| subject.site()) {
+                edges.extend(links(writer, site).map(|Link { through, scope }| Edge {
                     write: name_of(writer),
                     read: site.name(),
                     through,
                     scope,
                     file: writer.file(),
                     line: writer.line(),
-                })
-            })
-        };
-        submitted::invalidators().into_iter().flat_map(edges).collect()
+                }));
+            }
+        }
+        edges
     }
 
     /// All `#[invalidates]` and `#[cache_put]` attributes.
@@ -113,10 +113,12 @@ impl Insight {
 
 /// How the attribute of a write names entries of a function.
 pub(super) fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator<Item = Link> {
-    let targets =
-        writer.targets().iter().filter(move |target| submitted::means(writer, target, site)).map(|target| {
-            Link { through: target, scope: if target.starts_with("all(") { "function" } else { "key" } }
-        });
+    let targets = writer.targets().iter().filter(move |target| submitted::means(writer, target, site));
+    let targets = targets.map(|target| {
+        let scope = if target.starts_with("all(") { "function" } else { "key" };
+        Link { through: target, scope }
+    });
+    // An unknown tag could be any tag, so it would link every write to every function.
     let carried: Vec<_> = site.carried_tags().into_iter().filter(|tag| !tag.is_unknown()).collect();
     let tags = writer.tags().iter().filter(move |tag| {
         let tag = TagTemplate::new(tag);

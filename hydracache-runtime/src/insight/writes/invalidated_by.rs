@@ -14,6 +14,7 @@ use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::registry::submitted;
 use crate::insight::Insight;
 use crate::insight::numbers::{float, rounded};
+use crate::key::StoreKey;
 use crate::observe::journal::{self, Author, Happened, JournalEvent};
 use crate::observe::{Removed, observe};
 
@@ -65,6 +66,7 @@ impl Ended {
         self.ages.iter().copied().map(float).sum::<f64>() / float(self.entries().max(1))
     }
 
+    /// Whether a write ends at least two entries on average.
     pub(crate) fn are_several_for_each_write(&self) -> bool {
         self.entries() >= 2 * self.writes
     }
@@ -89,6 +91,8 @@ struct Target {
 }
 
 impl Target {
+    /// A target that an attribute spells out. Only tags are told apart by their text: any other target fits
+    /// each invalidation of its scope.
     fn of_attribute(Link { through, scope }: Link) -> Self {
         let template =
             if scope == "tag" { TagTemplate::new(through) } else { TagTemplate::starting_with("") };
@@ -103,7 +107,8 @@ impl Target {
         }
     }
 
-    /// For an invalidation that no attribute spells out. Its last segment is taken for an id.
+    /// A target for an invalidation that no attribute spells out. The last segment of a tag is taken for an
+    /// id.
     fn of_call(scope: &'static str, text: &str, shown: &str) -> Self {
         let template = match text.rfind(':') {
             _ if scope != "tag" => TagTemplate::starting_with(""),
@@ -127,27 +132,33 @@ impl Target {
 struct Targets(Vec<Target>);
 
 impl Targets {
-    /// Counts an invalidation of `text`.
+    /// Counts an invalidation of `text` for the target that fits it best, or else for a new one.
     fn count(&mut self, scope: &'static str, text: &str, shown: &str, ended: &Ended) {
         let exact = TagTemplate::exact(text);
         let fitting =
             self.0.iter().enumerate().filter(|(_, one)| one.scope == scope && one.template.meets(&exact));
         // `dept:{id}` also fits `dept:all` and `dept:7:members`.
         let closest = fitting.max_by_key(|(_, one)| one.template.known_characters()).map(|(at, _)| at);
-        let at = closest.unwrap_or_else(|| {
-            self.0.push(Target::of_call(scope, text, shown));
-            self.0.len() - 1
-        });
+        let at = match closest {
+            Some(at) => at,
+            None => {
+                self.0.push(Target::of_call(scope, text, shown));
+                self.0.len() - 1
+            }
+        };
         let target = &mut self.0[at];
         target.times += 1;
         target.ended.add(ended);
         if !target.is_written && ended.entries() > target.most_ended {
-            (target.shown, target.most_ended) = (shown.to_owned(), ended.entries());
+            shown.clone_into(&mut target.shown);
+            target.most_ended = ended.entries();
         }
     }
 
+    /// Describes a place by its target that has ended the most entries. `None` if it has no target.
     fn report(self, (file, line): Place, minutes: f64) -> Option<InvalidatedBy> {
         let entries_ended = self.0.iter().map(|one| one.ended.entries()).sum();
+        // Of equal targets `max_by_key` returns the last, so the reversal makes the first one win.
         let main = self.0.into_iter().rev().max_by_key(|one| (one.ended.entries(), one.times))?;
         Some(InvalidatedBy {
             function: function_at(file, line),
@@ -159,6 +170,17 @@ impl Targets {
             entries_ended,
             ended: main.ended,
         })
+    }
+}
+
+/// Entries by their key and the time at which they were created.
+#[derive(Default)]
+struct SeenEntries(HashSet<(StoreKey, u64)>);
+
+impl SeenEntries {
+    /// Returns whether the entry is new.
+    fn insert(&mut self, removed: &Removed) -> bool {
+        self.0.insert((removed.key.clone(), removed.entry.created.raw()))
     }
 }
 
@@ -179,6 +201,8 @@ impl Insight {
         all
     }
 
+    /// The targets of each place in the code that concerns a function: first what the attributes say, and
+    /// then what the events add.
     fn targets_by_place(
         &self,
         site: &'static CallSite,
@@ -190,7 +214,8 @@ impl Insight {
                 places.entry((writer.file(), writer.line())).or_default().0.push(Target::of_attribute(link));
             }
         }
-        let (tags, mut ended) = (site.carried_tags(), self.entries_ended(site, events));
+        let tags = site.carried_tags();
+        let mut ended = self.entries_ended(site, events);
         let is_watched = |cache| self.caches.iter().any(|known| known.cache.engine.id() == cache);
         for event in events.iter().filter(|event| is_watched(event.cache)) {
             let Happened::Invalidated { scope, target, by: Author::Code(place), .. } = &event.what else {
@@ -209,12 +234,19 @@ impl Insight {
     /// The entries of a function that each event has ended, by its id. Tags have no list of their entries, so
     /// each entry that was found invalid is traced to the first event that has reached it.
     fn entries_ended(&self, site: &CallSite, events: &[Arc<JournalEvent>]) -> HashMap<u64, Ended> {
-        let (mut ended, mut seen) = (HashMap::<u64, Ended>::new(), HashSet::new());
+        let mut ended = HashMap::<u64, Ended>::new();
+        let mut seen = SeenEntries::default();
         for engine in self.caches.iter().map(|known| &known.cache.engine) {
             let own = observe(engine).invalidated.latest(|one| one.key.as_str().starts_with(site.prefix()));
-            for one in own.iter().filter(|one| seen.insert((one.key.clone(), one.entry.created.raw()))) {
+            for one in &own {
+                // An entry counts once, however often it was found invalid.
+                let is_new = seen.insert(one);
+                if !is_new {
+                    continue;
+                }
                 let Some(event) = end_of(one, engine.id(), events) else { continue };
                 let of_event = ended.entry(event.id).or_default();
+                // An event is one write, however many entries it has ended.
                 of_event.writes = 1;
                 of_event.ages.push(event.tick.nanos_since(one.entry.created));
                 of_event.of_other_rows += u64::from(is_of_other_row(event, one));
@@ -238,6 +270,7 @@ fn end_of<'a>(removed: &Removed, cache: u64, events: &'a [Arc<JournalEvent>]) ->
     Some(first)
 }
 
+/// Whether the event has ended the entry through a tag that the entry did not have itself.
 fn is_of_other_row(event: &JournalEvent, removed: &Removed) -> bool {
     match &event.what {
         Happened::Invalidated { scope: Scope::Tag, target, .. } => {
